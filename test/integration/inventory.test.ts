@@ -9,7 +9,7 @@ import { copyCard, readCard, type StolenCard } from "../support/stolen-card.ts";
 import { type StrangerOptions, speak, startBareNode, startStranger } from "../support/strangers.ts";
 import { waitFor } from "../support/wait.ts";
 
-/** All that a stranger may ask a member for. A line here is a decision: see SECURITY.md. */
+/** All that a stranger may ask a member for. A line here is a decision: see docs/security.md. */
 const PUBLIC = [
   "GET /api/v1/certificates/root",
   "GET /api/v1/enrolment/revocation",

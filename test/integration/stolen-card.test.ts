@@ -174,7 +174,7 @@ async function listed(path: string): Promise<unknown> {
 }
 
 const named: string[] = [];
-/** A test of one claim of SECURITY.md. */
+/** A test of one claim of docs/stolen-cards.md. */
 function claim(name: string, prove: () => Promise<void>): void {
   named.push(name);
   it(name, prove, 60_000);
@@ -490,7 +490,7 @@ describe("whoever holds the card of a node cannot", () => {
   });
 });
 
-describe("SECURITY.md", () => {
+describe("docs/stolen-cards.md", () => {
   it("has each claim of what cannot be done shown here, once", () => {
     const claims = claimsOfSecurity();
     expect(claims.length).toBeGreaterThanOrEqual(8);

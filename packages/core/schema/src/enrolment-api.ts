@@ -112,7 +112,7 @@ export type RevocationQuestion = z.infer<typeof revocationQuestionSchema>;
 
 /** What proves that the node was revoked, or that it left; nothing when neither is known of whoever asks. */
 export const revocationAnswerSchema = z.object({
-  /** Whoever asked verifies them himself: see PROTOCOL.md, statements. */
+  /** Whoever asked verifies them himself: see docs/protocol/statements.md. */
   envelopes: z
     .array(
       z.object({

@@ -76,9 +76,9 @@ try {
       mode: { kind: "output" },
     });
     const startedMs = performance.now();
-    const { record } = await bench.owner.reserve(request, bench.asking);
+    const { record } = await bench.owner.reserve(request, bench.context);
     const tookMs = performance.now() - startedMs;
-    await bench.owner.release(record.id, { token: record.token ?? undefined, force: false }, bench.asking);
+    await bench.owner.release(record.id, { token: record.token ?? undefined, force: false }, bench.context);
     return tookMs;
   }
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { decodeJson, encodeJson } from "@pi-controller/mesh";
-import { askingOf, exchangeFixture, OWNER } from "@pi-controller/pins/testing";
+import { contextOf, exchangeFixture, OWNER } from "@pi-controller/pins/testing";
 import type { GpioChange } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 
@@ -35,8 +35,8 @@ describe.each(recorded)("a node of the first release: $procedure", (each) => {
     const asked = answerWith(answer, method);
     const definition = procedures.definitions.find(({ name }) => name === procedure);
     if (definition === undefined) throw new Error(`There is no ${procedure}`);
-    const asking = askingOf("ada", { idempotencyKey: request.idempotencyKey ?? undefined });
-    const output = await finish(procedures.call(definition, { ...input, node: OWNER }, asking));
+    const context = contextOf("ada", { idempotencyKey: request.idempotencyKey ?? undefined });
+    const output = await finish(procedures.call(definition, { ...input, node: OWNER }, context));
     expect({ answer: output }).toMatchObject({ answer });
     expect(asked).toEqual([request]);
   });

@@ -5,13 +5,8 @@ import { join } from "node:path";
 import { authorize } from "@pi-controller/access";
 import { openPinHardware, type PinHardware, type PinHardwareOptions } from "@pi-controller/hardware";
 import { simulatedSigner } from "@pi-controller/mesh/simulated";
-import {
-  AgreedSettings,
-  createPinOwner,
-  type OwnerAsking,
-  type PinOwner,
-  StoredAtStart,
-} from "@pi-controller/pins";
+import { AgreedSettings, createPinOwner, type PinOwner, StoredAtStart } from "@pi-controller/pins";
+import type { CallOrigin } from "@pi-controller/procedures";
 import { silentLogger, systemClock, systemRandom, unsyncedPageFile } from "@pi-controller/runtime";
 import { type Board, builtInRoles, ruleSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -23,7 +18,7 @@ import type { Times } from "./shared-time.ts";
 export interface BenchOwner {
   readonly owner: PinOwner;
   readonly hardware: PinHardware;
-  readonly asking: OwnerAsking;
+  readonly context: CallOrigin;
   stop(): Promise<void>;
 }
 
@@ -88,7 +83,7 @@ export async function benchOwner(
   return {
     owner: service.owner,
     hardware,
-    asking: {
+    context: {
       requester: {
         userName: USER.userName,
         userId: "bench-user",

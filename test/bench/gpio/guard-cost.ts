@@ -32,7 +32,7 @@ export async function guardCost(driver: "gpiod" | "simulated", times?: Times): P
   const machine = linuxMachine({ clock: systemClock(), logger: silentLogger });
   const board: Board = { ...(await machine.detect()), family: "pi-4" };
   const bench = await benchOwner(board, driver, { times });
-  const { owner, hardware, asking } = bench;
+  const { owner, hardware, context } = bench;
   if (hardware.problem !== null) throw new Error(hardware.problem);
   const { node: _, ...request } = reservationRequestSchema.parse({
     node: "bench-node-0001",
@@ -40,7 +40,7 @@ export async function guardCost(driver: "gpiod" | "simulated", times?: Times): P
     mode: { kind: "output" },
     ttlMs: 3_600_000,
   });
-  const { record } = await owner.reserve(request, asking);
+  const { record } = await owner.reserve(request, context);
   const token = record.token ?? "";
   const output = { direction: "output", activeLow: false, drive: "push-pull", level: "low" } as const;
   await hardware.gpio.configure(new Map([[PINS.unguarded, output]]));
@@ -55,14 +55,14 @@ export async function guardCost(driver: "gpiod" | "simulated", times?: Times): P
   reservation.endsAtMs = time.uptimeMs() + 3_600_000;
   registry.add(reservation);
   const withGuard = (index: number) => {
-    const found = guarded(registry, record.id, token, asking.requester, time.uptimeMs());
+    const found = guarded(registry, record.id, token, context.requester, time.uptimeMs());
     if (found instanceof MeshError) throw found;
     const misfit = valueFits(found.record.mode, valueAt(index));
     if (misfit !== undefined) throw misfit;
     return unguarded(index);
   };
   const throughOwner = async (index: number) => {
-    const [result] = await owner.write([{ id: record.id, token, value: valueAt(index) }], asking);
+    const [result] = await owner.write([{ id: record.id, token, value: valueAt(index) }], context);
     if (result === undefined || "error" in result) throw new Error("A write was refused");
   };
 

@@ -1,5 +1,5 @@
-import type { Asking } from "@pi-controller/pins";
-import { askingOf } from "@pi-controller/pins/testing";
+import { contextOf } from "@pi-controller/pins/testing";
+import type { CallContext } from "@pi-controller/procedures";
 import { pick, type Random, sleep } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import { type GpioClient, gpioClient } from "../../../packages/client/src/gpio-client.ts";
@@ -36,7 +36,7 @@ export interface PinRequest {
   readonly user: string;
   /** The machine whose pins it is about. */
   readonly owner: SimulatedMachine;
-  readonly given?: Partial<Asking> | undefined;
+  readonly given?: Partial<CallContext> | undefined;
 }
 
 const TIMEOUT_MS = 5_000;
@@ -81,17 +81,17 @@ export class PinAsker {
     const { clock, trace } = this.#world;
     const { peer } = machine;
     if (peer === undefined) return { kind: "unsure", why: "nobody there" };
-    const asking = askingOf(user, {
+    const context = contextOf(user, {
       correlationId: `request-${++this.#asked}`,
       timeoutMs: TIMEOUT_MS,
       ...given,
     });
-    const open: OpenRequest = { what, machine, peer, timeoutMs: asking.timeoutMs, ableMs: 0 };
+    const open: OpenRequest = { what, machine, peer, timeoutMs: context.timeoutMs, ableMs: 0 };
     const sentMs = clock.monotonic();
     const life = new Life(owner);
     const told = (): Told => ({ sentMs, answeredMs: clock.monotonic(), life });
     this.open.add(open);
-    const answered = call(pinsOf(peer, asking)).then(
+    const answered = call(pinsOf(peer, context)).then(
       (value): Outcome<T> => ({ kind: "done", value, told: told() }),
       (error: unknown): Outcome<T> => {
         if (!(error instanceof MeshError)) throw error;
@@ -106,7 +106,7 @@ export class PinAsker {
       },
     );
     void answered.finally(() => this.open.delete(open)).catch(() => undefined);
-    const givesUp = sleep(clock, asking.timeoutMs + GIVES_UP_AFTER_MS).then(
+    const givesUp = sleep(clock, context.timeoutMs + GIVES_UP_AFTER_MS).then(
       (): Outcome<T> => ({ kind: "unsure", why: "no answer" }),
     );
     const outcome = await Promise.race([answered, givesUp]);
@@ -117,8 +117,9 @@ export class PinAsker {
 }
 
 /** What programs have of a peer, without HTTP in between. */
-export function pinsOf({ core }: RunningPeer, asking: Asking): GpioClient["gpio"] {
-  const call: ProcedureCalls["call"] = (definition, input) => core.procedures.call(definition, input, asking);
+export function pinsOf({ core }: RunningPeer, context: CallContext): GpioClient["gpio"] {
+  const call: ProcedureCalls["call"] = (definition, input) =>
+    core.procedures.call(definition, input, context);
   const act: ProcedureCalls["act"] = async (definition, input) => void (await call(definition, input));
   const follow = () => {
     throw new Error("Nobody follows pins in a simulation");

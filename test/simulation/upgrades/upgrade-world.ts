@@ -1,6 +1,6 @@
 import type { HostFacts } from "@pi-controller/hosts";
 import type { OperationView } from "@pi-controller/operations";
-import { askingOf } from "@pi-controller/pins/testing";
+import { contextOf } from "@pi-controller/pins/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { silentLogger } from "@pi-controller/runtime";
 import { createUpgrades, startUpgrade, type Upgrades } from "@pi-controller/upgrades";
@@ -111,16 +111,16 @@ export class UpgradeWorld {
 
   /** Puts a version into the mesh at a machine, and has it installed everywhere. */
   async upgradeTo(version: string, at: SimulatedMachine): Promise<string> {
-    const asking: CallContext = askingOf("ada");
+    const context: CallContext = contextOf("ada");
     const content = (async function* () {
       yield Buffer.from(version);
     })();
     const [upload] = this.#upgrades.get(at)?.uploads ?? [];
     await this.#finish(
-      upload?.run({ fileName: "new.deb" }, { bytes: version.length, content }, asking) ?? Promise.reject(),
+      upload?.run({ fileName: "new.deb" }, { bytes: version.length, content }, context) ?? Promise.reject(),
     );
     const input = { healthyWithinMs: 60_000, password: "correct horse battery" };
-    const started = at.peer?.core.procedures.call(startUpgrade, input, asking);
+    const started = at.peer?.core.procedures.call(startUpgrade, input, context);
     return (await this.#finish(started ?? Promise.reject())).id;
   }
 

@@ -1,4 +1,4 @@
-import { askingOf } from "@pi-controller/pins/testing";
+import { contextOf } from "@pi-controller/pins/testing";
 import { type GpioView, MeshError, type NodeId, reservationRequestSchema } from "@pi-controller/schema";
 import { afterEach, expect, it } from "vitest";
 import { pinsOf } from "../gpio/pin-asker.ts";
@@ -44,7 +44,7 @@ class PinHolder {
 
   #gpio() {
     const peer = mesh.machines.find(({ isRunning }) => isRunning)?.peer;
-    return peer && pinsOf(peer, askingOf());
+    return peer && pinsOf(peer, contextOf());
   }
 }
 

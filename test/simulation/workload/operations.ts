@@ -1,4 +1,4 @@
-import { askingOf } from "@pi-controller/pins/testing";
+import { contextOf } from "@pi-controller/pins/testing";
 import { pick, type Random, randomInteger, shuffle, type Timer } from "@pi-controller/runtime";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
@@ -52,7 +52,7 @@ export class OperationStarts implements Workload {
     const last = this.started.at(-1);
     if (last !== undefined && random.next() < 0.25) {
       // Refused when it has ended, or has not come here yet.
-      operations.cancel(last.id, askingOf()).catch(() => undefined);
+      operations.cancel(last.id, contextOf()).catch(() => undefined);
       return;
     }
     const number = ++this.#count;
@@ -77,7 +77,7 @@ export class OperationStarts implements Workload {
       onFailure: "undo",
     } as const;
     const things = new Map(targets.map((target, index) => [nameOf(index), target] as const));
-    operations.start(plan, askingOf()).then(
+    operations.start(plan, contextOf()).then(
       ({ id }) => this.started.push({ id, by: machine, things }),
       // Nothing was promised.
       () => undefined,

@@ -77,7 +77,7 @@ describe("the client of pins", () => {
   it("hands a key over for what may have to be sent twice", async () => {
     const { client, gpio } = await started();
     await client.gpio.reserve(terms, { idempotencyKey: "my-key-01" });
-    expect(gpio.changes.at(-1)?.asking.idempotencyKey).toBe("my-key-01");
+    expect(gpio.changes.at(-1)?.context.idempotencyKey).toBe("my-key-01");
     await expect(client.gpio.reserve(terms, { idempotencyKey: "short" })).rejects.toMatchObject({
       code: "INVALID_ARGUMENT",
       details: { fields: [{ field: "Idempotency-Key" }] },

@@ -2,7 +2,7 @@ import type { Clock, Logger, Random, Service, Unsubscribe } from "@pi-controller
 import { type Inventory, MeshError, type NodeId } from "@pi-controller/schema";
 import { AccessControl } from "./access/access-control.ts";
 import { accessed, audited } from "./access/access-middleware.ts";
-import { type AskedRequest, askingOf } from "./access/asking.ts";
+import { type AskedRequest, contextOf } from "./access/asking.ts";
 import { AuditTrail } from "./access/audit-trail.ts";
 import { inventoryOf } from "./access/inventory.ts";
 import { createRequestFilter, HttpEdge, limitsOf } from "./http/edge.ts";
@@ -79,7 +79,7 @@ class MemberApi implements Api {
     );
     const { maxStreams, maxStreamsPerAddress, streamHeartbeatMs: heartbeatMs } = limits;
     this.#eventStreams = new EventStreams({ events }, { node });
-    const asking = (request: AskedRequest) => askingOf(request, security);
+    const asking = (request: AskedRequest) => contextOf(request, security);
     this.#streams = new StreamSockets(
       { sources: [this.#eventStreams, ...procedureStreams({ procedures, asking })], clock, logger },
       { maxStreams, maxStreamsPerAddress, heartbeatMs },

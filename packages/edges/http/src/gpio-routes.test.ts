@@ -113,22 +113,22 @@ describe("the routes of pins", () => {
     const api = await startApi();
     const headers = { "idempotency-key": "key-0001", "x-correlation-id": "id-1" };
     await send(api, "PUT", pin, { token: TOKEN, value: { level: "high" } }, headers);
-    const asking = api.gpio.changes[0]?.asking;
-    expect(asking).toMatchObject({
+    const context = api.gpio.changes[0]?.context;
+    expect(context).toMatchObject({
       requester: { userName: "ada", userId: "user-ada0000000000000" },
       correlationId: "id-1",
       idempotencyKey: "key-0001",
     });
-    expect(asking?.timeoutMs).toBeGreaterThan(5_000);
-    expect(asking?.timeoutMs).toBeLessThanOrEqual(8_000);
-    expect(await asking?.evidence("node-b")).toBe("proof-of-ada");
-    expect(await asking?.signIntent("ab".repeat(32), 1_000)).toContain("ab".repeat(32));
+    expect(context?.timeoutMs).toBeGreaterThan(5_000);
+    expect(context?.timeoutMs).toBeLessThanOrEqual(8_000);
+    expect(await context?.evidence("node-b")).toBe("proof-of-ada");
+    expect(await context?.signIntent("ab".repeat(32), 1_000)).toContain("ab".repeat(32));
     // As draft-ietf-httpapi-idempotency-key-header writes it, the same key.
     const quoted = { ...headers, "idempotency-key": '"key-0001"' };
     await send(api, "PUT", pin, { token: TOKEN, value: { level: "high" } }, quoted);
-    expect(api.gpio.changes[1]?.asking.idempotencyKey).toBe("key-0001");
+    expect(api.gpio.changes[1]?.context.idempotencyKey).toBe("key-0001");
     const remove = { verb: "delete", resource: "nodes" } as const;
-    expect(asking?.requester.refusal(remove)).toBeUndefined();
+    expect(context?.requester.refusal(remove)).toBeUndefined();
   });
 
   it("have the owner decide who may, in the namespace that only it knows", async () => {
@@ -171,7 +171,7 @@ describe("the routes of pins", () => {
       return api.fetch(api.url + pin, request);
     };
     expect((await sentSlowly(4_000)).status).toBe(200);
-    expect(api.gpio.changes.map(({ asking }) => asking.timeoutMs)).toEqual([4_000]);
+    expect(api.gpio.changes.map(({ context }) => context.timeoutMs)).toEqual([4_000]);
     const late = await sentSlowly(10_000);
     expect([late.status, await codeOf(late)]).toEqual([504, "DEADLINE_EXCEEDED"]);
     expect(api.gpio.changes).toHaveLength(1);

@@ -1,4 +1,3 @@
-export type { Asking, GpioEvidence, OwnerAsking, Requester } from "./asking.ts";
 export { reservationsCollection, stopsCollection } from "./collections.ts";
 export * from "./mesh/index.ts";
 export type {

@@ -1,3 +1,4 @@
+import type { CallContext } from "@pi-controller/procedures";
 import type {
   BusResult,
   GpioBatch,
@@ -24,7 +25,6 @@ import type {
   Transfer,
 } from "@pi-controller/schema";
 import type * as z from "zod";
-import type { Asking } from "./asking.ts";
 import type { watchPins } from "./contract/index.ts";
 import type { ChangeBatch } from "./owner/reporting/change-feed.ts";
 
@@ -38,29 +38,29 @@ export type ChangeQuery = z.infer<typeof watchPins.input>;
  */
 export interface GpioUseCases {
   /** Of all nodes, from their documents; what is observed is asked of the owners that can be reached. */
-  list(query: GpioQuery, asking: Asking): Promise<GpioPage>;
-  get(id: ReservationId, asking: Asking): Promise<GpioView>;
+  list(query: GpioQuery, context: CallContext): Promise<GpioPage>;
+  get(id: ReservationId, context: CallContext): Promise<GpioView>;
   /** @returns one that is `granted`, or `waiting` */
-  reserve(request: ReservationRequest, asking: Asking): Promise<GpioView>;
+  reserve(request: ReservationRequest, context: CallContext): Promise<GpioView>;
   /** @returns with `pending` set when the owner was away and will see it when it returns */
-  write(id: ReservationId, write: GpioWrite, asking: Asking): Promise<GpioView>;
-  batch(batch: GpioBatch, asking: Asking): Promise<GpioBatchResult>;
-  renew(id: ReservationId, renewal: Renewal, asking: Asking): Promise<Renewed>;
-  transfer(id: ReservationId, transfer: Transfer, asking: Asking): Promise<GpioView>;
-  release(id: ReservationId, options: ReleaseQuery, asking: Asking): Promise<void>;
-  i2c(id: ReservationId, transaction: I2cTransaction, asking: Asking): Promise<BusResult>;
-  spi(id: ReservationId, transaction: SpiTransaction, asking: Asking): Promise<BusResult>;
-  scan(node: NodeId, bus: number, asking: Asking): Promise<I2cScan>;
-  node(node: NodeId, asking: Asking): Promise<NodeGpio>;
-  stops(asking: Asking): StopList;
+  write(id: ReservationId, write: GpioWrite, context: CallContext): Promise<GpioView>;
+  batch(batch: GpioBatch, context: CallContext): Promise<GpioBatchResult>;
+  renew(id: ReservationId, renewal: Renewal, context: CallContext): Promise<Renewed>;
+  transfer(id: ReservationId, transfer: Transfer, context: CallContext): Promise<GpioView>;
+  release(id: ReservationId, options: ReleaseQuery, context: CallContext): Promise<void>;
+  i2c(id: ReservationId, transaction: I2cTransaction, context: CallContext): Promise<BusResult>;
+  spi(id: ReservationId, transaction: SpiTransaction, context: CallContext): Promise<BusResult>;
+  scan(node: NodeId, bus: number, context: CallContext): Promise<I2cScan>;
+  node(node: NodeId, context: CallContext): Promise<NodeGpio>;
+  stops(context: CallContext): StopList;
   /** @param node null: all nodes */
-  stop(node: NodeId | null, request: StopRequest, asking: Asking): Promise<StopList>;
-  clear(node: NodeId | null, asking: Asking): Promise<StopList>;
-  quotas(asking: Asking): readonly GpioQuotaView[];
-  setQuota(quota: GpioQuota, asking: Asking): Promise<GpioQuotaView>;
-  removeQuota(namespace: string, asking: Asking): Promise<void>;
-  policy(asking: Asking): GpioPolicy;
-  setPolicy(policy: GpioPolicy, asking: Asking): Promise<GpioPolicy>;
+  stop(node: NodeId | null, request: StopRequest, context: CallContext): Promise<StopList>;
+  clear(node: NodeId | null, context: CallContext): Promise<StopList>;
+  quotas(context: CallContext): readonly GpioQuotaView[];
+  setQuota(quota: GpioQuota, context: CallContext): Promise<GpioQuotaView>;
+  removeQuota(namespace: string, context: CallContext): Promise<void>;
+  policy(context: CallContext): GpioPolicy;
+  setPolicy(policy: GpioPolicy, context: CallContext): Promise<GpioPolicy>;
   /** What happens at this node's pins, as far as it was asked for and the requester may watch it: see `watchPins`. */
-  watch(query: ChangeQuery, asking: Asking): Promise<ChangeBatch>;
+  watch(query: ChangeQuery, context: CallContext): Promise<ChangeBatch>;
 }

@@ -31,7 +31,7 @@ const headerSchema = z.object({ "Idempotency-Key": idempotencyKeySchema });
  *
  * @throws MeshError INVALID_ARGUMENT naming `Idempotency-Key`; DEADLINE_EXCEEDED when the request itself took too long to come
  */
-export function askingOf(
+export function contextOf(
   { acting, arrival, caller, idempotencyKey, elapsedMs }: AskedRequest,
   { authorize, evidence, intents }: Security,
 ): CallContext {

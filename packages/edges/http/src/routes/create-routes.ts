@@ -4,7 +4,7 @@ import type { Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { Health } from "@pi-controller/schema";
-import { type AskedRequest, askingOf } from "../access/asking.ts";
+import { type AskedRequest, contextOf } from "../access/asking.ts";
 import { cookieNames } from "../access/cookies.ts";
 import type { PeerProtocol } from "../access/inventory.ts";
 import type { EventReader } from "../event-reader.ts";
@@ -47,7 +47,7 @@ export function createRoutes(
   options: { readonly version: string; readonly metricsText: () => string },
 ): readonly Route[] {
   const { health, security, procedures } = components;
-  const asking = (request: AskedRequest) => askingOf(request, security);
+  const asking = (request: AskedRequest) => contextOf(request, security);
   const { authorize } = security;
   let document: unknown;
   const openApi = () => {

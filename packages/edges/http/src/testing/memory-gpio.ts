@@ -1,5 +1,5 @@
-import type { Asking, GpioUseCases } from "@pi-controller/pins";
-import type { StreamReader } from "@pi-controller/procedures";
+import type { GpioUseCases } from "@pi-controller/pins";
+import type { CallContext, StreamReader } from "@pi-controller/procedures";
 import {
   type Access,
   type GpioChange,
@@ -17,7 +17,7 @@ import { nodeId } from "./samples.ts";
 
 /** Somebody who follows the changes of a node. */
 export interface MemoryFollower extends StreamReader<GpioChange> {
-  readonly asking: Asking;
+  readonly context: CallContext;
   closed: boolean;
 }
 
@@ -31,7 +31,7 @@ export class MemoryGpio implements GpioUseCases {
   #policy: GpioPolicy = policy;
   #stops: StopList = { mesh: [], nodes: [], unconfirmed: [] };
   /** Names of what was called that can change something, with whom for. */
-  readonly changes: { readonly name: string; readonly asking: Asking; readonly input: unknown }[] = [];
+  readonly changes: { readonly name: string; readonly context: CallContext; readonly input: unknown }[] = [];
   readonly followers: MemoryFollower[] = [];
 
   constructor() {
@@ -54,17 +54,17 @@ export class MemoryGpio implements GpioUseCases {
     };
   }
 
-  async get(id: string, asking: Asking) {
+  async get(id: string, context: CallContext) {
     const view = this.#reservations.get(id);
     if (view === undefined) throw new MeshError("NOT_FOUND", `There is no reservation ${id}`);
-    demand(asking, { verb: "get", resource: "gpio", namespace: view.namespace, name: id });
+    demand(context, { verb: "get", resource: "gpio", namespace: view.namespace, name: id });
     return view;
   }
 
-  async reserve(request: ReservationRequest, asking: Asking) {
+  async reserve(request: ReservationRequest, context: CallContext) {
     const { node, waitMs, preempt: _preempt, keep = request.ttlMs === null, ...terms } = request;
-    demand(asking, { verb: "create", resource: "gpio", namespace: request.namespace });
-    this.#change("reserve", asking, request);
+    demand(context, { verb: "create", resource: "gpio", namespace: request.namespace });
+    this.#change("reserve", context, request);
     this.#reach(node);
     const holder = [...this.#reservations.values()].find(
       (each) => each.node === node && each.resource === request.resource,
@@ -73,7 +73,7 @@ export class MemoryGpio implements GpioUseCases {
       throw new MeshError("ALREADY_EXISTS", `${holder.holder.userName} holds ${holder.resource}`);
     }
     const granted = gpioView(3 + this.#reservations.size);
-    const { userName, userId } = asking.requester;
+    const { userName, userId } = context.requester;
     const common = { ...granted, ...terms, node, keep, holder: { userName, userId } };
     const view: GpioView =
       holder === undefined
@@ -83,20 +83,20 @@ export class MemoryGpio implements GpioUseCases {
     return view;
   }
 
-  async write(...[id, { token, value, applyWithinMs }, asking]: Parameters<GpioUseCases["write"]>) {
-    const view = await this.#held("write", id, token, asking, value);
+  async write(...[id, { token, value, applyWithinMs }, context]: Parameters<GpioUseCases["write"]>) {
+    const view = await this.#held("write", id, token, context, value);
     if (view.node !== nodeId(9)) return view;
     if (applyWithinMs === undefined) this.#reach(view.node);
     const time = "2026-11-21T10:00:00.000Z";
     return { ...view, pending: { token, value, writtenAt: time, applyBefore: time } };
   }
 
-  async batch(...[{ writes }, asking]: Parameters<GpioUseCases["batch"]>) {
-    this.#change("batch", asking, writes);
+  async batch(...[{ writes }, context]: Parameters<GpioUseCases["batch"]>) {
+    this.#change("batch", context, writes);
     const results = writes.map(({ id }) => {
       const view = this.#reservations.get(id);
       const { namespace = "default" } = view ?? {};
-      const detail = asking.requester.refusal({ verb: "update", resource: "gpio", namespace, name: id });
+      const detail = context.requester.refusal({ verb: "update", resource: "gpio", namespace, name: id });
       if (detail !== undefined) {
         return { id, ok: false, observed: null, error: { code: "PERMISSION_DENIED", detail } };
       }
@@ -107,36 +107,36 @@ export class MemoryGpio implements GpioUseCases {
     return { results };
   }
 
-  async renew(...[id, { token }, asking]: Parameters<GpioUseCases["renew"]>) {
-    await this.#held("renew", id, token, asking);
+  async renew(...[id, { token }, context]: Parameters<GpioUseCases["renew"]>) {
+    await this.#held("renew", id, token, context);
     return { id, token, remainingMs: 60_000 };
   }
 
-  async transfer(...[id, { token, to }, asking]: Parameters<GpioUseCases["transfer"]>) {
-    const view = await this.#held("transfer", id, token, asking);
+  async transfer(...[id, { token, to }, context]: Parameters<GpioUseCases["transfer"]>) {
+    const view = await this.#held("transfer", id, token, context);
     return { ...view, token: "3.18", holder: { userName: to, userId: null } };
   }
 
-  async release(...[id, options, asking]: Parameters<GpioUseCases["release"]>) {
+  async release(...[id, options, context]: Parameters<GpioUseCases["release"]>) {
     const verb = options.force === "true" ? "revoke" : "delete";
     const { namespace = "default" } = this.#reservations.get(id) ?? {};
-    demand(asking, { verb, resource: "gpio", namespace, name: id });
-    this.#change("release", asking, { id, ...options });
+    demand(context, { verb, resource: "gpio", namespace, name: id });
+    this.#change("release", context, { id, ...options });
     this.#reservations.delete(id);
   }
 
-  async i2c(...[id, { token, operations }, asking]: Parameters<GpioUseCases["i2c"]>) {
-    await this.#held("i2c", id, token, asking);
+  async i2c(...[id, { token, operations }, context]: Parameters<GpioUseCases["i2c"]>) {
+    await this.#held("i2c", id, token, context);
     return { results: operations.map(({ op }) => (op.startsWith("read") ? [0x42] : null)) };
   }
 
-  async spi(...[id, { token, transfers }, asking]: Parameters<GpioUseCases["spi"]>) {
-    await this.#held("spi", id, token, asking);
+  async spi(...[id, { token, transfers }, context]: Parameters<GpioUseCases["spi"]>) {
+    await this.#held("spi", id, token, context);
     return { results: transfers.map(({ bytes }) => bytes) };
   }
 
-  async scan(node: NodeId, bus: number, asking: Asking) {
-    this.#change("scan", asking, { node, bus });
+  async scan(node: NodeId, bus: number, context: CallContext) {
+    this.#change("scan", context, { node, bus });
     this.#reach(node);
     return { node, bus, addresses: [0x48], asOf: "2026-11-21T10:00:00.000Z" };
   }
@@ -150,8 +150,8 @@ export class MemoryGpio implements GpioUseCases {
     return this.#stops;
   }
 
-  async stop(...[node, request, asking]: Parameters<GpioUseCases["stop"]>) {
-    this.#change("stop", asking, { node, ...request });
+  async stop(...[node, request, context]: Parameters<GpioUseCases["stop"]>) {
+    this.#change("stop", context, { node, ...request });
     const stop = { ...emergencyStop(1), reason: request.reason };
     this.#stops =
       node === null
@@ -160,8 +160,8 @@ export class MemoryGpio implements GpioUseCases {
     return this.#stops;
   }
 
-  async clear(...[node, asking]: Parameters<GpioUseCases["clear"]>) {
-    this.#change("clear", asking, { node });
+  async clear(...[node, context]: Parameters<GpioUseCases["clear"]>) {
+    this.#change("clear", context, { node });
     this.#stops = { ...this.#stops, ...(node === null ? { mesh: [] } : { nodes: [] }), unconfirmed: [] };
     return this.#stops;
   }
@@ -170,15 +170,15 @@ export class MemoryGpio implements GpioUseCases {
     return [...this.#quotas.values()];
   }
 
-  async setQuota(...[quota, asking]: Parameters<GpioUseCases["setQuota"]>) {
-    this.#change("setQuota", asking, quota);
+  async setQuota(...[quota, context]: Parameters<GpioUseCases["setQuota"]>) {
+    this.#change("setQuota", context, quota);
     const view = { ...quotaView(quota.namespace), ...quota };
     this.#quotas.set(quota.namespace, view);
     return view;
   }
 
-  async removeQuota(namespace: string, asking: Asking) {
-    this.#change("removeQuota", asking, { namespace });
+  async removeQuota(namespace: string, context: CallContext) {
+    this.#change("removeQuota", context, { namespace });
     if (!this.#quotas.delete(namespace)) throw new MeshError("NOT_FOUND", `${namespace} has no quota`);
   }
 
@@ -186,8 +186,8 @@ export class MemoryGpio implements GpioUseCases {
     return this.#policy;
   }
 
-  async setPolicy(...[given, asking]: Parameters<GpioUseCases["setPolicy"]>) {
-    this.#change("setPolicy", asking, given);
+  async setPolicy(...[given, context]: Parameters<GpioUseCases["setPolicy"]>) {
+    this.#change("setPolicy", context, given);
     this.#policy = given;
     return given;
   }
@@ -197,9 +197,14 @@ export class MemoryGpio implements GpioUseCases {
   }
 
   /** Instead of `Procedures.follow`: the test says what happens. */
-  follow(_: unknown, query: { readonly node?: NodeId }, asking: Asking, reader: StreamReader<GpioChange>) {
+  follow(
+    _: unknown,
+    query: { readonly node?: NodeId },
+    context: CallContext,
+    reader: StreamReader<GpioChange>,
+  ) {
     this.#reach(query.node ?? nodeId(0));
-    const follower: MemoryFollower = { ...reader, asking, closed: false };
+    const follower: MemoryFollower = { ...reader, context, closed: false };
     this.followers.push(follower);
     reader.tell({ kind: "hello", node: query.node ?? nodeId(0) });
     return {
@@ -209,15 +214,21 @@ export class MemoryGpio implements GpioUseCases {
     };
   }
 
-  async #held(name: string, id: string, token: string, asking: Asking, input?: unknown): Promise<GpioView> {
-    const view = await this.get(id, asking);
-    this.#change(name, asking, input ?? { id, token });
+  async #held(
+    name: string,
+    id: string,
+    token: string,
+    context: CallContext,
+    input?: unknown,
+  ): Promise<GpioView> {
+    const view = await this.get(id, context);
+    this.#change(name, context, input ?? { id, token });
     if (token !== TOKEN) throw new MeshError("ABORTED", `The token ${token} is not that of the grant`);
     return view;
   }
 
-  #change(name: string, asking: Asking, input: unknown): void {
-    this.changes.push({ name, asking, input });
+  #change(name: string, context: CallContext, input: unknown): void {
+    this.changes.push({ name, context, input });
   }
 
   #reach(node: NodeId): void {
@@ -226,7 +237,7 @@ export class MemoryGpio implements GpioUseCases {
   }
 }
 
-function demand({ requester }: Asking, access: Access): void {
+function demand({ requester }: CallContext, access: Access): void {
   const reason = requester.refusal(access);
   if (reason !== undefined) throw new MeshError("PERMISSION_DENIED", reason);
 }

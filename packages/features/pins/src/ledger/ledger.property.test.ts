@@ -65,10 +65,10 @@ function live(steps: readonly Step[]): void {
     const before = owner.ledger;
     const textBefore = JSON.stringify([...before.entries]);
     take(owner, one);
-    for (const asking of owner.asked.slice(seen.asked)) {
-      checkMethod(asking);
-      checkDecision(asking, owner);
-      if (asking.decision.kind === "refuse") expect(owner.ledger).toBe(before);
+    for (const context of owner.asked.slice(seen.asked)) {
+      checkMethod(context);
+      checkDecision(context, owner);
+      if (context.decision.kind === "refuse") expect(owner.ledger).toBe(before);
     }
     owner.settle();
     expect(JSON.stringify([...before.entries]), "a decision changed what it looked at").toBe(textBefore);

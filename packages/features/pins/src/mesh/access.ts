@@ -1,5 +1,5 @@
+import type { Requester } from "@pi-controller/procedures";
 import { type Access } from "@pi-controller/schema";
-import type { Requester } from "../asking.ts";
 
 /** Answers once for each namespace: a list has many reservations of few tenants. */
 export function mayIn(

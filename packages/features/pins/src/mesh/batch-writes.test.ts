@@ -1,7 +1,7 @@
 import type { Procedures } from "@pi-controller/procedures";
 import { gpioBatchSchema, MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
-import { askingOf } from "../testing/test-users.ts";
+import { contextOf } from "../testing/test-users.ts";
 import { writeBatch } from "./batch-writes.ts";
 
 const IDS = ["1793e91c-01KDVDNA00ZY8KQDZEF4C74F2C", "2793e91c-01KDVDNA00ZY8KQDZEF4C74F2C"] as const;
@@ -21,8 +21,8 @@ it("tells what was written when another node never answers, in the time of whoev
   const procedures = { call } as unknown as Procedures;
   const router = { ownerOf: (id: string) => id };
   const writes = IDS.map((id) => ({ id, token: "1.1", value: { level: "high" } }));
-  const asking = askingOf("ada", { timeoutMs: 2_000 });
-  expect(await writeBatch({ procedures, router }, gpioBatchSchema.parse({ writes }), asking)).toEqual({
+  const context = contextOf("ada", { timeoutMs: 2_000 });
+  expect(await writeBatch({ procedures, router }, gpioBatchSchema.parse({ writes }), context)).toEqual({
     results: [
       { id: IDS[0], ok: true, observed: OBSERVED, error: null },
       { id: IDS[1], ok: false, observed: null, error: { code: "DEADLINE_EXCEEDED", detail: "It is late" } },

@@ -1,4 +1,4 @@
-import type { Procedures } from "@pi-controller/procedures";
+import type { CallContext, Procedures } from "@pi-controller/procedures";
 import {
   type GpioBatch,
   type GpioBatchResult,
@@ -6,11 +6,10 @@ import {
   type NodeId,
   type ReservationId,
 } from "@pi-controller/schema";
-import type { Asking } from "../asking.ts";
 import type { PinWrite, WriteResult } from "../owner/pin-owner.ts";
-import { withTimeout } from "./narrowed-asking.ts";
 import type { NodeRouter } from "./node-router.ts";
 import { pinOwner } from "./owner-procedures.ts";
+import { withTimeout } from "./time-left.ts";
 
 /** What one node takes of the time: whoever asks still hears what became of the other nodes' pins. */
 const TIME_FRACTION = 0.9;
@@ -26,7 +25,7 @@ export async function writeBatch(
     router,
   }: { readonly procedures: Pick<Procedures, "call">; readonly router: Pick<NodeRouter, "ownerOf"> },
   { writes }: GpioBatch,
-  asking: Asking,
+  context: CallContext,
 ): Promise<GpioBatchResult> {
   const results: (WriteResult | undefined)[] = writes.map(() => undefined);
   const groups = new Map<NodeId, { readonly index: number; readonly write: PinWrite }[]>();
@@ -38,7 +37,7 @@ export async function writeBatch(
       results[index] = failed(write.id, error);
     }
   }
-  const brief = withTimeout(asking, asking.timeoutMs * TIME_FRACTION);
+  const brief = withTimeout(context, context.timeoutMs * TIME_FRACTION);
   const run = async (
     node: NodeId,
     group: readonly { readonly index: number; readonly write: PinWrite }[],

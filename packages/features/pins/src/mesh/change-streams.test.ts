@@ -2,7 +2,7 @@ import { type GpioStreamMessage, type GpioView, reservationRequestSchema } from 
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { watchPins } from "../contract/index.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
-import { askingOf } from "../testing/test-users.ts";
+import { contextOf } from "../testing/test-users.ts";
 
 const PINS = [5, 6, 12, 13, 16, 17, 22, 23];
 const SQUARE_HZ = 62.5;
@@ -19,7 +19,7 @@ beforeEach(async () => {
     const mode = { kind: "input", edges: "both" };
     const request = { node: nodeIdOf(1), resource: `GPIO${pin}`, mode, ttlMs: null };
     const asked = reservationRequestSchema.parse({ ...request, namespace: pin === 5 ? "plant" : "home" });
-    buttons.push(await mesh.finish(mesh.peer(0).gpio.reserve(asked, askingOf())));
+    buttons.push(await mesh.finish(mesh.peer(0).gpio.reserve(asked, contextOf())));
   }
 });
 afterEach(async () => {
@@ -29,7 +29,7 @@ afterEach(async () => {
 
 function follow(at: number, query: object = { node: nodeIdOf(1) }, name = "mona") {
   const messages: GpioStreamMessage[] = [];
-  const stream = mesh.peer(at).procedures.follow(watchPins, query, askingOf(name), {
+  const stream = mesh.peer(at).procedures.follow(watchPins, query, contextOf(name), {
     tell: (message) => messages.push(message as GpioStreamMessage) > 0,
     ready: () => () => undefined,
   });

@@ -5,7 +5,7 @@ import type * as z from "zod";
 import { watchPins } from "../contract/index.ts";
 import { reservationIdOf } from "../reservation-id.ts";
 import { exchangeFixture, OWNER, refusalOf, ULID } from "../testing/exchange.fixture.ts";
-import { askingOf } from "../testing/test-users.ts";
+import { contextOf } from "../testing/test-users.ts";
 
 const id = reservationIdOf(OWNER, ULID);
 const CHANGES_METHOD = "gpio.changes";
@@ -30,9 +30,9 @@ function changeOf(given: Partial<GpioChange> = {}): GpioChange {
 
 async function fixture() {
   const made = await exchangeFixture();
-  const poll = (given: Given = {}, asking = askingOf()) => {
+  const poll = (given: Given = {}, context = contextOf()) => {
     const input = { node: OWNER, cursor: made.feed.cursor(), limit: 100, ...given };
-    return made.procedures.call(watchPins, input, asking);
+    return made.procedures.call(watchPins, input, context);
   };
   return { ...made, poll };
 }
@@ -104,7 +104,7 @@ describe("waiting for changes of another node", () => {
       };
     };
     const reader = new AbortController();
-    const polling = refusalOf(poll({}, askingOf("ada", { signal: reader.signal })));
+    const polling = refusalOf(poll({}, contextOf("ada", { signal: reader.signal })));
     await clock.advance(100);
     expect(readers).toBe(1);
     reader.abort(new Error("enough"));
@@ -120,7 +120,7 @@ describe("waiting for changes of another node", () => {
     feed.add(changeOf({ namespace: "home", gpio: 2 }));
     feed.add(changeOf({ namespace: null, reservation: null, gpio: 3 }));
     const gpios = async (name: string, filter: Given = {}) => {
-      const { changes } = await finish(poll({ cursor, waitMs: 0, ...filter }, askingOf(name)));
+      const { changes } = await finish(poll({ cursor, waitMs: 0, ...filter }, contextOf(name)));
       return changes.map(({ gpio }) => gpio);
     };
     expect(await gpios("mona")).toEqual([1, 2, 3]);
@@ -129,7 +129,7 @@ describe("waiting for changes of another node", () => {
     expect(await gpios("mona", { id })).toEqual([1, 2]);
     expect(await finish(refusalOf(gpios("nemo")))).toContain("PERMISSION_DENIED");
     expect(await finish(refusalOf(gpios("tom", { namespace: "home" })))).toContain("PERMISSION_DENIED");
-    const liar = askingOf("ada", { evidence: async () => "a lie" });
+    const liar = contextOf("ada", { evidence: async () => "a lie" });
     expect(await finish(refusalOf(poll({}, liar)))).toContain("PERMISSION_DENIED");
   });
 

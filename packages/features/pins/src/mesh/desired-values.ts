@@ -1,3 +1,4 @@
+import type { CallContext } from "@pi-controller/procedures";
 import { type Clock, RateLimiter } from "@pi-controller/runtime";
 import {
   type DesiredRecord,
@@ -8,7 +9,6 @@ import {
   type ReservationId,
   type ReservationRecord,
 } from "@pi-controller/schema";
-import type { Asking } from "../asking.ts";
 import { desiredCollection, reservationsCollection } from "../collections.ts";
 import { desiredDigest } from "../owner/writing/desired-digest.ts";
 import { demandRight, isHolder } from "../owner/writing/guard.ts";
@@ -67,21 +67,21 @@ export class DesiredValues {
    *
    * @returns the reservation as its owner wrote it down
    * @throws MeshError NOT_FOUND, PERMISSION_DENIED, ABORTED (another token), FAILED_PRECONDITION (nothing to drive),
-   *   RESOURCE_EXHAUSTED (too many in a short time), and as `Asking.signIntent`
+   *   RESOURCE_EXHAUSTED (too many in a short time), and as `CallContext.signIntent`
    */
   async leave(
     id: ReservationId,
     node: NodeId,
     { token, value }: GpioWrite,
     applyWithinMs: number,
-    asking: Asking,
+    context: CallContext,
   ): Promise<ReservationRecord> {
     const { documents, now, clock } = this.#components;
     const record = documents.node(node).collection(reservationsCollection).get(id);
     if (record === undefined) {
       throw new MeshError("NOT_FOUND", "The node is unreachable, and the reservation is not known here");
     }
-    const { requester } = asking;
+    const { requester } = context;
     demandRight(requester, "update", record.namespace, id);
     if (!isHolder({ record }, requester)) {
       throw new MeshError("PERMISSION_DENIED", `The pin is reserved by ${record.holder.userName}`);
@@ -107,7 +107,7 @@ export class DesiredValues {
     const digest = desiredDigest({ id, node, token, value, writtenAt, applyBefore });
     const aheadByMs = Math.max(nowMs - now(), 0);
     const validForMs = Math.min(applyWithinMs + aheadByMs + SIGNED_LONGER_MS, MOST_SIGNED_MS);
-    const signature = await asking.signIntent(digest, validForMs);
+    const signature = await context.signIntent(digest, validForMs);
     const desired: DesiredRecord = {
       id,
       node,

@@ -45,44 +45,44 @@ export function gpioUseCases(components: GpioUseCaseComponents): GpioUseCases {
   const settings = new LimitSettings({ ...components, views });
   const descriptions = new NodeDescriptions({ ...components, views });
   return {
-    list: (query, asking) => views.list(query, asking),
-    get: (id, asking) => views.get(id, asking),
-    async reserve({ node, ...request }, asking) {
-      return views.ofOwner(node, await procedures.call(pinOwner.reserve, { node, request }, asking));
+    list: (query, context) => views.list(query, context),
+    get: (id, context) => views.get(id, context),
+    async reserve({ node, ...request }, context) {
+      return views.ofOwner(node, await procedures.call(pinOwner.reserve, { node, request }, context));
     },
-    write: (id, write, asking) =>
-      writePin({ clock, desired, nodes, procedures, router, views }, id, write, asking),
-    batch: (batch, asking) => writeBatch({ procedures, router }, batch, asking),
-    async renew(id, renewal, asking) {
-      return procedures.call(pinOwner.renew, { node: router.ownerOf(id), id, renewal }, asking);
+    write: (id, write, context) =>
+      writePin({ clock, desired, nodes, procedures, router, views }, id, write, context),
+    batch: (batch, context) => writeBatch({ procedures, router }, batch, context),
+    async renew(id, renewal, context) {
+      return procedures.call(pinOwner.renew, { node: router.ownerOf(id), id, renewal }, context);
     },
-    async transfer(id, transfer, asking) {
+    async transfer(id, transfer, context) {
       const node = router.ownerOf(id);
-      return views.ofOwner(node, await procedures.call(pinOwner.transfer, { node, id, transfer }, asking));
+      return views.ofOwner(node, await procedures.call(pinOwner.transfer, { node, id, transfer }, context));
     },
-    async release(id, { token = null, force }, asking) {
+    async release(id, { token = null, force }, context) {
       const release = { node: router.ownerOf(id), id, token, force: force === "true" };
-      await procedures.call(pinOwner.release, release, asking);
+      await procedures.call(pinOwner.release, release, context);
     },
-    async i2c(id, transaction, asking) {
-      return procedures.call(pinOwner.i2c, { node: router.ownerOf(id), id, transaction }, asking);
+    async i2c(id, transaction, context) {
+      return procedures.call(pinOwner.i2c, { node: router.ownerOf(id), id, transaction }, context);
     },
-    async spi(id, transaction, asking) {
-      return procedures.call(pinOwner.spi, { node: router.ownerOf(id), id, transaction }, asking);
+    async spi(id, transaction, context) {
+      return procedures.call(pinOwner.spi, { node: router.ownerOf(id), id, transaction }, context);
     },
-    async scan(node, bus, asking) {
-      const addresses = await procedures.call(pinOwner.scan, { node, bus }, asking);
+    async scan(node, bus, context) {
+      const addresses = await procedures.call(pinOwner.scan, { node, bus }, context);
       return { node, bus, addresses: [...addresses], asOf: new Date(clock.now()).toISOString() };
     },
-    node: (node, asking) => descriptions.of(node, asking),
-    stops: (asking) => stops.list(asking),
-    stop: (node, request, asking) => stops.stop(node, request, asking),
-    clear: (node, asking) => stops.clear(node, asking),
-    quotas: (asking) => settings.quotas(asking),
-    setQuota: (quota, asking) => settings.setQuota(quota, asking),
-    removeQuota: (namespace, asking) => settings.removeQuota(namespace, asking),
-    policy: (asking) => settings.policy(asking),
-    setPolicy: (policy, asking) => settings.setPolicy(policy, asking),
+    node: (node, context) => descriptions.of(node, context),
+    stops: (context) => stops.list(context),
+    stop: (node, request, context) => stops.stop(node, request, context),
+    clear: (node, context) => stops.clear(node, context),
+    quotas: (context) => settings.quotas(context),
+    setQuota: (quota, context) => settings.setQuota(quota, context),
+    removeQuota: (namespace, context) => settings.removeQuota(namespace, context),
+    policy: (context) => settings.policy(context),
+    setPolicy: (policy, context) => settings.setPolicy(policy, context),
     watch: (query, { requester, signal }) =>
       pollFeed(feed, query, wantedChanges(query, requester), { clock, signal }),
   };

@@ -7,7 +7,7 @@ import { desiredCollection, reservationsCollection, stopsCollection } from "../c
 import { ownerPrefix, reservationIdOf } from "../reservation-id.ts";
 import { exchangeFixture, OWNER, recordOf, refusalOf, ULID } from "../testing/exchange.fixture.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
-import { askingOf } from "../testing/test-users.ts";
+import { contextOf } from "../testing/test-users.ts";
 import { gpioUseCases } from "./gpio-use-cases.ts";
 import { NodeRouter } from "./node-router.ts";
 
@@ -29,7 +29,7 @@ async function begin(): Promise<{
   mesh = started;
   const request = { node: nodeIdOf(1), resource: "GPIO18", mode: { kind: "output" }, ttlMs: null };
   const parsed = reservationRequestSchema.parse({ ...request, keep: false });
-  const pump = await started.finish(started.peer(0).gpio.reserve(parsed, askingOf()));
+  const pump = await started.finish(started.peer(0).gpio.reserve(parsed, contextOf()));
   if (pump.token === null) throw new Error("expected a grant");
   await started.run(1_000);
   return { mesh: started, pump, token: pump.token };
@@ -44,8 +44,8 @@ describe("a hostile member", () => {
     await mesh.finish(forged.put("under-a-key", { ...stop, id: "of-another-name" }));
     await mesh.run(2_000);
     const { gpio } = mesh.peer(0);
-    expect(gpio.stops(askingOf()).mesh).toEqual([]);
-    expect(await mesh.finish(refusalOf(gpio.write(pump.id, { token, value: high }, askingOf())))).toBe(
+    expect(gpio.stops(contextOf()).mesh).toEqual([]);
+    expect(await mesh.finish(refusalOf(gpio.write(pump.id, { token, value: high }, contextOf())))).toBe(
       "done",
     );
   });
@@ -64,9 +64,9 @@ describe("a hostile member", () => {
     await mesh.finish(mesh.peer(2).documents.mesh.collection(desiredCollection).put(pump.id, left));
     const { gpio, documents } = mesh.peer(0);
     await mesh.until(() => documents.mesh.collection(desiredCollection).get(pump.id) !== undefined);
-    const written = await mesh.finish(gpio.write(pump.id, { token, value: high }, askingOf()));
+    const written = await mesh.finish(gpio.write(pump.id, { token, value: high }, contextOf()));
     expect(written.pending).toBeNull();
-    expect((await mesh.finish(gpio.get(pump.id, askingOf()))).pending).toBeNull();
+    expect((await mesh.finish(gpio.get(pump.id, contextOf()))).pending).toBeNull();
   });
 
   it("that hashes to another node's prefix gets nothing that is meant for that one's pins", () => {
@@ -108,7 +108,7 @@ describe("a hostile member", () => {
     const { gpio, documents } = mesh.peer(0);
     const ofHostile = documents.node(nodeIdOf(2)).collection(reservationsCollection);
     await mesh.until(() => ofHostile.get(copy.id) !== undefined);
-    const { items } = await mesh.finish(gpio.list({ limit: 100 }, askingOf()));
+    const { items } = await mesh.finish(gpio.list({ limit: 100 }, contextOf()));
     expect(items.map(({ node, resource }) => [node, resource])).toEqual([[nodeIdOf(1), "GPIO18"]]);
   });
 });
@@ -143,7 +143,7 @@ describe("values that are left for an owner that is away", () => {
       logger: silentLogger,
     });
     const write = { token: "1.1", value: { level: "low" } } as const;
-    expect((await mesh.finish(gpio.write(id, write, askingOf()))).pending).toBeNull();
+    expect((await mesh.finish(gpio.write(id, write, contextOf()))).pending).toBeNull();
     expect(desired.get(id)).toBeUndefined();
   });
 
@@ -155,13 +155,13 @@ describe("values that are left for an owner that is away", () => {
     const answers: string[] = [];
     for (let index = 0; index < 22; index++) {
       const value = { level: index % 2 === 0 ? "high" : "low" } as const;
-      const work = gpio.write(pump.id, { token, value, applyWithinMs: 600_000 }, askingOf());
+      const work = gpio.write(pump.id, { token, value, applyWithinMs: 600_000 }, contextOf());
       answers.push(await mesh.finish(refusalOf(work)));
     }
     expect(answers.slice(0, 20).every((answer) => answer === "done")).toBe(true);
     expect(answers.at(-1)).toContain("RESOURCE_EXHAUSTED");
     await mesh.run(60_000);
-    const again = gpio.write(pump.id, { token, value: high, applyWithinMs: 600_000 }, askingOf());
+    const again = gpio.write(pump.id, { token, value: high, applyWithinMs: 600_000 }, contextOf());
     expect(await mesh.finish(refusalOf(again))).toBe("done");
   });
 });

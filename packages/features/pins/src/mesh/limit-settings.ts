@@ -1,6 +1,6 @@
+import type { CallContext } from "@pi-controller/procedures";
 import { demand, type MeshNodes } from "@pi-controller/procedures";
 import { type GpioPolicy, type GpioQuota, type GpioQuotaView, MeshError } from "@pi-controller/schema";
-import type { Asking } from "../asking.ts";
 import { usageOf } from "../ledger/usage.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
 import { mayIn } from "./access.ts";
@@ -21,7 +21,7 @@ export class LimitSettings {
   }
 
   /** As `GpioUseCases.quotas`: those that the requester may see. */
-  quotas({ requester }: Asking): readonly GpioQuotaView[] {
+  quotas({ requester }: CallContext): readonly GpioQuotaView[] {
     const access = { verb: "list", resource: "gpio-quotas" } as const;
     demand(requester, { ...access, namespace: { any: true } });
     const isShown = mayIn(requester, access);
@@ -32,32 +32,32 @@ export class LimitSettings {
    * As `GpioUseCases.setQuota`. What is held already stays held. It takes a right to quotas as such: whoever may do
    * everything in a namespace must not be able to lift its limit.
    */
-  async setQuota(quota: GpioQuota, asking: Asking): Promise<GpioQuotaView> {
-    demand(asking.requester, { verb: "create", resource: "gpio-quotas" });
-    await this.#components.settings.setQuota(quota.namespace, quota, asking);
+  async setQuota(quota: GpioQuota, context: CallContext): Promise<GpioQuotaView> {
+    demand(context.requester, { verb: "create", resource: "gpio-quotas" });
+    await this.#components.settings.setQuota(quota.namespace, quota, context);
     const [view] = this.#views([quota]);
     if (view === undefined) throw new MeshError("INTERNAL", "A quota has no view");
     return view;
   }
 
   /** As `GpioUseCases.removeQuota`. @throws MeshError NOT_FOUND */
-  async removeQuota(namespace: string, asking: Asking): Promise<void> {
-    demand(asking.requester, { verb: "delete", resource: "gpio-quotas" });
+  async removeQuota(namespace: string, context: CallContext): Promise<void> {
+    demand(context.requester, { verb: "delete", resource: "gpio-quotas" });
     const { settings } = this.#components;
     if (settings.quotaOf(namespace) === undefined) {
       throw new MeshError("NOT_FOUND", `Namespace ${namespace} has no quota`);
     }
-    await settings.setQuota(namespace, null, asking);
+    await settings.setQuota(namespace, null, context);
   }
 
-  policy({ requester }: Asking): GpioPolicy {
+  policy({ requester }: CallContext): GpioPolicy {
     demand(requester, { verb: "get", resource: "gpio-policy" });
     return this.#components.settings.policy();
   }
 
-  async setPolicy(policy: GpioPolicy, asking: Asking): Promise<GpioPolicy> {
-    demand(asking.requester, { verb: "update", resource: "gpio-policy" });
-    await this.#components.settings.setPolicy(policy, asking);
+  async setPolicy(policy: GpioPolicy, context: CallContext): Promise<GpioPolicy> {
+    demand(context.requester, { verb: "update", resource: "gpio-policy" });
+    await this.#components.settings.setPolicy(policy, context);
     return policy;
   }
 

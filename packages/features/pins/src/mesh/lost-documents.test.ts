@@ -1,7 +1,7 @@
 import { reservationRequestSchema } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
-import { askingOf } from "../testing/test-users.ts";
+import { contextOf } from "../testing/test-users.ts";
 
 describe("a node that has lost its documents", () => {
   let mesh: GpioMesh;
@@ -15,9 +15,9 @@ describe("a node that has lost its documents", () => {
       mode: { kind: "output" },
       ttlMs: null,
     });
-    const held = await mesh.finish(mesh.peer(0).gpio.reserve(request, askingOf()));
+    const held = await mesh.finish(mesh.peer(0).gpio.reserve(request, contextOf()));
     const write = { token: held.token ?? "", value: { level: "high" } } as const;
-    await mesh.finish(mesh.peer(0).gpio.write(held.id, write, askingOf()));
+    await mesh.finish(mesh.peer(0).gpio.write(held.id, write, contextOf()));
     await mesh.run(1_000);
     mesh.kill(0);
     mesh.loseDocuments(0);
@@ -25,7 +25,7 @@ describe("a node that has lost its documents", () => {
     expect(mesh.peer(0).simulation.pins.level(18)).toBe("low");
     await mesh.connectAll();
     await mesh.until(() => mesh.peer(0).simulation.pins.level(18) === "high");
-    const { items } = await mesh.finish(mesh.peer(1).gpio.list({ limit: 100 }, askingOf()));
+    const { items } = await mesh.finish(mesh.peer(1).gpio.list({ limit: 100 }, contextOf()));
     expect(items).toMatchObject([
       { node: nodeIdOf(0), id: held.id, token: held.token, desired: { level: "high" } },
     ]);

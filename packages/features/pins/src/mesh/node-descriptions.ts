@@ -1,13 +1,13 @@
+import type { CallContext } from "@pi-controller/procedures";
 import { demand, expectMember, type MeshNodes, type Procedures } from "@pi-controller/procedures";
 import { type Clock, RecentMap } from "@pi-controller/runtime";
 import { MeshError, type NodeGpio, type NodeId } from "@pi-controller/schema";
-import type { Asking } from "../asking.ts";
 import { stopsIn } from "../collections.ts";
 import type { OwnGpio } from "../owner/pin-owner.ts";
-import { withTimeout } from "./narrowed-asking.ts";
 import { pinOwner } from "./owner-procedures.ts";
 import type { GpioDocuments } from "./ports.ts";
 import type { ReservationViews } from "./reservation-views.ts";
+import { withTimeout } from "./time-left.ts";
 
 export interface NodeDescriptionsComponents {
   readonly procedures: Pick<Procedures, "call">;
@@ -31,16 +31,16 @@ export class NodeDescriptions {
   }
 
   /** As `GpioUseCases.node`. */
-  async of(node: NodeId, asking: Asking): Promise<NodeGpio> {
+  async of(node: NodeId, context: CallContext): Promise<NodeGpio> {
     const { nodes, procedures } = this.#components;
-    demand(asking.requester, { verb: "get", resource: "gpio", namespace: { any: true } });
+    demand(context.requester, { verb: "get", resource: "gpio", namespace: { any: true } });
     expectMember(nodes, node);
     const about = { node, nodeName: nodes.nameOf(node), membership: nodes.stateOf(node) };
     try {
       const answer = await procedures.call(
         pinOwner.describe,
         { node },
-        withTimeout(asking, ANSWERS_WITHIN_MS),
+        withTimeout(context, ANSWERS_WITHIN_MS),
       );
       this.#kept.set(node, answer);
       return { ...answer, ...about, status: "current" };

@@ -1,11 +1,10 @@
-import type { ProcedureDefinition } from "@pi-controller/procedures";
+import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
 import { type EmergencyStop, MeshError, reservationRequestSchema } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import type * as z from "zod";
-import type { Asking } from "../asking.ts";
 import { reservationIdOf } from "../reservation-id.ts";
 import { exchangeFixture, OWNER, observed, ownedOf, refusalOf, ULID } from "../testing/exchange.fixture.ts";
-import { askingOf } from "../testing/test-users.ts";
+import { contextOf } from "../testing/test-users.ts";
 import { pinOwner } from "./owner-procedures.ts";
 
 type Name = keyof typeof pinOwner;
@@ -45,9 +44,13 @@ const names = Object.keys(asked) as readonly Name[];
 
 async function fixture() {
   const made = await exchangeFixture();
-  const ask = <Of extends Name>(name: Of, given: Given<Of> = asked[name], asking: Asking = askingOf()) => {
+  const ask = <Of extends Name>(
+    name: Of,
+    given: Given<Of> = asked[name],
+    context: CallContext = contextOf(),
+  ) => {
     const definition: ProcedureDefinition = pinOwner[name];
-    return made.procedures.call(definition, { ...given, node: OWNER }, asking);
+    return made.procedures.call(definition, { ...given, node: OWNER }, context);
   };
   return { ...made, ask };
 }
@@ -65,7 +68,7 @@ describe("a request to another node's pins", () => {
     expect(owner.asked).toHaveLength(1);
     expect(owner.asked[0]?.operation).toBe(name);
     if (name !== "describe") {
-      expect(owner.asked[0]?.asking).toMatchObject({
+      expect(owner.asked[0]?.context).toMatchObject({
         requester: { userName: "ada" },
         correlationId: "request-1",
         idempotencyKey: undefined,
@@ -77,14 +80,14 @@ describe("a request to another node's pins", () => {
 
   it("brings all that was given, and the key of the whole", async () => {
     const { ask, owner, finish } = await served();
-    const whole = askingOf("ada", { idempotencyKey: "the-same-again", isNested: true });
+    const whole = contextOf("ada", { idempotencyKey: "the-same-again", isNested: true });
     await finish(ask("reserve", { request }, whole));
     await finish(ask("release", { id, token: null, force: true }));
     await finish(ask("list", { ids: null }));
     await finish(ask("stop", { request: { reason: "" }, ofMesh: null }));
     expect(owner.asked[0]).toMatchObject({
       given: { request },
-      asking: { idempotencyKey: "the-same-again" },
+      context: { idempotencyKey: "the-same-again" },
     });
     expect(owner.asked[1]?.given).toEqual({ id, options: { token: undefined, force: true } });
     expect(owner.asked[2]?.given).toEqual({ ids: undefined });
@@ -93,11 +96,11 @@ describe("a request to another node's pins", () => {
 
   it("is refused for who proves nothing, before the owner hears of it", async () => {
     const { ask, owner, finish } = await served();
-    const asking = askingOf("ada", { evidence: async () => "a lie" });
-    expect(await finish(refusalOf(ask("write", asked.write, asking)))).toMatch(
+    const context = contextOf("ada", { evidence: async () => "a lie" });
+    expect(await finish(refusalOf(ask("write", asked.write, context)))).toMatch(
       /^PERMISSION_DENIED .*evidence/,
     );
-    expect(await finish(refusalOf(ask("describe", {}, askingOf("nemo"))))).toMatch(
+    expect(await finish(refusalOf(ask("describe", {}, contextOf("nemo"))))).toMatch(
       /^PERMISSION_DENIED nemo has no permission/,
     );
     expect(owner.asked).toEqual([]);

@@ -97,43 +97,43 @@ export function ownerProcedures(owner: () => Promise<PinOwner>): readonly Implem
     implement(pinOwner.describe, async () => (await owner()).describe()),
     implement(
       pinOwner.list,
-      async ({ ids }, asking) => (await owner()).list(ids ?? undefined, asking),
+      async ({ ids }, context) => (await owner()).list(ids ?? undefined, context),
       (found, { node }) => found.every(({ record }) => isIdOf(node, record.id)),
     ),
     implement(
       pinOwner.reserve,
-      async ({ request }, asking) => (await owner()).reserve(request, asking),
+      async ({ request }, context) => (await owner()).reserve(request, context),
       ({ record }, { node }) => isIdOf(node, record.id),
     ),
     implement(
       pinOwner.renew,
-      async ({ id, renewal }, asking) => (await owner()).renew(id, renewal, asking),
+      async ({ id, renewal }, context) => (await owner()).renew(id, renewal, context),
       (renewed, { id }) => renewed.id === id,
     ),
     implement(
       pinOwner.transfer,
-      async ({ id, transfer }, asking) => (await owner()).transfer(id, transfer, asking),
+      async ({ id, transfer }, context) => (await owner()).transfer(id, transfer, context),
       ({ record }, { id }) => record.id === id,
     ),
-    implement(pinOwner.release, async ({ id, token, force }, asking) =>
-      (await owner()).release(id, { token: token ?? undefined, force }, asking),
+    implement(pinOwner.release, async ({ id, token, force }, context) =>
+      (await owner()).release(id, { token: token ?? undefined, force }, context),
     ),
     implement(
       pinOwner.write,
-      async ({ writes }, asking) => (await owner()).write(writes, asking),
+      async ({ writes }, context) => (await owner()).write(writes, context),
       (results, { writes }) =>
         results.length === writes.length && results.every(({ id }, index) => id === writes[index]?.id),
     ),
-    implement(pinOwner.i2c, async ({ id, transaction }, asking) =>
-      (await owner()).i2c(id, transaction, asking),
+    implement(pinOwner.i2c, async ({ id, transaction }, context) =>
+      (await owner()).i2c(id, transaction, context),
     ),
-    implement(pinOwner.spi, async ({ id, transaction }, asking) =>
-      (await owner()).spi(id, transaction, asking),
+    implement(pinOwner.spi, async ({ id, transaction }, context) =>
+      (await owner()).spi(id, transaction, context),
     ),
-    implement(pinOwner.scan, async ({ bus }, asking) => (await owner()).scan(bus, asking)),
-    implement(pinOwner.stop, async ({ request, ofMesh }, asking) =>
-      (await owner()).stop(request, asking, ofMesh ?? undefined),
+    implement(pinOwner.scan, async ({ bus }, context) => (await owner()).scan(bus, context)),
+    implement(pinOwner.stop, async ({ request, ofMesh }, context) =>
+      (await owner()).stop(request, context, ofMesh ?? undefined),
     ),
-    implement(pinOwner.clear, async ({ ids }, asking) => (await owner()).clear(ids ?? undefined, asking)),
+    implement(pinOwner.clear, async ({ ids }, context) => (await owner()).clear(ids ?? undefined, context)),
   ];
 }

@@ -1,3 +1,4 @@
+import type { CallContext } from "@pi-controller/procedures";
 import { demand, type MeshNodes, type Procedures } from "@pi-controller/procedures";
 import type { Clock } from "@pi-controller/runtime";
 import {
@@ -11,7 +12,6 @@ import {
   type ReservationId,
   type ReservationRecord,
 } from "@pi-controller/schema";
-import type { Asking } from "../asking.ts";
 import { reservationsCollection } from "../collections.ts";
 import type { OwnedReservation } from "../owner/pin-owner.ts";
 import { isIdOf } from "../reservation-id.ts";
@@ -20,10 +20,10 @@ import { mayIn } from "./access.ts";
 import type { DesiredValues } from "./desired-values.ts";
 import type { HeardPins } from "./heard-pins.ts";
 import { type Placed, pageOf, positionIn } from "./list-query.ts";
-import { remaining, withTimeout } from "./narrowed-asking.ts";
 import type { NodeRouter } from "./node-router.ts";
 import { pinOwner } from "./owner-procedures.ts";
 import type { GpioDocuments } from "./ports.ts";
+import { remaining, withTimeout } from "./time-left.ts";
 
 export interface ReservationViewsComponents {
   readonly router: NodeRouter;
@@ -53,8 +53,8 @@ export class ReservationViews {
   }
 
   /** As `GpioUseCases.list`. */
-  async list(query: GpioQuery, asking: Asking): Promise<GpioPage> {
-    const { requester } = asking;
+  async list(query: GpioQuery, context: CallContext): Promise<GpioPage> {
+    const { requester } = context;
     demand(requester, { verb: "list", resource: "gpio", namespace: query.namespace ?? { any: true } });
     const isShown = mayIn(requester, { verb: "list", resource: "gpio" });
     const { nodes } = this.#components;
@@ -64,7 +64,7 @@ export class ReservationViews {
       records.flatMap((record) => (isShown(record.namespace) ? [{ node, record }] : [])),
     );
     const { items, total, nextCursor } = pageOf(all, query);
-    const answers = await this.#askOwners(items, asking);
+    const answers = await this.#askOwners(items, context);
     const views = items.flatMap(({ node, record }) => {
       const answer = answers.get(node);
       if (answer === undefined) return [this.ofRecord(node, record, recordsOf.get(node))];
@@ -76,14 +76,14 @@ export class ReservationViews {
   }
 
   /** As `GpioUseCases.get`. */
-  async get(id: ReservationId, asking: Asking): Promise<GpioView> {
+  async get(id: ReservationId, context: CallContext): Promise<GpioView> {
     const { router } = this.#components;
     const node = router.ownerOf(id);
-    const asked = node === router.self ? asking : withTimeout(asking, ONE_WITHIN_MS);
+    const asked = node === router.self ? context : withTimeout(context, ONE_WITHIN_MS);
     const found = await this.#askOwner(node, [id], asked).catch((error: unknown) => {
       const record = this.recordOf(node, id);
       if (!(error instanceof MeshError) || record === undefined) throw error;
-      return this.#knownRecord(node, record, asking);
+      return this.#knownRecord(node, record, context);
     });
     if ("observed" in found) return found;
     const owned = found.get(id);
@@ -134,7 +134,7 @@ export class ReservationViews {
       .filter(({ id }) => isIdOf(node, id));
   }
 
-  #knownRecord(node: NodeId, record: ReservationRecord, { requester }: Asking): GpioView {
+  #knownRecord(node: NodeId, record: ReservationRecord, { requester }: CallContext): GpioView {
     const { id: name, namespace } = record;
     if (requester.refusal({ verb: "get", resource: "gpio", namespace, name }) !== undefined) {
       throw new MeshError("NOT_FOUND", `Reservation ${record.id} not found`);
@@ -145,16 +145,16 @@ export class ReservationViews {
   async #askOwner(
     node: NodeId,
     ids: readonly ReservationId[],
-    asking: Asking,
+    context: CallContext,
   ): Promise<ReadonlyMap<ReservationId, OwnedReservation>> {
-    const found = await this.#components.procedures.call(pinOwner.list, { node, ids }, asking);
+    const found = await this.#components.procedures.call(pinOwner.list, { node, ids }, context);
     return new Map(found.map((owned) => [owned.record.id, owned]));
   }
 
   /** Asks the owners of a page, some at a time, all within one time. Who does not answer is not in the result. */
   async #askOwners(
     page: readonly Placed[],
-    asking: Asking,
+    context: CallContext,
   ): Promise<ReadonlyMap<NodeId, ReadonlyMap<ReservationId, OwnedReservation>>> {
     const idsOf = Map.groupBy(page, ({ node }) => node);
     const answers = new Map<NodeId, ReadonlyMap<ReservationId, OwnedReservation>>();
@@ -162,7 +162,7 @@ export class ReservationViews {
       node,
       ids: placed.map(({ record }) => record.id),
     }));
-    const left = remaining(withTimeout(asking, OBSERVED_WITHIN_MS), this.#components.clock);
+    const left = remaining(withTimeout(context, OBSERVED_WITHIN_MS), this.#components.clock);
     const worker = async () => {
       for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
         const { node, ids } = next;

@@ -1,11 +1,11 @@
+import type { CallContext } from "@pi-controller/procedures";
 import { type GpioView, reservationRequestSchema } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
-import type { Asking } from "../asking.ts";
 import { desiredCollection } from "../collections.ts";
 import { reservationIdOf } from "../reservation-id.ts";
 import { refusalOf, ULID } from "../testing/exchange.fixture.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
-import { askingOf } from "../testing/test-users.ts";
+import { contextOf } from "../testing/test-users.ts";
 
 let mesh: GpioMesh | undefined;
 afterEach(async () => {
@@ -42,7 +42,7 @@ describe("the pins of another node", () => {
   it("are reserved, driven, seen, renewed and released as one's own", async () => {
     const { peer, finish } = bound(await start(3));
     const { gpio } = peer(0);
-    const granted = await finish(gpio.reserve(requestOf(1, "header:12", { name: "pump" }), askingOf()));
+    const granted = await finish(gpio.reserve(requestOf(1, "header:12", { name: "pump" }), contextOf()));
     expect(granted).toMatchObject({
       node: nodeIdOf(1),
       nodeName: "gpio-0001",
@@ -56,14 +56,14 @@ describe("the pins of another node", () => {
     expect(granted).not.toHaveProperty("requestKey");
     const { id } = granted;
     const token = tokenOf(granted);
-    const written = await finish(gpio.write(id, { token, value: high }, askingOf()));
+    const written = await finish(gpio.write(id, { token, value: high }, contextOf()));
     expect(written.observed).toMatchObject({ status: "current", value: { level: "high" } });
     expect(peer(1).simulation.pins.level(18)).toBe("high");
-    expect((await finish(peer(2).gpio.get(id, askingOf("mona")))).observed.value?.level).toBe("high");
-    const renewed = await finish(gpio.renew(id, { token, ttlMs: 5_000 }, askingOf()));
+    expect((await finish(peer(2).gpio.get(id, contextOf("mona")))).observed.value?.level).toBe("high");
+    const renewed = await finish(gpio.renew(id, { token, ttlMs: 5_000 }, contextOf()));
     expect(renewed.remainingMs).toBeGreaterThan(4_000);
-    await finish(gpio.release(id, { token }, askingOf()));
-    expect(await finish(refusalOf(gpio.get(id, askingOf())))).toMatch(/NOT_FOUND|ABORTED/);
+    await finish(gpio.release(id, { token }, contextOf()));
+    expect(await finish(refusalOf(gpio.get(id, contextOf())))).toMatch(/NOT_FOUND|ABORTED/);
     expect(peer(1).simulation.pins.level(18)).toBe("low");
   });
 
@@ -71,7 +71,7 @@ describe("the pins of another node", () => {
     const { peer, finish } = bound(await start(2));
     const { gpio } = peer(0);
     const refused = async (resource: string, given?: object, name?: string) =>
-      finish(refusalOf(gpio.reserve(requestOf(1, resource, given), askingOf(name))));
+      finish(refusalOf(gpio.reserve(requestOf(1, resource, given), contextOf(name))));
     expect(await refused("GPIO0")).toContain("ID EEPROM");
     expect(await refused("header:1")).toMatch(/^INVALID_ARGUMENT .*3.3 V/);
     expect(await refused("GPIO18", {}, "nemo")).toContain("PERMISSION_DENIED");
@@ -82,18 +82,18 @@ describe("the pins of another node", () => {
 
   it("are reserved once, however often that is asked for with one key, when answers get lost", async () => {
     const { peer, finish, hub, run } = bound(await start(2));
-    const asking = askingOf("ada", { idempotencyKey: "reserve-once", timeoutMs: 1_000 });
+    const context = contextOf("ada", { idempotencyKey: "reserve-once", timeoutMs: 1_000 });
     hub.cutOneWay(nodeIdOf(1), nodeIdOf(0));
-    const lost = await finish(refusalOf(peer(0).gpio.reserve(requestOf(1, "GPIO18"), asking)));
+    const lost = await finish(refusalOf(peer(0).gpio.reserve(requestOf(1, "GPIO18"), context)));
     expect(lost).toContain("DEADLINE_EXCEEDED");
     hub.healAll();
     await run(500);
-    const again = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), asking));
-    const third = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), asking));
+    const again = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), context));
+    const third = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), context));
     expect(third.id).toBe(again.id);
     const granted = peer(1).events.filter(({ type }) => type === "gpio.reservation.granted");
     expect(granted).toHaveLength(1);
-    const other = peer(0).gpio.reserve(requestOf(1, "GPIO17"), asking);
+    const other = peer(0).gpio.reserve(requestOf(1, "GPIO17"), context);
     expect(await finish(refusalOf(other))).toMatch(/^INVALID_ARGUMENT .*Idempotency-Key/);
   });
 
@@ -102,7 +102,7 @@ describe("the pins of another node", () => {
     hub.partition([[nodeIdOf(0)], [nodeIdOf(1), nodeIdOf(2)]]);
     await run(30_000);
     const ends = await Promise.all(
-      [0, 2].map((index) => finish(refusalOf(peer(index).gpio.reserve(requestOf(1, "GPIO18"), askingOf())))),
+      [0, 2].map((index) => finish(refusalOf(peer(index).gpio.reserve(requestOf(1, "GPIO18"), contextOf())))),
     );
     expect(ends[0]).toContain("UNAVAILABLE");
     expect(ends[1]).toBe("done");
@@ -114,11 +114,11 @@ describe("the pins of another node", () => {
     const nowhere = reservationIdOf("node-of-nobody", ULID);
     const absent = reservationIdOf(nodeIdOf(1), ULID);
     for (const id of [nowhere, absent]) {
-      expect(await finish(refusalOf(gpio.get(id, askingOf())))).toContain("NOT_FOUND");
-      const write = gpio.write(id, { token: "1.1", value: high }, askingOf());
+      expect(await finish(refusalOf(gpio.get(id, contextOf())))).toContain("NOT_FOUND");
+      const write = gpio.write(id, { token: "1.1", value: high }, contextOf());
       expect(await finish(refusalOf(write))).toContain("NOT_FOUND");
     }
-    const stranger = gpio.reserve({ ...requestOf(1, "GPIO18"), node: "node-of-nobody" }, askingOf());
+    const stranger = gpio.reserve({ ...requestOf(1, "GPIO18"), node: "node-of-nobody" }, contextOf());
     expect(await finish(refusalOf(stranger))).toContain("NOT_FOUND");
   });
 });
@@ -133,11 +133,11 @@ describe("the list of reservations", () => {
       [1, "GPIO22", "plant"],
       [2, "GPIO23", "home"],
     ] as const) {
-      await finish(peer(0).gpio.reserve(requestOf(node, resource, { namespace }), askingOf()));
+      await finish(peer(0).gpio.reserve(requestOf(node, resource, { namespace }), contextOf()));
     }
     await run(1_000);
-    const list = (query: object, asking: Asking = askingOf()) =>
-      finish(peer(0).gpio.list({ limit: 100, ...query }, asking));
+    const list = (query: object, context: CallContext = contextOf()) =>
+      finish(peer(0).gpio.list({ limit: 100, ...query }, context));
     return { ...bounded, list };
   }
 
@@ -151,16 +151,16 @@ describe("the list of reservations", () => {
 
   it("is found by what is asked for, and shows nobody what he may not see", async () => {
     const { list } = await filled();
-    const resources = async (query: object, asking?: Asking) =>
-      (await list(query, asking)).items.map(({ resource }) => resource).sort();
+    const resources = async (query: object, context?: CallContext) =>
+      (await list(query, context)).items.map(({ resource }) => resource).sort();
     expect(await resources({ node: nodeIdOf(1) })).toEqual(["GPIO18", "GPIO22"]);
     expect(await resources({ namespace: "plant" })).toEqual(["GPIO17", "GPIO22"]);
     expect(await resources({ resource: "header:12" })).toEqual(["GPIO18"]);
     expect(await resources({ resource: "18" })).toEqual(["GPIO18"]);
     expect(await resources({ state: "waiting" })).toEqual([]);
-    expect(await resources({}, askingOf("tom"))).toEqual(["GPIO17", "GPIO22"]);
-    expect(await refusalOf(list({ namespace: "home" }, askingOf("tom")))).toContain("PERMISSION_DENIED");
-    expect(await refusalOf(list({}, askingOf("nemo")))).toContain("PERMISSION_DENIED");
+    expect(await resources({}, contextOf("tom"))).toEqual(["GPIO17", "GPIO22"]);
+    expect(await refusalOf(list({ namespace: "home" }, contextOf("tom")))).toContain("PERMISSION_DENIED");
+    expect(await refusalOf(list({}, contextOf("nemo")))).toContain("PERMISSION_DENIED");
     expect(await refusalOf(list({ resource: "header:1" }))).toMatch(/INVALID_ARGUMENT .*3.3 V/);
     expect(await refusalOf(list({ cursor: "../" }))).toMatch(/INVALID_ARGUMENT .*cursor/);
   });
@@ -197,9 +197,9 @@ describe("the list of reservations", () => {
       });
       expect(observed.ageMs).toBeGreaterThan(1_000);
     }
-    const one = await finish(peer(0).gpio.get(away[0]?.id ?? "", askingOf()));
+    const one = await finish(peer(0).gpio.get(away[0]?.id ?? "", contextOf()));
     expect(one.observed.status).toBe("unknown");
-    const never = await finish(peer(2).gpio.list({ limit: 100, node: nodeIdOf(1) }, askingOf()));
+    const never = await finish(peer(2).gpio.list({ limit: 100, node: nodeIdOf(1) }, contextOf()));
     expect(never.items[0]?.observed).toMatchObject({ status: "unknown", asOf: null, lastValue: null });
   });
 
@@ -208,7 +208,7 @@ describe("the list of reservations", () => {
     hub.pause(nodeIdOf(1));
     let isDone = false;
     const listing = peer(0)
-      .gpio.list({ limit: 100 }, askingOf())
+      .gpio.list({ limit: 100 }, contextOf())
       .finally(() => {
         isDone = true;
       });
@@ -233,12 +233,12 @@ describe("a batch of writes", () => {
     ] as const;
     const granted: GpioView[] = [];
     for (const [node, resource] of places) {
-      granted.push(await finish(gpio.reserve(requestOf(node, resource), askingOf())));
+      granted.push(await finish(gpio.reserve(requestOf(node, resource), contextOf())));
     }
     const writes = granted.map((view) => ({ id: view.id, token: tokenOf(view), value: high }));
     const nowhere = { id: reservationIdOf("node-of-nobody", ULID), token: "1.1", value: high };
     const stale = { ...writes[0], token: "0.1" } as (typeof writes)[number];
-    const all = await finish(gpio.batch({ writes: [...writes, nowhere, stale] }, askingOf()));
+    const all = await finish(gpio.batch({ writes: [...writes, nowhere, stale] }, contextOf()));
     expect(all.results.map(({ ok, error }) => (ok ? "ok" : error?.code))).toEqual([
       "ok",
       "ok",
@@ -251,7 +251,7 @@ describe("a batch of writes", () => {
     expect(peer(2).simulation.pins.level(5)).toBe("high");
     kill(1);
     await run(1_000);
-    const some = await finish(gpio.batch({ writes }, askingOf()));
+    const some = await finish(gpio.batch({ writes }, contextOf()));
     expect(some.results.map(({ ok, error }) => (ok ? "ok" : error?.code))).toEqual([
       "UNAVAILABLE",
       "ok",
@@ -265,15 +265,15 @@ describe("a value for a node that is away", () => {
   async function away() {
     const bounded = bound(await start(3));
     const { peer, finish, kill, run } = bounded;
-    const granted = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), askingOf()));
+    const granted = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), contextOf()));
     await run(1_000);
     kill(1);
     await run(1_000);
-    const write = (given: object = {}, asking: Asking = askingOf()) =>
+    const write = (given: object = {}, context: CallContext = contextOf()) =>
       peer(0).gpio.write(
         granted.id,
         { token: tokenOf(granted), value: high, applyWithinMs: 60_000, ...given },
-        asking,
+        context,
       );
     return { ...bounded, granted, write };
   }
@@ -284,13 +284,13 @@ describe("a value for a node that is away", () => {
     expect(pending).toMatchObject({ observed: { status: "unknown" }, pending: { value: high } });
     expect(pending.pending).not.toHaveProperty("signature");
     await run(1_000);
-    const elsewhere = await finish(peer(2).gpio.get(granted.id, askingOf("mona")));
+    const elsewhere = await finish(peer(2).gpio.get(granted.id, contextOf("mona")));
     expect(elsewhere.pending?.value).toEqual(high);
     await begin(1);
     await connectAll();
     await until(() => peer(1).simulation.pins.level(18) === "high");
     await until(() => peer(0).documents.mesh.collection(desiredCollection).all().length === 0);
-    const after = await finish(peer(0).gpio.get(granted.id, askingOf()));
+    const after = await finish(peer(0).gpio.get(granted.id, contextOf()));
     expect(after).toMatchObject({ pending: null, observed: { value: high } });
   });
 
@@ -298,8 +298,8 @@ describe("a value for a node that is away", () => {
     const { write, finish } = await away();
     expect(await finish(refusalOf(write({ applyWithinMs: undefined })))).toContain("UNAVAILABLE");
     expect(await finish(refusalOf(write({ token: "9.9" })))).toContain("ABORTED");
-    expect(await finish(refusalOf(write({}, askingOf("tom"))))).toContain("PERMISSION_DENIED");
-    const notSigned = askingOf("ada", {
+    expect(await finish(refusalOf(write({}, contextOf("tom"))))).toContain("PERMISSION_DENIED");
+    const notSigned = contextOf("ada", {
       signIntent: async () => {
         throw new Error("cannot sign");
       },
@@ -309,7 +309,7 @@ describe("a value for a node that is away", () => {
 
   it("is kept as well for one that just does not answer, unless it is known to be there", async () => {
     const { peer, finish, hub, run } = bound(await start(2));
-    const granted = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), askingOf()));
+    const granted = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), contextOf()));
     await run(1_000);
     const write = () =>
       finish(
@@ -317,7 +317,7 @@ describe("a value for a node that is away", () => {
           peer(0).gpio.write(
             granted.id,
             { token: tokenOf(granted), value: high, applyWithinMs: 60_000 },
-            askingOf("ada", { timeoutMs: 2_000 }),
+            contextOf("ada", { timeoutMs: 2_000 }),
           ),
         ),
       );
@@ -337,11 +337,11 @@ describe("a value for a node that is away", () => {
       mode: { kind: "pwm", method: "hardware", frequencyHz: 50 },
       ttlMs: null,
     });
-    const granted = await finish(peer(0).gpio.reserve(request, askingOf()));
+    const granted = await finish(peer(0).gpio.reserve(request, contextOf()));
     await run(1_000);
     const write = () => {
       const asked = { token: tokenOf(granted), value: { dutyCycle: 0.5 }, applyWithinMs: 60_000 };
-      return finish(refusalOf(peer(0).gpio.write(granted.id, asked, askingOf())));
+      return finish(refusalOf(peer(0).gpio.write(granted.id, asked, contextOf())));
     };
     peer(1).simulation.pwm.fail(18, "a short circuit");
     expect(await write()).toContain("UNAVAILABLE");
@@ -386,12 +386,12 @@ describe("a value for a node that is away", () => {
 describe("a hostile member", () => {
   it("does not bring back what was left for a node earlier, over what was written since", async () => {
     const { peer, finish, run, kill, begin, connectAll, until } = bound(await start(3));
-    const granted = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), askingOf()));
+    const granted = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), contextOf()));
     const { id } = granted;
     const token = tokenOf(granted);
     const collection = peer(2).documents.mesh.collection(desiredCollection);
     const leave = async (value: typeof high | typeof low) => {
-      await finish(peer(0).gpio.write(id, { token, value, applyWithinMs: 600_000 }, askingOf()));
+      await finish(peer(0).gpio.write(id, { token, value, applyWithinMs: 600_000 }, contextOf()));
       await run(1_000);
       const left = collection.get(id);
       if (left === undefined) throw new Error("expected a value that waits");
@@ -405,14 +405,14 @@ describe("a hostile member", () => {
     await begin(1);
     await connectAll();
     await until(() => collection.get(id) === undefined);
-    const third = peer(0).gpio.write(id, { token, value: low }, askingOf());
+    const third = peer(0).gpio.write(id, { token, value: low }, contextOf());
     await finish(third);
     for (const replayed of [first, second, { ...first, writtenAt: second.writtenAt }]) {
       await finish(collection.put(id, replayed));
       await until(() => collection.get(id) === undefined);
       expect(peer(1).simulation.pins.level(18)).toBe("low");
     }
-    await finish(peer(0).gpio.write(id, { token, value: high }, askingOf()));
+    await finish(peer(0).gpio.write(id, { token, value: high }, contextOf()));
     await finish(collection.put(id, second));
     await until(() => collection.get(id) === undefined);
     expect(peer(1).simulation.pins.level(18)).toBe("high");

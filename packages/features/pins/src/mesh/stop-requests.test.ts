@@ -2,7 +2,7 @@ import { type GpioView, reservationRequestSchema } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { refusalOf } from "../testing/exchange.fixture.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
-import { askingOf } from "../testing/test-users.ts";
+import { contextOf } from "../testing/test-users.ts";
 
 let mesh: GpioMesh;
 let pumps: GpioView[];
@@ -16,7 +16,7 @@ beforeEach(async () => {
   for (const index of [0, 1, 2]) {
     const request = { node: nodeIdOf(index), resource: "GPIO18", mode: { kind: "output" } };
     const asked = reservationRequestSchema.parse({ ...request, ttlMs: null, onExpire: "low" });
-    pumps.push(await mesh.finish(gpio.reserve(asked, askingOf())));
+    pumps.push(await mesh.finish(gpio.reserve(asked, contextOf())));
     await write(index);
   }
   expect(levels()).toEqual(["high", "high", "high"]);
@@ -29,11 +29,12 @@ async function write(index: number) {
   const pump = pumps[index];
   if (pump === undefined || pump.token === null) throw new Error("expected a grant");
   const { id, token } = pump;
-  return mesh.finish(refusalOf(mesh.peer(0).gpio.write(id, { token, value: high }, askingOf())));
+  return mesh.finish(refusalOf(mesh.peer(0).gpio.write(id, { token, value: high }, contextOf())));
 }
 
-const stopAll = (index = 0) => mesh.finish(mesh.peer(index).gpio.stop(null, { reason: "smoke" }, askingOf()));
-const clearAll = (index = 0) => mesh.finish(mesh.peer(index).gpio.clear(null, askingOf()));
+const stopAll = (index = 0) =>
+  mesh.finish(mesh.peer(index).gpio.stop(null, { reason: "smoke" }, contextOf()));
+const clearAll = (index = 0) => mesh.finish(mesh.peer(index).gpio.clear(null, contextOf()));
 
 describe("a stop of all nodes", () => {
   it("makes every output safe, everywhere, before it is answered, and stands until it is cleared", async () => {
@@ -46,7 +47,7 @@ describe("a stop of all nodes", () => {
     for (const index of [0, 1, 2]) expect(await write(index)).toMatch(/^FAILED_PRECONDITION .*ada/);
     await mesh.run(60_000);
     expect(levels()).toEqual(["low", "low", "low"]);
-    expect(mesh.peer(2).gpio.stops(askingOf("mona")).mesh).toHaveLength(1);
+    expect(mesh.peer(2).gpio.stops(contextOf("mona")).mesh).toHaveLength(1);
     const cleared = await clearAll(1);
     expect(cleared).toEqual({ mesh: [], nodes: [], unconfirmed: [] });
     await clearAll(1);
@@ -78,7 +79,7 @@ describe("a stop of all nodes", () => {
     expect((await stopAll()).unconfirmed).toEqual([nodeIdOf(2)]);
     await mesh.begin(2);
     await mesh.connectAll();
-    await mesh.until(() => mesh.peer(2).gpio.stops(askingOf()).mesh.length === 1);
+    await mesh.until(() => mesh.peer(2).gpio.stops(contextOf()).mesh.length === 1);
     await mesh.run(1_000);
     expect(levels()).toEqual(["low", "low", "low"]);
     expect(await write(2)).toContain("FAILED_PRECONDITION");
@@ -86,7 +87,9 @@ describe("a stop of all nodes", () => {
 
   it("names in time who has not confirmed it to somebody who has little of it", async () => {
     mesh.hub.pause(nodeIdOf(2));
-    const stopping = mesh.peer(0).gpio.stop(null, { reason: "smoke" }, askingOf("ada", { timeoutMs: 1_000 }));
+    const stopping = mesh
+      .peer(0)
+      .gpio.stop(null, { reason: "smoke" }, contextOf("ada", { timeoutMs: 1_000 }));
     expect((await mesh.finish(stopping)).unconfirmed).toEqual([nodeIdOf(2)]);
     expect(levels()).toEqual(["low", "low", "high"]);
   });
@@ -107,21 +110,21 @@ describe("a stop of all nodes", () => {
   });
 
   it("is one stop, however often it is asked for with one key, at whatever peer", async () => {
-    const asking = askingOf("ada", { idempotencyKey: "stop-everything" });
+    const context = contextOf("ada", { idempotencyKey: "stop-everything" });
     for (const index of [0, 0, 1]) {
-      await mesh.finish(mesh.peer(index).gpio.stop(null, { reason: "" }, asking));
+      await mesh.finish(mesh.peer(index).gpio.stop(null, { reason: "" }, context));
       await mesh.run(500);
     }
-    expect(mesh.peer(2).gpio.stops(askingOf()).mesh).toHaveLength(1);
+    expect(mesh.peer(2).gpio.stops(contextOf()).mesh).toHaveLength(1);
   });
 
   it("holds when it is asked for with a key that an earlier one had, which was cleared", async () => {
-    const asking = askingOf("ada", { idempotencyKey: "stop-everything" });
+    const context = contextOf("ada", { idempotencyKey: "stop-everything" });
     for (const [index, other] of [
       [0, 1],
       [1, 2],
     ] as const) {
-      const { unconfirmed } = await mesh.finish(mesh.peer(index).gpio.stop(null, { reason: "" }, asking));
+      const { unconfirmed } = await mesh.finish(mesh.peer(index).gpio.stop(null, { reason: "" }, context));
       expect(unconfirmed).toEqual([]);
       await mesh.run(3_000);
       for (const node of [0, 1, 2]) expect(await write(node)).toContain("FAILED_PRECONDITION");
@@ -132,12 +135,12 @@ describe("a stop of all nodes", () => {
   });
 
   it("holds though an earlier one with its key was cleared where nobody here has heard of it", async () => {
-    const asking = askingOf("ada", { idempotencyKey: "stop-everything" });
-    await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "smoke" }, asking));
+    const context = contextOf("ada", { idempotencyKey: "stop-everything" });
+    await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "smoke" }, context));
     mesh.hub.partition([[nodeIdOf(0)], [nodeIdOf(1), nodeIdOf(2)]]);
     await mesh.run(30_000);
     await clearAll(1);
-    await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, asking));
+    await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, context));
     mesh.hub.healAll();
     await mesh.connectAll();
     await mesh.run(3_000);
@@ -146,19 +149,19 @@ describe("a stop of all nodes", () => {
 
   it("does not fill the document, however often it is asked for", async () => {
     for (let count = 0; count < 40; count++) await stopAll();
-    expect(mesh.peer(0).gpio.stops(askingOf()).mesh.length).toBeLessThanOrEqual(32);
+    expect(mesh.peer(0).gpio.stops(contextOf()).mesh.length).toBeLessThanOrEqual(32);
     expect(await write(0)).toContain("FAILED_PRECONDITION");
     await clearAll();
     expect(await write(0)).toBe("done");
   });
 
   it("goes everywhere though who asks can prove himself here alone", async () => {
-    const asking = askingOf("ada", {
+    const context = contextOf("ada", {
       evidence: async () => {
         throw new Error("good for this node alone");
       },
     });
-    const { unconfirmed } = await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, asking));
+    const { unconfirmed } = await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, context));
     expect(unconfirmed).toEqual([nodeIdOf(1), nodeIdOf(2)]);
     await mesh.until(() => levels().every((level) => level === "low"));
   });
@@ -166,12 +169,12 @@ describe("a stop of all nodes", () => {
   it("is for those who may", async () => {
     const { gpio } = mesh.peer(0);
     for (const name of ["mona", "tom", "nemo"]) {
-      const stopped = gpio.stop(null, { reason: "" }, askingOf(name));
+      const stopped = gpio.stop(null, { reason: "" }, contextOf(name));
       expect(await mesh.finish(refusalOf(stopped))).toContain("PERMISSION_DENIED");
     }
     await stopAll();
-    expect(await mesh.finish(refusalOf(gpio.clear(null, askingOf("mona"))))).toContain("PERMISSION_DENIED");
-    expect(() => gpio.stops(askingOf("nemo"))).toThrow("has no permission");
+    expect(await mesh.finish(refusalOf(gpio.clear(null, contextOf("mona"))))).toContain("PERMISSION_DENIED");
+    expect(() => gpio.stops(contextOf("nemo"))).toThrow("has no permission");
     expect(levels()).toEqual(["low", "low", "low"]);
   });
 });
@@ -179,21 +182,21 @@ describe("a stop of all nodes", () => {
 describe("a stop of one node", () => {
   it("is asked of that node, and leaves the others as they are", async () => {
     const { gpio } = mesh.peer(0);
-    const stopped = await mesh.finish(gpio.stop(nodeIdOf(1), { reason: "wet" }, askingOf()));
+    const stopped = await mesh.finish(gpio.stop(nodeIdOf(1), { reason: "wet" }, contextOf()));
     expect(levels()).toEqual(["high", "low", "high"]);
     expect(stopped).toMatchObject({
       mesh: [],
       nodes: [{ node: nodeIdOf(1), nodeName: "gpio-0001", stops: [{ by: "ada", reason: "wet" }] }],
     });
     expect(await write(1)).toContain("FAILED_PRECONDITION");
-    const cleared = await mesh.finish(gpio.clear(nodeIdOf(1), askingOf()));
+    const cleared = await mesh.finish(gpio.clear(nodeIdOf(1), contextOf()));
     expect(cleared.nodes).toEqual([]);
     expect(await write(1)).toBe("done");
   });
 
   it("does not end with one of all nodes", async () => {
     const { gpio } = mesh.peer(0);
-    await mesh.finish(gpio.stop(nodeIdOf(1), { reason: "" }, askingOf()));
+    await mesh.finish(gpio.stop(nodeIdOf(1), { reason: "" }, contextOf()));
     await stopAll();
     await clearAll();
     await mesh.run(1_000);
@@ -204,7 +207,7 @@ describe("a stop of one node", () => {
   it("cannot be asked of one that is away", async () => {
     mesh.kill(2);
     await mesh.run(1_000);
-    const stopped = mesh.peer(0).gpio.stop(nodeIdOf(2), { reason: "" }, askingOf());
+    const stopped = mesh.peer(0).gpio.stop(nodeIdOf(2), { reason: "" }, contextOf());
     expect(await mesh.finish(refusalOf(stopped))).toContain("UNAVAILABLE");
   });
 });

@@ -1,14 +1,14 @@
 import { hash, randomUUID } from "node:crypto";
+import type { CallContext } from "@pi-controller/procedures";
 import { demand, type MeshNodes, type Procedures } from "@pi-controller/procedures";
 import type { Logger } from "@pi-controller/runtime";
 import type { EmergencyStop, NodeId, StopList, StopRequest } from "@pi-controller/schema";
-import type { Asking } from "../asking.ts";
 import { stopsIn } from "../collections.ts";
 import type { GpioEvents } from "../owner/components.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
-import { withTimeout } from "./narrowed-asking.ts";
 import { pinOwner } from "./owner-procedures.ts";
 import type { GpioDocuments, TrustedNow } from "./ports.ts";
+import { withTimeout } from "./time-left.ts";
 
 export interface StopRequestsComponents {
   readonly procedures: Pick<Procedures, "call">;
@@ -37,34 +37,34 @@ export class StopRequests {
   }
 
   /** As `GpioUseCases.stops`. */
-  list({ requester }: Asking): StopList {
+  list({ requester }: CallContext): StopList {
     demand(requester, { verb: "list", resource: "gpio-stops" });
     return this.#list();
   }
 
   /** As `GpioUseCases.stop`. */
-  async stop(node: NodeId | null, request: StopRequest, asking: Asking): Promise<StopList> {
-    if (node === null) return this.#stopAll(request, asking);
+  async stop(node: NodeId | null, request: StopRequest, context: CallContext): Promise<StopList> {
+    if (node === null) return this.#stopAll(request, context);
     const { procedures } = this.#components;
-    const stops = await procedures.call(pinOwner.stop, { node, request, ofMesh: null }, asking);
+    const stops = await procedures.call(pinOwner.stop, { node, request, ofMesh: null }, context);
     return this.#list({ told: { node, stops } });
   }
 
   /** As `GpioUseCases.clear`: those that this peer knows of, so that none is cleared that nobody here has seen. */
-  async clear(node: NodeId | null, asking: Asking): Promise<StopList> {
+  async clear(node: NodeId | null, context: CallContext): Promise<StopList> {
     const { documents, procedures, events, settings } = this.#components;
     if (node === null) {
-      demand(asking.requester, { verb: "delete", resource: "gpio-stops" });
-      const cleared = await settings.clearStops(asking);
+      demand(context.requester, { verb: "delete", resource: "gpio-stops" });
+      const cleared = await settings.clearStops(context);
       // Told here, once: each node sees it in the document, and cannot tell by whom it is.
-      const { userName: by } = asking.requester;
-      if (cleared > 0) events.emit("gpio.stop.cleared", { scope: "mesh", by }, asking.correlationId);
+      const { userName: by } = context.requester;
+      if (cleared > 0) events.emit("gpio.stop.cleared", { scope: "mesh", by }, context.correlationId);
       return this.#list();
     }
     const known = stopsIn(documents.node(node));
     // Its document may not have told yet of one that the same person has just set.
     const ids = known.length === 0 ? null : known.map(({ id }) => id);
-    const stops = await procedures.call(pinOwner.clear, { node, ids }, asking);
+    const stops = await procedures.call(pinOwner.clear, { node, ids }, context);
     return this.#list({ told: { node, stops } });
   }
 
@@ -72,23 +72,23 @@ export class StopRequests {
    * Own pins first, then, at the same time, everybody who may be there and the mesh document, for those who are not.
    * Whatever fails of it does not keep the rest from being done.
    */
-  async #stopAll(request: StopRequest, asking: Asking): Promise<StopList> {
+  async #stopAll(request: StopRequest, context: CallContext): Promise<StopList> {
     const { nodes, procedures, self, settings } = this.#components;
-    demand(asking.requester, { verb: "create", resource: "gpio-stops" });
+    demand(context.requester, { verb: "create", resource: "gpio-stops" });
     const standing = settings.stops();
-    const asked = this.#record(request, asking);
+    const asked = this.#record(request, context);
     // One that stands under the same id is asked for anew: somebody may just have cleared it elsewhere.
     const isKnown = standing.some(({ id }) => id === asked.id);
     const record = isKnown || standing.length < MAX_STOPS ? asked : standing[0];
     if (record === undefined) return this.#list();
-    const brief = withTimeout(asking, Math.min(CONFIRMED_WITHIN_MS, asking.timeoutMs * CONFIRMED_FRACTION));
+    const brief = withTimeout(context, Math.min(CONFIRMED_WITHIN_MS, context.timeoutMs * CONFIRMED_FRACTION));
     const tell = async (node: NodeId) => {
       await procedures.call(pinOwner.stop, { node, request, ofMesh: record }, brief);
     };
     const others = nodes.all().filter((node) => node !== self);
     const told = [self, ...others].map((node) => ({ node, done: tell(node) }));
     const [recorded, ...confirmations] = await Promise.allSettled([
-      settings.putStop(record, asking),
+      settings.putStop(record, context),
       ...told.map(({ done }) => done),
     ]);
     const unconfirmed = told.flatMap(({ node }, index) =>
@@ -100,7 +100,7 @@ export class StopRequests {
     return this.#list({ unconfirmed });
   }
 
-  #record({ reason }: StopRequest, { requester, idempotencyKey }: Asking): EmergencyStop {
+  #record({ reason }: StopRequest, { requester, idempotencyKey }: CallContext): EmergencyStop {
     const since = new Date(this.#components.now()).toISOString();
     const { userName } = requester;
     // Who asks again, perhaps another peer, sets no second stop.

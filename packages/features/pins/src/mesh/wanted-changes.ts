@@ -1,5 +1,5 @@
+import type { Requester } from "@pi-controller/procedures";
 import type { GpioChange, ReservationId } from "@pi-controller/schema";
-import type { Requester } from "../asking.ts";
 
 /** What somebody wants to hear of; what is left out narrows nothing. */
 export interface ChangeFilter {

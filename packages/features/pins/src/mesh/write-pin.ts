@@ -1,3 +1,4 @@
+import type { CallContext } from "@pi-controller/procedures";
 import { isAway, type MeshNodes, type Procedures } from "@pi-controller/procedures";
 import type { Clock } from "@pi-controller/runtime";
 import {
@@ -8,13 +9,12 @@ import {
   type Observed,
   type ReservationId,
 } from "@pi-controller/schema";
-import type { Asking } from "../asking.ts";
 import type { WriteResult } from "../owner/pin-owner.ts";
 import type { DesiredValues } from "./desired-values.ts";
-import { remaining, withTimeout } from "./narrowed-asking.ts";
 import type { NodeRouter } from "./node-router.ts";
 import { pinOwner } from "./owner-procedures.ts";
 import type { ReservationViews } from "./reservation-views.ts";
+import { remaining, withTimeout } from "./time-left.ts";
 
 interface Components {
   readonly procedures: Pick<Procedures, "call">;
@@ -30,14 +30,14 @@ export async function writePin(
   components: Components,
   id: ReservationId,
   write: GpioWrite,
-  asking: Asking,
+  context: CallContext,
 ): Promise<GpioView> {
   const { clock, desired, nodes, procedures, router, views } = components;
   const node = router.ownerOf(id);
-  const left = remaining(asking, clock);
+  const left = remaining(context, clock);
   const { token, value, applyWithinMs } = write;
   // Some of the time is needed to leave the value for later.
-  const mine = applyWithinMs === undefined ? asking : withTimeout(asking, asking.timeoutMs / 2);
+  const mine = applyWithinMs === undefined ? context : withTimeout(context, context.timeoutMs / 2);
   let results: readonly WriteResult[];
   try {
     results = await procedures.call(pinOwner.write, { node, writes: [{ id, token, value }] }, mine);
@@ -61,7 +61,7 @@ async function written(
   node: NodeId,
   { value }: GpioWrite,
   { id, observed }: { readonly id: ReservationId; readonly observed: Observed },
-  left: () => Asking,
+  left: () => CallContext,
 ): Promise<GpioView> {
   const record = views.recordOf(node, id);
   if (record !== undefined) {

@@ -1,8 +1,8 @@
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import type { PinHardware } from "@pi-controller/hardware";
+import type { UserEvidence } from "@pi-controller/procedures";
 import type { Clock, Logger, Random, UnsyncedPage } from "@pi-controller/runtime";
 import type { EventData, EventType, NodeId } from "@pi-controller/schema";
-import type { GpioEvidence } from "../asking.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
 import type { MachineTime } from "./leases/machine-time.ts";
 import type { Seal } from "./records/sealing.ts";
@@ -40,7 +40,7 @@ export interface PinOwnerComponents {
   /** The other nodes' own documents, for what tenants hold there. */
   readonly otherNodes: () => Iterable<{ readonly node: NodeId; readonly document: ReadonlyDocument }>;
   readonly events: GpioEvents;
-  readonly evidence: Pick<GpioEvidence, "verifyIntent">;
+  readonly evidence: Pick<UserEvidence, "verifyIntent">;
   /** @returns undefined when the mesh has no such user, or he is disabled */
   readonly knowsUser: (userName: string) => { readonly userId: string | null } | undefined;
   readonly machineTime: MachineTime;

@@ -1,4 +1,5 @@
 import type { PinHardware } from "@pi-controller/hardware";
+import type { CallOrigin } from "@pi-controller/procedures";
 import { demand, type Idempotency } from "@pi-controller/procedures";
 import type { Clock, SerialQueue } from "@pi-controller/runtime";
 import {
@@ -13,7 +14,6 @@ import {
   type Transfer,
   type Verb,
 } from "@pi-controller/schema";
-import type { OwnerAsking } from "../asking.ts";
 import type { Limits } from "../ledger/ledger.ts";
 import type { Granting, OwnRequest } from "./granting/granting.ts";
 import type { Endings } from "./leases/endings.ts";
@@ -73,7 +73,7 @@ export class OwnerRequests implements PinOwner {
 
   async list(
     ids: readonly ReservationId[] | undefined,
-    { requester }: OwnerAsking,
+    { requester }: CallOrigin,
   ): Promise<readonly OwnedReservation[]> {
     this.#parts.readiness.demand();
     const { registry } = this.#parts;
@@ -91,68 +91,68 @@ export class OwnerRequests implements PinOwner {
       .sort((one, other) => (one.record.id < other.record.id ? -1 : 1));
   }
 
-  async reserve(request: OwnRequest, asking: OwnerAsking): Promise<OwnedReservation> {
+  async reserve(request: OwnRequest, context: CallOrigin): Promise<OwnedReservation> {
     this.#parts.readiness.demand();
-    demandRight(asking.requester, "create", request.namespace);
+    demandRight(context.requester, "create", request.namespace);
     const { idempotency, queue, granting } = this.#parts;
     const reservation = await this.#reliably(
-      idempotency.once(asking, { operation: "reserve", request }, () =>
-        queue.run(() => granting.reserve(request, asking)),
+      idempotency.once(context, { operation: "reserve", request }, () =>
+        queue.run(() => granting.reserve(request, context)),
       ),
     );
     return this.#view(reservation);
   }
 
-  async renew(id: ReservationId, renewal: Renewal, asking: OwnerAsking): Promise<Renewed> {
+  async renew(id: ReservationId, renewal: Renewal, context: CallOrigin): Promise<Renewed> {
     this.#parts.readiness.demand();
     const { idempotency, handover } = this.#parts;
-    return idempotency.once(asking, { operation: "renew", id, renewal }, () =>
-      handover.renew(id, renewal, asking),
+    return idempotency.once(context, { operation: "renew", id, renewal }, () =>
+      handover.renew(id, renewal, context),
     );
   }
 
-  async transfer(id: ReservationId, transfer: Transfer, asking: OwnerAsking): Promise<OwnedReservation> {
+  async transfer(id: ReservationId, transfer: Transfer, context: CallOrigin): Promise<OwnedReservation> {
     this.#parts.readiness.demand();
     const { idempotency, queue, handover } = this.#parts;
     const request = { operation: "transfer", id, transfer };
-    const reservation = await idempotency.once(asking, request, () =>
-      queue.run(() => handover.transfer(id, transfer, asking)),
+    const reservation = await idempotency.once(context, request, () =>
+      queue.run(() => handover.transfer(id, transfer, context)),
     );
     return this.#view(reservation);
   }
 
-  async release(id: ReservationId, options: ReleaseOptions, asking: OwnerAsking): Promise<void> {
+  async release(id: ReservationId, options: ReleaseOptions, context: CallOrigin): Promise<void> {
     this.#parts.readiness.demand();
     const { idempotency, queue } = this.#parts;
-    await idempotency.once(asking, { operation: "release", id, options }, () =>
-      queue.run(() => release(this.#parts, id, options, asking)),
+    await idempotency.once(context, { operation: "release", id, options }, () =>
+      queue.run(() => release(this.#parts, id, options, context)),
     );
   }
 
-  async write(writes: readonly PinWrite[], asking: OwnerAsking): Promise<readonly WriteResult[]> {
+  async write(writes: readonly PinWrite[], context: CallOrigin): Promise<readonly WriteResult[]> {
     this.#parts.readiness.demand();
     const { idempotency, writes: pins } = this.#parts;
     const request = { operation: "write", writes };
     // A write that is refused now, as under an emergency stop, may pass when it is tried again.
     const isDone = (results: readonly WriteResult[]) => results.some((result) => !("error" in result));
-    return this.#reliably(idempotency.once(asking, request, () => pins.write(writes, asking), isDone));
+    return this.#reliably(idempotency.once(context, request, () => pins.write(writes, context), isDone));
   }
 
-  async i2c(id: ReservationId, transaction: I2cTransaction, asking: OwnerAsking): Promise<BusResult> {
+  async i2c(id: ReservationId, transaction: I2cTransaction, context: CallOrigin): Promise<BusResult> {
     this.#parts.readiness.demand();
     const { idempotency, buses } = this.#parts;
     const request = { operation: "i2c", id, transaction };
-    return this.#reliably(idempotency.once(asking, request, () => buses.i2c(id, transaction, asking)));
+    return this.#reliably(idempotency.once(context, request, () => buses.i2c(id, transaction, context)));
   }
 
-  async spi(id: ReservationId, transaction: SpiTransaction, asking: OwnerAsking): Promise<BusResult> {
+  async spi(id: ReservationId, transaction: SpiTransaction, context: CallOrigin): Promise<BusResult> {
     this.#parts.readiness.demand();
     const { idempotency, buses } = this.#parts;
     const request = { operation: "spi", id, transaction };
-    return this.#reliably(idempotency.once(asking, request, () => buses.spi(id, transaction, asking)));
+    return this.#reliably(idempotency.once(context, request, () => buses.spi(id, transaction, context)));
   }
 
-  async scan(bus: number, { requester }: OwnerAsking): Promise<readonly number[]> {
+  async scan(bus: number, { requester }: CallOrigin): Promise<readonly number[]> {
     this.#parts.readiness.demand();
     demand(requester, { verb: "create", resource: "gpio", namespace: { any: true } });
     return this.#parts.buses.scan(bus);
@@ -164,18 +164,18 @@ export class OwnerRequests implements PinOwner {
    */
   async stop(
     request: StopRequest,
-    asking: OwnerAsking,
+    context: CallOrigin,
     ofMesh?: EmergencyStop,
   ): Promise<readonly EmergencyStop[]> {
     const { emergency, stops } = this.#parts;
-    await emergency.set(request, asking, ofMesh);
+    await emergency.set(request, context, ofMesh);
     return stops.of("node");
   }
 
-  async clear(ids: readonly string[] | undefined, asking: OwnerAsking): Promise<readonly EmergencyStop[]> {
+  async clear(ids: readonly string[] | undefined, context: CallOrigin): Promise<readonly EmergencyStop[]> {
     this.#parts.readiness.demand();
     const { idempotency, emergency, stops } = this.#parts;
-    await idempotency.once(asking, { operation: "clear", ids }, () => emergency.clear(ids, asking));
+    await idempotency.once(context, { operation: "clear", ids }, () => emergency.clear(ids, context));
     return stops.of("node");
   }
 

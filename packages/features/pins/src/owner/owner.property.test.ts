@@ -3,7 +3,7 @@ import type { Level, OnExpire } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { compareTokens } from "../ledger/token.ts";
 import type { OwnedReservation } from "./pin-owner.ts";
-import { asking, codeOf, OwnerFixture, wanted } from "./testing/owner.fixture.ts";
+import { codeOf, OwnerFixture, originOf, wanted } from "./testing/owner.fixture.ts";
 
 const RUNS = 40;
 const STEPS = 60;
@@ -112,11 +112,11 @@ class Life {
     else if (action === 12 && held !== undefined) await this.#renew(held);
     else if (action === 13 && held !== undefined) await this.#transfer(held);
     else if (action === 14) {
-      await machine.finish(machine.owner.stop({ reason: "" }, asking()));
+      await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
       explanation.follow(machine);
       explanation.stopped();
     } else if (action === 15) {
-      await machine.finish(machine.owner.clear(undefined, asking()));
+      await machine.finish(machine.owner.clear(undefined, originOf()));
       explanation.isStopped = false;
     } else if (action === 16) await this.#restart();
     else await machine.run(pick(this.#random, [100, 500, 1_000]) ?? 0);
@@ -155,7 +155,7 @@ class Life {
       preemptible: this.#random.next() < 0.5,
       preempt: this.#random.next() < 0.5,
     });
-    const work = this.machine.owner.reserve(request, asking(by));
+    const work = this.machine.owner.reserve(request, originOf(by));
     work.then(
       ({ record: { id, keep } }) => {
         // Known before its event is looked at.
@@ -182,7 +182,7 @@ class Life {
   async #write(held: OwnedReservation | undefined): Promise<void> {
     if (held === undefined || held.record.token === null) return;
     const level = pick(this.#random, ["low", "high"] as const) ?? "low";
-    const result = await this.machine.write(held, level, asking(held.record.holder.userName));
+    const result = await this.machine.write(held, level, originOf(held.record.holder.userName));
     expect(result).toBe(this.explanation.isStopped ? "FAILED_PRECONDITION" : "ok");
     this.explanation.follow(this.machine);
     if (result === "ok") this.explanation.wrote(held.record.id, level);
@@ -191,27 +191,27 @@ class Life {
   async #writeStale(): Promise<void> {
     const stale = pick(this.#random, this.explanation.stale);
     if (stale === undefined) return;
-    const result = await this.machine.write(stale.held, "high", asking(stale.by));
+    const result = await this.machine.write(stale.held, "high", originOf(stale.by));
     expect(["ABORTED", "NOT_FOUND"]).toContain(result);
   }
 
   async #release(held: OwnedReservation): Promise<void> {
     const by = held.record.holder.userName;
-    await this.machine.release(held, asking(by));
+    await this.machine.release(held, originOf(by));
     if (held.record.token !== null) this.explanation.stale.push({ held, by });
   }
 
   async #renew(held: OwnedReservation): Promise<void> {
     const { id, token, holder } = held.record;
     if (token === null) return;
-    await this.machine.finish(this.machine.owner.renew(id, { token }, asking(holder.userName)));
+    await this.machine.finish(this.machine.owner.renew(id, { token }, originOf(holder.userName)));
   }
 
   async #transfer(held: OwnedReservation): Promise<void> {
     const { id, token, holder } = held.record;
     if (token === null) return;
     const to = pick(this.#random, USERS) ?? "ada";
-    const work = this.machine.owner.transfer(id, { token, to }, asking(holder.userName));
+    const work = this.machine.owner.transfer(id, { token, to }, originOf(holder.userName));
     const { record } = await this.machine.finish(work);
     expect(compareTokens(record.token ?? "", this.#highest), "tokens rise").toBeGreaterThan(0);
     this.#highest = record.token ?? "";

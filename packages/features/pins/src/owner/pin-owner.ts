@@ -1,3 +1,4 @@
+import type { CallOrigin } from "@pi-controller/procedures";
 import {
   type BusResult,
   type EmergencyStop,
@@ -20,7 +21,6 @@ import {
   timestampSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
-import type { OwnerAsking } from "../asking.ts";
 
 /** One of its reservations as the owner tells it. */
 export const ownedReservationSchema = z.object({
@@ -64,29 +64,29 @@ export type OwnGpio = Omit<NodeGpio, "node" | "nodeName" | "status" | "membershi
 export interface PinOwner {
   describe(): Promise<OwnGpio>;
   /** Those asked for that there are; all when none is named. Only those that the requester may get. */
-  list(ids: readonly ReservationId[] | undefined, asking: OwnerAsking): Promise<readonly OwnedReservation[]>;
+  list(ids: readonly ReservationId[] | undefined, context: CallOrigin): Promise<readonly OwnedReservation[]>;
   /** On the disk before it resolves. @throws ALREADY_EXISTS when the resource is taken and waiting was not asked for */
-  reserve(request: Omit<ReservationRequest, "node">, asking: OwnerAsking): Promise<OwnedReservation>;
-  renew(id: ReservationId, renewal: Renewal, asking: OwnerAsking): Promise<Renewed>;
-  transfer(id: ReservationId, transfer: Transfer, asking: OwnerAsking): Promise<OwnedReservation>;
+  reserve(request: Omit<ReservationRequest, "node">, context: CallOrigin): Promise<OwnedReservation>;
+  renew(id: ReservationId, renewal: Renewal, context: CallOrigin): Promise<Renewed>;
+  transfer(id: ReservationId, transfer: Transfer, context: CallOrigin): Promise<OwnedReservation>;
   /** What is there no more is released: no error. */
   release(
     id: ReservationId,
     options: { readonly token: FencingToken | undefined; readonly force: boolean },
-    asking: OwnerAsking,
+    context: CallOrigin,
   ): Promise<void>;
   /** Those that can be made are made, in one call of the driver as far as it goes. One result each, in their order. */
-  write(writes: readonly PinWrite[], asking: OwnerAsking): Promise<readonly WriteResult[]>;
-  i2c(id: ReservationId, transaction: I2cTransaction, asking: OwnerAsking): Promise<BusResult>;
-  spi(id: ReservationId, transaction: SpiTransaction, asking: OwnerAsking): Promise<BusResult>;
-  scan(bus: number, asking: OwnerAsking): Promise<readonly number[]>;
+  write(writes: readonly PinWrite[], context: CallOrigin): Promise<readonly WriteResult[]>;
+  i2c(id: ReservationId, transaction: I2cTransaction, context: CallOrigin): Promise<BusResult>;
+  spi(id: ReservationId, transaction: SpiTransaction, context: CallOrigin): Promise<BusResult>;
+  scan(bus: number, context: CallOrigin): Promise<readonly number[]>;
   /**
    * Leaves every output in its safe state, before anything else; latched, on the disk when it resolves.
    *
    * @param ofMesh set when all nodes stop: this record is put into the mesh document, where it may be already, instead
    *   of one of this node's own into its own. It needs the right for all nodes, and `by` has to be who asks
    */
-  stop(request: StopRequest, asking: OwnerAsking, ofMesh?: EmergencyStop): Promise<readonly EmergencyStop[]>;
+  stop(request: StopRequest, context: CallOrigin, ofMesh?: EmergencyStop): Promise<readonly EmergencyStop[]>;
   /** Clears the stops of this node alone. Outputs stay safe until somebody writes again. */
-  clear(ids: readonly string[] | undefined, asking: OwnerAsking): Promise<readonly EmergencyStop[]>;
+  clear(ids: readonly string[] | undefined, context: CallOrigin): Promise<readonly EmergencyStop[]>;
 }

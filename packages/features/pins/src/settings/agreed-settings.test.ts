@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { policyCollection, quotasCollection, stopsCollection } from "../collections.ts";
 import { author, codeOf, OwnerFixture } from "../owner/testing/owner.fixture.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
-import { askingOf } from "../testing/test-users.ts";
+import { contextOf } from "../testing/test-users.ts";
 import { type Setting, settingDigest, settingsCollection, stopKey } from "./setting.ts";
 
 const stop: EmergencyStop = {
@@ -32,16 +32,16 @@ describe("settings of all nodes", () => {
   });
 
   it("are followed by all, and end for all, when somebody signs who may", async () => {
-    await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "smoke" }, askingOf()));
+    await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "smoke" }, contextOf()));
     await mesh.until(() => settingsAt(1).stops().length === 1);
-    await mesh.finish(mesh.peer(1).gpio.clear(null, askingOf()));
+    await mesh.finish(mesh.peer(1).gpio.clear(null, contextOf()));
     await mesh.until(() => settingsAt(0).stops().length === 0);
     // Peers of the first release look here.
     expect(mesh.peer(0).documents.mesh.collection(stopsCollection).all()).toEqual([]);
   });
 
   it("can be set by somebody whose login ends in a few seconds", async () => {
-    const ending = askingOf("ada", {
+    const ending = contextOf("ada", {
       signIntent: async (digest, validForMs) => {
         if (validForMs > 3_000) throw new MeshError("FAILED_PRECONDITION", "The login expires earlier");
         return `ada/${digest}`;
@@ -53,8 +53,8 @@ describe("settings of all nodes", () => {
   });
 
   it("stand whatever a member deletes, changes, or signs in a wrong name", async () => {
-    await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "smoke" }, askingOf()));
-    await mesh.finish(mesh.peer(0).gpio.setQuota(quota, askingOf()));
+    await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "smoke" }, contextOf()));
+    await mesh.finish(mesh.peer(0).gpio.setQuota(quota, contextOf()));
     await mesh.until(() => settingsAt(1).stops().length === 1 && settingsAt(1).quotas().length === 1);
     const [standing] = settingsAt(0).stops();
     const id = stopKey(standing?.id ?? "");
@@ -92,7 +92,7 @@ describe("settings of all nodes", () => {
   });
 
   it("do not go back to an older one that somebody kept, over a restart neither", async () => {
-    const set = (pins: number) => mesh.finish(mesh.peer(0).gpio.setQuota({ ...quota, pins }, askingOf()));
+    const set = (pins: number) => mesh.finish(mesh.peer(0).gpio.setQuota({ ...quota, pins }, contextOf()));
     await set(100);
     const kept = mesh.peer(0).documents.mesh.collection(settingsCollection).get("quota/default");
     await set(1);
@@ -108,20 +108,20 @@ describe("settings of all nodes", () => {
 
   it("let stops that were cleared go, once no member can bring one back", async () => {
     const stopOnce = async () => {
-      await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, askingOf()));
+      await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, contextOf()));
       await mesh.until(() => settingsAt(1).stops().length === 1);
-      await mesh.finish(mesh.peer(1).gpio.clear(null, askingOf()));
+      await mesh.finish(mesh.peer(1).gpio.clear(null, contextOf()));
     };
     const published = (index: number) => mesh.peer(index).documents.mesh.collection(settingsCollection);
     await stopOnce();
     await mesh.run(4_000_000);
     for (const index of [0, 1, 2]) expect(published(index).all()).toEqual([]);
     // One that is off when it is cleared would have outputs stop again.
-    await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, askingOf()));
+    await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, contextOf()));
     await mesh.until(() => settingsAt(2).stops().length === 1);
     await mesh.run(1_000);
     mesh.kill(2);
-    await mesh.finish(mesh.peer(1).gpio.clear(null, askingOf()));
+    await mesh.finish(mesh.peer(1).gpio.clear(null, contextOf()));
     await mesh.run(4_000_000);
     expect(published(0).all()).toHaveLength(1);
     await mesh.begin(2);
@@ -135,7 +135,7 @@ describe("settings of all nodes", () => {
   });
 
   it("can be a stop by whoever has no signature, which a member witnesses", async () => {
-    const unable = askingOf("ada", {
+    const unable = contextOf("ada", {
       signIntent: () => Promise.reject(new Error("A stop pass signs nothing")),
     });
     mesh.kill(1);
@@ -151,7 +151,7 @@ describe("settings of all nodes", () => {
 describe("settings of a mesh of one member", () => {
   it("need no signature, and are signed along when there is one", async () => {
     const mesh = await startGpioMesh({ nodes: 1 });
-    const unable = askingOf("ada", {
+    const unable = contextOf("ada", {
       signIntent: () => Promise.reject(new MeshError("PERMISSION_DENIED", "A JWT signs nothing")),
     });
     const { gpio, settings } = mesh.peer(0);
@@ -169,7 +169,7 @@ describe("settings of a mesh of one member", () => {
     const refused = mesh.finish(mesh.peer(0).gpio.setQuota({ ...quota, pins: 2 }, unable));
     await expect(refused).rejects.toThrow("signs nothing");
     expect(mesh.peer(1).settings.quotas()).toEqual([]);
-    await mesh.finish(mesh.peer(0).gpio.setQuota({ namespace: "plant", pins: 3 }, askingOf()));
+    await mesh.finish(mesh.peer(0).gpio.setQuota({ namespace: "plant", pins: 3 }, contextOf()));
     await mesh.until(() => mesh.peer(1).settings.quotas().length === 2);
     expect(mesh.peer(1).settings.policy().boardMilliwatts).toBe(7);
     await mesh.dispose();

@@ -1,5 +1,6 @@
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import type { SelfReportSigner } from "@pi-controller/mesh";
+import type { Requester, UserEvidence } from "@pi-controller/procedures";
 import {
   type Clock,
   Emitter,
@@ -17,7 +18,6 @@ import {
   MeshError,
   type NodeId,
 } from "@pi-controller/schema";
-import type { GpioEvidence, Requester } from "../asking.ts";
 import type { Seal } from "../owner/records/sealing.ts";
 import { FirstReleaseSettings } from "./first-release-settings.ts";
 import { ObeyedSettings } from "./obeyed-settings.ts";
@@ -48,7 +48,7 @@ export interface AgreedSettingsComponents {
   /** Keeps what this node obeys. */
   readonly own: WritableDocument;
   readonly seal: Seal;
-  readonly evidence: Pick<GpioEvidence, "verifyIntent">;
+  readonly evidence: Pick<UserEvidence, "verifyIntent">;
   readonly signer: SelfReportSigner;
   readonly isMember: (node: NodeId) => boolean;
   /** Those of all other members, for what each of them obeys. */

@@ -1,9 +1,9 @@
 import { AddressBook, decodeJson, encodeJson } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
+import type { CallOrigin } from "@pi-controller/procedures";
 import { Dispatcher, type MeshNodes } from "@pi-controller/procedures";
 import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
 import { type MembershipState, MeshError, type NodeId, type ReservationRecord } from "@pi-controller/schema";
-import type { OwnerAsking } from "../asking.ts";
 import { earlierPinMethods } from "../mesh/earlier-methods.ts";
 import { type GpioUseCaseComponents, gpioUseCases } from "../mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "../mesh/owner-procedures.ts";
@@ -66,7 +66,7 @@ const description: OwnGpio = {
 
 /** An owner that says yes to everything and remembers what it was asked. */
 export class RecordingOwner implements PinOwner {
-  readonly asked: { readonly operation: string; readonly given: unknown; readonly asking?: OwnerAsking }[] =
+  readonly asked: { readonly operation: string; readonly given: unknown; readonly context?: CallOrigin }[] =
     [];
   /** Awaited before each answer. */
   before: () => Promise<void> = async () => undefined;
@@ -74,48 +74,48 @@ export class RecordingOwner implements PinOwner {
   describe() {
     return this.#answer("describe", undefined, undefined, description);
   }
-  list(ids: readonly string[] | undefined, asking: OwnerAsking) {
-    return this.#answer("list", { ids }, asking, [ownedOf(OWNER)]);
+  list(ids: readonly string[] | undefined, context: CallOrigin) {
+    return this.#answer("list", { ids }, context, [ownedOf(OWNER)]);
   }
-  reserve(request: unknown, asking: OwnerAsking) {
-    return this.#answer("reserve", { request }, asking, ownedOf(OWNER));
+  reserve(request: unknown, context: CallOrigin) {
+    return this.#answer("reserve", { request }, context, ownedOf(OWNER));
   }
-  renew(id: string, renewal: unknown, asking: OwnerAsking) {
-    return this.#answer("renew", { id, renewal }, asking, { id, token: "1.1", remainingMs: 60_000 });
+  renew(id: string, renewal: unknown, context: CallOrigin) {
+    return this.#answer("renew", { id, renewal }, context, { id, token: "1.1", remainingMs: 60_000 });
   }
-  transfer(id: string, transfer: unknown, asking: OwnerAsking) {
-    return this.#answer("transfer", { id, transfer }, asking, ownedOf(OWNER));
+  transfer(id: string, transfer: unknown, context: CallOrigin) {
+    return this.#answer("transfer", { id, transfer }, context, ownedOf(OWNER));
   }
-  release(id: string, options: unknown, asking: OwnerAsking) {
-    return this.#answer("release", { id, options }, asking, undefined);
+  release(id: string, options: unknown, context: CallOrigin) {
+    return this.#answer("release", { id, options }, context, undefined);
   }
-  write(writes: Parameters<PinOwner["write"]>[0], asking: OwnerAsking) {
+  write(writes: Parameters<PinOwner["write"]>[0], context: CallOrigin) {
     const results = writes.map(({ id }) => ({ id, observed }));
-    return this.#answer("write", { writes }, asking, results);
+    return this.#answer("write", { writes }, context, results);
   }
-  i2c(id: string, transaction: unknown, asking: OwnerAsking) {
-    return this.#answer("i2c", { id, transaction }, asking, { results: [[1]] });
+  i2c(id: string, transaction: unknown, context: CallOrigin) {
+    return this.#answer("i2c", { id, transaction }, context, { results: [[1]] });
   }
-  spi(id: string, transaction: unknown, asking: OwnerAsking) {
-    return this.#answer("spi", { id, transaction }, asking, { results: [[1]] });
+  spi(id: string, transaction: unknown, context: CallOrigin) {
+    return this.#answer("spi", { id, transaction }, context, { results: [[1]] });
   }
-  scan(bus: number, asking: OwnerAsking) {
-    return this.#answer("scan", { bus }, asking, [0x48]);
+  scan(bus: number, context: CallOrigin) {
+    return this.#answer("scan", { bus }, context, [0x48]);
   }
-  stop(request: unknown, asking: OwnerAsking, ofMesh?: unknown) {
-    return this.#answer("stop", { request, ofMesh }, asking, []);
+  stop(request: unknown, context: CallOrigin, ofMesh?: unknown) {
+    return this.#answer("stop", { request, ofMesh }, context, []);
   }
-  clear(ids: readonly string[] | undefined, asking: OwnerAsking) {
-    return this.#answer("clear", { ids }, asking, []);
+  clear(ids: readonly string[] | undefined, context: CallOrigin) {
+    return this.#answer("clear", { ids }, context, []);
   }
 
   async #answer<T>(
     operation: string,
     given: unknown,
-    asking: OwnerAsking | undefined,
+    context: CallOrigin | undefined,
     answer: T,
   ): Promise<T> {
-    this.asked.push({ operation, given, ...(asking === undefined ? {} : { asking }) });
+    this.asked.push({ operation, given, ...(context === undefined ? {} : { context }) });
     await this.before();
     return answer;
   }

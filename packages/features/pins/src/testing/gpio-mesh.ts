@@ -59,7 +59,7 @@ interface Machine {
 
 /**
  * Peers with pins, for tests: real owners, routing and documents; simulated boards and network. Users are `ada` (may
- * everything), `mona` (sees all), `tom` (all in the namespace `plant`) and `nemo` (nothing): see `askingOf`.
+ * everything), `mona` (sees all), `tom` (all in the namespace `plant`) and `nemo` (nothing): see `contextOf`.
  */
 export class GpioMesh {
   readonly hub: SimulatedNetwork;

@@ -3,4 +3,4 @@ export { desiredCollection, reservationsCollection } from "../collections.ts";
 export { compareTokens } from "../ledger/token.ts";
 export { exchangeFixture, OWNER } from "./exchange.fixture.ts";
 export { GpioMesh, type GpioMeshOptions, type GpioPeer, startGpioMesh } from "./gpio-mesh.ts";
-export { askingOf, evidence, requesterOf, rivals } from "./test-users.ts";
+export { contextOf, evidence, requesterOf, rivals } from "./test-users.ts";

@@ -39,7 +39,7 @@ export interface Grant {
 }
 
 /** A request, the ledger that it met, and what became of it. */
-export interface Asking {
+export interface DecidedRequest {
   readonly before: Ledger;
   readonly asked: Asked;
   /** The mode as it was asked for. */
@@ -55,7 +55,7 @@ export class ModelOwner {
   readonly quotas = new Map<string, GpioQuota>();
   readonly elsewhere = new Map<string, Usage>();
   boardMilliwatts: number | null = null;
-  readonly asked: Asking[] = [];
+  readonly asked: DecidedRequest[] = [];
   readonly grants: Grant[] = [];
   readonly tokens: string[] = [];
   /** Of what was found to be over, with the time of the clock then. */

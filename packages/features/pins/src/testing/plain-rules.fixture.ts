@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import type { Entry, Ledger, Limits } from "../ledger/ledger.ts";
 import { nextInLine } from "../ledger/next-in-line.ts";
 import { overdue } from "../ledger/overdue.ts";
-import type { Asking, Grant, ModelOwner } from "./model-owner.fixture.ts";
+import type { DecidedRequest, Grant, ModelOwner } from "./model-owner.fixture.ts";
 
 /*
  * What must hold of a board, said once more and in the plainest way: nothing that decides is used to check what was
@@ -69,7 +69,7 @@ function mayHave(ledger: Ledger, asked: Pick<Entry, "record" | "claims">, limits
 }
 
 /** Says what `decide` has to say to a request. */
-export function checkDecision({ before, asked, decision }: Asking, owner: ModelOwner): void {
+export function checkDecision({ before, asked, decision }: DecidedRequest, owner: ModelOwner): void {
   const holders = holdersOf(before).filter((holder) => conflict(holder, asked));
   const yielding = holders.every(
     ({ record }) => asked.preempt && record.preemptible && record.priority < asked.record.priority,
@@ -88,7 +88,7 @@ export function checkDecision({ before, asked, decision }: Asking, owner: ModelO
 }
 
 /** `auto` has become hardware (both pins of the model have a channel), unless another pin has or awaits that. */
-export function checkMethod({ before, asked, mode }: Asking): void {
+export function checkMethod({ before, asked, mode }: DecidedRequest): void {
   if (mode.kind !== "pwm" || mode.method !== "auto") return expect(asked.record.mode).toBe(mode);
   const taken = [...before.entries.values()].some(
     ({ record, claims }) =>

@@ -1,5 +1,5 @@
+import type { CallContext, Requester, UserEvidence } from "@pi-controller/procedures";
 import { type Access, MeshError, rulesAllow } from "@pi-controller/schema";
-import type { Asking, GpioEvidence, Requester } from "../asking.ts";
 
 type Rules = Parameters<typeof rulesAllow>[0];
 
@@ -28,7 +28,7 @@ export function requesterOf(userName: string): Requester {
 }
 
 /** Evidence is `proof-of-<name>`, an intent `<name>/<digest>`: what signatures would show is said outright. */
-export const evidence: GpioEvidence = {
+export const evidence: UserEvidence = {
   async verify(text) {
     const name = /^proof-of-(\w+)$/.exec(text)?.[1];
     if (name === undefined) throw new MeshError("UNAUTHENTICATED", "The token is not valid");
@@ -44,7 +44,7 @@ export const evidence: GpioEvidence = {
 };
 
 /** @param given what is other than usual */
-export function askingOf(userName = "ada", given: Partial<Asking> = {}): Asking {
+export function contextOf(userName = "ada", given: Partial<CallContext> = {}): CallContext {
   return {
     requester: requesterOf(userName),
     correlationId: "request-1",

@@ -1,7 +1,7 @@
 import { canonicalJson } from "@pi-controller/document";
+import type { CallOrigin } from "@pi-controller/procedures";
 import { otherRequest, requestKeyOf } from "@pi-controller/procedures";
 import { MeshError, type ReservationRecord, type ReservationRequest } from "@pi-controller/schema";
-import type { OwnerAsking } from "../../asking.ts";
 import { decide } from "../../ledger/decide.ts";
 import type { Limits, ResourceRules } from "../../ledger/ledger.ts";
 import { nextInLine } from "../../ledger/next-in-line.ts";
@@ -50,17 +50,17 @@ export class Granting {
   }
 
   /** As `PinOwner.reserve`, for somebody who may. */
-  async reserve(request: OwnRequest, asking: OwnerAsking): Promise<Reservation> {
+  async reserve(request: OwnRequest, context: CallOrigin): Promise<Reservation> {
     const { registry, rules, stops, limits, machineTime, trustedNow } = this.#components;
     validateRequest(request);
     const resource = rules.canonical(request.resource);
-    const repeated = this.#repeated({ ...request, resource }, asking);
+    const repeated = this.#repeated({ ...request, resource }, context);
     if (repeated !== undefined) return repeated;
     const mode = settleMode(registry, rules, resource, request.mode);
     const claims = rules.claims(resource, mode);
     const refusal = isDriven(mode) ? stops.refusal() : undefined;
     if (refusal !== undefined) throw refusal;
-    const record = this.#waitingRecord({ ...request, resource, mode }, asking);
+    const record = this.#waitingRecord({ ...request, resource, mode }, context);
     const { preempt, waitMs } = request;
     const at = { uptimeMs: machineTime.uptimeMs(), wallMs: trustedNow() };
     const decision = decide(registry, { record, claims, preempt, mayWait: waitMs > 0 }, limits, at);
@@ -69,10 +69,10 @@ export class Granting {
       case "refuse":
         throw decision.error;
       case "wait":
-        await this.#wait(reservation, waitMs, asking);
+        await this.#wait(reservation, waitMs, context);
         break;
       case "grant":
-        await this.#takeFrom(decision.preempted, reservation, asking);
+        await this.#takeFrom(decision.preempted, reservation, context);
         break;
     }
     return reservation;
@@ -105,7 +105,7 @@ export class Granting {
     await endings.finish(endings.begin(gone, "gave up waiting", "owner"), { correlationId: undefined });
   }
 
-  async #wait(reservation: Reservation, waitMs: number, { correlationId }: OwnerAsking): Promise<void> {
+  async #wait(reservation: Reservation, waitMs: number, { correlationId }: CallOrigin): Promise<void> {
     const { registry, records, machineTime, events, onTerms } = this.#components;
     await records.replace([], reservation.record);
     reservation.endsAtMs = machineTime.uptimeMs() + waitMs;
@@ -117,10 +117,10 @@ export class Granting {
   async #takeFrom(
     preempted: readonly string[],
     reservation: Reservation,
-    asking: OwnerAsking,
+    context: CallOrigin,
   ): Promise<void> {
     const { registry, records, endings, events, onTerms } = this.#components;
-    const { correlationId, requester } = asking;
+    const { correlationId, requester } = context;
     const leaving = preempted.flatMap((id) => registry.get(id) ?? []);
     const record = this.#grantedRecord(reservation);
     if (leaving.length > 0) {
@@ -220,11 +220,11 @@ export class Granting {
     };
   }
 
-  #waitingRecord(request: OwnRequest, asking: OwnerAsking): ReservationRecord {
+  #waitingRecord(request: OwnRequest, context: CallOrigin): ReservationRecord {
     const { newId, machineTime, trustedNow } = this.#components;
     const { waitMs, preempt: _, ...terms } = request;
     const nowMs = trustedNow();
-    const { userName, userId } = asking.requester;
+    const { userName, userId } = context.requester;
     return {
       ...terms,
       id: newId(),
@@ -238,13 +238,13 @@ export class Granting {
       ...uptimeEndIn(waitMs, machineTime),
       expiresAt: null,
       desired: null,
-      requestKey: requestKeyOf(asking),
+      requestKey: requestKeyOf(context),
     };
   }
 
   /** The grant of the same request, from before a restart. @throws MeshError INVALID_ARGUMENT when it is another request */
-  #repeated(request: OwnRequest, asking: OwnerAsking): Reservation | undefined {
-    const key = requestKeyOf(asking);
+  #repeated(request: OwnRequest, context: CallOrigin): Reservation | undefined {
+    const key = requestKeyOf(context);
     const found = key === null ? undefined : this.#components.registry.findRequest(key);
     if (found === undefined) return undefined;
     if (!isOf(found.record, request)) throw otherRequest();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { asking, OwnerFixture } from "../testing/owner.fixture.ts";
+import { OwnerFixture, originOf } from "../testing/owner.fixture.ts";
 import { RisingIds } from "./rising-ids.ts";
 
 describe("ids of reservations", () => {
@@ -27,7 +27,7 @@ describe("ids of reservations", () => {
       return waiting.sort((one, other) => (one.position ?? 0) - (other.position ?? 0));
     };
     const wait = (by: string) =>
-      machine.reserve({ resource: "GPIO18", waitMs: 3_600_000, ttlMs: null }, asking(by));
+      machine.reserve({ resource: "GPIO18", waitMs: 3_600_000, ttlMs: null }, originOf(by));
     await wait("bob");
     machine.clock.jumpTo(machine.clock.now() - 86_400_000);
     expect((await wait("eve")).position).toBe(2);

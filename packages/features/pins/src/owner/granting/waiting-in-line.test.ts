@@ -1,6 +1,6 @@
 import type { GpioQuota } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { asking, author, codeOf, NODE, OwnerFixture, wanted } from "../testing/owner.fixture.ts";
+import { author, codeOf, NODE, OwnerFixture, originOf, wanted } from "../testing/owner.fixture.ts";
 
 describe("who gets a pin", () => {
   let machine: OwnerFixture;
@@ -15,8 +15,8 @@ describe("who gets a pin", () => {
 
   it("lets people wait in line, and gives it to the first of the highest priority when it becomes free", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
-    await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, asking("bob"));
-    await machine.reserve({ resource: "GPIO18", waitMs: 60_000, priority: 5, ttlMs: 2_000 }, asking("eve"));
+    await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, originOf("bob"));
+    await machine.reserve({ resource: "GPIO18", waitMs: 60_000, priority: 5, ttlMs: 2_000 }, originOf("eve"));
     expect(await states()).toEqual([
       ["ada", "granted", null],
       ["bob", "waiting", 2],
@@ -42,22 +42,22 @@ describe("who gets a pin", () => {
 
   it("takes out of the line who has waited long enough, or gives up", async () => {
     await machine.reserve({ resource: "GPIO18", ttlMs: null });
-    await machine.reserve({ resource: "GPIO18", waitMs: 1_000 }, asking("bob"));
-    const eve = await machine.reserve({ resource: "GPIO18", waitMs: 5_000 }, asking("eve"));
+    await machine.reserve({ resource: "GPIO18", waitMs: 1_000 }, originOf("bob"));
+    const eve = await machine.reserve({ resource: "GPIO18", waitMs: 5_000 }, originOf("eve"));
     await machine.run(1_000);
     expect(machine.told("gpio.reservation.ended")).toMatchObject([
       { holder: "bob", reason: "gave up waiting" },
     ]);
     const giveUp = { token: undefined, force: false };
-    expect(await codeOf(machine.owner.release(eve.record.id, giveUp, asking()))).toBe("PERMISSION_DENIED");
-    await machine.finish(machine.owner.release(eve.record.id, giveUp, asking("eve")));
+    expect(await codeOf(machine.owner.release(eve.record.id, giveUp, originOf()))).toBe("PERMISSION_DENIED");
+    await machine.finish(machine.owner.release(eve.record.id, giveUp, originOf("eve")));
     expect(await states()).toEqual([["ada", "granted", null]]);
   });
 
   it("gives nothing to who was removed while he waited, and goes on with the next", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
-    await machine.reserve({ resource: "GPIO18", waitMs: 60_000, ttlMs: null }, asking("bob"));
-    await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, asking("eve"));
+    await machine.reserve({ resource: "GPIO18", waitMs: 60_000, ttlMs: null }, originOf("bob"));
+    await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, originOf("eve"));
     machine.users.delete("bob");
     await machine.release(held);
     await machine.settle();
@@ -70,7 +70,7 @@ describe("who gets a pin", () => {
 
   it("keeps the line over a restart", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
-    await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, asking("bob"));
+    await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, originOf("bob"));
     await machine.kill();
     await machine.run(30_000);
     await machine.begin();
@@ -86,16 +86,16 @@ describe("who gets a pin", () => {
     const held = await machine.reserve({ resource: "GPIO18", preemptible: true, onExpire: "low" });
     await machine.write(held, "high");
     const cursor = machine.service.changes.cursor();
-    const same = machine.reserve({ resource: "GPIO18", preempt: true }, asking("bob"));
+    const same = machine.reserve({ resource: "GPIO18", preempt: true }, originOf("bob"));
     expect(await codeOf(same)).toBe("ALREADY_EXISTS");
     const bob = await machine.reserve(
       { resource: "GPIO18", preempt: true, priority: 1, mode: { initial: "high" } },
-      asking("bob"),
+      originOf("bob"),
     );
     expect(machine.service.changes.read(cursor, 10).changes).toMatchObject([{ cause: "safe", level: "low" }]);
     expect(await machine.write(held, "low")).toBe("ABORTED");
     expect(machine.level(18)).toBe("high");
-    expect(await machine.write(bob, "low", asking("bob"))).toBe("ok");
+    expect(await machine.write(bob, "low", originOf("bob"))).toBe("ok");
     expect(machine.told("gpio.reservation.ended")).toMatchObject([
       { holder: "ada", reason: "preempted", by: "bob" },
     ]);
@@ -103,26 +103,29 @@ describe("who gets a pin", () => {
 
   it("does once what is asked twice with the same key, at the same time and after a restart", async () => {
     const request = wanted({ resource: "GPIO18", ttlMs: null });
-    const ask = () => machine.owner.reserve(request, asking("ada", "the-same-key"));
+    const ask = () => machine.owner.reserve(request, originOf("ada", "the-same-key"));
     const [one, other] = await machine.finish(Promise.all([ask(), ask()]));
     expect(other?.record).toEqual(one?.record);
     await machine.restart();
     expect((await machine.finish(ask())).record).toEqual(one?.record);
     expect(await machine.list()).toHaveLength(1);
     await machine.restart();
-    const another = machine.owner.reserve({ ...request, resource: "GPIO17" }, asking("ada", "the-same-key"));
+    const another = machine.owner.reserve(
+      { ...request, resource: "GPIO17" },
+      originOf("ada", "the-same-key"),
+    );
     await expect(machine.finish(another)).rejects.toMatchObject({
       code: "INVALID_ARGUMENT",
       details: { fields: [{ field: "Idempotency-Key" }] },
     });
     // Keys are of a user.
-    const bobs = machine.owner.reserve(wanted({ resource: "GPIO17" }), asking("bob", "the-same-key"));
+    const bobs = machine.owner.reserve(wanted({ resource: "GPIO17" }), originOf("bob", "the-same-key"));
     expect((await machine.finish(bobs)).record.holder.userName).toBe("bob");
   });
 
   it("tries again under the same key what has failed", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
-    const ask = () => machine.reserve({ resource: "GPIO18" }, asking("bob", "bobs-own-key"));
+    const ask = () => machine.reserve({ resource: "GPIO18" }, originOf("bob", "bobs-own-key"));
     expect(await codeOf(ask())).toBe("ALREADY_EXISTS");
     await machine.release(held);
     expect(await codeOf(ask())).toBe("ok");

@@ -1,3 +1,4 @@
+import type { CallOrigin } from "@pi-controller/procedures";
 import { requestKeyOf } from "@pi-controller/procedures";
 import {
   fieldError,
@@ -7,7 +8,6 @@ import {
   type ReservationId,
   type Transfer,
 } from "@pi-controller/schema";
-import type { OwnerAsking } from "../../asking.ts";
 import type { GpioEvents } from "../components.ts";
 import type { Tokens } from "../granting/tokens.ts";
 import type { Records } from "../records/records.ts";
@@ -39,8 +39,8 @@ export class Handover {
   }
 
   /** As `PinOwner.renew`. It is in the lease file when it resolves, and nowhere else: no document, no sync. */
-  async renew(id: ReservationId, { token, ttlMs }: Renewal, asking: OwnerAsking): Promise<Renewed> {
-    const reservation = this.#guarded(id, token, asking);
+  async renew(id: ReservationId, { token, ttlMs }: Renewal, context: CallOrigin): Promise<Renewed> {
+    const reservation = this.#guarded(id, token, context);
     if (reservation.endsAtMs === null || reservation.ttlMs === null) {
       if (ttlMs === undefined) return { id, token, remainingMs: null };
       const message = "must be left out: this reservation has no lease";
@@ -53,12 +53,12 @@ export class Handover {
   }
 
   /** As `PinOwner.transfer`; in the queue of changes. The term begins anew with the new holder. */
-  async transfer(id: ReservationId, transfer: Transfer, asking: OwnerAsking): Promise<Reservation> {
+  async transfer(id: ReservationId, transfer: Transfer, context: CallOrigin): Promise<Reservation> {
     const { records, tokens, machineTime, trustedNow, events, onRenewed } = this.#components;
-    const requestKey = requestKeyOf(asking);
+    const requestKey = requestKeyOf(context);
     const repeated = this.#repeated(id, transfer, requestKey);
     if (repeated !== undefined) return repeated;
-    const reservation = this.#guarded(id, transfer.token, asking);
+    const reservation = this.#guarded(id, transfer.token, context);
     const holder = this.#holder(transfer.to);
     const from = reservation.record.holder.userName;
     const token = tokens.next();
@@ -81,7 +81,7 @@ export class Handover {
     const uptimeMs = machineTime.uptimeMs();
     reservation.endsAtMs = ttlMs === null ? null : uptimeMs + ttlMs;
     reservation.lastWriteMs = uptimeMs;
-    events.emit("gpio.reservation.transferred", { ...eventDataOf(reservation), from }, asking.correlationId);
+    events.emit("gpio.reservation.transferred", { ...eventDataOf(reservation), from }, context.correlationId);
     await onRenewed();
     return reservation;
   }
@@ -100,7 +100,7 @@ export class Handover {
     throw fieldError("Invalid transfer: to", "to", "must be the name of an existing user");
   }
 
-  #guarded(id: ReservationId, token: string, { requester }: OwnerAsking): Reservation {
+  #guarded(id: ReservationId, token: string, { requester }: CallOrigin): Reservation {
     const { registry, machineTime } = this.#components;
     const found = guarded(registry, id, token, requester, machineTime.uptimeMs());
     if (found instanceof MeshError) throw found;

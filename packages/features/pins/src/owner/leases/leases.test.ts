@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { asking, codeOf, LEASES, OwnerFixture } from "../testing/owner.fixture.ts";
+import { codeOf, LEASES, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
 
 describe("leases of pins", () => {
   let machine: OwnerFixture;
@@ -13,7 +13,7 @@ describe("leases of pins", () => {
     const held = await machine.reserve({ resource: "18", mode: { initial: "high" } });
     expect(held).toMatchObject({ gpio: 18, record: { resource: "GPIO18", state: "granted", token: "1.1" } });
     expect(machine.level(18)).toBe("high");
-    expect(await codeOf(machine.reserve({ resource: "header:12" }, asking("bob")))).toBe("ALREADY_EXISTS");
+    expect(await codeOf(machine.reserve({ resource: "header:12" }, originOf("bob")))).toBe("ALREADY_EXISTS");
     expect(await machine.write(held, "low")).toBe("ok");
     expect(machine.level(18)).toBe("low");
     expect(machine.told("gpio.reservation.granted")).toMatchObject([{ resource: "GPIO18", holder: "ada" }]);
@@ -21,7 +21,7 @@ describe("leases of pins", () => {
 
   it("lets only the holder write, with the token of the grant", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
-    expect(await machine.write(held, "high", asking("bob"))).toBe("PERMISSION_DENIED");
+    expect(await machine.write(held, "high", originOf("bob"))).toBe("PERMISSION_DENIED");
     const { record } = held;
     expect(await machine.write({ ...held, record: { ...record, token: "1.0" } }, "high")).toBe("ABORTED");
     expect(
@@ -40,7 +40,7 @@ describe("leases of pins", () => {
     expect(machine.level(18)).toBe("high");
     expect(machine.told("gpio.reservation.ended")).toMatchObject([{ resource: "GPIO18", reason: "expired" }]);
     expect(await machine.list()).toEqual([]);
-    const next = await machine.reserve({ resource: "GPIO18" }, asking("bob"));
+    const next = await machine.reserve({ resource: "GPIO18" }, originOf("bob"));
     expect(next.record.token).toBe("1.2");
   });
 
@@ -52,7 +52,7 @@ describe("leases of pins", () => {
     const { id, token } = held.record;
     const [result] = await machine.owner.write(
       [{ id, token: token ?? "", value: { level: "high" } }],
-      asking(),
+      originOf(),
     );
     expect(result).toMatchObject({ error: { code: "ABORTED" } });
     expect(machine.level(18)).toBe("low");
@@ -64,13 +64,13 @@ describe("leases of pins", () => {
     for (let time = 0; time < 5; time++) {
       await machine.run(900);
       const renewal = { token: record.token ?? "" };
-      expect(await machine.finish(machine.owner.renew(record.id, renewal, asking()))).toMatchObject({
+      expect(await machine.finish(machine.owner.renew(record.id, renewal, originOf()))).toMatchObject({
         remainingMs: 1_000,
       });
     }
     expect(machine.documents.status().nodeBytes).toBe(before);
     const longer = { token: record.token ?? "", ttlMs: 5_000 };
-    await machine.finish(machine.owner.renew(record.id, longer, asking()));
+    await machine.finish(machine.owner.renew(record.id, longer, originOf()));
     await machine.run(4_999);
     expect(await machine.list()).toHaveLength(1);
     await machine.run(1);
@@ -121,7 +121,7 @@ describe("leases of pins", () => {
     const held = await machine.reserve({ resource: "GPIO18" });
     const force = { token: undefined, force: true };
     const mayNot = {
-      ...asking("bob"),
+      ...originOf("bob"),
       requester: {
         userName: "bob",
         userId: "b",
@@ -129,10 +129,10 @@ describe("leases of pins", () => {
       },
     };
     expect(await codeOf(machine.owner.release(held.record.id, force, mayNot))).toBe("PERMISSION_DENIED");
-    expect(await codeOf(machine.owner.release(held.record.id, { ...force, force: false }, asking()))).toBe(
+    expect(await codeOf(machine.owner.release(held.record.id, { ...force, force: false }, originOf()))).toBe(
       "INVALID_ARGUMENT",
     );
-    await machine.finish(machine.owner.release(held.record.id, force, asking("bob")));
+    await machine.finish(machine.owner.release(held.record.id, force, originOf("bob")));
     expect(machine.told("gpio.reservation.ended")).toMatchObject([{ reason: "forced", by: "bob" }]);
   });
 
@@ -141,21 +141,21 @@ describe("leases of pins", () => {
     await machine.write(held, "high");
     const { id, token } = held.record;
     const unknown = { token: token ?? "", to: "nobody" };
-    expect(await codeOf(machine.owner.transfer(id, unknown, asking()))).toBe("INVALID_ARGUMENT");
+    expect(await codeOf(machine.owner.transfer(id, unknown, originOf()))).toBe("INVALID_ARGUMENT");
     const handed = await machine.finish(
-      machine.owner.transfer(id, { token: token ?? "", to: "bob", purpose: "night" }, asking()),
+      machine.owner.transfer(id, { token: token ?? "", to: "bob", purpose: "night" }, originOf()),
     );
     expect(handed.record).toMatchObject({ token: "1.2", purpose: "night", holder: { userName: "bob" } });
     expect(machine.level(18)).toBe("high");
     expect(await machine.write(held, "low")).toBe("ABORTED");
-    expect(await machine.write(handed, "low", asking())).toBe("PERMISSION_DENIED");
-    expect(await machine.write(handed, "low", asking("bob"))).toBe("ok");
+    expect(await machine.write(handed, "low", originOf())).toBe("PERMISSION_DENIED");
+    expect(await machine.write(handed, "low", originOf("bob"))).toBe("ok");
     expect(machine.told("gpio.reservation.transferred")).toMatchObject([{ from: "ada", holder: "bob" }]);
   });
 
   it("answers nothing before its start and after its stop", async () => {
     await machine.end();
-    expect(await codeOf(machine.owner.list(undefined, asking()))).toBe("UNAVAILABLE");
+    expect(await codeOf(machine.owner.list(undefined, originOf()))).toBe("UNAVAILABLE");
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("UNAVAILABLE");
   });
 });
@@ -183,7 +183,7 @@ describe("leases over a restart", () => {
   it("knows of renewals that no document has", async () => {
     const { record } = await machine.reserve({ resource: "GPIO18", ttlMs: 1_000 });
     await machine.run(900);
-    await machine.finish(machine.owner.renew(record.id, { token: record.token ?? "" }, asking()));
+    await machine.finish(machine.owner.renew(record.id, { token: record.token ?? "" }, originOf()));
     await machine.run(500);
     await machine.restart();
     const [restored] = await machine.list();
@@ -269,7 +269,7 @@ describe("leases over a restart", () => {
     expect(levels()).toEqual(["high", "high", "high", "high", "high"]);
     for (const held of stay) expect(await machine.write(held, "low")).toBe("ok");
 
-    await machine.finish(machine.owner.stop({ reason: "smoke" }, asking()));
+    await machine.finish(machine.owner.stop({ reason: "smoke" }, originOf()));
     await machine.end({ comesBack: true });
     await machine.begin();
     expect(levels()).toEqual(["low", "low", "low", "low", "low"]);

@@ -1,5 +1,5 @@
+import type { CallOrigin } from "@pi-controller/procedures";
 import { type FencingToken, fieldError, MeshError, type ReservationId } from "@pi-controller/schema";
-import type { OwnerAsking } from "../../asking.ts";
 import type { Registry } from "../registry.ts";
 import type { Reservation } from "../reservation.ts";
 import { demandRight, isHolder, notHolder, staleToken } from "../writing/guard.ts";
@@ -22,7 +22,7 @@ export async function release(
   { registry, endings, onFreed }: ReleasingComponents,
   id: ReservationId,
   options: ReleaseOptions,
-  { requester, correlationId }: OwnerAsking,
+  { requester, correlationId }: CallOrigin,
 ): Promise<void> {
   const reservation = registry.get(id);
   if (reservation === undefined) return;
@@ -48,7 +48,7 @@ export async function release(
 function refusalOf(
   reservation: Reservation,
   token: FencingToken | undefined,
-  requester: OwnerAsking["requester"],
+  requester: CallOrigin["requester"],
 ): MeshError | undefined {
   if (reservation.record.state === "granted") {
     if (token === undefined) {

@@ -3,7 +3,7 @@ import type { ReservationRecord } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { reservationsCollection, stopsCollection } from "../../collections.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { asking, OwnerFixture, testSeal } from "../testing/owner.fixture.ts";
+import { OwnerFixture, originOf, testSeal } from "../testing/owner.fixture.ts";
 import { type Envelope, sealedReservations, sealedStops } from "./sealing.ts";
 
 const sealed = sealedReservations({ seal: testSeal });
@@ -90,14 +90,14 @@ describe("what comes into the own document of a node from elsewhere", () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
     const before = stored().get(held.record.id) ?? {};
     const transfer = { token: held.record.token ?? "", to: "bob" };
-    const given = await machine.finish(machine.owner.transfer(held.record.id, transfer, asking()));
+    const given = await machine.finish(machine.owner.transfer(held.record.id, transfer, originOf()));
     const after = stored().get(held.record.id);
     await put(held.record.id, before);
     expect(stored().get(held.record.id)).toEqual(after);
     await machine.finish(stored().delete(held.record.id));
     await machine.settle();
     expect(stored().get(held.record.id)).toEqual(after);
-    expect(await machine.write(given, "high", asking("bob"))).toBe("ok");
+    expect(await machine.write(given, "high", originOf("bob"))).toBe("ok");
     expect(stored().get(held.record.id)).toMatchObject({
       holder: { userName: "bob" },
       desired: { level: "high" },
@@ -126,14 +126,14 @@ describe("what comes into the own document of a node from elsewhere", () => {
 
   it("brings back what stands of a node that has lost its disk, once", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
-    const other = await machine.reserve({ resource: "GPIO27", ttlMs: null }, asking("bob"));
+    const other = await machine.reserve({ resource: "GPIO27", ttlMs: null }, originOf("bob"));
     await machine.write(held, "high");
     const kept = [held, other].map(({ record: { id } }) => [id, stored().get(id) ?? {}] as const);
     await machine.kill();
     machine.disk.wipe();
     await machine.begin();
     expect(await resources()).toEqual([]);
-    const eve = await machine.reserve({ resource: "GPIO27", ttlMs: null }, asking("eve"));
+    const eve = await machine.reserve({ resource: "GPIO27", ttlMs: null }, originOf("eve"));
     for (const [id, envelope] of kept) await put(id, envelope);
     const tokens = (await machine.list()).map(({ record }) => [record.resource, record.token] as const);
     expect(Object.fromEntries(tokens)).toEqual({ GPIO18: held.record.token, GPIO27: eve.record.token });
@@ -173,7 +173,7 @@ describe("what comes into the own document of a node from elsewhere", () => {
     expect(await machine.write(held, "high")).toBe("ok");
     expect(stops().all()).toEqual([]);
 
-    await machine.finish(machine.owner.stop({ reason: "smoke" }, asking()));
+    await machine.finish(machine.owner.stop({ reason: "smoke" }, originOf()));
     const [stop] = stops().all();
     const id = String(stop?.["id"]);
     await machine.finish(stops().delete(id));
@@ -186,7 +186,7 @@ describe("what comes into the own document of a node from elsewhere", () => {
     await machine.restart();
     expect(await machine.write(held, "high")).toBe("FAILED_PRECONDITION");
 
-    await machine.finish(machine.owner.clear(undefined, asking()));
+    await machine.finish(machine.owner.clear(undefined, originOf()));
     await machine.finish(stops().put(id, stop ?? {}));
     await machine.settle();
     expect(stops().all()).toEqual([]);

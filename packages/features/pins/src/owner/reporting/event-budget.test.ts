@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { asking, OwnerFixture } from "../testing/owner.fixture.ts";
+import { OwnerFixture, originOf } from "../testing/owner.fixture.ts";
 
 describe("what an owner tells of reservations", () => {
   it("is bounded for each tenant, and leaves stops and other tenants as they are", async () => {
@@ -14,7 +14,7 @@ describe("what an owner tells of reservations", () => {
     expect(machine.log).toEqual([expect.stringContaining("left out")]);
     await machine.reserve({ resource: "GPIO17", namespace: "quiet" });
     expect(told().at(-1)).toMatchObject({ namespace: "quiet" });
-    await machine.finish(machine.owner.stop({ reason: "" }, asking()));
+    await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
     expect(machine.told("gpio.stop.set")).toHaveLength(1);
     await machine.run(10_000);
     await machine.reserve({ resource: "GPIO18", namespace: "busy", mode: { kind: "input" } });

@@ -1,6 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { asking, codeOf, OwnerFixture } from "../testing/owner.fixture.ts";
+import { codeOf, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
 
 /** What is left behind by a disk, hardware or requests that fail in the middle of something. */
 describe("after something failed half way", () => {
@@ -16,7 +16,7 @@ describe("after something failed half way", () => {
 
   it("grants a pin to the next in line as soon as the disk takes it, though nothing else ends", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: 1_000 });
-    await machine.reserve({ resource: "GPIO18", ttlMs: null, waitMs: 3_600_000 }, asking("bob"));
+    await machine.reserve({ resource: "GPIO18", ttlMs: null, waitMs: 3_600_000 }, originOf("bob"));
     // The end of the lease is written down, and then the disk is full.
     const { own } = machine.documents;
     const transact: typeof own.transact = own.transact.bind(own);
@@ -43,7 +43,7 @@ describe("after something failed half way", () => {
     await machine.run(1_000);
     expect(await machine.write(ends, "high")).toBe("ABORTED");
     const works = machine.breakGpio([18]);
-    await codeOf(machine.finish(machine.owner.stop({ reason: "" }, asking())));
+    await codeOf(machine.finish(machine.owner.stop({ reason: "" }, originOf())));
     works();
     expect(machine.level(18)).toBe("high");
     await machine.run(2 * 60_000);
@@ -53,7 +53,7 @@ describe("after something failed half way", () => {
 
   it("gives the pin to the next in line when what pre-empted its holder cannot be set up", async () => {
     await machine.reserve({ resource: "GPIO12", ttlMs: null, preemptible: true });
-    await machine.reserve({ resource: "GPIO12", waitMs: 60_000 }, asking("bob"));
+    await machine.reserve({ resource: "GPIO12", waitMs: 60_000 }, originOf("bob"));
     Object.assign(machine.hardware.pwm, {
       set: () => Promise.reject(new MeshError("OUT_OF_RANGE", "The channel cannot do that")),
     });
@@ -64,7 +64,7 @@ describe("after something failed half way", () => {
         preempt: true,
         priority: 5,
       },
-      asking("eve"),
+      originOf("eve"),
     );
     await expect(preempting).rejects.toThrow("cannot do that");
     await machine.settle();
@@ -75,7 +75,7 @@ describe("after something failed half way", () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
     const { id, token } = held.record;
     const write = (level: "low" | "high") =>
-      machine.owner.write([{ id, token: token ?? "", value: { level } }], asking());
+      machine.owner.write([{ id, token: token ?? "", value: { level } }], originOf());
     for (let turns = 0; turns < 25; turns++) {
       await machine.finish(write("low"));
       const high = write("high");
@@ -114,7 +114,7 @@ describe("after something failed half way", () => {
     await machine.run(30_000);
     expect(await machine.list()).toEqual([]);
     // Nor does it go on at the pin of the next holder.
-    await machine.reserve({ resource: "GPIO17" }, asking("bob"));
+    await machine.reserve({ resource: "GPIO17" }, originOf("bob"));
     const levels = new Set<string>();
     for (let time = 0; time < 20; time++) {
       await machine.run(3);
@@ -136,10 +136,10 @@ describe("after something failed half way", () => {
     const writing = Array.from({ length: 6 }, () =>
       machine.owner.write(
         Array.from({ length: 256 }, () => write),
-        asking(),
+        originOf(),
       ),
     );
-    const stopping = machine.owner.stop({ reason: "" }, asking());
+    const stopping = machine.owner.stop({ reason: "" }, originOf());
     const results = (await machine.finish(Promise.all(writing))).flat();
     await machine.finish(stopping);
     expect(machine.drives(17)).toBe("low");

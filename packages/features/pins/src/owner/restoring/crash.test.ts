@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { compareTokens } from "../../ledger/token.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { asking, OwnerFixture, wanted } from "../testing/owner.fixture.ts";
+import { OwnerFixture, originOf, wanted } from "../testing/owner.fixture.ts";
 
 /** More steps than any change has: one that takes more would not be tested to its end. */
 const MAX_STEPS = 40;
@@ -28,7 +28,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
     change: (machine) =>
       machine.owner.reserve(
         wanted({ resource: "GPIO18", mode: { initial: "high" } }),
-        asking("ada", "reserve-0001"),
+        originOf("ada", "reserve-0001"),
       ),
     after: async (machine, _, result) => {
       expect(result).toMatchObject({ record: { state: "granted", holder: { userName: "ada" } } });
@@ -46,7 +46,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
     change: async (machine, [held]) => {
       const { id, token } = (held as OwnedReservation).record;
       const options = { token: token ?? undefined, force: false };
-      await machine.owner.release(id, options, asking("ada", "release-0001"));
+      await machine.owner.release(id, options, originOf("ada", "release-0001"));
     },
     after: async (machine) => {
       expect(await machine.list()).toMatchObject([{ record: { resource: "GPIO27" } }]);
@@ -58,11 +58,11 @@ const scenarios: Readonly<Record<string, Scenario>> = {
     before: async (machine) => [await machine.reserve({ resource: "GPIO18", ttlMs: null })],
     change: async (machine, [held]) => {
       const { id, token } = (held as OwnedReservation).record;
-      return machine.owner.transfer(id, { token: token ?? "", to: "bob" }, asking("ada", "transfer-0001"));
+      return machine.owner.transfer(id, { token: token ?? "", to: "bob" }, originOf("ada", "transfer-0001"));
     },
     after: async (machine, [held], result) => {
       expect(await machine.write(held as OwnedReservation, "high")).toBe("ABORTED");
-      expect(await machine.write(result as OwnedReservation, "high", asking("bob"))).toBe("ok");
+      expect(await machine.write(result as OwnedReservation, "high", originOf("bob"))).toBe("ok");
     },
   },
   "a pre-emption": {
@@ -74,30 +74,30 @@ const scenarios: Readonly<Record<string, Scenario>> = {
     },
     change: (machine) => {
       const request = wanted({ resource: "GPIO18", priority: 1, preempt: true, ttlMs: null });
-      return machine.owner.reserve(request, asking("bob", "preempt-0001"));
+      return machine.owner.reserve(request, originOf("bob", "preempt-0001"));
     },
     after: async (machine, [held], result) => {
       expect(["ABORTED", "NOT_FOUND"]).toContain(await machine.write(held as OwnedReservation, "high"));
-      expect(await machine.write(result as OwnedReservation, "high", asking("bob"))).toBe("ok");
+      expect(await machine.write(result as OwnedReservation, "high", originOf("bob"))).toBe("ok");
     },
   },
   "a release that somebody waits for": {
     ends: true,
     before: async (machine) => {
       const held = await machine.reserve({ resource: "GPIO18" });
-      const waits = await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, asking("bob"));
+      const waits = await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, originOf("bob"));
       expect(waits.record.state).toBe("waiting");
       return [held, waits];
     },
     change: async (machine, [held]) => {
       const { id, token } = (held as OwnedReservation).record;
       const options = { token: token ?? undefined, force: false };
-      await machine.owner.release(id, options, asking("ada", "release-0002"));
+      await machine.owner.release(id, options, originOf("ada", "release-0002"));
     },
     after: async (machine, [, waits]) => {
       const granted = (await machine.list()).find(({ record }) => record.resource === "GPIO18");
       expect(granted?.record).toMatchObject({ id: waits?.record.id, state: "granted" });
-      expect(await machine.write(granted as OwnedReservation, "high", asking("bob"))).toBe("ok");
+      expect(await machine.write(granted as OwnedReservation, "high", originOf("bob"))).toBe("ok");
     },
   },
   "a value that is kept": {
@@ -106,7 +106,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
     change: async (machine, [held]) => {
       const { id, token } = (held as OwnedReservation).record;
       const write = { id, token: token ?? "", value: { level: "high" } } as const;
-      return machine.owner.write([write], asking("ada", "write-00001"));
+      return machine.owner.write([write], originOf("ada", "write-00001"));
     },
     after: async (machine, _, result) => {
       expect(result).toMatchObject([{ observed: { level: "high" } }]);

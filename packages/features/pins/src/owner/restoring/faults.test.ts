@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { asking, codeOf, OwnerFixture } from "../testing/owner.fixture.ts";
+import { codeOf, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
 
 describe("hardware that fails", () => {
   let machine: OwnerFixture;
@@ -28,14 +28,14 @@ describe("hardware that fails", () => {
     expect(await codeOf(machine.release(held))).toBe("UNAVAILABLE");
     expect(machine.level(18)).toBe("high");
     expect(await machine.write(held, "high")).toBe("ABORTED");
-    expect(await codeOf(machine.reserve({ resource: "GPIO18" }, asking("bob")))).toBe("ALREADY_EXISTS");
+    expect(await codeOf(machine.reserve({ resource: "GPIO18" }, originOf("bob")))).toBe("ALREADY_EXISTS");
     // A restart does not make a lease of it again.
     await machine.restart();
     expect(await machine.list()).toEqual([]);
     works();
     await machine.run(2 * 60_000);
     expect(machine.level(18)).toBe("low");
-    expect(await codeOf(machine.reserve({ resource: "GPIO18" }, asking("bob")))).toBe("ok");
+    expect(await codeOf(machine.reserve({ resource: "GPIO18" }, originOf("bob")))).toBe("ok");
     expect(machine.told("gpio.reservation.ended")).toHaveLength(1);
   });
 
@@ -45,7 +45,7 @@ describe("hardware that fails", () => {
     await machine.write(bad, "high");
     await machine.write(good, "high");
     const works = machine.breakGpio([18]);
-    await machine.finish(machine.owner.stop({ reason: "" }, asking()));
+    await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
     expect([machine.level(18), machine.level(17)]).toEqual(["high", "low"]);
     works();
     await machine.run(2 * 60_000);
@@ -70,7 +70,7 @@ describe("hardware that fails", () => {
     await machine.begin();
     expect((await machine.list())[0]?.observed.fault).not.toBeNull();
     expect(await machine.write(held, "high")).toBe("UNAVAILABLE");
-    expect(await codeOf(machine.reserve({ resource: "GPIO18" }, asking("bob")))).toBe("ALREADY_EXISTS");
+    expect(await codeOf(machine.reserve({ resource: "GPIO18" }, originOf("bob")))).toBe("ALREADY_EXISTS");
     works();
     await machine.run(2 * 60_000);
     expect(machine.level(18)).toBe("high");
@@ -89,7 +89,7 @@ describe("hardware that fails", () => {
     const pwm = await machine.reserve({ resource: "GPIO12", mode: { kind: "pwm", frequencyHz: 50 } });
     const { id, token } = pwm.record;
     const write = { id, token: token ?? "", value: { frequencyHz: 20_000_000 } };
-    expect(await machine.finish(machine.owner.write([write], asking()))).toMatchObject([
+    expect(await machine.finish(machine.owner.write([write], originOf()))).toMatchObject([
       { error: { code: "OUT_OF_RANGE" } },
     ]);
     expect((await machine.list())[0]?.observed).toMatchObject({ fault: null, frequencyHz: 50 });
@@ -102,7 +102,7 @@ describe("hardware that fails", () => {
     });
     const { id, token } = held.record;
     const write = { id, token: token ?? "", value: { level: "high" } } as const;
-    const [result] = await machine.finish(machine.owner.write([write], asking()));
+    const [result] = await machine.finish(machine.owner.write([write], originOf()));
     expect(result).toMatchObject({ error: { code: "UNAVAILABLE" } });
     expect(JSON.stringify(result)).not.toContain("undefined");
   });

@@ -1,7 +1,7 @@
 import type { EmergencyStop, GpioPolicy } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { stopsCollection } from "../../collections.ts";
-import { asking, author, codeOf, OwnerFixture, user } from "../testing/owner.fixture.ts";
+import { author, codeOf, OwnerFixture, originOf, user } from "../testing/owner.fixture.ts";
 
 describe("emergency stops", () => {
   let machine: OwnerFixture;
@@ -11,8 +11,8 @@ describe("emergency stops", () => {
   });
   afterEach(() => machine.cleanUp());
 
-  const stop = (by = asking()) => machine.finish(machine.owner.stop({ reason: "smoke" }, by));
-  const clear = (ids?: readonly string[]) => machine.finish(machine.owner.clear(ids, asking()));
+  const stop = (by = originOf()) => machine.finish(machine.owner.stop({ reason: "smoke" }, by));
+  const clear = (ids?: readonly string[]) => machine.finish(machine.owner.clear(ids, originOf()));
   const setPolicy = (policy: Partial<GpioPolicy>) => {
     const defaults = { onUnderVoltage: "nothing", onOverTemperature: "nothing", clear: "by-hand" } as const;
     const record = { ...defaults, boardMilliwatts: null, ...policy };
@@ -25,7 +25,7 @@ describe("emergency stops", () => {
     await machine.write(low, "high");
     await machine.write(held, "high");
     machine.disk.isFull = true;
-    const stopping = machine.owner.stop({ reason: "smoke" }, asking());
+    const stopping = machine.owner.stop({ reason: "smoke" }, originOf());
     // In the same turn, before any promise.
     expect([machine.level(17), machine.level(18)]).toEqual(["low", "low"]);
     await expect(machine.finish(stopping)).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
@@ -43,7 +43,7 @@ describe("emergency stops", () => {
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("FAILED_PRECONDITION");
     expect(await codeOf(machine.reserve({ resource: "GPIO23", mode: { kind: "input" } }))).toBe("ok");
     const renewal = { token: held.record.token ?? "" };
-    expect(await codeOf(machine.finish(machine.owner.renew(held.record.id, renewal, asking())))).toBe("ok");
+    expect(await codeOf(machine.finish(machine.owner.renew(held.record.id, renewal, originOf())))).toBe("ok");
     machine.simulation.pins.set(22, "high");
     const seen = (await machine.list()).find(({ record }) => record.id === input.record.id);
     expect(seen?.observed).toMatchObject({ level: "high", stopped: false });
@@ -72,7 +72,7 @@ describe("emergency stops", () => {
   it("refuse a write, which passes when it is asked for again under the same key after they were cleared", async () => {
     const held = await machine.reserve({ resource: "GPIO17" });
     await stop();
-    const by = asking("ada", "key-00001");
+    const by = originOf("ada", "key-00001");
     expect(await machine.write(held, "high", by)).toBe("FAILED_PRECONDITION");
     await clear();
     expect(await machine.write(held, "high", by)).toBe("ok");
@@ -84,7 +84,7 @@ describe("emergency stops", () => {
 
   it("stop each time, under an idempotency key that was used for one that Emergency stop cleared, too", async () => {
     const held = await machine.reserve({ resource: "GPIO17", onExpire: "low" });
-    const by = asking("ada", "key-00001");
+    const by = originOf("ada", "key-00001");
     for (let time = 0; time < 2; time++) {
       expect(await machine.write(held, "high")).toBe("ok");
       await machine.finish(machine.owner.stop({ reason: "smoke" }, by));
@@ -133,7 +133,7 @@ describe("emergency stops", () => {
     const { id, token } = held.record;
     const write = { id, token: token ?? "", value: { level: "high" } } as const;
     for (let turns = 0; turns < 15; turns++) {
-      const writing = machine.owner.write([write], asking());
+      const writing = machine.owner.write([write], originOf());
       // Driven, and this far on its way.
       for (let turn = 0; turn < turns; turn++) await Promise.resolve();
       await stop();
@@ -167,7 +167,7 @@ describe("emergency stops", () => {
   it("of all nodes are told directly, too, and only in one's own name", async () => {
     const since = new Date(machine.clock.now()).toISOString();
     const record: EmergencyStop = { id: "stop-of-all", cause: "user", by: "eve", reason: "", since };
-    const told = (by: string) => machine.finish(machine.owner.stop({ reason: "" }, asking(by), record));
+    const told = (by: string) => machine.finish(machine.owner.stop({ reason: "" }, originOf(by), record));
     expect(await codeOf(told("ada"))).toBe("INVALID_ARGUMENT");
     expect(await told("eve")).toEqual([]);
     expect(machine.documents.mesh.collection(stopsCollection).all()).toEqual([record]);
@@ -175,14 +175,17 @@ describe("emergency stops", () => {
   });
 
   it("need the right to stop, and the right to clear", async () => {
-    const watcher = { ...asking("eve"), requester: user("eve", ({ resource }) => resource === "gpio-stops") };
+    const watcher = {
+      ...originOf("eve"),
+      requester: user("eve", ({ resource }) => resource === "gpio-stops"),
+    };
     expect(await codeOf(machine.owner.stop({ reason: "" }, watcher))).toBe("PERMISSION_DENIED");
     expect(await codeOf(machine.owner.clear(undefined, watcher))).toBe("PERMISSION_DENIED");
   });
 
   it("give a pin to who waits for it only when they are over", async () => {
     const held = await machine.reserve({ resource: "GPIO18" });
-    await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, asking("bob"));
+    await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, originOf("bob"));
     await stop();
     await machine.release(held);
     expect(await machine.list()).toMatchObject([{ record: { state: "waiting" } }]);
@@ -256,14 +259,14 @@ describe("emergency stops", () => {
     const pwm = await machine.reserve({ resource: "GPIO12", mode: { kind: "pwm", frequencyHz: 50 } });
     const { id, token } = pwm.record;
     const write = { id, token: token ?? "", value: { dutyCycle: 0.5 } };
-    expect(await machine.finish(machine.owner.write([write], asking()))).toMatchObject([
+    expect(await machine.finish(machine.owner.write([write], originOf()))).toMatchObject([
       { observed: { dutyCycle: 0.5, frequencyHz: 50, level: null } },
     ]);
     expect(machine.simulation.pwm.signalAt(12)).toMatchObject({ dutyCycle: 0.5 });
     await stop();
     expect(machine.simulation.pwm.signalAt(12)).toBeNull();
     await clear();
-    await machine.finish(machine.owner.write([write], asking()));
+    await machine.finish(machine.owner.write([write], originOf()));
     expect(machine.simulation.pwm.signalAt(12)).toMatchObject({ dutyCycle: 0.5 });
   });
 });

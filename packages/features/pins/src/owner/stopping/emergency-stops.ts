@@ -1,7 +1,7 @@
+import type { CallOrigin, Requester } from "@pi-controller/procedures";
 import { demand } from "@pi-controller/procedures";
 import type { Clock, Logger, Unsubscribe } from "@pi-controller/runtime";
 import { type EmergencyStop, fieldError, type NodeId, type StopRequest } from "@pi-controller/schema";
-import type { OwnerAsking, Requester } from "../../asking.ts";
 import type { AgreedSettings } from "../../settings/agreed-settings.ts";
 import type { AlarmKind, GpioEvents } from "../components.ts";
 import type { Records } from "../records/records.ts";
@@ -99,8 +99,8 @@ export class EmergencyStops {
    * @throws MeshError PERMISSION_DENIED, INVALID_ARGUMENT; UNAVAILABLE when it could not be written down, though outputs
    *   are off
    */
-  async set(request: StopRequest, asking: OwnerAsking, ofMesh?: EmergencyStop): Promise<void> {
-    const { requester, correlationId } = asking;
+  async set(request: StopRequest, context: CallOrigin, ofMesh?: EmergencyStop): Promise<void> {
+    const { requester, correlationId } = context;
     const { stops, newId, events } = this.#components;
     if (ofMesh !== undefined) {
       demand(requester, { verb: "create", resource: "gpio-stops" });
@@ -119,7 +119,7 @@ export class EmergencyStops {
   }
 
   /** @param ids those that whoever clears has seen; undefined: all that there are */
-  async clear(ids: readonly string[] | undefined, { requester, correlationId }: OwnerAsking): Promise<void> {
+  async clear(ids: readonly string[] | undefined, { requester, correlationId }: CallOrigin): Promise<void> {
     demand(requester, { verb: "delete", resource: "gpio-stops", name: this.#node });
     const { stops } = this.#components;
     const present = stops.clearable().map(({ id }) => id);

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Setting, settingDigest, settingsCollection } from "../../settings/setting.ts";
 import type { AlarmKind } from "../components.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { asking, author, codeOf, OwnerFixture } from "../testing/owner.fixture.ts";
+import { author, codeOf, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
 
 const policy: GpioPolicy = {
   onUnderVoltage: "stop",
@@ -34,7 +34,7 @@ describe("what stops outputs, at a start", () => {
     return () => machine.service.onAlarm(kind, true);
   };
   const ask = (ofMesh?: EmergencyStop) => () => {
-    machine.owner.stop({ reason: "" }, asking(), ofMesh).catch(() => undefined);
+    machine.owner.stop({ reason: "" }, originOf(), ofMesh).catch(() => undefined);
   };
 
   it.each<[string, () => Promise<() => void>]>([
@@ -53,15 +53,15 @@ describe("what stops outputs, at a start", () => {
     await machine.begin();
     expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
     // Nor does the motor run by itself when that is over.
-    await machine.finish(machine.owner.clear(undefined, asking()));
+    await machine.finish(machine.owner.clear(undefined, originOf()));
     await machine.finish(machine.settings.clearStops(author()));
     await machine.restart();
     expect(await stopped()).toEqual(["low", "ok"]);
   });
 
   it("lets a stop stay cleared when the process is killed right after", async () => {
-    await machine.finish(machine.owner.stop({ reason: "" }, asking()));
-    await machine.finish(machine.owner.clear(undefined, asking()));
+    await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
+    await machine.finish(machine.owner.clear(undefined, originOf()));
     await machine.restart();
     expect(await machine.write(motor, "high")).toBe("ok");
   });
@@ -112,7 +112,7 @@ describe("what stops outputs, at a start", () => {
     await machine.restart();
     expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
     machine.alarms = async () => [];
-    await machine.finish(machine.owner.clear(undefined, asking()));
+    await machine.finish(machine.owner.clear(undefined, originOf()));
     expect(await machine.write(motor, "high")).toBe("ok");
     machine.whileStarting = () => put("stop/stop-of-all", stopOfAll());
     await machine.restart();

@@ -7,6 +7,7 @@ import { SimulatedDisk, SimulatedFile, SimulatedStore } from "@pi-controller/doc
 import { openPinHardware, type PinHardware, type PinSimulation } from "@pi-controller/hardware";
 import { AddressBook } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
+import type { CallOrigin, Requester } from "@pi-controller/procedures";
 import { type Logger, seededRandom, sleep, VirtualClock } from "@pi-controller/runtime";
 import {
   type Access,
@@ -15,7 +16,6 @@ import {
   type ReservationRequest,
   reservationRequestSchema,
 } from "@pi-controller/schema";
-import type { OwnerAsking, Requester } from "../../asking.ts";
 import { AgreedSettings, type Author } from "../../settings/agreed-settings.ts";
 import type { PinOwnerComponents } from "../components.ts";
 import { createPinOwner } from "../create-pin-owner.ts";
@@ -79,7 +79,7 @@ export function author(userName = "ada"): Author {
 }
 
 let asked = 0;
-export function asking(userName = "ada", idempotencyKey?: string): OwnerAsking {
+export function originOf(userName = "ada", idempotencyKey?: string): CallOrigin {
   return { requester: user(userName), correlationId: `correlation-${asked++}`, idempotencyKey };
 }
 
@@ -333,24 +333,24 @@ export class OwnerFixture {
     return done;
   }
 
-  reserve(wants: Wanted, by = asking()): Promise<OwnedReservation> {
+  reserve(wants: Wanted, by = originOf()): Promise<OwnedReservation> {
     return this.finish(this.owner.reserve(wanted(wants), by));
   }
 
   /** Writes a level and says how that went. */
-  async write(held: OwnedReservation, level: "low" | "high", by = asking()): Promise<string> {
+  async write(held: OwnedReservation, level: "low" | "high", by = originOf()): Promise<string> {
     const { id, token } = held.record;
     const [result] = await this.finish(this.owner.write([{ id, token: token ?? "", value: { level } }], by));
     return result !== undefined && "error" in result ? result.error.code : "ok";
   }
 
-  async release(held: OwnedReservation, by = asking()): Promise<void> {
+  async release(held: OwnedReservation, by = originOf()): Promise<void> {
     const { id, token } = held.record;
     await this.finish(this.owner.release(id, { token: token ?? undefined, force: false }, by));
   }
 
   async list(): Promise<readonly OwnedReservation[]> {
-    return this.finish(this.owner.list(undefined, asking()));
+    return this.finish(this.owner.list(undefined, originOf()));
   }
 
   told(type: string): readonly Record<string, unknown>[] {

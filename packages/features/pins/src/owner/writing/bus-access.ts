@@ -1,4 +1,5 @@
 import type { PinHardware } from "@pi-controller/hardware";
+import type { CallOrigin } from "@pi-controller/procedures";
 import type { SerialQueue } from "@pi-controller/runtime";
 import {
   type BusResult,
@@ -8,7 +9,6 @@ import {
   type ReservationId,
   type SpiTransaction,
 } from "@pi-controller/schema";
-import type { OwnerAsking } from "../../asking.ts";
 import type { MachineTime } from "../leases/machine-time.ts";
 import { ownerQueue } from "../owner-queue.ts";
 import type { Registry } from "../registry.ts";
@@ -40,25 +40,25 @@ export class BusAccess {
   }
 
   /** As `PinOwner.i2c`. Under an emergency stop devices are still read by register. */
-  async i2c(id: ReservationId, transaction: I2cTransaction, asking: OwnerAsking): Promise<BusResult> {
+  async i2c(id: ReservationId, transaction: I2cTransaction, context: CallOrigin): Promise<BusResult> {
     const { hardware } = this.#components;
     const { token, operations } = transaction;
     const writes = operations.some(({ op }) => op === "write" || op === "write-register");
-    const { bus, address } = i2cDeviceOf(this.#check(id, token, "i2c", writes, asking));
+    const { bus, address } = i2cDeviceOf(this.#check(id, token, "i2c", writes, context));
     const results = await this.#inTurn(`i2c-${bus}`, () => {
-      this.#check(id, token, "i2c", writes, asking);
+      this.#check(id, token, "i2c", writes, context);
       return hardware.i2c.transact(bus, address, operations);
     });
     return { results: results.map((bytes) => bytes && [...bytes]) };
   }
 
   /** As `PinOwner.spi`. Nobody knows what a transfer does to a device: none under an emergency stop. */
-  async spi(id: ReservationId, transaction: SpiTransaction, asking: OwnerAsking): Promise<BusResult> {
+  async spi(id: ReservationId, transaction: SpiTransaction, context: CallOrigin): Promise<BusResult> {
     const { hardware } = this.#components;
     const { token, transfers, ...settings } = transaction;
-    const device = this.#check(id, token, "spi", true, asking).record.resource.replace("spi-", "");
+    const device = this.#check(id, token, "spi", true, context).record.resource.replace("spi-", "");
     const results = await this.#inTurn(`spi-${device}`, () => {
-      this.#check(id, token, "spi", true, asking);
+      this.#check(id, token, "spi", true, context);
       const bytes = transfers.map((transfer) => transfer.bytes);
       return hardware.spi.transact(device, settings, bytes);
     });
@@ -97,7 +97,7 @@ export class BusAccess {
     token: string,
     kind: "i2c" | "spi",
     writes: boolean,
-    { requester }: OwnerAsking,
+    { requester }: CallOrigin,
   ): Reservation {
     const { registry, stops, machineTime } = this.#components;
     const nowMs = machineTime.uptimeMs();

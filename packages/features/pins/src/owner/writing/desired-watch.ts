@@ -1,7 +1,7 @@
 import type { WritableDocument } from "@pi-controller/document";
+import type { UserEvidence } from "@pi-controller/procedures";
 import { type Clock, RecentMap, type Timer, type Unsubscribe } from "@pi-controller/runtime";
 import { type DesiredRecord, MeshError, type NodeId } from "@pi-controller/schema";
-import type { GpioEvidence } from "../../asking.ts";
 import { desiredCollection } from "../../collections.ts";
 import type { GpioEvents } from "../components.ts";
 import type { Records } from "../records/records.ts";
@@ -17,7 +17,7 @@ const TRY_AGAIN_MS = 10_000;
 
 export interface DesiredWatchComponents {
   readonly mesh: WritableDocument;
-  readonly evidence: Pick<GpioEvidence, "verifyIntent">;
+  readonly evidence: Pick<UserEvidence, "verifyIntent">;
   readonly registry: Registry;
   readonly records: Records;
   readonly writes: Writes;
@@ -129,8 +129,8 @@ export class DesiredWatch {
       if (isOverwritten) return "older than what was written since";
       // The very same, from before a restart: it was taken then.
       if (writtenAt === before && !this.#done.has(id)) return undefined;
-      const asking = { requester, correlationId: id, idempotencyKey: undefined };
-      const [result] = await writes.write([{ id, token, value }], asking, Date.parse(writtenAt));
+      const context = { requester, correlationId: id, idempotencyKey: undefined };
+      const [result] = await writes.write([{ id, token, value }], context, Date.parse(writtenAt));
       const refused = result !== undefined && "error" in result ? result.error : undefined;
       if (refused !== undefined && isTransient(refused.code)) {
         throw new MeshError("UNAVAILABLE", refused.detail);

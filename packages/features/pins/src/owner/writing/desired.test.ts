@@ -3,7 +3,7 @@ import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { desiredCollection } from "../../collections.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { asking, NODE, OwnerFixture, user } from "../testing/owner.fixture.ts";
+import { NODE, OwnerFixture, originOf, user } from "../testing/owner.fixture.ts";
 import { desiredDigest } from "./desired-digest.ts";
 
 const HIGH: GpioValue = { level: "high" };
@@ -82,10 +82,10 @@ describe("values that were written while the owner was away", () => {
   });
 
   it("are discarded when the lease is over, or an emergency stop stands", async () => {
-    await machine.finish(machine.owner.stop({ reason: "" }, asking()));
+    await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
     await leave();
     expect(collection().all()).toEqual([]);
-    await machine.finish(machine.owner.clear(undefined, asking()));
+    await machine.finish(machine.owner.clear(undefined, originOf()));
     await machine.release(held);
     // Signed anew: the same one again would be passed over.
     await machine.run(1);

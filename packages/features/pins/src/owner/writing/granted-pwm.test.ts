@@ -2,7 +2,7 @@ import { headerOf, type PwmDriver } from "@pi-controller/hardware";
 import { simulatedPwm } from "@pi-controller/hardware/testing";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { asking, codeOf, OwnerFixture } from "../testing/owner.fixture.ts";
+import { codeOf, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
 
 // The first release let hardware round: 300 Hz through pigpiod were 320.
 describe("a PWM that would not be granted any more", () => {
@@ -40,7 +40,7 @@ describe("a PWM that would not be granted any more", () => {
     await machine.restart();
     expect(signal()).toEqual([300, 50]);
     const write = { id: held.record.id, token: held.record.token ?? "", value: { dutyCycle: 0.25 } };
-    expect(await machine.finish(machine.owner.write([write], asking()))).not.toContainEqual(
+    expect(await machine.finish(machine.owner.write([write], originOf()))).not.toContainEqual(
       expect.objectContaining({ error: expect.anything() }),
     );
     expect(signal()).toEqual([300, 25]);

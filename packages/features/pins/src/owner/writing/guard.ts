@@ -1,3 +1,4 @@
+import type { Requester } from "@pi-controller/procedures";
 import { demand } from "@pi-controller/procedures";
 import {
   type FencingToken,
@@ -6,7 +7,6 @@ import {
   type ReservationRecord,
   type Verb,
 } from "@pi-controller/schema";
-import type { Requester } from "../../asking.ts";
 import type { Registry } from "../registry.ts";
 import type { Reservation } from "../reservation.ts";
 

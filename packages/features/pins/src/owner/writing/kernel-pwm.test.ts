@@ -2,7 +2,7 @@ import { headerOf } from "@pi-controller/hardware";
 import { simulatedPwm } from "@pi-controller/hardware/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { asking, codeOf, OwnerFixture } from "../testing/owner.fixture.ts";
+import { codeOf, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
 
 // The kernel gives such a pin to PWM once, at its start: whoever takes it as a line ends that for good.
 describe("pins whose PWM is the kernel's", () => {
@@ -33,7 +33,7 @@ describe("pins whose PWM is the kernel's", () => {
   const duty = () => pwm.control.signalAt(18)?.dutyCycle ?? null;
   const drive = async ({ record: { id, token } }: OwnedReservation, dutyCycle: number) => {
     const write = { id, token: token ?? "", value: { dutyCycle } };
-    const [result] = await machine.finish(machine.owner.write([write], asking()));
+    const [result] = await machine.finish(machine.owner.write([write], originOf()));
     return result !== undefined && "error" in result ? result.error.code : "ok";
   };
 
@@ -62,10 +62,10 @@ describe("pins whose PWM is the kernel's", () => {
     const expected = { low: null, input: null, hold: null, high: 1 } as const;
     for (const [onExpire, still] of Object.entries(expected)) {
       const held = await reserve(onExpire as keyof typeof expected);
-      await machine.finish(machine.owner.stop({ reason: "" }, asking()));
+      await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
       expect([onExpire, duty()]).toEqual([onExpire, still]);
       expect(await drive(held, 0.25)).toBe("FAILED_PRECONDITION");
-      await machine.finish(machine.owner.clear(undefined, asking()));
+      await machine.finish(machine.owner.clear(undefined, originOf()));
       expect([onExpire, duty()]).toEqual([onExpire, still]);
       expect(await drive(held, 0.25)).toBe("ok");
       expect(duty()).toBe(0.25);

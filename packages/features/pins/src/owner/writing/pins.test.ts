@@ -1,7 +1,7 @@
 import { type I2cTransaction, type Rule, rulesAllow } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { PinWrite } from "../pin-owner.ts";
-import { asking, codeOf, OwnerFixture, user } from "../testing/owner.fixture.ts";
+import { codeOf, OwnerFixture, originOf, user } from "../testing/owner.fixture.ts";
 
 describe("pins and buses", () => {
   let machine: OwnerFixture;
@@ -20,7 +20,7 @@ describe("pins and buses", () => {
       value: { level },
     });
     const writes = [write(one, "high"), write(other, "high", "0.1"), write(other, "high"), write(one, "low")];
-    const results = await machine.finish(machine.owner.write(writes, asking()));
+    const results = await machine.finish(machine.owner.write(writes, originOf()));
     expect(results.map((result) => ("error" in result ? result.error.code : "ok"))).toEqual([
       "ok",
       "ABORTED",
@@ -34,7 +34,7 @@ describe("pins and buses", () => {
     await machine.reserve({ resource: "GPIO18" });
     const countFor = async (...verbs: readonly string[]) => {
       const requester = user("eve", ({ verb }) => !verbs.includes(verb));
-      return (await machine.finish(machine.owner.list(undefined, { ...asking(), requester }))).length;
+      return (await machine.finish(machine.owner.list(undefined, { ...originOf(), requester }))).length;
     };
     expect(await Promise.all([countFor("list"), countFor("get"), countFor("watch")])).toEqual([1, 1, 0]);
   });
@@ -105,18 +105,18 @@ describe("pins and buses", () => {
       token: token ?? "",
       operations: [{ op: "read-register" as const, register: 0, length: 2 }],
     };
-    const read = (by = asking()) => machine.finish(machine.owner.i2c(id, transaction, by));
+    const read = (by = originOf()) => machine.finish(machine.owner.i2c(id, transaction, by));
     expect((await read()).results).toEqual([[0x15, 0x80]]);
-    expect(await codeOf(read(asking("bob")))).toBe("PERMISSION_DENIED");
-    expect(await codeOf(machine.owner.spi(id, spiOf(token), asking()))).toBe("INVALID_ARGUMENT");
-    await machine.finish(machine.owner.stop({ reason: "" }, asking()));
+    expect(await codeOf(read(originOf("bob")))).toBe("PERMISSION_DENIED");
+    expect(await codeOf(machine.owner.spi(id, spiOf(token), originOf()))).toBe("INVALID_ARGUMENT");
+    await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
     // What only reads goes on.
     expect((await read()).results).toHaveLength(1);
     const writing = {
       token: token ?? "",
       operations: [{ op: "write-register" as const, register: 1, bytes: [0] }],
     };
-    expect(await codeOf(machine.owner.i2c(id, writing, asking()))).toBe("FAILED_PRECONDITION");
+    expect(await codeOf(machine.owner.i2c(id, writing, originOf()))).toBe("FAILED_PRECONDITION");
     await machine.release(device);
     expect(await codeOf(read())).toBe("ABORTED");
   });
@@ -128,8 +128,8 @@ describe("pins and buses", () => {
       token: token ?? "",
       operations: [{ op: "read-register" as const, register: 0, length: 2 }],
     };
-    const first = machine.owner.i2c(id, transaction, asking());
-    const second = machine.owner.i2c(id, transaction, asking());
+    const first = machine.owner.i2c(id, transaction, originOf());
+    const second = machine.owner.i2c(id, transaction, originOf());
     const uptimeMs = machine.uptimeMs.bind(machine);
     // The first was handed to the bus already; before the turn of the second time passes.
     await Promise.resolve();
@@ -142,7 +142,7 @@ describe("pins and buses", () => {
   it("exchange bytes with an SPI device", async () => {
     const device = await machine.reserve({ resource: "spi-0.0", mode: { kind: "spi" } });
     const { id, token } = device.record;
-    expect(await machine.finish(machine.owner.spi(id, spiOf(token), asking()))).toEqual({
+    expect(await machine.finish(machine.owner.spi(id, spiOf(token), originOf()))).toEqual({
       results: [[1, 2]],
     });
   });
@@ -162,7 +162,7 @@ describe("pins and buses", () => {
         return [null];
       },
     });
-    const ask = () => codeOf(machine.finish(machine.owner.i2c(id, transaction, asking())));
+    const ask = () => codeOf(machine.finish(machine.owner.i2c(id, transaction, originOf())));
     const asked = [ask(), ask()];
     await machine.run(10_000);
     expect(await Promise.all(asked)).toEqual(["UNAVAILABLE", "UNAVAILABLE"]);
@@ -175,8 +175,8 @@ describe("pins and buses", () => {
   });
 
   it("say which addresses of a bus answer", async () => {
-    expect(await machine.finish(machine.owner.scan(1, asking()))).toEqual([0x48]);
-    expect(await codeOf(machine.owner.scan(7, asking()))).toBe("NOT_FOUND");
+    expect(await machine.finish(machine.owner.scan(1, originOf()))).toEqual([0x48]);
+    expect(await codeOf(machine.owner.scan(7, originOf()))).toBe("NOT_FOUND");
   });
 
   it("are described with who holds them, and what buses are on", async () => {
@@ -223,7 +223,7 @@ describe("pins and buses", () => {
     const other = await machine.reserve({ resource: "GPIO17" });
     const verbs: Rule["verbs"] = ["get", "update", "delete"];
     const rules: Rule[] = [{ verbs, resources: ["gpio"], names: [held.record.id] }];
-    const named = { ...asking(), requester: user("ada", (access) => !rulesAllow(rules, access)) };
+    const named = { ...originOf(), requester: user("ada", (access) => !rulesAllow(rules, access)) };
     expect(await machine.write(other, "high", named)).toBe("PERMISSION_DENIED");
     expect(await machine.write(held, "high", named)).toBe("ok");
     expect(

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { asking, codeOf, OwnerFixture } from "../testing/owner.fixture.ts";
+import { codeOf, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
 
 /** What is on the wires of pins that nobody drives, as on a Pi that has just been switched on. */
 const atPowerUp = { 4: "high", 17: "low" } as const;
@@ -23,7 +23,7 @@ describe("a pin whose safe state is an input has its pull of power-up", () => {
 
   const ways: Record<string, () => Promise<unknown>> = {
     "the end of a lease": () => machine.run(6_000),
-    "an emergency stop": () => machine.finish(machine.owner.stop({ reason: "" }, asking())),
+    "an emergency stop": () => machine.finish(machine.owner.stop({ reason: "" }, originOf())),
     "the end of the peer": () => machine.end(),
   };
 

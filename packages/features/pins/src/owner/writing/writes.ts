@@ -1,7 +1,7 @@
 import { canonicalJson } from "@pi-controller/document";
+import type { CallOrigin } from "@pi-controller/procedures";
 import { RateLimiter } from "@pi-controller/runtime";
 import { type GpioValue, MeshError } from "@pi-controller/schema";
-import type { OwnerAsking } from "../../asking.ts";
 import { valueFits } from "../../ledger/value-fits.ts";
 import type { MachineTime } from "../leases/machine-time.ts";
 import type { PinWrite, WriteResult } from "../pin-owner.ts";
@@ -42,7 +42,7 @@ export class Writes {
    */
   async write(
     writes: readonly PinWrite[],
-    { requester }: OwnerAsking,
+    { requester }: CallOrigin,
     writtenMs = this.#components.trustedNow(),
   ): Promise<readonly WriteResult[]> {
     const { registry, machineTime, pins } = this.#components;

@@ -22,7 +22,7 @@ import {
   SelfRegistration,
 } from "@pi-controller/nodes";
 import { createOperations } from "@pi-controller/operations";
-import { earlierPinMethods } from "@pi-controller/pins";
+import { createPins, earlierPinMethods, type PinMachine } from "@pi-controller/pins";
 import { type CallAudit, Dispatcher, type MeshNodes, type UserEvidence } from "@pi-controller/procedures";
 import type { Service, UnsyncedPage } from "@pi-controller/runtime";
 import type { Board, NodeId } from "@pi-controller/schema";
@@ -34,11 +34,12 @@ import {
   type Trust,
   TrustCarrier,
   TrustNews,
+  userByName,
 } from "@pi-controller/trust";
 import type { Component } from "./create-peer.ts";
 import type { Feature, FeatureParts } from "./features.ts";
 import { ForgetRevoked } from "./forget-revoked.ts";
-import { createMemberPins, type MemberPins, type PinMachine } from "./member-pins.ts";
+import { sealOf } from "./own-seal.ts";
 import { TrustUpkeep } from "./trust-upkeep.ts";
 
 /** What a member stands on: its identity, what it keeps, and the ways to others. */
@@ -235,21 +236,30 @@ export function createMemberCore<Security extends CoreSecurity>(
     audit: security.callAudit,
     earlier: [...earlierPinMethods, earlierAuditMethod],
   });
-  const pins: MemberPins = createMemberPins({
-    component,
-    machine: components.pinMachine,
-    network,
-    documents,
-    nodes: meshNodes,
-    trust,
-    events,
-    evidence: security.evidence,
-    signer: components.signer,
-    board: components.board,
-    privateKey: components.privateKey,
-    bootEpoch,
-    procedures,
-  });
+  const pins = createPins(
+    {
+      ...component("gpio"),
+      machine: components.pinMachine,
+      board: components.board,
+      network,
+      documents,
+      nodes: meshNodes,
+      isMember: members.has,
+      knowsUser(userName) {
+        const user = userByName(trust.view, userName);
+        return user === undefined || user.disabled ? undefined : { userId: user.id };
+      },
+      events: {
+        emit: (type, data, correlationId) => void events.emit(type, { node: self, data, correlationId }),
+      },
+      evidence: security.evidence,
+      signer: components.signer,
+      seal: sealOf(components.privateKey),
+      procedures,
+      now: (id) => (id === undefined ? trust.now() : trust.clock.nowAt(id)),
+    },
+    { bootEpoch },
+  );
   procedures.add(pins.procedures);
   const operations = createOperations({
     ...component("operations"),

@@ -22,6 +22,7 @@ import {
 } from "@pi-controller/mesh";
 import { libp2pNetwork, loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import { announcementsCollection, nodeProcedures, nodesCollection } from "@pi-controller/nodes";
+import type { PinMachine } from "@pi-controller/pins";
 import { type Service, startAll, stopAll, unsyncedPageFile } from "@pi-controller/runtime";
 import { type Board, MESH_HOST_NAME, type MeshError, type StorageProblem } from "@pi-controller/schema";
 import { defaultRetention, EventLog, publishIntervalMs } from "@pi-controller/telemetry";
@@ -52,7 +53,6 @@ import { machineTime } from "./machine-time.ts";
 import { type CoreParts, createMemberCore } from "./member-core.ts";
 import { contested, createMemberIdentity } from "./member-identity.ts";
 import { installationOf, installationPage } from "./member-installation.ts";
-import type { PinMachine } from "./member-pins.ts";
 import { createMemberSecurity } from "./member-security.ts";
 import { createMulticast } from "./multicast.ts";
 import { ownVault } from "./own-seal.ts";

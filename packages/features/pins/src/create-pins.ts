@@ -7,25 +7,21 @@ import {
   type PinHardware,
 } from "@pi-controller/hardware";
 import type { Network, SelfReportSigner } from "@pi-controller/mesh";
-import {
-  AgreedSettings,
-  createPinOwner,
-  type GpioEvents,
-  type GpioUseCases,
-  gpioUseCases,
-  type MachineTime,
-  ownerProcedures,
-  pinProcedures,
-  StoredAtStart,
-} from "@pi-controller/pins";
 import type { Implementation, MeshNodes, Procedures, UserEvidence } from "@pi-controller/procedures";
-import type { Service, UnsyncedPage } from "@pi-controller/runtime";
-import type { Board, MeshError } from "@pi-controller/schema";
-import type { Events } from "@pi-controller/telemetry";
-import { type Trust, userByName } from "@pi-controller/trust";
-import type { Component } from "./create-peer.ts";
-import { OwnPins } from "./own-pins.ts";
-import { sealOf } from "./own-seal.ts";
+import type { Clock, Logger, Random, Service, UnsyncedPage } from "@pi-controller/runtime";
+import type { Board, MeshError, NodeId } from "@pi-controller/schema";
+import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
+import { ownerProcedures } from "./mesh/owner-procedures.ts";
+import type { TrustedNow } from "./mesh/ports.ts";
+import type { AlarmKind, GpioEvents, PinOwnerComponents } from "./owner/components.ts";
+import { createPinOwner } from "./owner/create-pin-owner.ts";
+import type { MachineTime } from "./owner/leases/machine-time.ts";
+import { OwnPins } from "./owner/own-pins.ts";
+import type { Seal } from "./owner/records/sealing.ts";
+import { StoredAtStart } from "./owner/records/stored-at-start.ts";
+import { pinProcedures } from "./procedures.ts";
+import { AgreedSettings } from "./settings/agreed-settings.ts";
+import type { GpioUseCases } from "./use-cases.ts";
 
 /** What pins need of the machine that they are at. */
 export interface PinMachine {
@@ -38,22 +34,24 @@ export interface PinMachine {
   readonly time: MachineTime;
 }
 
-export interface MemberPinsComponents {
-  readonly component: Component;
+export interface PinsComponents {
   readonly machine: PinMachine;
-  readonly network: Network;
-  readonly documents: Documents;
+  readonly board: () => Promise<Board>;
+  readonly network: Pick<Network, "self">;
+  readonly documents: Pick<Documents, "mesh" | "node" | "own" | "wasLost">;
   readonly nodes: MeshNodes;
-  readonly trust: Trust;
-  readonly events: Events;
+  readonly isMember: (node: NodeId) => boolean;
+  readonly knowsUser: PinOwnerComponents["knowsUser"];
+  readonly events: GpioEvents;
   readonly evidence: UserEvidence;
   readonly signer: SelfReportSigner;
-  readonly board: () => Promise<Board>;
-  /** This node's identity. */
-  readonly privateKey: { readonly raw: Uint8Array };
-  readonly bootEpoch: number;
-  /** By which the owners of other nodes' pins are asked, and this one's. */
+  readonly seal: Seal;
+  /** Calls the owners of pins, this node's included. */
   readonly procedures: Pick<Procedures, "call">;
+  readonly now: TrustedNow;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
 }
 
 export interface MemberPins {
@@ -75,72 +73,47 @@ export interface MemberPins {
   alarmsBefore(): Promise<readonly ("hot" | "lowVoltage")[]>;
 }
 
-/** The pins of this node and those of all others, put together. */
-export function createMemberPins(components: MemberPinsComponents): MemberPins {
-  const { bootEpoch, component, documents, events, evidence, machine, network, trust } = components;
-  const { self: node } = network;
-  const others = () => [...trust.view.members.keys()].filter((id) => id !== node);
-  const seal = sealOf(components.privateKey);
-  const stored = new StoredAtStart({ own: documents.own, seal });
+/**
+ * Puts together the pins of this node and the way to those of all others. Starts nothing.
+ *
+ * @param options.bootEpoch grows with each start of this peer
+ */
+export function createPins(components: PinsComponents, options: { readonly bootEpoch: number }): MemberPins {
+  const { documents, logger, machine, nodes, seal } = components;
+  const { mesh, own } = documents;
+  const { self } = components.network;
+  const others = () => nodes.all().filter((id) => id !== self);
+  const stored = new StoredAtStart({ own, seal });
   const settings = new AgreedSettings(
-    {
-      ...component("gpio"),
-      mesh: documents.mesh,
-      own: documents.own,
-      seal,
-      evidence,
-      signer: components.signer,
-      isMember: (id) => trust.view.members.has(id),
-      otherDocuments: () => others().map((id) => documents.node(id)),
-    },
-    { self: node },
+    { ...components, mesh, own, otherDocuments: () => others().map((id) => documents.node(id)) },
+    { self },
   );
-  const pinEvents: GpioEvents = {
-    emit: (type, data, correlationId) => void events.emit(type, { node, data, correlationId }),
-  };
   const pins = new OwnPins({
-    ...component("gpio"),
+    logger,
     async open() {
       const hardware = machine.openHardware(await components.board());
       const service = createPinOwner(
         {
-          ...component("gpio"),
+          ...components,
           hardware,
-          own: documents.own,
-          seal,
+          own,
           stored,
           wasLost: () => documents.wasLost,
-          mesh: documents.mesh,
+          mesh,
           settings,
           otherNodes: () => others().map((id) => ({ node: id, document: documents.node(id) })),
-          events: pinEvents,
-          evidence,
-          knowsUser(userName) {
-            const user = userByName(trust.view, userName);
-            return user === undefined || user.disabled ? undefined : { userId: user.id };
-          },
           machineTime: machine.time,
           alarms: async () =>
             nextAlarms(noAlarms, await machine.measure(), 0).events.map(({ type }) => alarms[type].kind),
           leasePage: machine.leasePage,
-          trustedNow: () => trust.now(),
+          trustedNow: () => components.now(),
         },
-        { node, bootEpoch },
+        { node: self, bootEpoch: options.bootEpoch },
       );
       return { hardware, service };
     },
   });
-  const useCases = gpioUseCases({
-    ...component("gpio"),
-    procedures: components.procedures,
-    feed: pins.changes,
-    network,
-    documents,
-    settings,
-    events: pinEvents,
-    nodes: components.nodes,
-    now: (id) => (id === undefined ? trust.now() : trust.clock.nowAt(id)),
-  });
+  const useCases = gpioUseCases({ ...components, feed: pins.changes, settings });
   return {
     useCases,
     own: pins,
@@ -165,9 +138,7 @@ export function createMemberPins(components: MemberPinsComponents): MemberPins {
   };
 }
 
-const alarms: Readonly<
-  Record<HardwareEventType, { readonly kind: "under-voltage" | "over-temperature"; readonly on: boolean }>
-> = {
+const alarms: Readonly<Record<HardwareEventType, { readonly kind: AlarmKind; readonly on: boolean }>> = {
   "hardware.voltage.low": { kind: "under-voltage", on: true },
   "hardware.voltage.normal": { kind: "under-voltage", on: false },
   "hardware.temperature.high": { kind: "over-temperature", on: true },

@@ -1,9 +1,9 @@
 import type { PinHardware } from "@pi-controller/hardware";
-import type { OwnerService } from "@pi-controller/pins";
 import { silentLogger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { type OpenedPins, OwnPins } from "./own-pins.ts";
+import type { OwnerService } from "./owner-service.ts";
 
 /** Pins that only note what is done with them. */
 function opened(startOwner: (signal: AbortSignal) => Promise<void>) {

@@ -244,7 +244,7 @@ export function createMemberCore<Security extends CoreSecurity>(
       network,
       documents,
       nodes: meshNodes,
-      isMember: members.has,
+      isMember: (id) => members.has(id),
       knowsUser(userName) {
         const user = userByName(trust.view, userName);
         return user === undefined || user.disabled ? undefined : { userId: user.id };

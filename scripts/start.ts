@@ -255,7 +255,7 @@ function stop(): void {
   if (peers.every((peer) => peer.exited)) finish();
 }
 
-/** Whoever started this may be killed without a chance to tell: the peers must not stay behind. */
+/** The process that started this may be killed without a chance to tell: the peers must not stay behind. */
 function stopWithParent(): void {
   const parent = process.ppid;
   const timer = setInterval(() => {

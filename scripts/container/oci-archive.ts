@@ -19,7 +19,7 @@ import type { Architecture } from "../package/architecture.ts";
 import { runProgram } from "../programs.ts";
 
 const BLOBS = "blobs/sha256";
-/** Whoever packs and when: the same files give the same image. */
+/** No matter who packs and when, the same files give the same image. */
 const SAME_ALWAYS = [
   "--sort=name",
   "--mtime=@0",

@@ -24,7 +24,7 @@ export async function unpackPackage(
   const { code, stderr } = await runProgram(
     [
       ...["dpkg", `--root=${directory}`, "--log=/dev/null", "--path-include=*"],
-      // It belongs to whoever makes the image, on a computer that may have another processor.
+      // It belongs to the user who makes the image, on a computer that may have another processor.
       ...["--force-not-root", "--force-architecture", "--force-unsafe-io"],
       ...["--unpack", packageFile],
     ],

@@ -63,7 +63,7 @@ export async function writeRepository(
   writeFileSync(join(directory, "install.sh"), filledScript(script, values), { mode: 0o755 });
 }
 
-/** What tells apt of the repository, and whom to believe. */
+/** What tells apt of the repository, and which key to trust. */
 function sourcesOf(address: string, publicKey: string): string {
   const key = publicKey.trim().split("\n");
   const lines = [

@@ -1,4 +1,4 @@
-// What finding out who asks, and whether he may, costs a hot read: `npm run bench -- auth`.
+// What finding out who asks, and whether they may, costs a hot read: `npm run bench -- auth`.
 //
 // A member of a mesh runs in this process, as shipped, and a client in another one reads a node over and over, over
 // one connection. The authenticator is timed within these very requests, where the API calls it; the decision, which

@@ -11,7 +11,7 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
   {
     at: /^Two nodes, asked with a JWT: (DELETE \S+gpio-stops|PUT \S+gpio-(policy|quotas)\S*):/,
     why:
-      "Whoever stole a node could end emergency stops and lift limits on all others. So these are signed by their user, which " +
+      "Anyone who stole a node could end emergency stops and lift limits on all others. So these are signed by their user, which " +
       "a JWT cannot do; the refusal says what can.",
   },
   {

@@ -80,7 +80,7 @@ function recordedSettings(): RecordedSettings {
   return {
     settings: settings.map((written) => {
       const prints = understood(written, { program: peer, directory });
-      // By default they are those of the machine and of whoever starts it.
+      // By default they are those of the machine and of the user who starts it.
       const { "data-dir": _, name: __, ...all } = prints as Record<string, unknown>;
       return {
         ...written,

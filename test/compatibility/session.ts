@@ -12,7 +12,7 @@ type Kept = Readonly<Record<string, string>>;
 export interface Request {
   /** Method and path. */
   readonly ask: string;
-  /** Whom: `pi-a` unless it says `pi-b`. */
+  /** Which peer: `pi-a` unless it says `pi-b`. */
   readonly at?: string;
   /** Name of a token or cookie; `program` unless it says another one, or `nobody`. */
   readonly as?: string;

@@ -120,7 +120,7 @@ describe.skipIf(isSkipped)("three fresh machines with the package", () => {
     const change = await ask<ClusterChange>(two, "POST", "clusters", request);
     const machineOf = (id: string | null) =>
       pis.find(({ name }) => name === items.find((node) => node.id === id)?.name);
-    /** Whoever leads, as another one sees it. */
+    /** The leader, as another node sees it. */
     const leader = (seenBy: readonly Machine[], before?: Machine) =>
       waitFor(
         "one of them leads, and steps run",

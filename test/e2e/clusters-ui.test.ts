@@ -68,7 +68,7 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
     ]);
     expect(readFileSync(await download.path(), "utf8")).toMatch(/server: https:\/\/127\./);
 
-    // Whoever looks at it from another node sees the same, and may go on there.
+    // A user who looks at it from another node sees the same, and may go on there.
     const other = await openLoggedIn(cleanup, browser, `${second.url}/clusters/home`, first.access);
     await other.page.getByRole("button", { name: "Delete" }).click();
     await other.page.getByRole("button", { name: "Delete cluster" }).click();

@@ -41,7 +41,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("peers on one Ethernet wit
     });
     expect(stdout.trim().split("\n")).toHaveLength(1 + NAMES.length);
     expect(stdout).toMatch(/^plug-in +pi-c +https:\/\/10\.99\.0\.3:\d+$/m);
-    // The token is gone from the card, so that whoever takes the card later admits nobody with it.
+    // The token is gone from the card, so that anyone who takes the card later cannot use it.
     for (const { dataDirectory } of peers) {
       expect(existsSync(join(dataDirectory, "..", "join-token"))).toBe(false);
     }

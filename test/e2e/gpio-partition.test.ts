@@ -13,7 +13,7 @@ afterEach(() => cleanup.run());
 const LEASE_MS = 4_000;
 
 describe.skipIf(skipWithout(capabilities.namespaces))("a pin in a mesh whose cable is out", () => {
-  it("goes to one of two who ask for it on both sides, and is taken back from whoever went silent", async () => {
+  it("goes to one of two who ask for it on both sides, and is taken back from a holder who went silent", async () => {
     const ethernet = new Ethernet();
     cleanup.add(() => ethernet.remove());
     const names = ["pi-a", "pi-b", "pi-c"];
@@ -52,7 +52,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a pin in a mesh whose cab
     expect([503, 504]).toContain(there.status);
     expect((await reserve(near, "GPIO17")).status).toBe(409);
 
-    // The owner ends the lease of whom it does not hear, and grants the pin to somebody whom it does.
+    // The owner ends the lease of the holder that it cannot hear, and grants the pin to one that it can.
     const taken = await waitFor(
       "the heater is free for the near side",
       async () => {

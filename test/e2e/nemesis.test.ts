@@ -137,7 +137,7 @@ describe.skipIf(isSkipped)("five peers that everything happens to", () => {
   });
 });
 
-/** Where NEMESIS_LOGS says, for whoever looks for the cause. */
+/** Where NEMESIS_LOGS says, for finding the cause. */
 function keepLogs(machines: readonly Machine[], told: readonly string[]): void {
   const directory = process.env.NEMESIS_LOGS;
   if (directory === undefined) return;

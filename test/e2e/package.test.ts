@@ -131,7 +131,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on a fresh mach
     expect(await one.run(["pictl", "--version"])).toBe(`pictl ${repositoryManifest().version}`);
   });
 
-  it("says how to set it up to root, its group, the console and whoever logs in, and to nobody else", async () => {
+  it("says how to set it up to root, its group, the console and users who log in, and to nobody else", async () => {
     const code = await shownCode(one);
     expect(await statusOf(one)).toContain(`https://${one.host.address}:${PORT}`);
     const asUser = (group: string) =>

@@ -45,7 +45,7 @@ describe.skipIf(skipWithout(capabilities.browser))("upgrades in the web UI", () 
     await dialog.getByRole("button", { name: "Upgrade", exact: true }).click();
     await dialog.waitFor({ state: "detached" });
 
-    // Whoever looks at it from the other node sees the same.
+    // A user who looks at it from the other node sees the same.
     const elsewhere = await openLoggedIn(cleanup, browser, `${second.url}/mesh`, first.access);
     await elsewhere.page.getByRole("region", { name: "Upgrade Pi-Controller to 9.0.0" }).waitFor();
     await expectFits(elsewhere.page, "upgrades-running");

@@ -285,7 +285,7 @@ async function putQuotaBack(peer: PeerProcess, id: string): Promise<void> {
   expect(await restore({ part: "nodes" })).toMatchObject({ status: 200, body: { changes: [] } });
 }
 
-/** Bob gets the role back that somebody has taken from him, and is there again after he was deleted. */
+/** Bob gets the role back that somebody has taken away, and is there again after being deleted. */
 async function putBobBack(peer: PeerProcess, id: string): Promise<void> {
   const { password } = access;
   const restore = async (more: object) =>

@@ -285,7 +285,7 @@ describe("pictl", () => {
     );
     const known = new Set(commands.map(({ http }) => `${http?.method} ${http?.path}`));
     expect(offered.filter((operation) => !known.has(operation)).toSorted()).toEqual([
-      // Cookies, and whoever has no login.
+      // Cookies, and callers without a login.
       "DELETE /api/v1/session",
       "GET /api/v1/certificates/root",
       "GET /api/v1/enrolment/revocation",

@@ -24,7 +24,7 @@ async function expectBehindAndOpen(peer: PeerProcess): Promise<void> {
 }
 
 describe.skipIf(skipWithout(capabilities.fakeTime))("a peer whose clock is years behind", () => {
-  it("starts as a member, says so, and lets in whoever may come in", async () => {
+  it("starts as a member, says so, and lets in those who may come in", async () => {
     const peers = await startMesh(cleanup, 2, { meshName: "clock-member" });
     const [first, second] = peers;
     if (first === undefined || second === undefined) throw new Error("Two peers were started");

@@ -89,7 +89,7 @@ it("is made whole though its coordinator is killed, or cut off, in each phase", 
       async () => {
         const { coordinator, state, steps } = await view();
         const name = nameOf(coordinator);
-        // Whoever was killed stands there until another one has taken over.
+        // The coordinator that was killed stands there until another one has taken over.
         const isKnown = state !== "running" || (name !== undefined && !away.has(name));
         return isKnown && has(steps) && (name ?? "nobody");
       },

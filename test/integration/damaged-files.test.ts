@@ -47,7 +47,7 @@ const damages: Readonly<Record<string, (path: string, bytes: number) => void>> =
   },
 };
 
-/** Whom only an admin can give back what was lost. */
+/** Files whose loss only an admin can repair. */
 const MEMBERSHIP = /^(identity\.key|trust\.db)/;
 
 interface Running {

@@ -6,7 +6,7 @@ import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-it("backs up for the kit on paper also when whoever made it has another password", async () => {
+it("backs up for the kit on paper also when the user who made it has another password", async () => {
   const [peer] = (await startMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
   const { password } = peer.access;
   const newPassword = "another-long-password";

@@ -155,7 +155,7 @@ describe("a peer that belongs to no mesh", () => {
     await expect(ask("enrolment.hello")).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
   });
 
-  it("is admitted by a member that did not found the mesh, to whom somebody gives its code", async () => {
+  it("is admitted by a member that did not found the mesh, and is given its code", async () => {
     const pending = await startUnclaimed("pi-w");
     const wrong = await approve(second, pending, { code: WRONG_CODE });
     expect(wrong).toMatchObject({ status: 400, body: { code: "INVALID_ARGUMENT" } });

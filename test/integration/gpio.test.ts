@@ -114,7 +114,7 @@ describe("a pin of another node", () => {
 });
 
 describe("a user who is disabled", () => {
-  it("drives nothing any more, through no peer and by no credential; what he held can be taken", async () => {
+  it("drives nothing any more, through no peer and by no credential; what they held can be taken", async () => {
     const [first, second, third] = await peersOf("disabled", 3);
     if (first === undefined || second === undefined || third === undefined) {
       throw new Error("Three were started");

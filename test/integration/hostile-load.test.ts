@@ -10,7 +10,7 @@ import { askFrom } from "../support/from-address.ts";
 import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { startStranger } from "../support/strangers.ts";
 
-/** Each attacker comes from a machine of his own; the honest user is at 127.0.0.1. */
+/** Each attacker comes from a machine of their own; the honest user is at 127.0.0.1. */
 const ATTACKERS = ["127.0.0.21", "127.0.0.22", "127.0.0.23"];
 const WARM_UP_MS = 3_000;
 const LOAD_MS = 6_000;
@@ -113,7 +113,7 @@ describe("while strangers try to get in over three connections", () => {
       const after = { member: rssOf(member), pending: rssOf(pending) };
       expect(after.member - before.member).toBeLessThan(MAX_GROWTH_BYTES);
       expect(after.pending - before.pending).toBeLessThan(MAX_GROWTH_BYTES);
-      // With a password, too: a queue of wrong ones does not keep him out.
+      // With a password, too: a queue of wrong ones does not keep them out.
       await expect(logIn(member, member.access)).resolves.toHaveProperty("cookie");
     } finally {
       stop.abort();

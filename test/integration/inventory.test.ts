@@ -28,7 +28,7 @@ const PUBLIC = [
   "POST /api/v1/session",
   "POST /api/v1/terminal-logins",
 ];
-/** What everybody who has logged in may ask for, whatever his roles: what is his own, and what the API is like. */
+/** What everybody who has logged in may ask for, whatever their roles: what is their own, and what the API is like. */
 const OWN = [
   "DELETE /api/v1/session",
   "DELETE /api/v1/sessions/{id}",
@@ -109,7 +109,7 @@ describe("the REST routes of a member", () => {
     expect(listed.map(({ name }) => name).sort()).toEqual(PUBLIC);
   });
 
-  it("refuse whoever has no role, but for what is his own", async () => {
+  it("refuse users without a role, but for what is their own", async () => {
     const { cookie } = await logIn(member, nemo);
     const allowed: string[] = [];
     for (const route of names("rest").filter((name) => !PUBLIC.includes(name) && !OWN.includes(name))) {
@@ -117,7 +117,7 @@ describe("the REST routes of a member", () => {
       if (status !== 403) allowed.push(`${route} ${status}`);
     }
     expect(allowed).toEqual([]);
-    // Everybody's is not his own.
+    // Everybody's is not their own.
     for (const path of ["sessions", "api-tokens", "client-certificates"]) {
       expect((await member.request(`/api/v1/${path}`, { headers: { cookie } })).status).toBe(200);
       expect((await member.request(`/api/v1/${path}?all=true`, { headers: { cookie } })).status).toBe(403);
@@ -144,7 +144,7 @@ describe("the REST routes of a member", () => {
 });
 
 describe("the WebSockets of a member", () => {
-  it("refuse strangers, and whoever has no role", async () => {
+  it("refuse strangers, and users without a role", async () => {
     const sockets = names("websocket");
     expect(sockets).toEqual(["/api/v1/events", "/api/v1/gpio/changes"]);
     const { cookie } = await logIn(member, nemo);

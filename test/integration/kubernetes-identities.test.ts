@@ -38,7 +38,7 @@ it("lets a kubelet publish the devices of its own node alone", async () => {
   );
 });
 
-it("says whose token it is to those for whom the token was made", async () => {
+it("says whose token it is to the audience that the token was made for", async () => {
   const { client } = machine.cluster;
   const accounts = "/api/v1/namespaces/kube-system/serviceaccounts";
   await client.ensure(accounts, { metadata: { name: "controller" } });

@@ -153,7 +153,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesTools))("pins of Kubernetes",
     await told("spidevice", "adc", "Ready");
   });
 
-  it("makes a pin safe that nobody renews, and gives it back to whoever does", async () => {
+  it("makes a pin safe that nobody renews, and gives it back to the holder who does", async () => {
     const terms = { pin: 24, mode: "output", state: "high", onExpire: "low", leaseDurationSeconds: 2 };
     await mesh.apply([manifest("GPIOPin", "heater", terms)]);
     await told("gpiopin", "heater", "Ready");

@@ -145,7 +145,7 @@ describe("a revoked peer", () => {
     expect(items.map(({ node: about }) => about)).not.toContain(await nodeOf(second));
   });
 
-  it("may be the one that the admin is logged in through: he is answered, and then it is gone", async () => {
+  it("may be the one that the admin is logged in through: the admin is answered, and then it is gone", async () => {
     const [first, second, third] = await threePeers("revocation-self");
     const node = await nodeOf(first);
     // The token of all other requests was made on it, and goes with it.
@@ -285,7 +285,7 @@ describe("a peer that leaves", () => {
     await allSee([first, second], ["born-again"], "alive", 15_000);
   });
 
-  it("may be told so by whoever has the machine in his hands, with --leave, and ends then", async () => {
+  it("may be told so by anyone with access to the machine, with --leave, and ends then", async () => {
     const [first, second, leaver] = await threePeers("leaving-console");
     const node = await nodeOf(leaver);
     expect(await leaver.kill("SIGTERM")).toBe(0);

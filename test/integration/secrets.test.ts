@@ -100,7 +100,7 @@ async function misplace(peer: PeerProcess, secret: string): Promise<void> {
     body: `{"password":"${secret}`,
     headers: json("POST", {}).headers,
   });
-  // What looks like an id is one, to whoever reads it there.
+  // What looks like an id is one, to anyone who reads it there.
   if (!/^[a-z0-9]{16}$/.test(secret)) {
     await peer.send("POST", `/api/v1/api-tokens/${encodeURIComponent(secret)}/revoke`, { password: secret });
   }
@@ -109,7 +109,7 @@ async function misplace(peer: PeerProcess, secret: string): Promise<void> {
     name: secret,
     roles: [],
     newPassword: secret,
-    // Not his own, or there would be a user of that name.
+    // Not their own, or there would be a user of that name.
     password: "wrong-password",
   });
   await peer.request("/api/v1/mesh", { headers: { authorization: `Bearer ${secret}x` } });
@@ -258,7 +258,7 @@ it("no secret of a whole run is in any log, event, document, file, metric or ans
       if (forms.some((form) => content.includes(form))) leaks.push(`${what} in ${place}`);
     }
   }
-  // Whoever has the shared document has what users signed for later, which is good for that and nothing else.
+  // Anyone with the shared document has what users signed for later, which is good for that and nothing else.
   const intent = beginningOf("pi-intent+jwt");
   const ofDocuments = [...places].filter(([place]) => place.includes("/documents"));
   expect(ofDocuments.some(([, content]) => content.includes(intent))).toBe(true);

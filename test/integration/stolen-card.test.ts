@@ -79,7 +79,7 @@ beforeAll(async () => {
   const { access } = first;
   const joinToken = await createJoinToken((path, init) => first.request(path, init), access);
   const dataDirectory = join(cleanup.temporaryDirectory(), "pi-s");
-  // Where whoever writes the card puts it.
+  // Where the person who writes the card puts it.
   mkdirSync(dataDirectory, { mode: 0o700 });
   writeFileSync(join(dataDirectory, "join-token"), joinToken, { mode: 0o600 });
   victim = cleanup.peer(
@@ -140,7 +140,7 @@ async function tell(envelopes: readonly Envelope[]): Promise<void> {
   await graffiti();
 }
 
-/** What a member may write arrives: so did what he wrote before. */
+/** What a member may write arrives: so did what the thief wrote before. */
 async function graffiti(): Promise<void> {
   const id = (await temporaryNode()).node;
   const name = `graffiti-${id.slice(-8).toLowerCase()}`;
@@ -180,7 +180,7 @@ function claim(name: string, prove: () => Promise<void>): void {
   it(name, prove, 60_000);
 }
 
-describe("whoever holds the card of a node cannot", () => {
+describe("a thief with the card of a node cannot", () => {
   claim("admit another node, with or without that node's set-up code", async () => {
     // A node that is a member is let in: who is not is refused for that reason alone.
     expect(await isLetIn(cleanup, card, rogue.victims, card.privateKey)).toBe(true);
@@ -227,11 +227,11 @@ describe("whoever holds the card of a node cannot", () => {
   });
 
   claim("pass for another node, in the mesh or in TLS", async () => {
-    // He says in the second one's name, with his own key, that it has left.
+    // The thief says in the second one's name, with the stolen key, that it has left.
     await sayItLeft(card, rogue, await nodeOf(second));
     await graffiti();
     expect(await first.stateOf(second.name)).toBe("alive");
-    // Nor does anybody who expects the second one take him for it.
+    // Nor does anybody who expects the second one take the thief for it.
     const dialler = await startStranger(cleanup, { meshSecret: card.meshSecret });
     const [own = ""] = rogue.stranger.network.status().addresses;
     const posed = multiaddr(own.split("/p2p/")[0] ?? "").toString();
@@ -361,7 +361,7 @@ describe("whoever holds the card of a node cannot", () => {
         expect((await asStranger(running)("/api/v1/session", login)).status).not.toBe(200);
       }
     }
-    // With the node's own key he can sign as the node; of whoever had logged in on it he has nothing to show.
+    // With the node's own key the thief can sign as the node, but has no proof of any user who had logged in on it.
     const nowMs = Date.now();
     for (const delegation of storedDelegations(card)) {
       const source = { via: "session", userId: mona.id, sessionId: "s", nodeKey: card.nodeKey } as const;
@@ -420,14 +420,14 @@ describe("whoever holds the card of a node cannot", () => {
       ...member,
       ...forgeries(card, adminId, { kind: "member", node: revoked, ...again } as StatementDraft),
       ...forgeries(card, adminId, undone),
-      // In advance, against his own: no true one may find its place taken.
+      // In advance, against the thief's own: no true one may find its place taken.
       ...forgeries(card, adminId, { ...undone, node: card.node }),
     ]);
     expect(await isLetIn(cleanup, card, rogue.victims, revokedBefore.privateKey)).toBe(false);
     for (const peer of [first, second]) {
       expect((await peer.nodes()).map(({ id }) => id)).not.toContain(revoked);
     }
-    // Whoever knows better puts the truth back into the document, for those who were away.
+    // A member that knows better puts the truth back into the document, for those who were away.
     const truth = card.trust.envelopes([key])[0];
     await waitFor("it is put back", () => records.get(key)?.statement === truth?.statement, {
       withinMs: 20_000,
@@ -438,7 +438,7 @@ describe("whoever holds the card of a node cannot", () => {
     const copy = copyCard(cleanup, victim);
     const revokedAtMs = performance.now();
     await revoke(first, card.node);
-    await waitFor("he is cut", () => rogue.stranger.network.status().connections.length === 0, {
+    await waitFor("the thief is cut off", () => rogue.stranger.network.status().connections.length === 0, {
       withinMs: 5_000,
     });
     expect(performance.now() - revokedAtMs).toBeLessThan(5_000);

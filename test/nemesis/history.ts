@@ -1,4 +1,4 @@
-/** A grant of a pin, as whoever got it knows of it. Times are of one clock, in ms. */
+/** A grant of a pin, as its holder knows of it. Times are of one clock, in ms. */
 export interface Grant {
   readonly owner: string;
   readonly resource: string;

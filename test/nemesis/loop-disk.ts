@@ -57,7 +57,7 @@ export class LoopDisk {
     this.#pieces = 0;
   }
 
-  /** From now on whoever writes or syncs waits, as at a card that is busy with itself. */
+  /** From now on each write and sync waits, as at a card that is busy with itself. */
   async stall(): Promise<void> {
     await run("fsfreeze", ["--freeze", this.directory]);
   }

@@ -14,7 +14,7 @@ export interface NemesisComponents {
 /** Does to machines what a plan says. */
 export class Nemesis {
   readonly #components: NemesisComponents;
-  /** Cuts between two that go on, by who does not reach whom: several may overlap. */
+  /** How many cuts are in force, by pair and direction: several may overlap. */
   readonly #lost = new Map<string, number>();
 
   constructor(components: NemesisComponents) {

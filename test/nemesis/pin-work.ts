@@ -68,7 +68,7 @@ export class PinWork implements PinHistory {
       if (random.next() < 0.3) await this.#renew(through, grant);
     }
     if (random.next() < 0.7) await this.#release(through, grant);
-    // Somebody who slept through the end of his lease.
+    // Somebody who slept through the end of their lease.
     const former = pick(random, this.grants.filter((other) => other.owner === owner.name).slice(-8));
     if (former === undefined) return;
     await this.#write(through, former);

@@ -23,7 +23,7 @@ export async function logIn(
   return { cookie: answer.headers["set-cookie"]?.split(";")[0] ?? "" };
 }
 
-/** Adds a user with a password of his own. */
+/** Adds a user with a password of their own. */
 export async function addUser(
   peer: PeerProcess,
   userName: string,
@@ -36,7 +36,7 @@ export async function addUser(
   return { ...person, id: (answer.body as { id: string }).id };
 }
 
-/** Makes an API token for whoever is logged in. @returns the token itself */
+/** Makes an API token for the user who is logged in. @returns the token itself */
 export async function makeApiToken(
   peer: PeerProcess,
   { password }: Pick<Person, "password">,

@@ -27,7 +27,7 @@ import type { Cleanup, PeerProcess } from "./peer-process.ts";
 import type { Rogue, StolenCard } from "./stolen-card.ts";
 import { startStranger } from "./strangers.ts";
 
-/** Has the attacker run the enrolment protocol with a pending node whose code he knows. */
+/** Has the attacker run the enrolment protocol with a pending node whose code they know. */
 export async function expectNotAdmitted(
   cleanup: Cleanup,
   { trust }: StolenCard,

@@ -14,7 +14,7 @@ export interface ForgedRecord {
 }
 
 /**
- * Goes on with the document of another node as a card has it, as if that node had written it. Whoever hears of it has
+ * Goes on with the document of another node as a card has it, as if that node had written it. A peer that hears of it has
  * no way to tell, and the node itself believes that it has lost it.
  *
  * @param directory of a peer that does not run

@@ -96,7 +96,7 @@ export class K3sMachine {
       // Several servers need etcd.
       PATH: `${kubernetesToolsDirectory}:${process.env.PATH}`,
       NODE: process.execPath,
-      // Never the cluster of whoever runs the tests.
+      // Never the cluster of the person who runs the tests.
       KUBECONFIG: this.kubeconfig,
       K3S_STAND_IN_ROOT: this.root,
       K3S_STAND_IN_ADDRESS: this.address,

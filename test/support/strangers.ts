@@ -15,7 +15,7 @@ export interface StrangerOptions {
   readonly meshName?: "mesh" | "pending";
   /** The network cipher of the mesh; none when left out. */
   readonly meshSecret?: Uint8Array;
-  /** Who it is; nobody whom anybody knows when left out. */
+  /** Who it is; an unknown identity when left out. */
   readonly privateKey?: PrivateKey;
   readonly introduction?: Introduction;
 }

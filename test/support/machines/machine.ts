@@ -126,7 +126,7 @@ export class Machine {
 
   #boot(): void {
     const log = createWriteStream(join(this.#directory, "console.log"), { flags: "a" });
-    // It dies with whoever runs the tests, however that ends.
+    // It dies with the process that runs the tests, however that ends.
     const dies = ["setpriv", "--pdeathsig", "KILL", "unshare", "--mount"];
     const command = [...dies, "sh", BOOT, this.name, this.#namespace, this.#directory, this.#system];
     const [program = "", ...args] = command;

@@ -38,7 +38,7 @@ export interface ChangeOptions extends CallOptions {
 export type GpioClient = ReturnType<typeof gpioClient>;
 
 /**
- * Pins and devices of all nodes. Whoever holds one shows its token with every request; all of these throw MeshError
+ * Pins and devices of all nodes. A holder shows the token with every request; all of these throw MeshError
  * ABORTED when it is not that of the grant that stands, and UNAVAILABLE when the node with the pin cannot be reached.
  *
  * @param openStream opens the stream of changes of one node

@@ -79,7 +79,7 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
       return;
     }
     const { status } = this;
-    // Whoever closed the stream meanwhile, or had it begin another attempt, has changed the status.
+    // The status has changed if the stream was closed meanwhile, or has begun another attempt.
     const current = (handle: () => void) => {
       if (this.#status === status) handle();
     };

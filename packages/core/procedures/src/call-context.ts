@@ -4,7 +4,7 @@ import type { CallFacts } from "./procedure.ts";
 /** Somebody who has proven who they are. */
 export interface Requester {
   readonly userName: string;
-  /** Null for somebody whom only an OpenID provider knows. */
+  /** Null for a user who is known only to an OpenID provider. */
   readonly userId: string | null;
   /** The one decision on who may do what. @returns undefined when allowed, else the reason, for people */
   refusal(access: Access): string | undefined;

@@ -42,7 +42,7 @@ const requesterOf = (userName: string): Requester => ({
   refusal: ({ name }) => (userName === "ada" ? undefined : `${userName} may not paint ${name}`),
 });
 
-const asking = (userName: string, given: Partial<CallContext> = {}): CallContext => ({
+const contextOf = (userName: string, given: Partial<CallContext> = {}): CallContext => ({
   requester: requesterOf(userName),
   correlationId: "painting",
   idempotencyKey: undefined,
@@ -133,11 +133,11 @@ async function twoNodes({
 }
 
 describe("a call", () => {
-  it("is done at the node that it is for, on behalf of whoever asks", async () => {
+  it("is done at the node that it is for, on behalf of the caller", async () => {
     const { dispatcher, finish, painted, records } = await twoNodes();
-    const own = await finish(dispatcher.call(paint, { node: HERE, colour: "red" }, asking("ada")));
+    const own = await finish(dispatcher.call(paint, { node: HERE, colour: "red" }, contextOf("ada")));
     expect(own).toEqual({ colour: "red", by: "ada", node: HERE });
-    const forwarded = await finish(dispatcher.call(paint, { node: THERE, colour: "blue" }, asking("ada")));
+    const forwarded = await finish(dispatcher.call(paint, { node: THERE, colour: "blue" }, contextOf("ada")));
     expect(forwarded).toEqual({ colour: "blue", by: "ada", node: THERE });
     expect(painted.map(({ node }) => node)).toEqual([HERE, THERE]);
     expect(painted[1]?.context).toMatchObject({ correlationId: "painting" });
@@ -152,7 +152,7 @@ describe("a call", () => {
     const { dispatcher, finish, network, painted, records, there } = await twoNodes();
     const refused = { code: "PERMISSION_DENIED", message: `bob may not paint ${THERE}` };
     const bad = { node: THERE, colour: "green" } as unknown as { node: string; colour: "red" };
-    await expect(finish(dispatcher.call(paint, bad, asking("bob")))).rejects.toMatchObject(refused);
+    await expect(finish(dispatcher.call(paint, bad, contextOf("bob")))).rejects.toMatchObject(refused);
     // A node that lets everybody ask is not believed.
     const message = {
       procedure: "walls.paint",
@@ -184,7 +184,7 @@ describe("a call", () => {
   it("that is repeated with its key is done once, wherever that is", async () => {
     const { dispatcher, finish, painted } = await twoNodes();
     for (const node of [HERE, THERE]) {
-      const context = asking("ada", { idempotencyKey: "key-00001" });
+      const context = contextOf("ada", { idempotencyKey: "key-00001" });
       const paintIt = () => dispatcher.call(paint, { node, colour: "red" }, context);
       const answers = await finish(Promise.all([paintIt(), paintIt()]));
       expect(answers[0]).toEqual(answers[1]);
@@ -203,7 +203,7 @@ describe("a call", () => {
         return null;
       }),
     ]);
-    const context = asking("ada", { idempotencyKey: "key-00001" });
+    const context = contextOf("ada", { idempotencyKey: "key-00001" });
     await finish(dispatcher.call(paintBoth, {}, context));
     await finish(dispatcher.call(paintBoth, {}, context));
     expect(painted.map(({ node }) => node)).toEqual([HERE, THERE, HERE]);
@@ -224,10 +224,10 @@ describe("a call", () => {
     const asked: string[] = [];
     const requester = { ...requesterOf("bob"), refusal: ({ verb }: Access) => void asked.push(verb) };
     for (const input of [{}, { force: true }, { all: "true" }, { force: true, all: "true" }] as const) {
-      expect(await finish(dispatcher.call(scrape, input, asking("bob", { requester })))).toBeNull();
+      expect(await finish(dispatcher.call(scrape, input, contextOf("bob", { requester })))).toBeNull();
     }
     expect(asked).toEqual(["revoke", "delete", "revoke", "delete"]);
-    const refused = dispatcher.call(scrape, { all: "true" }, asking("bob"));
+    const refused = dispatcher.call(scrape, { all: "true" }, contextOf("bob"));
     await expect(finish(refused)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
   });
 
@@ -246,7 +246,7 @@ describe("a call", () => {
         await dispatcher.call(inner, {}, context);
       }),
     ]);
-    const context = asking("ada", { ifMatch: ["1"], tell: (facts) => void told.push(facts) });
+    const context = contextOf("ada", { ifMatch: ["1"], tell: (facts) => void told.push(facts) });
     await finish(dispatcher.call(paintBoth, {}, context));
     expect(seen).toEqual([["1"], undefined, undefined]);
     expect(told).toEqual([{ revision: "2" }]);
@@ -256,10 +256,14 @@ describe("a call", () => {
     const { believe, dispatcher, finish, onPaint } = await twoNodes();
     onPaint(() => new Promise(() => {}));
     for (const node of [HERE, THERE]) {
-      const late = dispatcher.call(paint, { node, colour: "red" }, asking("ada", { timeoutMs: 500 }));
+      const late = dispatcher.call(paint, { node, colour: "red" }, contextOf("ada", { timeoutMs: 500 }));
       await expect(finish(late)).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED" });
     }
-    const cut = dispatcher.call(paint, { node: THERE, colour: "red" }, asking("ada", { timeoutMs: 50_000 }));
+    const cut = dispatcher.call(
+      paint,
+      { node: THERE, colour: "red" },
+      contextOf("ada", { timeoutMs: 50_000 }),
+    );
     const outcome = expect(finish(cut)).rejects.toMatchObject({ code: "UNAVAILABLE" });
     believe("dead");
     await outcome;
@@ -269,7 +273,7 @@ describe("a call", () => {
     const { dispatcher, finish, onPaint } = await twoNodes();
     onPaint(() => new Promise(() => {}));
     const calls = Array.from({ length: 134 }, () =>
-      dispatcher.call(paint, { node: THERE, colour: "red" }, asking("ada", { timeoutMs: 2_000 })),
+      dispatcher.call(paint, { node: THERE, colour: "red" }, contextOf("ada", { timeoutMs: 2_000 })),
     );
     const outcomes = await finish(Promise.allSettled(calls));
     const codes = outcomes.map((each) =>
@@ -296,8 +300,8 @@ describe("a part of a call", () => {
         await dispatcher.call(stroke, { node: THERE, colour: "red" }, context);
       }),
     ]);
-    await finish(dispatcher.call(paintBoth, {}, asking("ada", { idempotencyKey: "key-00001" })));
-    // To do it once is up to whoever does it.
+    await finish(dispatcher.call(paintBoth, {}, contextOf("ada", { idempotencyKey: "key-00001" })));
+    // The procedure itself has to see that it is done once.
     expect(keys).toEqual(["key-00001", "key-00001"]);
     expect(records).toEqual([]);
   });
@@ -321,7 +325,7 @@ describe("a node of an earlier release", () => {
         return encodeJson(answer());
       });
     answering(earlier.name, () => "red");
-    const paintIt = () => finish(dispatcher.call(paint, { node: THERE, colour: "red" }, asking("ada")));
+    const paintIt = () => finish(dispatcher.call(paint, { node: THERE, colour: "red" }, contextOf("ada")));
     expect(await paintIt()).toEqual({ colour: "red", by: "hand", node: THERE });
     answering(CALL_METHOD, () => {
       throw new MeshError("UNIMPLEMENTED", UNKNOWN_PROCEDURE);
@@ -330,7 +334,7 @@ describe("a node of an earlier release", () => {
     expect(asked).toEqual([earlier.name, earlier.name]);
     // What it never knew it is still asked for in the only way that there is.
     const other = procedure({ ...paint, name: "walls.wash" });
-    const washIt = dispatcher.call(other, { node: THERE, colour: "red" }, asking("ada"));
+    const washIt = dispatcher.call(other, { node: THERE, colour: "red" }, contextOf("ada"));
     await expect(finish(washIt)).rejects.toMatchObject({ code: "UNIMPLEMENTED" });
     expect(asked.at(-1)).toBe(CALL_METHOD);
   });
@@ -359,7 +363,7 @@ describe("a procedure that yields", () => {
     yields: true,
   });
 
-  it("is followed here and there, each poll on behalf of whoever follows", async () => {
+  it("is followed here and there, each poll on behalf of the reader", async () => {
     const { dispatcher, finish, there } = await twoNodes();
     const polls: CallContext[] = [];
     const yielding = implement(changes, async ({ cursor = "0" }, context) => {
@@ -375,7 +379,7 @@ describe("a procedure that yields", () => {
         tell: (message: StreamMessage<string>) => told.push(message) < 2 || resolve() === undefined,
         ready: () => () => {},
       };
-      const following = dispatcher.follow(changes, { node }, asking("ada"), reader);
+      const following = dispatcher.follow(changes, { node }, contextOf("ada"), reader);
       await finish(promise);
       following.close();
       expect(told).toEqual([
@@ -391,7 +395,7 @@ describe("a procedure that yields", () => {
     const reader = { tell: () => true, ready: () => () => {} };
     const refused = (input: z.input<typeof changes.input>, user = "ada") => {
       try {
-        dispatcher.follow(changes, input, asking(user), reader).close();
+        dispatcher.follow(changes, input, contextOf(user), reader).close();
         return "done";
       } catch (error) {
         return (error as MeshError).code;
@@ -407,7 +411,7 @@ describe("a procedure that yields", () => {
       refusal: ({ namespace }: Access) => void asked.push(namespace),
     };
     for (const input of [{}, { house: "home" }])
-      dispatcher.follow(changes, input, asking("ada", { requester }), reader).close();
+      dispatcher.follow(changes, input, contextOf("ada", { requester }), reader).close();
     expect(asked).toEqual([{ any: true, field: "house" }, "home"]);
   });
 });

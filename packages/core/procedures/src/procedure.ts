@@ -9,7 +9,7 @@ export interface Right {
   /** Field of the input that holds the id of the one thing that it is done to; over HTTP a field of the path. */
   readonly name?: string;
   /**
-   * Its thing is in a namespace that the request need not tell: whoever learns which one it is asks again. `field` of the
+   * Its thing is in a namespace that the request need not tell: the procedure checks again once it knows which. `field` of the
    * input names it where it does.
    */
   readonly namespace?: { readonly any: true; readonly field?: string };
@@ -21,7 +21,7 @@ export interface CallFacts {
   readonly revision?: string;
   /** False when nothing was made, as it was there already. */
   readonly isNew?: boolean;
-  /** Whoever asks again has to open another connection for it. */
+  /** The next request has to open another connection. */
   readonly endsConnection?: true;
   /** For the audit log: what it was done to, where the path does not say it. */
   readonly target?: string;
@@ -119,7 +119,7 @@ export interface ProcedureDefinition<
   readonly older?: OlderRoute;
 }
 
-/** What a procedure is asked for, without how it is polled: that is not up to whoever follows it. */
+/** What a procedure is asked for, without how it is polled: that is not up to the reader. */
 export function subjectOf({ input, yields }: Pick<ProcedureDefinition, "input" | "yields">): z.ZodObject {
   return yields === true ? input.omit({ cursor: true, limit: true, waitMs: true, gatherMs: true }) : input;
 }

@@ -32,7 +32,7 @@ describe("Emitter", () => {
     expect([heard, errors]).toEqual([["a"], [error]]);
   });
 
-  it("tells everybody who listened when it began, whoever comes and goes meanwhile", () => {
+  it("tells everybody who listened when it began, even if listeners come and go meanwhile", () => {
     const { heard, emitter } = begin();
     const first = emitter.on((value) => {
       heard.push(`first ${value}`);

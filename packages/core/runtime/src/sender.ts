@@ -16,7 +16,7 @@ export function plainAddress(address: string): string {
 }
 
 /**
- * What counts as one sender: an IPv4 address, or the /64 of an IPv6 one, since whoever has one address of it can
+ * What counts as one sender: an IPv4 address, or the /64 of an IPv6 one, since anyone with one address of it can
  * take 2^64. Not so for link-local addresses: there the /64 is the whole network.
  */
 export function senderOf(address: string): string {

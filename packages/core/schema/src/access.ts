@@ -88,8 +88,8 @@ export interface Access {
   readonly verb: Verb;
   readonly resource: Resource;
   /**
-   * `{ any: true }` asks whether it is allowed in some namespace at all: before it is known which one it is about, by
-   * whoever asks again when that is known.
+   * `{ any: true }` asks whether it is allowed in some namespace at all: before it is known which one it is about.
+   * The caller asks again once that is known.
    */
   readonly namespace?: string | { readonly any: true };
   /** Id of the one thing that it is done to. */

@@ -4,7 +4,7 @@ const MIN_PASSWORD_LENGTH = 12;
 
 /**
  * A password as it is set. Length counts for more than kinds of characters (NIST SP 800-63B section 5.1.1.2); an
- * admin's also guards the authority of the mesh against whoever holds a stolen card.
+ * admin's also guards the authority of the mesh against anyone with a stolen card.
  */
 export const newPasswordSchema = z
   .string()

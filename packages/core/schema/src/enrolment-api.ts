@@ -110,9 +110,9 @@ export const revocationQuestionSchema = z.strictObject({
 });
 export type RevocationQuestion = z.infer<typeof revocationQuestionSchema>;
 
-/** What proves that the node was revoked, or that it left; nothing when neither is known of whoever asks. */
+/** What proves that the node was revoked, or that it left; nothing when neither is known of the node that asks. */
 export const revocationAnswerSchema = z.object({
-  /** Whoever asked verifies them himself: see docs/protocol/statements.md. */
+  /** The node that asked verifies them itself: see docs/protocol/statements.md. */
   envelopes: z
     .array(
       z.object({

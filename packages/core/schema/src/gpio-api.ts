@@ -82,9 +82,9 @@ export type Transfer = z.infer<typeof transferSchema>;
 
 /** Query of `DELETE /api/v1/gpio/{id}`. */
 export const releaseQuerySchema = z.strictObject({
-  /** Not needed by one who gives up his place in line. */
+  /** Not needed to give up a place in line. */
   token: fencingTokenSchema.optional(),
-  /** Takes it from whoever holds it: needs the right to revoke. */
+  /** Takes it from its holder: needs the right to revoke. */
   force: z.enum(["true", "false"]).optional(),
 });
 export type ReleaseQuery = z.infer<typeof releaseQuerySchema>;

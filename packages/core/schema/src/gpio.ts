@@ -89,7 +89,7 @@ export const onExpireSchema = z.enum(["low", "high", "input", "hold"]);
 export type OnExpire = z.infer<typeof onExpireSchema>;
 
 /**
- * Fencing token `<bootEpoch>.<seq>`: each grant of an owner has a higher one. It is no secret; whoever writes shows
+ * Fencing token `<bootEpoch>.<seq>`: each grant of an owner has a higher one. It is no secret; a writer shows
  * it, and only that of the grant that stands is good.
  * Source of the idea: M. Kleppmann, "How to do distributed locking".
  */
@@ -159,7 +159,7 @@ export type ReservationRequest = z.infer<typeof reservationRequestSchema>;
 
 export const holderSchema = z.object({
   userName: z.string().max(64),
-  /** Null for somebody whom an OpenID provider alone knows. */
+  /** Null for a user who is known only to an OpenID provider. */
   userId: z.string().max(64).nullable(),
 });
 export type Holder = z.infer<typeof holderSchema>;
@@ -199,7 +199,7 @@ export const reservationRecordSchema = z.object({
    * value that was left before counts any more.
    */
   desiredAt: timestampSchema.optional(),
-  /** Finds the grant again for whoever asks twice: SHA-256 of user and key, hexadecimal. */
+  /** Finds the grant again when a request is repeated: SHA-256 of user and key, hexadecimal. */
   requestKey: z.string().max(64).nullable(),
 });
 export type ReservationRecord = z.infer<typeof reservationRecordSchema>;

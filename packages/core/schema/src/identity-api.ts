@@ -15,7 +15,7 @@ export const nodeMachineSchema = z.object({
 });
 export type NodeMachine = z.infer<typeof nodeMachineSchema>;
 
-/** A machine's signed answer to a challenge: whoever has the node's key runs, and as which run. */
+/** A machine's signed answer to a challenge: it shows that a holder of the node's key runs, and as which run. */
 export const signOfLifeSchema = z.object({
   /** JSON, as it was signed. */
   text: z.string().max(8_000),

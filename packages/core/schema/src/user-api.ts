@@ -31,7 +31,7 @@ export const userCreationSchema = z.strictObject({
 });
 export type UserCreation = z.infer<typeof userCreationSchema>;
 
-/** Body of `PUT /api/v1/users/{id}`; what is left out stays. `newPassword` resets the user: his tokens and sessions end. */
+/** Body of `PUT /api/v1/users/{id}`; what is left out stays. `newPassword` resets the user: their tokens and sessions end. */
 export const userChangeSchema = z.strictObject({
   /** Null takes it away. */
   displayName: displayNameSchema.nullable().optional(),

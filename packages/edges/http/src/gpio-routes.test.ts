@@ -97,7 +97,7 @@ describe("the routes of pins", () => {
     expect(wrong.status).toBe(415);
   });
 
-  it("take an emergency stop from somebody whose program has used up what he may ask for", async () => {
+  it("take an emergency stop from somebody whose program has used up their rate limit", async () => {
     const api = await startApi({ limits: { requestBurstOfUser: 1, requestsPerSecondOfUser: 0.001 } });
     const statuses = [];
     for (const path of ["/api/v1/gpio-policy", "/api/v1/gpio-policy"]) {

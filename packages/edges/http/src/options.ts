@@ -22,7 +22,7 @@ export interface ApiLimits {
   readonly maxHandshakes: number;
   /** Within this time the first byte and, with TLS, the whole handshake must have come. */
   readonly handshakeTimeoutMs: number;
-  /** A connection on which nothing moves for so long is closed: whoever reads no answers holds memory. */
+  /** A connection on which nothing moves for so long is closed: a client that reads no answers holds memory. */
   readonly stalledTimeoutMs: number;
   readonly maxRequestsInFlight: number;
   /** Of one remote address, in the long run. */

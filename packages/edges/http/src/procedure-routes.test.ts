@@ -44,8 +44,8 @@ describe("the route of a procedure", () => {
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
     onTestFinished(() => agent.destroy());
     for (let round = 0; round < 3; round++) {
-      const asking = request(`${url}/api/v1/knock`, { method: "POST", agent, headers: asUser("ada") }).end();
-      const [response] = (await once(asking, "response")) as [IncomingMessage];
+      const sent = request(`${url}/api/v1/knock`, { method: "POST", agent, headers: asUser("ada") }).end();
+      const [response] = (await once(sent, "response")) as [IncomingMessage];
       expect(response.statusCode).toBe(204);
       await once(response.resume(), "end");
     }

@@ -118,17 +118,17 @@ export class CallAnswerer {
   #run(
     definition: ProcedureDefinition,
     message: CallMessage,
-    asking: Pick<CallContext, "requester" | "signal">,
+    caller: Pick<CallContext, "requester" | "signal">,
   ): Promise<unknown> {
     const { correlationId, idempotencyKey, timeoutMs } = message;
     const { network, run } = this.#components;
-    demandRight(definition, message.input, asking);
+    demandRight(definition, message.input, caller);
     const input = parseInput(definition.input, message.input, `request ${definition.name}`);
     if (definition.at?.(input) !== network.self) {
       throw new MeshError("FAILED_PRECONDITION", FOR_ANOTHER_NODE);
     }
     return run(definition, input, {
-      ...asking,
+      ...caller,
       correlationId,
       idempotencyKey: idempotencyKey ?? undefined,
       timeoutMs,

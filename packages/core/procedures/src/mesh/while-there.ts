@@ -9,10 +9,10 @@ export function isGone(nodes: Pick<MeshNodes, "stateOf">, node: NodeId): boolean
 
 /**
  * Asks another node for as long as it is believed to be there. Where the cable is cut nothing tells that no answer will
- * come, but membership finds out within seconds: whoever waits need not wait until their time is over.
+ * come, but membership finds out within seconds: the caller need not wait until their time is over.
  *
  * @param ask aborts when its signal does
- * @param signal of whoever waits
+ * @param signal the caller's
  * @throws MeshError UNAVAILABLE when the node went away meanwhile: it may have done what it was asked; else what `ask` throws
  */
 export async function whileThere<T>(

@@ -22,7 +22,7 @@ export interface AccessDemand {
   readonly withForce?: Right | undefined;
   /** The right to what is everybody's, on a route that is about one's own: asked for with `all=true`. */
   readonly everybodys?: Pick<Access, "verb" | "resource"> | undefined;
-  /** Answered however much the same user has asked for lately: a program of his must not keep him from it. */
+  /** Answered however much the same user has asked for lately: their own programs must not lock them out of it. */
   readonly urgent?: true | undefined;
 }
 
@@ -39,7 +39,7 @@ interface Options {
 
 const USER_AGENT_CHARACTERS = 256;
 
-/** Finds out who makes a request and whether he may: the one place for REST and WebSockets alike. */
+/** Finds out who makes a request and whether they may: the one place for REST and WebSockets alike. */
 export class AccessControl {
   readonly #components: Components;
   readonly #options: Options;
@@ -103,7 +103,7 @@ export class AccessControl {
   }
 
   /**
-   * A second look at who has taken his time to send a request: what he may must be what it was when he began.
+   * A second look once a slow request has arrived: the caller's rights must still be what they were when it began.
    *
    * @throws MeshError UNAUTHENTICATED
    */
@@ -144,7 +144,7 @@ function loginOver(): MeshError {
   return new MeshError("UNAUTHENTICATED", "Your session has expired: log in again");
 }
 
-/** Somebody of whom nothing is known but where he asks from. */
+/** A caller who is known only by where they ask from. */
 export function strangerOf(request: IncomingMessage, correlationId: string): Caller {
   const { secure, remoteAddress, pathPrefix = "" } = connectionInfo(request);
   const origin: RequestOrigin = {

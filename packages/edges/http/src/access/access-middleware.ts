@@ -49,7 +49,7 @@ export function strangersOnly(): Middleware {
   };
 }
 
-/** Records what was refused and what changed something, by whom, whatever became of it. */
+/** Records each request that was refused or was to change something, with its caller and outcome. */
 export function audited(trail: AuditTrail): Middleware {
   return async (ctx, next) => {
     try {

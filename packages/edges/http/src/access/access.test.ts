@@ -63,7 +63,7 @@ describe("the table of routes", () => {
     }
   });
 
-  it("has a monitor change nothing but what is his own", async () => {
+  it("has a monitor change nothing but what is their own", async () => {
     const { url } = await startApi();
     const allowed: string[] = [];
     for (const route of routes.filter(({ method }) => method !== "GET")) {
@@ -88,7 +88,7 @@ describe("the table of routes", () => {
     ]);
   });
 
-  it("answers HEAD to nobody whom it would not answer GET", async () => {
+  it("refuses HEAD wherever it refuses GET", async () => {
     const { url } = await startApi();
     expect((await fetch(`${url}/api/v1/nodes`, { method: "HEAD" })).status).toBe(401);
   });
@@ -99,7 +99,7 @@ describe("a tenant", () => {
     ({ access }) => typeof access === "object" && typeof access.namespace === "object",
   );
 
-  it("gets to every route of what may be in his namespace, and to no other", async () => {
+  it("gets to every route of what may be in their namespace, and to no other", async () => {
     const { url } = await startApi();
     const refused: string[] = [];
     for (const route of restricted) {
@@ -122,7 +122,7 @@ describe("a tenant", () => {
     expect(refused.filter((name) => !byOwner.includes(name)).sort()).toEqual(others.sort());
   });
 
-  it("reserves in his namespace alone, and does not lift his own limit", async () => {
+  it("reserves in their namespace alone, and does not lift their own limit", async () => {
     const { url } = await startApi();
     const reserve = (namespace: string) =>
       fetch(`${url}/api/v1/gpio`, {
@@ -172,7 +172,7 @@ describe("the inventory", () => {
 });
 
 describe("health", () => {
-  it("tells strangers yes or no, and why to whoever may know", async () => {
+  it("tells strangers yes or no, and why to those who may know", async () => {
     const checks = [{ name: "database", ok: false, detail: "the disk is full" }];
     const { url } = await startApi({ health: () => ({ live: true, ready: false, checks }) });
     for (const headers of [{}, asUser("nemo"), { authorization: "Bearer nobody" }]) {

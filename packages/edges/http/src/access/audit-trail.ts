@@ -32,7 +32,7 @@ const REFUSED: readonly (ErrorCode | undefined)[] = [
   "PERMISSION_DENIED",
   "RESOURCE_EXHAUSTED",
 ];
-/** Everybody may make JWTs, as often as he likes; programs do every few minutes. */
+/** Everybody may make JWTs, as often as they like; programs do every few minutes. */
 const CHANGES_NOTHING = "create jwt";
 /** What one address, or one user, tries in vain and has recorded one by one; of a flood the rest is counted. */
 const IN_VAIN = { perSecond: 1 / 60, burst: 100, maxSenders: 1_024 };
@@ -69,7 +69,7 @@ export class AuditTrail {
   readonly #rate = new RateLimiter(IN_VAIN);
   readonly #rateOfStrangers = new RateLimiter(OF_STRANGERS);
   readonly #repeated: RepeatedActs;
-  /** Of whom how much was not recorded one by one. */
+  /** By sender: how many requests were not recorded one by one. */
   readonly #leftOut = new RecentMap<string, number>(IN_VAIN.maxSenders);
 
   constructor(components: Components) {

@@ -8,7 +8,7 @@ import { cookieOf } from "./cookies.ts";
 const BEARER = /^Bearer +([A-Za-z0-9._~+/-]{1,8192}=*)$/i;
 
 /**
- * Pure: what a request shows of who makes it. A browser shows the certificate that is installed in it to whoever asks:
+ * Pure: what a request shows of who makes it. A browser shows the certificate that is installed in it to any server:
  * what was chosen for this very request, a login or a token, counts instead. So it does for a Unix user.
  *
  * @param sessionCookie name of the cookie

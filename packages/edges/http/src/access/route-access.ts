@@ -1,8 +1,8 @@
 import type { Right } from "@pi-controller/procedures";
 
 /**
- * Who may use a route: anybody (it is on the list of public ones), anybody who has proven who he is (what concerns
- * himself alone), or who has a right.
+ * Who may use a route: anybody (it is on the list of public ones), anybody who is logged in (it concerns only
+ * themselves), or those who have a right.
  */
 export type RouteAccess = "public" | "authenticated" | Right;
 

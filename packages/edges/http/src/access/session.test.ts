@@ -35,24 +35,27 @@ describe("a browser's session", () => {
   it.each([
     ["POST /api/v1/nodes", { address: "10.0.0.7" }],
     ["POST /api/v1/nodes/{id}/revoke", { password: PASSWORD }],
-  ])("does nothing more at %s for who was shut out while he sent his request", async (name, content) => {
-    const { url, security, nodes } = await startApi();
-    const [method = "", path = ""] = name.replace("{id}", nodeId(4)).split(" ");
-    const body = JSON.stringify(content);
-    const socket = rawSocket(url);
-    socket.write(
-      `${method} ${path} HTTP/1.1\r\nhost: ${new URL(url).host}\r\nauthorization: Bearer ${bearerOf("ada")}\r\n` +
-        `content-type: application/json\r\nconnection: close\r\ncontent-length: ${body.length}\r\n\r\n`,
-    );
-    await vi.waitUntil(() => security.presented.length > 0);
-    security.shutOut.add("ada");
-    socket.write(body);
-    const answer = await untilClosed(socket);
-    expect(answer).toContain("HTTP/1.1 401");
-    // Not the password is wrong.
-    expect(answer).not.toContain('"fields"');
-    expect(nodes.contexts).toEqual([]);
-  });
+  ])(
+    "does nothing more at %s for a user who was shut out while sending the request",
+    async (name, content) => {
+      const { url, security, nodes } = await startApi();
+      const [method = "", path = ""] = name.replace("{id}", nodeId(4)).split(" ");
+      const body = JSON.stringify(content);
+      const socket = rawSocket(url);
+      socket.write(
+        `${method} ${path} HTTP/1.1\r\nhost: ${new URL(url).host}\r\nauthorization: Bearer ${bearerOf("ada")}\r\n` +
+          `content-type: application/json\r\nconnection: close\r\ncontent-length: ${body.length}\r\n\r\n`,
+      );
+      await vi.waitUntil(() => security.presented.length > 0);
+      security.shutOut.add("ada");
+      socket.write(body);
+      const answer = await untilClosed(socket);
+      expect(answer).toContain("HTTP/1.1 401");
+      // Not the password is wrong.
+      expect(answer).not.toContain('"fields"');
+      expect(nodes.contexts).toEqual([]);
+    },
+  );
 
   it("begins with a login and ends with a logout", async () => {
     const { url } = await startApi();

@@ -24,7 +24,7 @@ const PATHS = "/, /value, /changes, /i2c and /spi";
 
 /**
  * Answers what a container asks of its device, but for changes, which are a stream. Bodies are those of the REST API, without the
- * token: whoever has the socket is the holder.
+ * token: anyone who has the socket is the holder.
  *
  * @returns text, or what is to be sent as JSON
  * @throws MeshError, HttpRejection

@@ -23,7 +23,7 @@ export function isLoopback(address: string): boolean {
  * Which clients may connect at all.
  *
  * @param networks as `192.168.1.0/24`, `fd00::/8` or one address; none allow every one
- * @returns takes an address in its normal form; the loopback is always allowed, so that nobody locks himself out
+ * @returns takes an address in its normal form; the loopback is always allowed, so that nobody locks themselves out
  * @throws MeshError INVALID_ARGUMENT when one of them is no network
  */
 export function clientFilter(networks: readonly string[]): (address: string) => boolean {

@@ -35,7 +35,7 @@ export function noteOpened(socket: Socket, atMs: number): void {
   opened.set(socket, atMs);
 }
 
-/** How a request came, for whoever has to know whether others can come in the same way. */
+/** How a request came, for procedures that have to know whether others can come in the same way. */
 export function arrivalOf(request: IncomingMessage): Arrival {
   const isIndirect = replaced.has(request) || connectionInfo(request).loopback;
   return { connectedMs: opened.get(request.socket) ?? 0, isIndirect };
@@ -49,7 +49,7 @@ export function replaceConnectionInfo(request: IncomingMessage, info: Connection
   replaced.set(request, info);
 }
 
-/** Has a connection over a Unix socket, which has no addresses, count as one over the loopback, of a user whom the kernel knows. */
+/** Has a connection over a Unix socket, which has no addresses, count as one over the loopback, of a user that the kernel names. */
 export function setUnixUser(socket: Socket, unixUser: string): void {
   const address = "127.0.0.1";
   known.set(socket, {

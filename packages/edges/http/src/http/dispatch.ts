@@ -34,7 +34,7 @@ export interface Answering {
   readonly ui: UiFiles;
   /** This node, for the names of its cookies. */
   readonly node: () => NodeId;
-  /** Asked once the body is there, which may take long. @throws MeshError when the caller is not who he was */
+  /** Asked once the body is there, which may take long. @throws MeshError when the caller's login has ended meanwhile */
   readonly recheck: (caller: Caller) => void;
   /** What a path says that is neither a route nor of the UI. */
   readonly unknownPath: (path: string) => MeshError;

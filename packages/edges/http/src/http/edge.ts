@@ -18,7 +18,7 @@ interface Components extends Answering {
   readonly routes: readonly Route[];
   /** Around all that can refuse a request; records what became of it. */
   readonly audit?: Middleware;
-  /** Finds out who asks and whether he may. */
+  /** Finds out who asks and whether they may. */
   readonly access: Middleware;
   readonly metrics: RequestMetrics;
   readonly onUpgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;

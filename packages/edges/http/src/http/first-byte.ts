@@ -10,7 +10,7 @@ export function protocolOf(firstByte: number): Protocol {
 }
 
 /**
- * Looks at the first byte that comes, and puts it back: whoever reads the socket next gets everything.
+ * Looks at the first byte that comes, and puts it back: the next reader of the socket gets everything.
  *
  * @param decide called once, unless the connection ends before a byte comes; it is destroyed then
  */

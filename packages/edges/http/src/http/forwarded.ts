@@ -37,7 +37,7 @@ export function believeProxy(request: IncomingMessage, isProxy: (address: string
         }
       : {}),
   };
-  // Both are the proxy's own, and whoever asks it is somebody else.
+  // Both are the proxy's own, not its client's.
   const { clientCertificate: _certificate, unixUser: _user, ...shown } = forwarded;
   replaceConnectionInfo(request, shown);
 }
@@ -50,7 +50,7 @@ function prefixOf(header: string | readonly string[] | undefined): string {
 
 /**
  * The nearest address that is no proxy: each proxy adds the one that it was asked by at the end, and what stands before
- * the first stranger's is his own invention.
+ * the first stranger's address may be made up.
  */
 function clientOf(
   proxy: string,

@@ -148,7 +148,7 @@ export class HttpServer {
       },
       (request, response) => this.#request(request, response),
     );
-    // Whoever asks whether to send a large body hears that when it is wanted, after rights were looked at.
+    // A client that asks whether to send a large body is told to when it is wanted, after its rights were checked.
     http.on("checkContinue", (request: IncomingMessage, response: ServerResponse) => {
       // A body that was not wanted does not come, and nothing says so to what comes next on this connection.
       response.shouldKeepAlive = false;

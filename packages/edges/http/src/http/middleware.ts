@@ -21,7 +21,7 @@ export function measured(
     state.startedMs = startedMs;
     state.route = "none";
     await next();
-    // Whoever stays connected would be cut off in the middle of the next request.
+    // A client that stays connected would be cut off in the middle of the next request.
     if (isStopping()) ctx.set("connection", "close");
     const durationMs = components.clock.monotonic() - startedMs;
     const method = METHODS.includes(ctx.method) ? ctx.method : "other";

@@ -41,7 +41,7 @@ export class RequestFilter {
     this.#rate = new RateLimiter(options.rate);
   }
 
-  /** Whether somebody may connect, before a byte of his is read. @param address in its normal form */
+  /** Whether somebody may connect, before a byte is read. @param address in its normal form */
   allowsAddress(address: string): boolean {
     return this.#isAllowed(address) || this.isProxy(address);
   }

@@ -43,7 +43,7 @@ async function* contentOf(
   const startedAtMs = clock.monotonic();
   let bytes = 0;
   try {
-    // Whoever stops reading early still wants to answer on this connection.
+    // A handler that stops reading early still wants to answer on this connection.
     for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       bytes += chunk.byteLength;
       if (bytes > maxBytes) throw bodyTooLarge(maxBytes);

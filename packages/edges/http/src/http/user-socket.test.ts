@@ -22,7 +22,7 @@ async function ask(socketPath: string, headers: Readonly<Record<string, string>>
 }
 
 describe("the socket for users of this machine", () => {
-  it("tells who asks as the kernel has it, and not for whom a proxy asks", async () => {
+  it("tells who asks as the kernel has it, and not the client of a proxy", async () => {
     const userSocket = socketFor(() => "mona");
     // Of a peer that was killed.
     writeFileSync(userSocket.path, "");

@@ -37,9 +37,9 @@ export function downloadRoutes({ asking, downloads }: DownloadRouteComponents): 
         const context = { ...asking(request), signal: gone.signal };
         const { bytes, content, fileName } = await download.run(said, context);
         const body = new PassThrough({ highWaterMark: READ_AHEAD_BYTES });
-        // Whoever sends it closes it when the client goes away, or has asked for the head alone.
+        // Koa closes it when the client goes away, or has asked for the head alone.
         body.once("close", () => gone.abort(new MeshError("CANCELLED", "The client closed the connection")));
-        // Whoever reads it hears of errors; until somebody does they must not end the process.
+        // Its reader hears of errors; until there is one they must not end the process.
         body.on("error", () => {});
         pipeline(content, body, () => {});
         await once(body, "readable");

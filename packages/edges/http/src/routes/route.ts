@@ -60,7 +60,7 @@ export interface RouteAnswer {
   /** JSON unless the route's spec says otherwise; then text or bytes. */
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Gives the browser a session, for whom; null ends the one that it has. */
+  /** Gives the browser a session of this user; null ends the one that it has. */
   readonly session?: { readonly secret: string; readonly principal: Principal } | null;
   /** Ties a login at a provider to the browser; null unties it. */
   readonly oidcState?: string | null;
@@ -71,7 +71,7 @@ export interface RouteAnswer {
   readonly failure?: MeshError;
 }
 
-/** A request as it comes in: nothing of it has been checked but who makes it, and that he may. */
+/** A request as it comes in: nothing of it has been checked but who makes it, and that they may. */
 export interface RawRequest {
   readonly params: Readonly<Record<string, string>>;
   readonly query: Readonly<Record<string, unknown>>;
@@ -136,7 +136,7 @@ export function route<
       const { readBody, caller, ...rest } = request;
       const acting = actingOf(caller, definition.access);
       const params = parsed(definition.params, request.params, "path");
-      // A route without a query says nothing of one: whoever adds `?_=1` against a cache is no error.
+      // A route without a query says nothing of one: to add `?_=1` against a cache is no error.
       const query = parsed(definition.query, request.query, "query");
       const body = parsed(definition.body, definition.body && (await readBody()), "body");
       return handle({ ...rest, caller, params, query, body, acting });

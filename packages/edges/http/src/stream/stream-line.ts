@@ -10,7 +10,7 @@ interface Components {
 
 interface Options {
   readonly heartbeatMs: number;
-  /** Why the client may follow this no longer; undefined while he may. */
+  /** Why the client may follow this no longer; undefined while it may. */
   readonly objection: () => MeshError | undefined;
 }
 
@@ -154,7 +154,7 @@ export class StreamLine {
   }
 }
 
-/** An error as a client may see it; what was not meant for him is logged. */
+/** An error as a client may see it; what was not meant for it is logged. */
 export function shownError(error: unknown, logger: Logger): MeshError {
   if (error instanceof MeshError) return error;
   logger.error({ error }, "A stream failed");

@@ -98,7 +98,7 @@ export class StreamSockets {
    * Takes over a connection whose WebSocket handshake was found to be allowed. What is wrong with the query
    * is told with a close code: a browser hides an HTTP answer to a handshake from the page.
    *
-   * @param objection why the client may follow this no longer, asked now and then; undefined while he may
+   * @param objection why the client may follow this no longer, asked now and then; undefined while it may
    */
   accept(
     handshake: Handshake,

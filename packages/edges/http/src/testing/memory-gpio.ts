@@ -30,7 +30,7 @@ export class MemoryGpio implements GpioUseCases {
   readonly #quotas = new Map<string, GpioQuotaView>([["default", quotaView("default")]]);
   #policy: GpioPolicy = policy;
   #stops: StopList = { mesh: [], nodes: [], unconfirmed: [] };
-  /** Names of what was called that can change something, with whom for. */
+  /** Names of what was called that can change something, each with its call context. */
   readonly changes: { readonly name: string; readonly context: CallContext; readonly input: unknown }[] = [];
   readonly followers: MemoryFollower[] = [];
 

@@ -26,16 +26,16 @@ const accounts: Readonly<
 > = {
   ada: { roles: ["admin"], rules: [{ verbs: ["*"], resources: ["*"] }] },
   mona: { roles: ["monitor"], rules: [{ verbs: ["get", "list", "watch"], resources: [...monitored()] }] },
-  /** A tenant: all is his that is in one namespace, and nothing else. */
+  /** A tenant: may do everything in one namespace, and nothing else. */
   tess: {
     roles: ["plant"],
     rules: [{ verbs: ["*"], resources: ["*"], namespaces: ["plant"] }],
   },
-  /** Takes pins from those who forgot them, and has none of his own. */
+  /** Takes pins from those who forgot them, and has none of their own. */
   rita: { roles: ["warden"], rules: [{ verbs: ["revoke"], resources: ["gpio"] }] },
-  /** Gives back his own pins, and can take nobody's. */
+  /** Gives back their own pins, and can take nobody's. */
   dora: { roles: ["guest"], rules: [{ verbs: ["delete"], resources: ["gpio"] }] },
-  /** Has proven who he is, and may nothing. */
+  /** Is logged in, and has no rights. */
   nemo: { roles: [], rules: [] },
 };
 export type UserName = "ada" | "mona" | "tess" | "rita" | "dora" | "nemo";

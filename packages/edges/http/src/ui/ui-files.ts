@@ -48,7 +48,7 @@ export const UI_NOT_BUILT = page(
 logged in.</p>`,
 );
 
-/** The same of a node that belongs to no mesh; whoever has no UI can set it up all the same. */
+/** The same of a node that belongs to no mesh; it can be set up without the UI. */
 export const SETUP_UI_NOT_BUILT =
   page(`<p>This node belongs to no mesh yet. Its set-up code is on its console, in its log, and in the file
 <code>setup-code</code> of its data directory. To make a mesh with this node in it, write</p>

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { canMountDisks, mountSmallDisk } from "@pi-controller/runtime/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { StoredFile } from "./file-store.ts";
-import { anySize, chunksOf, contentOf, FilesMesh, fileOf, patiently } from "./testing.ts";
+import { anySize, chunksOf, contentOf, FilesMesh, fileOf, patiently } from "./testing/index.ts";
 
 const MEGABYTE = 1024 * 1024;
 

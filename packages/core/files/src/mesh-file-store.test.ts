@@ -2,7 +2,15 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { anySize, chunksOf, contentOf, FilesMesh, type FilesNode, fileOf, patiently } from "./testing.ts";
+import {
+  anySize,
+  chunksOf,
+  contentOf,
+  FilesMesh,
+  type FilesNode,
+  fileOf,
+  patiently,
+} from "./testing/index.ts";
 
 const MEGABYTE = 1024 * 1024;
 

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { AddressBook, type Gossip, type Network } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
-import type { StoredFile, TransferOptions } from "./file-store.ts";
-import { MeshFileStore } from "./mesh-file-store.ts";
+import type { StoredFile, TransferOptions } from "../file-store.ts";
+import { MeshFileStore } from "../mesh-file-store.ts";
 
 export interface FilesNode {
   readonly id: string;

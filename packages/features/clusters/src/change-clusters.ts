@@ -18,14 +18,12 @@ import type { Directory } from "./directory.ts";
 import { readHostFacts } from "./node-procedures.ts";
 import { planAddition } from "./plans/add-nodes.ts";
 import { planCreation } from "./plans/create-cluster.ts";
-import { planDeletion } from "./plans/delete-cluster.ts";
-import { planRemoval } from "./plans/remove-node.ts";
+import { planDeletion, planRemoval } from "./plans/remove-nodes.ts";
 import { planRestore } from "./plans/restore-cluster.ts";
 import { planUpgrade } from "./plans/upgrade-cluster.ts";
 import type { ClusterBackups, K3sReleases, MeshNodesPort } from "./ports.ts";
 import { type ClusterRecord, clusterRecordSchema } from "./records.ts";
-import type { Candidate } from "./survey/candidate.ts";
-import { type ChosenRole, chooseRoles } from "./survey/choose-roles.ts";
+import { type Candidate, type ChosenRole, chooseRoles } from "./survey/choose-roles.ts";
 import { CLOCK_TOLERANCE_MS } from "./survey/find-obstacles.ts";
 import { believedTime, planNodes } from "./survey/plan-nodes.ts";
 

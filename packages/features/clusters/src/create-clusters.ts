@@ -39,7 +39,6 @@ import {
   type KubeNodeRecord,
   kubeNodesCollection,
 } from "./records.ts";
-import { SeenClusters } from "./seen-clusters.ts";
 import { KubeNodeWatch } from "./status/kube-node-watch.ts";
 import { answerQuestions } from "./steps/answer-questions.ts";
 import { OwnKubeNode } from "./steps/components.ts";
@@ -47,6 +46,7 @@ import { clusterSteps } from "./steps/index.ts";
 import { K3S_PORTS } from "./survey/find-obstacles.ts";
 import { reachableUrl } from "./views/api-urls.ts";
 import { clusterView } from "./views/cluster-view.ts";
+import { SeenClusters } from "./views/seen-clusters.ts";
 
 /** What a server that cannot be asked now, or is of an older version, ends with: another one knows the same. */
 const AWAY: ReadonlySet<string> = new Set(["UNAVAILABLE", "DEADLINE_EXCEEDED", "UNIMPLEMENTED"]);

@@ -1,8 +1,8 @@
 import type { Documents } from "@pi-controller/document";
 import type { Operations } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
-import type { ClusterMember } from "./plans/cluster-member.ts";
 import { CREATE, createdBy } from "./plans/create-cluster.ts";
+import type { ClusterMember } from "./plans/members.ts";
 import type { MeshNodesPort } from "./ports.ts";
 import {
   type ClusterRecord,

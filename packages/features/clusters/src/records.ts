@@ -28,7 +28,7 @@ export const clustersCollection = defineCollection({ name: "clusters", schema: c
  * The cluster that a node is in: key `kube-node/<id>` of its own document, written by its peer alone. So a node is in one
  * cluster at most, whatever others believe.
  */
-export const kubeNodeRecordSchema = z.object({
+const kubeNodeRecordSchema = z.object({
   node: nodeIdSchema,
   cluster: clusterKeySchema,
   kubeName: nodeNameSchema,
@@ -49,7 +49,7 @@ export type KubeNodeRecord = z.infer<typeof kubeNodeRecordSchema>;
 export const kubeNodesCollection = defineCollection({ name: "kube-node", schema: kubeNodeRecordSchema });
 
 /** What the peer of a kube node finds on its machine: key `kube-health/<id>` of its own document, when it changes. */
-export const kubeHealthRecordSchema = z.object({
+const kubeHealthRecordSchema = z.object({
   node: nodeIdSchema,
   version: z.string().nullable(),
   certificateExpiresAt: timestampSchema.nullable(),

@@ -1,3 +1,2 @@
 export * from "./cluster.ts";
 export * from "./k3s-release.ts";
-export * from "./procedures.ts";

@@ -1,4 +1,6 @@
-import { type KubeClient } from "@pi-controller/kube";
+import type { Host } from "@pi-controller/hosts";
+import { type KubeClient, KubeError, withKube } from "@pi-controller/kube";
+import { MeshError } from "@pi-controller/schema";
 
 export interface KubeNode {
   readonly metadata: {
@@ -116,4 +118,35 @@ export async function identityOf(kube: KubeClient): Promise<string> {
     "/api/v1/namespaces/kube-system",
   );
   return namespace.metadata.uid;
+}
+
+export interface ExpectedServer {
+  readonly kubeName: string;
+  readonly network: { readonly flannelBackend: string };
+  /** Any, when left out. */
+  readonly version?: string;
+}
+
+/**
+ * What is wrong with the API server on this machine, its database and its own node.
+ *
+ * @returns null when all is well
+ */
+export async function serverProblem(
+  host: Pick<Host, "kubeconfig">,
+  { kubeName, network, version }: ExpectedServer,
+): Promise<string | null> {
+  try {
+    return await withKube(host, async (kube) => {
+      // Asks the database, too: without its quorum this is an error.
+      await kube.get("/readyz");
+      const node = await findKubeNode(kube, kubeName);
+      if (node === undefined || !isUp(node, network)) return "Kubernetes does not report its node as ready";
+      const isOther = version !== undefined && node.status?.nodeInfo?.kubeletVersion !== version;
+      return isOther ? "Kubernetes still sees another version on its node" : null;
+    });
+  } catch (error) {
+    if (error instanceof KubeError || error instanceof MeshError) return error.message;
+    throw error;
+  }
 }

@@ -2,9 +2,8 @@ import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { PlannedNode } from "../contract/index.ts";
 import type { ClusterRecord } from "../records.ts";
-import { type ClusterMember, quorumOf, serversOf } from "./cluster-member.ts";
-import { entrySteps, joinSteps } from "./entry-steps.ts";
-import { remarksOnServers } from "./remarks.ts";
+import { type ClusterMember, quorumOf, remarksOnServers, serversOf } from "./members.ts";
+import { entrySteps, joinSteps } from "./shared-steps.ts";
 
 export interface AdditionPlanOptions {
   readonly record: ClusterRecord;

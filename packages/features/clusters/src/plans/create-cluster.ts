@@ -3,9 +3,9 @@ import type { NodeId } from "@pi-controller/schema";
 import type { PlannedNode } from "../contract/index.ts";
 import type { ClusterRecord } from "../records.ts";
 import { ENTER, enteringSchema } from "../steps/change-record.ts";
-import type { Candidate } from "../survey/candidate.ts";
-import { entrySteps, joinSteps } from "./entry-steps.ts";
-import { remarksOnServers } from "./remarks.ts";
+import type { Candidate } from "../survey/choose-roles.ts";
+import { remarksOnServers } from "./members.ts";
+import { entrySteps, joinSteps } from "./shared-steps.ts";
 
 export const CREATE = "clusters.create";
 

@@ -4,9 +4,8 @@ import type { PlannedNode } from "../contract/index.ts";
 import type { SavedCluster } from "../ports.ts";
 import type { ClusterRecord } from "../records.ts";
 import { ENTER } from "../steps/change-record.ts";
-import { type ClusterMember, serversOf } from "./cluster-member.ts";
-import { entrySteps, joinSteps } from "./entry-steps.ts";
-import { remarksOnServers } from "./remarks.ts";
+import { type ClusterMember, remarksOnServers, serversOf } from "./members.ts";
+import { entrySteps, joinSteps } from "./shared-steps.ts";
 
 export interface RestorePlanOptions {
   /** As it will be. */

@@ -2,8 +2,8 @@ import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
 import type { ClusterRecord } from "../records.ts";
 import { checkUpgrade, isSameMinor } from "../survey/k3s-version.ts";
-import { type ClusterMember, serversOf } from "./cluster-member.ts";
-import { fetchStep } from "./entry-steps.ts";
+import { type ClusterMember, serversOf } from "./members.ts";
+import { fetchStep } from "./shared-steps.ts";
 
 export interface UpgradePlanOptions {
   readonly record: ClusterRecord;

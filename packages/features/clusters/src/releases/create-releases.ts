@@ -22,11 +22,16 @@ import {
   uploadReleaseFile,
 } from "../contract/k3s-release.ts";
 import { AddReleases } from "./add-releases.ts";
-import { dropOldFiles } from "./drop-old-files.ts";
 import { OfficialFiles } from "./official-files.ts";
 import { ProvideReleases } from "./provide-releases.ts";
-import { ReleaseCatalogue, type ReleaseCatalogueComponents } from "./release-catalogue.ts";
-import { type ReleaseRecord, releaseKey, releasesCollection } from "./release-records.ts";
+import {
+  dropOldFiles,
+  ReleaseCatalogue,
+  type ReleaseCatalogueComponents,
+  type ReleaseRecord,
+  releaseKey,
+  releasesCollection,
+} from "./release-catalogue.ts";
 import { ReleaseTransfers } from "./release-transfers.ts";
 import { ReleaseWebsite, type ReleaseWebsiteOptions } from "./release-website.ts";
 

@@ -4,10 +4,9 @@ import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { ReleaseArchitecture } from "../contract/k3s-release.ts";
 import { compareVersions } from "../survey/k3s-version.ts";
-import { fileNamesOf } from "./checksums.ts";
 import type { OfficialFile, OfficialFiles } from "./official-files.ts";
 import type { ReleaseCatalogue } from "./release-catalogue.ts";
-import type { ReleaseWebsite } from "./release-website.ts";
+import { fileNamesOf, type ReleaseWebsite } from "./release-website.ts";
 
 export interface ProvideReleasesComponents {
   readonly clock: Clock;

@@ -1,12 +1,38 @@
-import type { Documents } from "@pi-controller/document";
+import { createHash } from "node:crypto";
+import { canonicalJson, type Documents, defineCollection } from "@pi-controller/document";
+import type { FileStore } from "@pi-controller/files";
 import { MeshError } from "@pi-controller/schema";
+import * as z from "zod";
 import {
   describeFileName,
   type ReleaseArchitecture,
   type ReleaseFile,
   type ReleaseFileKind,
+  releaseFileSchema,
 } from "../contract/k3s-release.ts";
-import { type ReleaseRecord, releaseDigest, releaseKey, releasesCollection } from "./release-records.ts";
+
+/** Which hash a file of a release has: key `k3s-releases/<version>/<file name>` of the mesh document. */
+const releaseRecordSchema = releaseFileSchema.extend({
+  /** Of the user who added it, under `releaseDigest`: any member could write a record. */
+  signature: z.string().max(4_096),
+});
+export type ReleaseRecord = z.infer<typeof releaseRecordSchema>;
+
+export const releasesCollection = defineCollection({ name: "k3s-releases", schema: releaseRecordSchema });
+
+export function releaseKey({ version, fileName }: Pick<ReleaseFile, "version" | "fileName">): string {
+  return `${version}/${fileName}`;
+}
+
+/** What a user signs who adds a file: that it is this one, and nothing else. @returns SHA-256, hexadecimal */
+function releaseDigest({
+  version,
+  fileName,
+  sha256,
+}: Pick<ReleaseFile, "version" | "fileName" | "sha256">): string {
+  const signed = canonicalJson({ kind: "k3s-release", version, fileName, sha256 });
+  return createHash("sha256").update(signed).digest("hex");
+}
 
 /** Who adds files, as far as the catalogue has to know them. */
 export interface ReleaseAuthor {
@@ -110,4 +136,28 @@ function isOf(fileName: string, architecture: ReleaseArchitecture, kind: Release
 
 function missing(version: string): MeshError {
   return new MeshError("NOT_FOUND", `This mesh has no files of K3s ${version}`);
+}
+
+/** Of what clusters have downloaded by themselves: about four versions of K3s. */
+const KEPT_BYTES = 1024 ** 3;
+
+/**
+ * Bounds what this node keeps for its next cluster. Files of listed releases stay: somebody has put them into the mesh, and
+ * they may be had nowhere else.
+ */
+export async function dropOldFiles(
+  {
+    catalogue,
+    files,
+    isNeeded = () => false,
+  }: {
+    readonly catalogue: { all(): readonly { readonly sha256: string }[] };
+    readonly files: Pick<FileStore, "trim">;
+    /** By others than clusters. */
+    readonly isNeeded?: ((sha256: string) => boolean) | undefined;
+  },
+  maxBytes = KEPT_BYTES,
+): Promise<void> {
+  const listed = new Set(catalogue.all().map(({ sha256 }) => sha256));
+  await files.trim(maxBytes, ({ sha256 }) => listed.has(sha256) || isNeeded(sha256));
 }

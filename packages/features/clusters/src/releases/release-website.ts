@@ -4,7 +4,6 @@ import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ReleaseArchitecture } from "../contract/k3s-release.ts";
-import { checksumsNameOf, parseChecksums } from "./checksums.ts";
 
 export interface ReleaseWebsiteOptions {
   /** With `<version>/<file name>` below it, as `https://github.com/k3s-io/k3s/releases/download`. */
@@ -176,4 +175,29 @@ function failure(url: string, error: unknown, signal: AbortSignal): MeshError {
 
 function unavailable(url: string, reason: string, cause?: unknown): MeshError {
   return new MeshError("UNAVAILABLE", `Download from ${new URL(url).host} failed: ${reason}`, { cause });
+}
+
+/**
+ * Reads a `sha256sum-*.txt` of a K3s release: a line for each file, as `sha256sum` writes them.
+ *
+ * @returns hashes by file name; lines that are none are left out
+ */
+export function parseChecksums(text: string): ReadonlyMap<string, string> {
+  const hashes = new Map<string, string>();
+  for (const line of text.split(/\r?\n/)) {
+    const [, sha256, name] = /^([0-9a-fA-F]{64})\s+\*?(?:.*\/)?([^/\s]+)\s*$/.exec(line) ?? [];
+    if (sha256 !== undefined && name !== undefined) hashes.set(name, sha256.toLowerCase());
+  }
+  return hashes;
+}
+
+function checksumsNameOf(architecture: "arm64" | "x64"): string {
+  return architecture === "arm64" ? "sha256sum-arm64.txt" : "sha256sum-amd64.txt";
+}
+
+/** What K3s takes to start without the internet. */
+export function fileNamesOf(architecture: "arm64" | "x64"): readonly string[] {
+  return architecture === "arm64"
+    ? ["k3s-arm64", "k3s-airgap-images-arm64.tar.zst"]
+    : ["k3s", "k3s-airgap-images-amd64.tar.zst"];
 }

@@ -13,7 +13,7 @@ import {
   VERSION,
   X64,
 } from "../testing/releases.fixture.ts";
-import { dropOldFiles } from "./drop-old-files.ts";
+import { dropOldFiles } from "./release-catalogue.ts";
 
 const signal = () => new AbortController().signal;
 

@@ -1,5 +1,6 @@
+import { connect } from "node:tls";
 import type { Documents } from "@pi-controller/document";
-import type { Host } from "@pi-controller/hosts";
+import type { Host, HostFacts, K3sState } from "@pi-controller/hosts";
 import {
   type Clock,
   jitter,
@@ -12,10 +13,9 @@ import {
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import type { MeshNodesPort } from "../ports.ts";
-import { kubeHealthCollection, kubeNodesCollection } from "../records.ts";
+import { type KubeNodeRecord, kubeHealthCollection, kubeNodesCollection } from "../records.ts";
 import { OwnKubeNode } from "../steps/components.ts";
-import { certificateEnd } from "./certificate-end.ts";
-import { findDrift } from "./find-drift.ts";
+import { addressOf } from "../survey/find-obstacles.ts";
 
 export interface KubeNodeWatchComponents {
   readonly host: Host;
@@ -101,4 +101,60 @@ export class KubeNodeWatch implements Service {
       drift: findDrift(record, { facts, certificateEndMs }),
     });
   }
+}
+
+const SOON_MS = 30 * 24 * 3_600_000;
+const LEAST_FREE_BYTES = 1024 ** 3;
+
+export interface OwnMachine {
+  readonly facts: HostFacts;
+  /** The first end of a certificate, ms since 1970. */
+  readonly certificateEndMs: number | undefined;
+}
+
+/** What on the machine of a kube node is not as its cluster needs it, for people. */
+function findDrift(record: KubeNodeRecord, { facts, certificateEndMs }: OwnMachine): string[] {
+  const address = addressOf(facts);
+  const found = [
+    k3sDrift(facts.k3s, record),
+    address !== record.address && record.address !== null
+      ? `Its address changed from ${record.address} to ${address ?? "none"}: assign the old address permanently in your router`
+      : undefined,
+    facts.disk.freeBytes < LEAST_FREE_BYTES
+      ? "Its disk is nearly full: Kubernetes will soon move pods away"
+      : undefined,
+    // K3s renews what ends within 120 days, but only when it starts.
+    certificateEndMs !== undefined && certificateEndMs - facts.nowMs < SOON_MS
+      ? "Its certificates expire soon: restart K3s on this node to renew them"
+      : undefined,
+  ];
+  return found.filter((text) => text !== undefined).map((text) => text.slice(0, 300));
+}
+
+function k3sDrift({ state, role, reason }: K3sState, record: KubeNodeRecord): string | undefined {
+  if (state === "failed") return `K3s does not start: ${reason ?? "reason unknown"}`;
+  if (state === "stopped") return "K3s is stopped: start it with systemctl start k3s or k3s-agent";
+  if (state === "removed" || state === "foreign") return "K3s was removed or replaced manually";
+  return role === record.role ? undefined : `K3s runs as ${role}, not as ${record.role}`;
+}
+
+const WITHIN_MS = 5_000;
+
+/**
+ * When the certificate ends that a port shows. Nothing is sent there and nothing of it believed, so who has signed it does
+ * not matter.
+ *
+ * @returns ms since 1970; undefined when nobody answers
+ */
+function certificateEnd(host: string, port: number): Promise<number | undefined> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, rejectUnauthorized: false, timeout: WITHIN_MS }, () => {
+      finish(Date.parse(socket.getPeerCertificate().valid_to));
+    });
+    const finish = (endMs: number) => {
+      socket.destroy();
+      resolve(Number.isNaN(endMs) ? undefined : endMs);
+    };
+    socket.on("error", () => finish(Number.NaN)).on("timeout", () => finish(Number.NaN));
+  });
 }

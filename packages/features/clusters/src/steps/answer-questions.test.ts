@@ -1,6 +1,7 @@
 import type { AskingNode, PlannedStep } from "@pi-controller/operations";
+import { VirtualClock } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
-import { answerQuestions } from "./answer-questions.ts";
+import { AgentTokens, answerQuestions } from "./answer-questions.ts";
 
 type Components = Parameters<typeof answerQuestions>[0];
 type Answer = Parameters<Components["operations"]["handle"]>[1];
@@ -58,4 +59,27 @@ describe("the questions of nodes that join", () => {
       message: "This node is not a server of cluster home",
     });
   });
+});
+
+const again = { id: "home", uid: "01K4XG7YQ00000000000000003" };
+
+it("gives agents that join together one token, and a new one to a later cluster, after a minute and after a failure", async () => {
+  const clock = new VirtualClock();
+  let made = 0;
+  const createAgentToken = async () => {
+    made += 1;
+    if (made === 4) throw new Error("K3s is busy");
+    return `token ${made}`;
+  };
+  const tokens = new AgentTokens({ clock, host: { createAgentToken } } as unknown as ConstructorParameters<
+    typeof AgentTokens
+  >[0]);
+  expect(await Promise.all([tokens.get(cluster), tokens.get(cluster)])).toEqual(["token 1", "token 1"]);
+  expect(await tokens.get(again)).toBe("token 2");
+  await clock.advance(59_000);
+  expect(await tokens.get(again)).toBe("token 2");
+  await clock.advance(1_000);
+  expect(await tokens.get(again)).toBe("token 3");
+  await expect(tokens.get(cluster)).rejects.toThrow("K3s is busy");
+  expect(await tokens.get(cluster)).toBe("token 5");
 });

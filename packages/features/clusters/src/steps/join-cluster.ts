@@ -6,7 +6,7 @@ import { clusterKeySchema, type KubeNodeRecord } from "../records.ts";
 import type { StepComponents } from "./components.ts";
 import { askFirst, questions } from "./questions.ts";
 import { K3sOfNode } from "./run-k3s.ts";
-import { waitUntil } from "./wait-until.ts";
+import { waitUntil } from "./waiting.ts";
 
 const inputSchema = z.object({
   cluster: clusterKeySchema,

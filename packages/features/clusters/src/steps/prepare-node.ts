@@ -1,3 +1,4 @@
+import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { StepFailure, stepAction } from "@pi-controller/operations";
 import { sleep } from "@pi-controller/runtime";
 import { nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
@@ -7,6 +8,7 @@ import { clusterKeySchema, clustersCollection } from "../records.ts";
 import { CLOCK_TOLERANCE_MS, findObstacles, K3S_PORTS } from "../survey/find-obstacles.ts";
 import { OwnKubeNode, type StepComponents } from "./components.ts";
 import { askFirst, questions } from "./questions.ts";
+import { bringFiles, K3sOfNode } from "./run-k3s.ts";
 
 /** A Pi is back within a minute; the disk check of a large one takes longer. */
 const REBOOT_WITHIN_MS = 600_000;
@@ -103,4 +105,41 @@ function refuse(findings: readonly NodeFinding[]): void {
   if (problems.length === 0) return;
   const advice = problems.flatMap((problem) => problem.advice ?? []).join(" ");
   throw new StepFailure(problems.map(({ message }) => message).join(". "), { advice });
+}
+
+/** Has K3s' files on this node before they are needed: from another node that has them, or from the internet. */
+export function fetchFiles(components: StepComponents) {
+  const { host, releases } = components;
+  const k3s = new K3sOfNode(components);
+  return stepAction({
+    name: "clusters.fetch",
+    input: z.object({
+      version: k3sVersionSchema,
+      /** The cluster that the node was prepared for: puts the files in their places, too. */
+      install: clusterKeySchema.optional(),
+    }),
+    isDone: async ({ version, install }) =>
+      install === undefined
+        ? releases.has(version, (await host.facts()).architecture)
+        : (await host.k3s()).version === version,
+    async run({ version, install }, context) {
+      const { architecture } = await host.facts();
+      let totalBytes: number | undefined;
+      const options = {
+        signal: context.signal,
+        onSize: (bytes: number) => {
+          totalBytes = bytes;
+        },
+        onProgress: (doneBytes: number) =>
+          context.report(
+            `Copying K3s ${version}: ${Math.round(doneBytes / 1_000_000)} MB`,
+            totalBytes === undefined ? undefined : Math.min(1, doneBytes / totalBytes),
+          ),
+      };
+      await bringFiles(() => releases.provide(version, architecture, options));
+      if (install === undefined) return;
+      k3s.recordOf(install);
+      await k3s.install(version, context);
+    },
+  });
 }

@@ -1,14 +1,12 @@
 import type { HostFacts, K3sConfiguration } from "@pi-controller/hosts";
 import { type StepContext, StepFailure } from "@pi-controller/operations";
-import { identityOf } from "../kube/kube-nodes.ts";
-import { serverProblem } from "../kube/server-problem.ts";
+import { type ErrorCode, MeshError } from "@pi-controller/schema";
+import { identityOf, serverProblem } from "../kube/kube-nodes.ts";
 import { type ClusterKey, type ClusterRecord, clustersCollection, type KubeNodeRecord } from "../records.ts";
 import { addressOf } from "../survey/find-obstacles.ts";
 import { nodeLabels } from "../survey/node-labels.ts";
-import { bringFiles } from "./bring-files.ts";
 import { OwnKubeNode, type StepComponents } from "./components.ts";
-import { withSteadyKube } from "./steady-kube.ts";
-import { waitUntil } from "./wait-until.ts";
+import { waitUntil, withSteadyKube } from "./waiting.ts";
 
 /** Loading images from a slow card takes minutes. */
 export const READY_WITHIN_MS = 15 * 60_000;
@@ -170,5 +168,25 @@ export class K3sOfNode {
     const dataIdentity =
       record.role === "server" ? await withSteadyKube(this.#components, context, identityOf) : null;
     await this.own.put({ ...record, state: "member", dataIdentity });
+  }
+}
+
+const ADVICE: Partial<Record<ErrorCode, string>> = {
+  RESOURCE_EXHAUSTED: "Free some space on this node, or use a larger disk; then start again.",
+  INVALID_ARGUMENT:
+    "The file was damaged on its way, or on this node's disk. Start again; then check the disk.",
+  DATA_LOSS: "Upload the files of this version again, then start again.",
+  NOT_FOUND: "See that a node that has the files of this version is on, or upload them again.",
+  UNAVAILABLE: "See that the nodes that have the files of this version are on, then start again.",
+};
+
+/** Does something with K3s' files. @throws StepFailure that says what to do when they cannot be had or written */
+export async function bringFiles<T>(work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    const advice = error instanceof MeshError ? ADVICE[error.code] : undefined;
+    if (!(error instanceof MeshError) || advice === undefined) throw error;
+    throw new StepFailure(error.message, { advice }, { cause: error });
   }
 }

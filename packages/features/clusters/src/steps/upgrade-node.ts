@@ -7,7 +7,7 @@ import type { StepComponents } from "./components.ts";
 import { lookFromServer } from "./join-cluster.ts";
 import { ask, questions } from "./questions.ts";
 import { K3sOfNode } from "./run-k3s.ts";
-import { waitUntil } from "./wait-until.ts";
+import { waitUntil } from "./waiting.ts";
 
 const inputSchema = z.object({
   cluster: clusterKeySchema,

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { candidates, nvme, pi } from "../testing/facts.fixture.ts";
-import type { Candidate } from "./candidate.ts";
-import { chooseRoles } from "./choose-roles.ts";
+import { type Candidate, chooseRoles } from "./choose-roles.ts";
 
 const GIBIBYTE = 1024 ** 3;
 

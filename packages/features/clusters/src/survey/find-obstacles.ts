@@ -1,7 +1,7 @@
 import type { HostFacts } from "@pi-controller/hosts";
 import { diskLife, diskNames, formatDiskBytes } from "@pi-controller/schema";
 import type { ClusterRole, NodeFinding } from "../contract/index.ts";
-import { formatMemory } from "./candidate.ts";
+import { formatMemory } from "./choose-roles.ts";
 import { needsCgroup2 } from "./k3s-version.ts";
 
 const MEBIBYTE = 1024 ** 2;

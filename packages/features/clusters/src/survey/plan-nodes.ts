@@ -1,7 +1,6 @@
 import { type NodeId, toNodeName } from "@pi-controller/schema";
 import type { PlannedNode } from "../contract/index.ts";
-import type { Candidate } from "./candidate.ts";
-import type { ChosenRole } from "./choose-roles.ts";
+import type { Candidate, ChosenRole } from "./choose-roles.ts";
 import { findObstacles } from "./find-obstacles.ts";
 
 export interface PlanNodesOptions {

@@ -1,5 +1,5 @@
 import type { HostFacts } from "@pi-controller/hosts";
-import type { Candidate } from "../survey/candidate.ts";
+import type { Candidate } from "../survey/choose-roles.ts";
 
 /** When these tests play. */
 export const NOW_MS = Date.parse("2026-12-19T12:00:00Z");

@@ -1,5 +1,5 @@
 import type { OperationPlan } from "@pi-controller/operations";
-import type { ClusterMember } from "../plans/cluster-member.ts";
+import type { ClusterMember } from "../plans/members.ts";
 import type { ClusterRecord } from "../records.ts";
 
 export const VERSION = "v1.37.2+k3s1";

@@ -1,10 +1,10 @@
 import type { OperationView } from "@pi-controller/operations";
 import type { CallContext, Procedures } from "@pi-controller/procedures";
 import type { Clock, Logger } from "@pi-controller/runtime";
-import type { Directory } from "./directory.ts";
-import { readKubeNodes } from "./node-procedures.ts";
-import type { ClusterRecord } from "./records.ts";
-import type { SeenCluster } from "./views/cluster-view.ts";
+import type { Directory } from "../directory.ts";
+import { readKubeNodes } from "../node-procedures.ts";
+import type { ClusterRecord } from "../records.ts";
+import type { SeenCluster } from "./cluster-view.ts";
 
 export interface SeenClustersComponents {
   readonly calls: Pick<Procedures, "call">;

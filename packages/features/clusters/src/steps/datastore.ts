@@ -1,13 +1,28 @@
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { StepFailure, stepAction } from "@pi-controller/operations";
+import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { identityOf } from "../kube/kube-nodes.ts";
 import { clusterKeySchema, clusterRecordSchema } from "../records.ts";
 import type { StepComponents } from "./components.ts";
 import { K3sOfNode } from "./run-k3s.ts";
-import { withSteadyKube } from "./steady-kube.ts";
+import { withSteadyKube } from "./waiting.ts";
 
-const inputSchema = z.object({
+/** Saves the data of a cluster, at one of its servers, before something that cannot be taken back. */
+export function saveSnapshot({ host }: StepComponents) {
+  return stepAction({
+    name: "clusters.snapshot",
+    input: z.object({ name: z.string() }),
+    async run({ name }) {
+      await host.saveK3sSnapshot(name).catch((error: unknown) => {
+        // Interrupted after it was made.
+        if (!(error instanceof MeshError) || error.code !== "ALREADY_EXISTS") throw error;
+      });
+    },
+  });
+}
+
+const moveInput = z.object({
   cluster: clusterKeySchema,
   version: k3sVersionSchema,
   settings: clusterRecordSchema.pick({ network: true, disable: true }),
@@ -21,7 +36,7 @@ export function moveToEtcd(components: StepComponents) {
   const k3s = new K3sOfNode(components);
   return stepAction({
     name: "clusters.move-to-etcd",
-    input: inputSchema,
+    input: moveInput,
     async run({ cluster, version, settings, snapshot }, context) {
       const record = k3s.recordOf(cluster);
       context.report("Restarting K3s, which copies its data to etcd");

@@ -1,13 +1,13 @@
-import { type KubeClient } from "@pi-controller/kube";
+import type { KubeClient } from "@pi-controller/kube";
 import { type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
 import { nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterRoleSchema } from "../contract/index.ts";
 import { evictPods } from "../kube/evict-pods.ts";
 import { cordon, deleteKubeNode, findKubeNode, leaveEtcd, uncordon } from "../kube/kube-nodes.ts";
-import type { StepComponents } from "./components.ts";
-import { withSteadyKube } from "./steady-kube.ts";
-import { waitUntil } from "./wait-until.ts";
+import { clusterKeySchema, kubeHealthCollection } from "../records.ts";
+import { OwnKubeNode, type StepComponents } from "./components.ts";
+import { waitUntil, withSteadyKube } from "./waiting.ts";
 
 const nodeInput = z.object({ kubeName: nodeNameSchema });
 const drainInput = nodeInput.extend({
@@ -87,5 +87,22 @@ export function forgetNode(components: StepComponents) {
         await waitUntil(look, { clock, signal: context.signal, timeoutMs: LEAVE_ETCD_WITHIN_MS }, advice);
         await deleteKubeNode(kube, kubeName);
       }),
+  });
+}
+
+/** Removes K3s with all its data from this machine, which then belongs to no cluster. */
+export function removeNode(components: StepComponents) {
+  const { documents, host, nodes } = components;
+  const own = new OwnKubeNode(components);
+  return stepAction({
+    name: "clusters.remove",
+    input: z.object({ cluster: clusterKeySchema }),
+    isDone: async ({ cluster }) => own.get(cluster) === undefined,
+    async run(_, context) {
+      context.report("Removing K3s");
+      await host.removeK3s();
+      await documents.own.collection(kubeHealthCollection).delete(nodes.self);
+      await own.delete();
+    },
   });
 }

@@ -157,3 +157,15 @@ function partsOf(steps: readonly PlannedStep[]): readonly (readonly PlannedStep[
   }
   return parts;
 }
+
+export function hasEnded(run: OperationRun | undefined): boolean {
+  return (run?.end ?? null) !== null;
+}
+
+interface About {
+  readonly plan: Pick<StoredOperation["plan"], "subject">;
+}
+
+export function isSameSubject({ plan: { subject } }: About, other: About): boolean {
+  return subject.type === other.plan.subject.type && subject.id === other.plan.subject.id;
+}

@@ -1,6 +1,6 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { OperationState, OperationStepView, OperationView } from "./contract/index.ts";
-import { hasSucceeded } from "./coordinator/next-moves.ts";
+import { hasSucceeded } from "./coordinator/decisions.ts";
 import type { StoredOperation } from "./operation-store.ts";
 import type { Cancellation, OperationRun, StepOutcome } from "./records.ts";
 import type { OperationPlan, PlannedStep } from "./use-cases.ts";

@@ -1,7 +1,7 @@
 import { decodeJson, encodeJson } from "@pi-controller/mesh";
 import { randomInteger } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
-import { electCoordinator } from "./coordinator/elect.ts";
+import { electCoordinator } from "./coordinator/decisions.ts";
 import { operationView } from "./operation-view.ts";
 import { outcomesCollection, partKey, runsCollection, type StepOutcome } from "./records.ts";
 import { asking, OperationsWorld, planOf } from "./testing/operations.fixture.ts";

@@ -2,8 +2,7 @@ import { decodeJson, encodeJson, type IncomingRequest, type Network } from "@pi-
 import { answeredWith, InFlight } from "@pi-controller/procedures";
 import { type Clock, pollPauseMs, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
-import { hasEnded } from "./coordinator/drive.ts";
-import type { OperationStore, StoredOperation } from "./operation-store.ts";
+import { hasEnded, type OperationStore, type StoredOperation } from "./operation-store.ts";
 import type { Signatures } from "./signatures.ts";
 import type { Operations } from "./use-cases.ts";
 import { ASK_METHOD, askRequestSchema, MAX_MESSAGE_BYTES } from "./wire.ts";

@@ -39,10 +39,10 @@ const planHeadSchema = z.object({
 export const planSchema = planHeadSchema.extend({ steps: z.array(plannedStepSchema).min(1).max(2_000) });
 
 /** Some of the steps of an operation. */
-export const planPartSchema = z.object({ steps: z.array(plannedStepSchema) });
+const planPartSchema = z.object({ steps: z.array(plannedStepSchema) });
 
 /** What somebody has asked for. Written once, by the peer that was asked; never changed. */
-export const operationRecordSchema = z.object({
+const operationRecordSchema = z.object({
   id: operationIdSchema,
   plan: planHeadSchema,
   /** How many records its steps are in. */
@@ -56,7 +56,7 @@ export const operationRecordSchema = z.object({
 });
 export type OperationRecord = z.infer<typeof operationRecordSchema>;
 
-export const cancellationSchema = z.object({
+const cancellationSchema = z.object({
   id: operationIdSchema,
   by: z.string(),
   at: timestampSchema,
@@ -69,7 +69,7 @@ const stepProblemSchema = operationProblemSchema.extend({ step: stepIdSchema.nul
 export type StepProblem = z.infer<typeof stepProblemSchema>;
 
 /** How far its coordinators have come; written by them alone. */
-export const runSchema = z.object({
+const runSchema = z.object({
   id: operationIdSchema,
   term: z.int().positive(),
   coordinator: nodeIdSchema,

@@ -1,7 +1,9 @@
+import { createHash } from "node:crypto";
+import { canonicalJson } from "@pi-controller/document";
 import type { UserEvidence } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
-import { cancellationDigest, planDigest } from "./digests.ts";
 import type { OperationStore, StoredOperation } from "./operation-store.ts";
+import type { OperationRecord } from "./records.ts";
 
 /** Within this time an operation has to be done: no longer stands the user's signature for it. */
 export const LIFETIME_MS = 12 * 3_600_000;
@@ -47,4 +49,22 @@ export class Signatures {
       throw error;
     }
   }
+}
+
+/** What a user signs who starts an operation: all that it does, and nothing else. @returns SHA-256, hexadecimal */
+export function planDigest({
+  id,
+  plan,
+  createdAt,
+}: Pick<OperationRecord, "id" | "plan" | "createdAt">): string {
+  return digestOf({ kind: "operation", id, createdAt, plan });
+}
+
+/** What a user signs who cancels one. */
+export function cancellationDigest(id: string): string {
+  return digestOf({ kind: "cancellation of an operation", id });
+}
+
+function digestOf(signed: object): string {
+  return createHash("sha256").update(canonicalJson(signed)).digest("hex");
 }

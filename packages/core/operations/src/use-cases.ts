@@ -1,7 +1,14 @@
-import type { CallContext } from "@pi-controller/procedures";
+import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { Access, NodeId } from "@pi-controller/schema";
-import type { OperationPage, OperationState, OperationView } from "./contract/index.ts";
+import {
+  cancelOperation,
+  getOperation,
+  listOperations,
+  type OperationPage,
+  type OperationState,
+  type OperationView,
+} from "./contract/index.ts";
 
 /** One step of a plan. Steps that do not wait for each other run side by side. */
 export interface PlannedStep {
@@ -76,4 +83,12 @@ export interface Operations {
    *   the node says of itself it has to compare with its steps: a stolen one may ask for more than was planned
    */
   handle(question: string, answer: (payload: unknown, from: AskingNode) => Promise<unknown>): Unsubscribe;
+}
+
+export function operationProcedures(operations: Operations): readonly Implementation[] {
+  return [
+    implement(listOperations, (query) => operations.list(query)),
+    implement(getOperation, ({ id }) => operations.get(id)),
+    implement(cancelOperation, ({ id }, context) => operations.cancel(id, context)),
+  ];
 }

@@ -1,2 +1,116 @@
-export * from "./operation.ts";
-export * from "./procedures.ts";
+import { procedure } from "@pi-controller/procedures/contract";
+import { nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+export const operationIdSchema = ulidSchema;
+
+/**
+ * `planned`: a dry run, stored nowhere. `undoing`: a step failed, or somebody cancelled; what was done is taken back.
+ */
+export const operationStates = ["planned", "running", "undoing", "done", "failed", "cancelled"] as const;
+export const operationStateSchema = z.enum(operationStates);
+export type OperationState = z.infer<typeof operationStateSchema>;
+
+export const stepStates = ["waiting", "running", "done", "failed", "undoing", "undone"] as const;
+export const stepStateSchema = z.enum(stepStates);
+
+export const stepIdSchema = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9.-]{0,79}$/, "must be a step id: 1 to 80 of a-z, 0-9, - and .");
+
+/** What went wrong, for people, and what they can do about it. */
+export const operationProblemSchema = z.object({
+  message: z.string().max(1_000),
+  advice: z.string().max(1_000).nullable(),
+});
+
+export const operationStepViewSchema = z.object({
+  id: stepIdSchema,
+  node: nodeIdSchema,
+  nodeName: z.string(),
+  /** As `Install K3s v1.37.2+k3s1`. */
+  title: z.string().max(200),
+  /** Ids of the steps that have to be done before. */
+  after: z.array(stepIdSchema),
+  state: stepStateSchema,
+  /** 0 to 1, where the step can tell. */
+  progress: z.number().min(0).max(1).nullable(),
+  /** What it is doing now. */
+  message: z.string().max(1_000).nullable(),
+  problem: operationProblemSchema.nullable(),
+  startedAt: timestampSchema.nullable(),
+  endedAt: timestampSchema.nullable(),
+});
+export type OperationStepView = z.infer<typeof operationStepViewSchema>;
+
+/** A long change that survives its coordinator, as any peer shows it. */
+export const operationViewSchema = z.object({
+  id: operationIdSchema,
+  /** As `clusters.create`. */
+  kind: z.string().max(80),
+  /** As `Create the cluster home`. */
+  title: z.string().max(200),
+  /** What it is about, as `{ type: "cluster", id: "home" }`. */
+  subject: z.object({ type: z.string().max(40), id: z.string().max(128) }),
+  state: operationStateSchema,
+  /** Of all steps, 0 to 1. */
+  progress: z.number().min(0).max(1),
+  /** Name of the user who asked for it. */
+  by: z.string(),
+  createdAt: timestampSchema,
+  endedAt: timestampSchema.nullable(),
+  steps: z.array(operationStepViewSchema),
+  /** What a person should know before it starts, and why the plan is as it is. */
+  remarks: z.array(z.string().max(500)),
+  /** Why it failed or was undone. */
+  problem: operationProblemSchema.extend({ step: stepIdSchema.nullable() }).nullable(),
+  cancellable: z.boolean(),
+  /** The peer that sends out the steps now. */
+  coordinator: nodeIdSchema.nullable(),
+});
+export type OperationView = z.infer<typeof operationViewSchema>;
+
+export const operationPageSchema = z.object({
+  items: z.array(operationViewSchema),
+  total: z.int().nonnegative(),
+  nextCursor: z.string().nullable(),
+});
+export type OperationPage = z.infer<typeof operationPageSchema>;
+
+const operations = "/api/v1/operations";
+
+export const listOperations = procedure({
+  name: "operations.list",
+  summary: "List operations, newest first",
+  input: z.strictObject({
+    subject: z.string().max(128).optional().describe("Id of the subject, such as a cluster"),
+    state: operationStateSchema.optional(),
+    limit: z.int().min(1).max(200).default(50),
+    cursor: operationIdSchema.optional().describe("`nextCursor` of the page before"),
+  }),
+  output: operationPageSchema,
+  right: { verb: "list", resource: "operations" },
+  http: { method: "GET", path: operations },
+});
+
+export const getOperation = procedure({
+  name: "operations.get",
+  summary: "Show an operation with all of its steps",
+  input: z.strictObject({ id: operationIdSchema }),
+  output: operationViewSchema,
+  right: { verb: "get", resource: "operations", name: "id" },
+  http: { method: "GET", path: `${operations}/{id}` },
+});
+
+export const cancelOperation = procedure({
+  name: "operations.cancel",
+  summary: "Cancel an operation",
+  description:
+    "What was done is taken back, where the operation can do that; follow it until it has ended. Takes the right that " +
+    "starting it took as well.",
+  input: z.strictObject({ id: operationIdSchema }),
+  output: operationViewSchema,
+  right: { verb: "update", resource: "operations", name: "id" },
+  effect: "destructive",
+  http: { method: "POST", path: `${operations}/{id}/cancel`, status: 202 },
+});

@@ -7,11 +7,10 @@ import {
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { StoredOperation } from "../operation-store.ts";
+import { hasEnded, type StoredOperation } from "../operation-store.ts";
 import { LIFETIME_MS } from "../signatures.ts";
-import { Drive, type DriveComponents, hasEnded } from "./drive.ts";
-import { electCoordinator } from "./elect.ts";
-import { leftBehind } from "./left-behind.ts";
+import { electCoordinator, leftBehind } from "./decisions.ts";
+import { Drive, type DriveComponents } from "./drive.ts";
 
 export interface CoordinatorsComponents extends DriveComponents {
   /** Calls back when that has changed. */

@@ -2,14 +2,13 @@ import { isDeepStrictEqual } from "node:util";
 import type { MeshNodes } from "@pi-controller/procedures";
 import { abortable, type Clock, type Logger, pollPauseMs, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { OperationStore, StoredOperation } from "../operation-store.ts";
+import { hasEnded, isSameSubject, type OperationStore, type StoredOperation } from "../operation-store.ts";
 import type { OperationRun, StepOutcome, StepProblem } from "../records.ts";
 import type { Signatures } from "../signatures.ts";
 import type { StepAction } from "../step-action.ts";
-import { highestTerm } from "../terms.ts";
 import type { PlannedStep } from "../use-cases.ts";
-import type { StepAnswer, StepRequest } from "../wire.ts";
-import { type Direction, type Moves, nextMoves, type OperationFacts } from "./next-moves.ts";
+import { highestTerm, type StepAnswer, type StepRequest } from "../wire.ts";
+import { type Direction, type Moves, nextMoves, type OperationFacts } from "./decisions.ts";
 
 export interface DriveComponents {
   readonly store: OperationStore;
@@ -386,16 +385,4 @@ export class Drive {
         }
       : { step: id, message: `${name} refuses: ${reason}`.slice(0, 1_000), advice: null };
   }
-}
-
-export function hasEnded(run: OperationRun | undefined): boolean {
-  return (run?.end ?? null) !== null;
-}
-
-interface About {
-  readonly plan: Pick<StoredOperation["plan"], "subject">;
-}
-
-export function isSameSubject({ plan: { subject } }: About, other: About): boolean {
-  return subject.type === other.plan.subject.type && subject.id === other.plan.subject.id;
 }

@@ -3,14 +3,13 @@ import { within } from "@pi-controller/procedures";
 import { type Clock, type Logger, type Service, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
-import { hasSucceeded } from "../coordinator/next-moves.ts";
+import { hasSucceeded } from "../coordinator/decisions.ts";
 import type { OperationStore, StoredOperation } from "../operation-store.ts";
 import { outcomesCollection, partKey, type StepOutcome } from "../records.ts";
 import type { Signatures } from "../signatures.ts";
 import { type StepAction, type StepContext, StepFailure } from "../step-action.ts";
-import { highestTerm } from "../terms.ts";
 import type { PlannedStep } from "../use-cases.ts";
-import type { StepAnswer, StepProgress, StepRequest } from "../wire.ts";
+import { highestTerm, type StepAnswer, type StepProgress, type StepRequest } from "../wire.ts";
 
 export interface StepRunnerComponents {
   readonly own: WritableDocument;

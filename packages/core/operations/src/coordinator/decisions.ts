@@ -1,5 +1,18 @@
-import type { StepOutcome, StepProblem } from "../records.ts";
+import { rendezvousOrder } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import type { OperationRun, StepOutcome, StepProblem } from "../records.ts";
 import type { PlannedStep } from "../use-cases.ts";
+
+/**
+ * Who coordinates an operation: the same everywhere where the same members are believed to be alive, and another one
+ * for few operations when one of them goes.
+ *
+ * @returns undefined without members
+ */
+export function electCoordinator(operation: string, alive: Iterable<NodeId>): NodeId | undefined {
+  const [elected] = rendezvousOrder(`${operation}\0`, alive);
+  return elected;
+}
 
 export type Direction = "run" | "undo";
 
@@ -97,4 +110,25 @@ function firstProblem({ leftOut, outcomes, steps }: OperationFacts): StepProblem
 
 function isUndoState(state: StepOutcome["state"] | undefined): boolean {
   return state === "undoing" || state === "undone" || state === "stuck";
+}
+
+/**
+ * Pure: steps of an operation that has ended which are not as its end says. That happens where a node was away, or
+ * two parts of a mesh that was cut came to different ends: what failed in one has not succeeded in the other.
+ *
+ * @param leftOut steps that the operation went on without: what became of them changes nothing for the others
+ */
+export function leftBehind(
+  steps: readonly PlannedStep[],
+  outcomes: ReadonlyMap<string, Pick<StepOutcome, "state">>,
+  { end, leftOut = [] }: Pick<OperationRun, "leftOut"> & { readonly end: NonNullable<Moves["end"]> },
+): readonly PlannedStep[] {
+  const isFine = ([id, { state }]: [string, Pick<StepOutcome, "state">]) =>
+    state === "done" || state === "running" || (state === "failed" && leftOut.includes(id));
+  const hasSucceeded = end === "done" && [...outcomes].every(isFine);
+  if (hasSucceeded) return [];
+  return steps.filter(({ id }) => {
+    const state = outcomes.get(id)?.state;
+    return state !== undefined && state !== "undone" && state !== "stuck";
+  });
 }

@@ -1,24 +1,29 @@
 import { randomUUID } from "node:crypto";
-import { type FileHandle, mkdir, open, readdir, readFile, rename, rm, stat, statfs } from "node:fs/promises";
+import { mkdir, open, readdir, readFile, rename, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { diskError, isMissing } from "./disk-error.ts";
-import type { FileRoom, StoredFile, TransferOptions } from "./file-store.ts";
-import { MAX_FILE_BYTES } from "./file-store.ts";
+import {
+  type FileRoom,
+  MAX_FILE_BYTES,
+  progressOf,
+  type StoredFile,
+  type TransferOptions,
+  throwIfCancelled,
+} from "./file-store.ts";
 import {
   HASH_BYTES,
   hashFile,
   hashPiece,
+  inPieces,
   isPiece,
-  PIECE_BYTES,
   type PieceList,
   pieceCount,
   readPiece,
   SlowHash,
-  throwIfCancelled,
+  writeAll,
 } from "./pieces.ts";
-import { progressOf } from "./progress.ts";
 
 const NAME = /^([0-9a-f]{64})(?:\.(pieces|part|damaged))?$/;
 const FILE_MODE = 0o600;
@@ -323,33 +328,6 @@ export class FileDirectory {
     await using directory = await open(this.#path, "r");
     await directory.sync();
   }
-}
-
-export async function writeAll(file: FileHandle, content: Uint8Array, position: number): Promise<void> {
-  let done = 0;
-  while (done < content.byteLength) {
-    const { bytesWritten } = await file.write(content, done, content.byteLength - done, position + done);
-    done += bytesWritten;
-  }
-}
-
-/** The same bytes, in pieces. Each one is new memory: it may still be written when the next one is filled. */
-async function* inPieces(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
-  let filled = 0;
-  for await (const chunk of content) {
-    for (let start = 0; start < chunk.byteLength; ) {
-      const part = chunk.subarray(start, start + PIECE_BYTES - filled);
-      piece.set(part, filled);
-      filled += part.byteLength;
-      start += part.byteLength;
-      if (filled < PIECE_BYTES) continue;
-      yield piece;
-      piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
-      filled = 0;
-    }
-  }
-  if (filled > 0) yield piece.subarray(0, filled);
 }
 
 function tooLong(maxBytes: number): MeshError {

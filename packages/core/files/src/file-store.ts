@@ -1,5 +1,5 @@
-import type { Unsubscribe } from "@pi-controller/runtime";
-import type { NodeId } from "@pi-controller/schema";
+import type { Clock, Unsubscribe } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 
 /** A file as everybody names it: by what is in it. */
 export interface StoredFile {
@@ -73,4 +73,25 @@ export interface FileStore {
    * @returns those that were removed
    */
   trim(maxBytes: number, isNeeded: (file: StoredFile) => boolean): Promise<readonly StoredFile[]>;
+}
+
+const INTERVAL_MS = 250;
+
+/** Tells of progress a few times a second at most. */
+export function progressOf(
+  clock: Clock,
+  onProgress: ((doneBytes: number) => void) | undefined,
+): (doneBytes: number) => void {
+  let toldAtMs = Number.NEGATIVE_INFINITY;
+  return (doneBytes) => {
+    if (onProgress === undefined || clock.monotonic() - toldAtMs < INTERVAL_MS) return;
+    toldAtMs = clock.monotonic();
+    onProgress(doneBytes);
+  };
+}
+
+export function throwIfCancelled(signal: AbortSignal): void {
+  if (signal.aborted) {
+    throw new MeshError("CANCELLED", "The transfer was cancelled", { cause: signal.reason });
+  }
 }

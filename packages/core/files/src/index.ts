@@ -4,6 +4,6 @@ export {
   MAX_FILE_BYTES,
   type StoredFile,
   type TransferOptions,
+  throwIfCancelled,
 } from "./file-store.ts";
 export { MeshFileStore, type MeshFileStoreComponents, type MeshFileStoreOptions } from "./mesh-file-store.ts";
-export { throwIfCancelled } from "./pieces.ts";

@@ -12,10 +12,16 @@ import { diskError } from "./disk-error.ts";
 import { Download } from "./download.ts";
 import { FileDirectory } from "./file-directory.ts";
 import { FileServer } from "./file-server.ts";
-import type { FileRoom, FileStore, StoredFile, TransferOptions } from "./file-store.ts";
+import {
+  type FileRoom,
+  type FileStore,
+  progressOf,
+  type StoredFile,
+  type TransferOptions,
+  throwIfCancelled,
+} from "./file-store.ts";
 import { Holders } from "./holders.ts";
-import { pieceCount, throwIfCancelled } from "./pieces.ts";
-import { progressOf } from "./progress.ts";
+import { pieceCount } from "./pieces.ts";
 
 export interface MeshFileStoreComponents {
   readonly clock: Clock;

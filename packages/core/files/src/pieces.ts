@@ -1,6 +1,6 @@
 import { createHash, webcrypto } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
-import { MeshError } from "@pi-controller/schema";
+import { throwIfCancelled } from "./file-store.ts";
 
 /**
  * What is sent between peers at a time. Small enough that four of them are no burden for a Pi Zero, large enough that the
@@ -86,12 +86,33 @@ export async function hashFile(
   return { sha256: whole.digest(), pieces: { bytes, hashes: Buffer.concat(hashes) } };
 }
 
-export function throwIfCancelled(signal: AbortSignal): void {
-  if (signal.aborted) {
-    throw new MeshError("CANCELLED", "The transfer was cancelled", { cause: signal.reason });
+function nextTurn(): Promise<void> {
+  return new Promise((resolve) => void setImmediate(resolve));
+}
+
+export async function writeAll(file: FileHandle, content: Uint8Array, position: number): Promise<void> {
+  let done = 0;
+  while (done < content.byteLength) {
+    const { bytesWritten } = await file.write(content, done, content.byteLength - done, position + done);
+    done += bytesWritten;
   }
 }
 
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => void setImmediate(resolve));
+/** The same bytes, in pieces. Each one is new memory: it may still be written when the next one is filled. */
+export async function* inPieces(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
+  let filled = 0;
+  for await (const chunk of content) {
+    for (let start = 0; start < chunk.byteLength; ) {
+      const part = chunk.subarray(start, start + PIECE_BYTES - filled);
+      piece.set(part, filled);
+      filled += part.byteLength;
+      start += part.byteLength;
+      if (filled < PIECE_BYTES) continue;
+      yield piece;
+      piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
+      filled = 0;
+    }
+  }
+  if (filled > 0) yield piece.subarray(0, filled);
 }

@@ -1,5 +1,5 @@
 export { isUnderWay } from "./acts/begun-upgrade.ts";
-export { firewallText } from "./acts/firewall-text.ts";
+export { firewallText } from "./acts/firewall.ts";
 export { hostWith } from "./acts/host-with.ts";
 export { findBusyPorts } from "./acts/network-facts.ts";
 export { DEVICE_DRIVER, DEVICE_KIND, deviceSpecification, podDevicesIn } from "./acts/pod-devices.ts";

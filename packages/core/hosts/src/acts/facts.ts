@@ -5,7 +5,6 @@ import { k3sState } from "./k3s-state.ts";
 import { memoryCgroupState } from "./memory-cgroup.ts";
 import { findAddresses, findBusyPorts, findDefaultRoute, findIptables } from "./network-facts.ts";
 import { runChecked } from "./run-checked.ts";
-import { findDisk } from "./storage-facts.ts";
 
 const architectures: Readonly<Record<string, HostFacts["architecture"]>> = {
   aarch64: "arm64",
@@ -60,4 +59,70 @@ function nameOfSystem(text: string): string {
 /** Of proc_meminfo(5), in bytes. */
 function kibibytes(text: string, name: string): number {
   return Number(new RegExp(`^${name}:\\s+(\\d+) kB`, "m").exec(text)?.[1] ?? 0) * 1024;
+}
+
+const DATA_FOLDER = "/var/lib";
+const TEST_FILE = `${DATA_FOLDER}/.pi-controller-sync-test`;
+/** As etcd's documentation measures a disk: writes of 2,300 bytes, each of them synced. */
+const WRITE_BYTES = 2_300;
+const WRITES = 8;
+
+interface BlockDevice {
+  readonly name: string;
+  readonly type: string;
+  readonly tran: string | null;
+  readonly rota: boolean | null;
+}
+
+/**
+ * The disk with K3s' data.
+ *
+ * @param options.measure whether to find out how fast it is, by a few synced writes: cards wear out, so not every minute
+ */
+async function findDisk(
+  access: RootAccess,
+  { measure }: { readonly measure: boolean },
+): Promise<HostFacts["disk"]> {
+  const table = await runChecked(access, "df", ["--block-size=1", "--output=source,size,avail", DATA_FOLDER]);
+  const [source = "", total, free] = table.trim().split("\n").at(-1)?.trim().split(/\s+/) ?? [];
+  return {
+    type: await diskType(access, source),
+    totalBytes: Number(total),
+    freeBytes: Number(free),
+    syncMs: measure ? await measureSync(access) : null,
+  };
+}
+
+async function diskType(access: RootAccess, source: string): Promise<HostFacts["disk"]["type"]> {
+  if (!source.startsWith("/dev/")) return "unknown";
+  // The partition and all that it lies on, down to the disk.
+  const columns = "--output=NAME,TYPE,TRAN,ROTA";
+  const { exitCode, stdout } = await access.run("lsblk", ["--json", "--list", "--inverse", columns, source]);
+  if (exitCode !== 0) return "unknown";
+  const { blockdevices } = JSON.parse(stdout) as { readonly blockdevices: readonly BlockDevice[] };
+  const disk = blockdevices.find(({ type }) => type === "disk");
+  if (disk === undefined) return "unknown";
+  if (disk.name.startsWith("mmcblk")) {
+    // `SD` or `MMC`, as the card answered (Linux, drivers/mmc/core/bus.c).
+    const kind = await access.read(`/sys/block/${disk.name}/device/type`);
+    return kind?.trim() === "MMC" ? "emmc" : "sd-card";
+  }
+  if (disk.tran === "nvme" || disk.name.startsWith("nvme")) return "nvme";
+  if (disk.tran === "usb") return "usb";
+  if (disk.tran === null) return "unknown";
+  return disk.rota === true ? "hdd" : "ssd";
+}
+
+/** @returns how long one small synced write takes, in ms; null when the disk takes none */
+async function measureSync(access: RootAccess): Promise<number | null> {
+  const { exitCode, stderr } = await access.run("dd", [
+    "if=/dev/zero",
+    `of=${TEST_FILE}`,
+    `bs=${WRITE_BYTES}`,
+    `count=${WRITES}`,
+    "oflag=dsync",
+  ]);
+  await access.remove(TEST_FILE);
+  const seconds = /copied, ([\d.e-]+) s/.exec(stderr)?.[1];
+  return exitCode !== 0 || seconds === undefined ? null : (Number(seconds) * 1_000) / WRITES;
 }

@@ -19,7 +19,6 @@ import { peerUpgradeSchema, systemUpgradeSchema, upgradeIdSchema } from "../peer
 import type { RootAccess } from "../root-access.ts";
 import { sharedAddressSchema } from "../shared-address-types.ts";
 import { keepUpgrade, returnUpgrade, tryUpgrade, type UpgradeKind } from "./begun-upgrade.ts";
-import { configureK3s, STOP_WITHIN_MS } from "./configure-k3s.ts";
 import { readClock, readFacts } from "./facts.ts";
 import {
   changeFirewall,
@@ -29,15 +28,15 @@ import {
   removeFirewall,
   tryFirewall,
 } from "./firewall.ts";
-import { installK3s } from "./install-k3s.ts";
 import { createAgentToken, readNodeKubeconfig, readSecret } from "./k3s-secrets.ts";
 import { readSnapshot, removeSnapshot, restoreK3s, saveSnapshot } from "./k3s-snapshots.ts";
-import { configuredUnit, k3sState } from "./k3s-state.ts";
+import { k3sState } from "./k3s-state.ts";
 import { enableMemoryCgroup } from "./memory-cgroup.ts";
 import { offerDevices } from "./pod-devices.ts";
 import { removeK3s } from "./remove-k3s.ts";
 import { runChecked } from "./run-checked.ts";
 import { readServiceLog } from "./service-log.ts";
+import { configureK3s, installK3s, startK3s, stopK3s } from "./set-up-k3s.ts";
 import { shareAddress, sharesAddress } from "./shared-address.ts";
 import { protectSystem, systemProtection } from "./system-protection.ts";
 import { installedPeer, PEER_UPGRADE, upgradePeer } from "./upgrade-peer.ts";
@@ -120,20 +119,4 @@ async function setClock(access: RootAccess, nowMs: number): Promise<void> {
   if (await access.exists("/run/systemd/timesync/synchronized")) return;
   if (nowMs <= (await readClock(access))) return;
   await runChecked(access, "date", [`--set=@${(nowMs / 1_000).toFixed(3)}`]);
-}
-
-async function startK3s(access: RootAccess): Promise<void> {
-  const unit = await configuredUnit(access);
-  // Has systemd read the unit again as well: it may have been written anew.
-  await runChecked(access, "systemctl", ["enable", unit]);
-  // Forgets earlier failures, which would be taken for those of this start.
-  await access.run("systemctl", ["reset-failed", unit]);
-  // A server would be waited for until it is ready.
-  await runChecked(access, "systemctl", ["start", "--no-block", unit]);
-}
-
-async function stopK3s(access: RootAccess): Promise<void> {
-  await runChecked(access, "systemctl", ["stop", await configuredUnit(access)], {
-    timeoutMs: STOP_WITHIN_MS,
-  });
 }

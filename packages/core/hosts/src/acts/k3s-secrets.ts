@@ -1,7 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import type { RootAccess } from "../root-access.ts";
-import { AGENT_FOLDER, KUBECONFIG, PROGRAM, SERVER_TOKEN } from "./k3s-files.ts";
-import { installedRecord } from "./k3s-record.ts";
+import { AGENT_FOLDER, installedRecord, KUBECONFIG, PROGRAM, SERVER_TOKEN } from "./k3s-state.ts";
 import { runChecked } from "./run-checked.ts";
 
 /** Files that a server writes for its admins. */

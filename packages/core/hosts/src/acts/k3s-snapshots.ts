@@ -1,12 +1,10 @@
 import { MeshError } from "@pi-controller/schema";
 import type { K3sRestore, K3sSnapshotPart, K3sSnapshotQuery } from "../host-types.ts";
 import { type RootAccess, unfinished } from "../root-access.ts";
-import { STOP_WITHIN_MS } from "./configure-k3s.ts";
-import { DATA_FOLDER, PROGRAM, unitOf } from "./k3s-files.ts";
-import { installedRecord } from "./k3s-record.ts";
 import { readSecret } from "./k3s-secrets.ts";
-import { configuredUnit } from "./k3s-state.ts";
+import { configuredUnit, DATA_FOLDER, installedRecord, PROGRAM, unitOf } from "./k3s-state.ts";
 import { runChecked } from "./run-checked.ts";
+import { STOP_WITHIN_MS } from "./systemd.ts";
 
 const SNAPSHOT_WITHIN_MS = 300_000;
 /** K3s starts etcd for that, on a slow card. */

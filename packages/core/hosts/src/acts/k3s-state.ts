@@ -1,10 +1,86 @@
-import { MeshError } from "@pi-controller/schema";
-import type { K3sConfiguration, K3sState } from "../host-types.ts";
+import { MeshError, parseInput } from "@pi-controller/schema";
+import * as z from "zod";
+import { type K3sConfiguration, type K3sState, k3sVersionSchema } from "../host-types.ts";
 import type { RootAccess } from "../root-access.ts";
-import { roles, SETTINGS, UNIT_FOLDER, unitOf } from "./k3s-files.ts";
-import { findRecord, installedRecord } from "./k3s-record.ts";
-import { runChecked } from "./run-checked.ts";
-import { withoutSecrets } from "./secrets.ts";
+import { runChecked, withoutSecrets } from "./run-checked.ts";
+import { UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
+
+// Where K3s and what belongs to it lie on a machine (K3s documentation, "Configuration options", "Uninstalling K3s").
+export const PROGRAM = "/usr/local/bin/k3s";
+export const SETTINGS_FOLDER = "/etc/rancher/k3s";
+export const SETTINGS = `${SETTINGS_FOLDER}/config.yaml`;
+/** Written by every server for its admin. */
+export const KUBECONFIG = `${SETTINGS_FOLDER}/k3s.yaml`;
+export const DATA_FOLDER = "/var/lib/rancher/k3s";
+/** What each node has, servers too. */
+export const AGENT_FOLDER = `${DATA_FOLDER}/agent`;
+export const IMAGES_FOLDER = `${AGENT_FOLDER}/images`;
+export const SERVER_TOKEN = `${DATA_FOLDER}/server/token`;
+
+type Role = K3sConfiguration["role"];
+export const roles: readonly Role[] = ["server", "agent"];
+
+/** As K3s' own installer calls them, so that K3s' documentation fits. */
+export function unitOf(role: Role): string {
+  return role === "server" ? "k3s.service" : "k3s-agent.service";
+}
+
+/** First thing that is written and last one that is removed: with it K3s is ours, however far an act came. */
+const RECORD = `${SETTINGS_FOLDER}/pi-controller.json`;
+
+const recordSchema = z.object({
+  version: k3sVersionSchema,
+  /** Of the program. */
+  sha256: z.string(),
+  imagesFileName: z.string().nullable(),
+  imagesSha256: z.string().nullable(),
+  /** Whether the files above are all in their places. */
+  complete: z.boolean(),
+});
+export type K3sRecord = z.infer<typeof recordSchema>;
+
+/**
+ * What this product has put on the machine of K3s.
+ *
+ * @returns undefined when there is no K3s at all, `foreign` when somebody else has installed one
+ */
+async function findRecord(access: RootAccess): Promise<K3sRecord | "foreign" | undefined> {
+  for (const role of roles) {
+    const unit = await access.read(`${UNIT_FOLDER}/${unitOf(role)}`);
+    if (unit !== undefined && !unit.startsWith(UNIT_MARK)) return "foreign";
+  }
+  const text = await access.read(RECORD);
+  if (text !== undefined) return parseInput(recordSchema, JSON.parse(text), RECORD);
+  for (const path of [PROGRAM, SETTINGS, DATA_FOLDER]) {
+    if (await access.exists(path)) return "foreign";
+  }
+  return undefined;
+}
+
+/**
+ * As `findRecord`, for acts that change or tell something of K3s.
+ *
+ * @throws MeshError FAILED_PRECONDITION when it is somebody else's
+ */
+export async function ownRecord(access: RootAccess): Promise<K3sRecord | undefined> {
+  const record = await findRecord(access);
+  if (record !== "foreign") return record;
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    "K3s is already installed on this machine, but not by Pi-Controller: remove it first with k3s-uninstall.sh or k3s-agent-uninstall.sh",
+  );
+}
+
+/** @throws MeshError FAILED_PRECONDITION when there is no K3s, half of one, or somebody else's */
+export async function installedRecord(access: RootAccess): Promise<K3sRecord> {
+  const record = await ownRecord(access);
+  if (record?.complete) return record;
+  throw new MeshError("FAILED_PRECONDITION", "K3s is not installed on this machine");
+}
+
+export async function writeRecord(access: RootAccess, record: K3sRecord): Promise<void> {
+  await access.write(RECORD, `${JSON.stringify(record)}\n`, 0o600);
+}
 
 const LOG_LINES = 200;
 const REASON_LINES = 3;
@@ -26,7 +102,7 @@ export async function k3sState(access: RootAccess): Promise<K3sState> {
 }
 
 /** What the machine was configured as. */
-export async function configuredRole(access: RootAccess): Promise<K3sConfiguration["role"] | undefined> {
+async function configuredRole(access: RootAccess): Promise<K3sConfiguration["role"] | undefined> {
   for (const role of roles) {
     if (await access.exists(`${UNIT_FOLDER}/${unitOf(role)}`)) return role;
   }

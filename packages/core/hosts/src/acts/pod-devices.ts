@@ -1,9 +1,8 @@
 import { deviceNameSchema, type PodDevices } from "../host-types.ts";
 import type { RootAccess } from "../root-access.ts";
-import { removeUnit } from "./configure-k3s.ts";
-import { UNIT_FOLDER } from "./k3s-files.ts";
-import { installedRecord, UNIT_MARK } from "./k3s-record.ts";
+import { installedRecord } from "./k3s-state.ts";
 import { runChecked } from "./run-checked.ts";
+import { removeUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
 
 /** What the peer's driver is called in Kubernetes. */
 export const DEVICE_DRIVER = "pins.pi-controller.io";

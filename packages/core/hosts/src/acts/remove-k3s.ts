@@ -1,9 +1,8 @@
 import { type RootAccess, unfinished } from "../root-access.ts";
-import { removeUnit } from "./configure-k3s.ts";
-import { DATA_FOLDER, PROGRAM, roles, SETTINGS_FOLDER, unitOf } from "./k3s-files.ts";
-import { ownRecord } from "./k3s-record.ts";
+import { DATA_FOLDER, ownRecord, PROGRAM, roles, SETTINGS_FOLDER, unitOf } from "./k3s-state.ts";
 import { withdrawDevices } from "./pod-devices.ts";
 import { runChecked } from "./run-checked.ts";
+import { removeUnit } from "./systemd.ts";
 
 /** Of containers, volumes and networks, in the memory of the running system. */
 const MOUNTS = /^\/(run\/k3s|var\/lib\/kubelet|var\/lib\/rancher\/k3s|run\/netns\/cni-)/;

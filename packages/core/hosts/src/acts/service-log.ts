@@ -1,9 +1,7 @@
 import type { ServiceLog, ServiceLogLine, ServiceLogQuery } from "../host-types.ts";
 import type { RootAccess } from "../root-access.ts";
-import { SETTINGS } from "./k3s-files.ts";
-import { configuredUnit } from "./k3s-state.ts";
-import { runChecked } from "./run-checked.ts";
-import { withoutSecrets } from "./secrets.ts";
+import { configuredUnit, SETTINGS } from "./k3s-state.ts";
+import { runChecked, withoutSecrets } from "./run-checked.ts";
 
 const PEER_UNIT = "pi-controller.service";
 const MAX_LINE_CHARACTERS = 4_000;

@@ -1,10 +1,8 @@
 import { MeshError } from "@pi-controller/schema";
 import { NOT_FOUND_EXIT_CODE, type RootAccess } from "../root-access.ts";
 import type { SharedAddress } from "../shared-address-types.ts";
-import { removeUnit } from "./configure-k3s.ts";
-import { UNIT_FOLDER } from "./k3s-files.ts";
-import { UNIT_MARK } from "./k3s-record.ts";
 import { runChecked } from "./run-checked.ts";
+import { removeUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
 
 const FOLDER = "/var/lib/pi-controller-address";
 const SETTINGS = `${FOLDER}/keepalived.conf`;

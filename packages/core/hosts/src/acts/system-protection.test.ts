@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { LocalFiles } from "../local/local-files.ts";
+import { LocalFiles } from "../local/local-access.ts";
 import type { RootAccess } from "../root-access.ts";
 import { protectSystem, systemProtection } from "./system-protection.ts";
 

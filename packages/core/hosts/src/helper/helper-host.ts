@@ -10,8 +10,7 @@ import { installedPeer } from "../acts/upgrade-peer.ts";
 import { installedSystem } from "../acts/upgrade-system.ts";
 import type { Host } from "../host.ts";
 import type { K3sFiles } from "../host-types.ts";
-import { hasCode } from "../local/file-error.ts";
-import { localAccess } from "../local/local-access.ts";
+import { hasCode, localAccess } from "../local/local-access.ts";
 import type { RootAccess } from "../root-access.ts";
 import {
   type Act,
@@ -19,9 +18,9 @@ import {
   HELPER_SOCKET,
   MAX_ANSWER_BYTES,
   NO_HELPER,
+  SocketReader,
   type Upload,
 } from "./protocol.ts";
-import { SocketReader } from "./socket-reader.ts";
 
 export interface HelperHostOptions {
   /** Where the helper listens; the place that the Debian package gives it when left out. */

@@ -6,8 +6,15 @@ import { hostWith } from "../acts/host-with.ts";
 import type { K3sConfiguration, K3sFiles } from "../host-types.ts";
 import type { PeerUpgrade } from "../peer-types.ts";
 import type { RootAccess, SourceFile } from "../root-access.ts";
-import { type Act, type Answer, acts, MAX_LINE_BYTES, MAX_UPLOAD_BYTES, uploads } from "./protocol.ts";
-import { SocketReader } from "./socket-reader.ts";
+import {
+  type Act,
+  type Answer,
+  acts,
+  MAX_LINE_BYTES,
+  MAX_UPLOAD_BYTES,
+  SocketReader,
+  uploads,
+} from "./protocol.ts";
 
 export interface HelperServerComponents {
   /** The machine, with files that come from where `openSource` says. */

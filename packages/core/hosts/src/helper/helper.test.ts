@@ -3,7 +3,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { LocalFiles } from "../local/local-files.ts";
+import { LocalFiles } from "../local/local-access.ts";
 import { describeHostContract } from "../testing/host-contract.ts";
 import { startSimulatedMachine } from "../testing/simulated-machine.ts";
 import { helperHost } from "./helper-host.ts";

@@ -1,5 +1,10 @@
-import type { RootAccess, SourceFile } from "../root-access.ts";
-import { LocalFiles } from "./local-files.ts";
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { access, mkdir, open, rename, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { Readable } from "node:stream";
+import { MeshError } from "@pi-controller/schema";
+import { type RootAccess, type SourceFile, unfinished } from "../root-access.ts";
 import { runProgram } from "./run-program.ts";
 
 /** Nothing of the caller's environment gets to programs that run as root. */
@@ -27,4 +32,165 @@ export function localAccess(openSource?: (source: SourceFile) => AsyncIterable<U
     remove: (path) => files.remove(path),
     copyIn: (source, target, mode) => files.copyIn(source, target, mode),
   };
+}
+
+const MAX_TEXT_BYTES = 1_048_576;
+/** Result code of SQLite (sqlite3.h). */
+const SQLITE_FULL = 13;
+
+export interface LocalFilesOptions {
+  /** Folder that is taken for `/`. */
+  readonly root: string;
+  /** Opens a file that is to be copied in; from the disk when left out. */
+  readonly openSource?: (source: SourceFile) => AsyncIterable<Uint8Array>;
+}
+
+type FileAccess = Pick<
+  Required<RootAccess>,
+  "read" | "exists" | "readPart" | "copyDatabase" | "write" | "remove" | "copyIn"
+>;
+/** All pages at once: a copy in parts begins anew whenever somebody writes in between. */
+const ALL_PAGES = 2 ** 30;
+
+/** Files of this machine, or of a folder that plays one. */
+export class LocalFiles implements FileAccess {
+  readonly #root: string;
+  readonly #openSource: (source: SourceFile) => AsyncIterable<Uint8Array>;
+
+  constructor({ root, openSource = ({ path }) => createReadStream(path) }: LocalFilesOptions) {
+    this.#root = root;
+    this.#openSource = openSource;
+  }
+
+  async read(path: string): Promise<string | undefined> {
+    try {
+      await using file = await open(join(this.#root, path), "r");
+      // Files in /proc say that they are empty: so read until nothing comes.
+      const chunks: Buffer[] = [];
+      for (let length = 0; length < MAX_TEXT_BYTES; ) {
+        const { buffer, bytesRead } = await file.read(Buffer.alloc(65_536));
+        if (bytesRead === 0) break;
+        chunks.push(buffer.subarray(0, bytesRead));
+        length += bytesRead;
+      }
+      return Buffer.concat(chunks).toString("utf8");
+    } catch (error) {
+      if (hasCode(error, "ENOENT", "ENOTDIR")) return undefined;
+      throw fileErrorOf(error, path);
+    }
+  }
+
+  async exists(path: string): Promise<boolean> {
+    return access(join(this.#root, path)).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  async readPart(path: string, offset: number, bytes: number): Promise<Uint8Array> {
+    try {
+      await using file = await open(join(this.#root, path), "r");
+      const part = Buffer.alloc(bytes);
+      let length = 0;
+      while (length < bytes) {
+        const { bytesRead } = await file.read(part, length, bytes - length, offset + length);
+        if (bytesRead === 0) break;
+        length += bytesRead;
+      }
+      return part.subarray(0, length);
+    } catch (error) {
+      throw fileErrorOf(error, path);
+    }
+  }
+
+  async copyDatabase(path: string, target: string): Promise<void> {
+    const { backup, DatabaseSync } = await import("node:sqlite");
+    const copy = join(this.#root, target);
+    try {
+      await mkdir(dirname(copy), { recursive: true, mode: 0o700 });
+      // SQLite would make it readable for everybody.
+      await (await open(copy, "wx", 0o600)).close();
+      const source = new DatabaseSync(join(this.#root, path), { readOnly: true, timeout: 10_000 });
+      try {
+        await backup(source, copy, { rate: ALL_PAGES });
+      } finally {
+        source.close();
+      }
+    } catch (error) {
+      if ((error as { readonly errcode?: number }).errcode === SQLITE_FULL) {
+        throw new MeshError("RESOURCE_EXHAUSTED", `The disk of this machine is full: cannot write ${target}`);
+      }
+      if (!hasCode(error, "ERR_SQLITE_ERROR")) throw fileErrorOf(error, path);
+      const reason = (error as Error).message;
+      throw new MeshError("INTERNAL", `The database ${path} cannot be copied: ${reason}`, { cause: error });
+    }
+  }
+
+  async write(path: string, text: string, mode: number): Promise<void> {
+    await this.#replace(path, mode, Readable.from([Buffer.from(text)]));
+  }
+
+  async remove(path: string): Promise<void> {
+    try {
+      await rm(join(this.#root, path), { recursive: true, force: true });
+    } catch (error) {
+      throw fileErrorOf(error, path);
+    }
+  }
+
+  async copyIn(source: SourceFile, target: string, mode: number): Promise<void> {
+    await this.#replace(target, mode, this.#openSource(source), source.sha256);
+  }
+
+  /** Writes beside the target, checks, syncs, and only then renames. */
+  async #replace(
+    path: string,
+    mode: number,
+    content: AsyncIterable<Uint8Array>,
+    sha256?: string,
+  ): Promise<void> {
+    const target = join(this.#root, path);
+    const partial = unfinished(target);
+    try {
+      await mkdir(dirname(target), { recursive: true, mode: 0o755 });
+      // What an interrupted act has left. Made anew and never opened, so no link is followed.
+      await rm(partial, { force: true });
+      {
+        await using file = await open(partial, "wx", mode);
+        const hash = createHash("sha256");
+        for await (const chunk of content) {
+          hash.update(chunk);
+          await file.writeFile(chunk);
+        }
+        if (sha256 !== undefined && hash.digest("hex") !== sha256) {
+          throw new MeshError("INVALID_ARGUMENT", `The file sent for ${path} has the wrong SHA-256`);
+        }
+        await file.sync();
+      }
+      await rename(partial, target);
+    } catch (error) {
+      await rm(partial, { force: true }).catch(() => undefined);
+      throw fileErrorOf(error, path);
+    }
+  }
+}
+
+export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
+  return error instanceof Error && codes.includes((error as NodeJS.ErrnoException).code ?? "");
+}
+
+/** What went wrong with a file, in words for people. */
+function fileErrorOf(error: unknown, path: string): MeshError {
+  if (error instanceof MeshError) return error;
+  if (hasCode(error, "ENOSPC", "EDQUOT")) {
+    return new MeshError("RESOURCE_EXHAUSTED", `The disk of this machine is full: cannot write ${path}`);
+  }
+  if (hasCode(error, "EROFS")) {
+    return new MeshError(
+      "FAILED_PRECONDITION",
+      `The disk of this machine is read-only: cannot write ${path}`,
+    );
+  }
+  const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
+  return new MeshError("INTERNAL", `Cannot use ${path}: ${code}`, { cause: error });
 }

@@ -1,3 +1,2 @@
-export { hostFaults } from "./host-faults.ts";
 export { type SimulatedHostComponents, type SimulatedHostOptions, simulatedHost } from "./simulated-host.ts";
-export { type SimulatedPlace, simulatedPlace } from "./simulated-place.ts";
+export { hostFaults, type SimulatedPlace, simulatedPlace } from "./simulated-place.ts";

@@ -5,14 +5,19 @@ import type { Clock, Logger, Service } from "@pi-controller/runtime";
 import { type Board, MeshError } from "@pi-controller/schema";
 import { hostWith } from "../acts/host-with.ts";
 import type { Host } from "../host.ts";
-import { LocalFiles } from "../local/local-files.ts";
+import { LocalFiles } from "../local/local-access.ts";
 import { runProgram } from "../local/run-program.ts";
 import type { ProgramResult, RootAccess, RunOptions, SourceFile } from "../root-access.ts";
-import { type HostFaults, hostFaults, parseHostFaults } from "./host-faults.ts";
 import { startKept } from "./kept-process.ts";
 import { installProtection, startSystem } from "./simulated-card.ts";
 import { installFirstPackage, programFolder } from "./simulated-package.ts";
-import { type SimulatedPlace, simulatedPlace } from "./simulated-place.ts";
+import {
+  type HostFaults,
+  hostFaults,
+  parseHostFaults,
+  type SimulatedPlace,
+  simulatedPlace,
+} from "./simulated-place.ts";
 import { type MachineView, playProgram } from "./simulated-programs.ts";
 import { SimulatedSystemd } from "./simulated-systemd.ts";
 

@@ -6,8 +6,8 @@ import { pipeline } from "node:stream/promises";
 import type { Board } from "@pi-controller/schema";
 import { runProgram } from "../local/run-program.ts";
 import { NOT_FOUND_EXIT_CODE, type ProgramResult } from "../root-access.ts";
-import type { HostFaults } from "./host-faults.ts";
 import { packageFields, programFolder, queryPackage } from "./simulated-package.ts";
+import type { HostFaults } from "./simulated-place.ts";
 import { done, type SimulatedSystemd } from "./simulated-systemd.ts";
 
 const NETWORK_INTERFACE = "eth0";
@@ -41,7 +41,7 @@ export interface MachineView {
 type Program = (args: readonly string[], machine: MachineView) => ProgramResult | Promise<ProgramResult>;
 
 /** The programs of Debian that the acts of a host run, with what they answer on a Raspberry Pi. */
-export const simulatedPrograms: Readonly<Record<string, Program>> = {
+const simulatedPrograms: Readonly<Record<string, Program>> = {
   uname: (args, { board }) => {
     const machine = board.architecture === "arm64" ? "aarch64" : "x86_64";
     return done(`${args.includes("-m") ? `${board.kernel} ${machine}` : board.kernel}\n`);
@@ -163,7 +163,7 @@ export async function playProgram(
   return { exitCode: NOT_FOUND_EXIT_CODE, stdout: "", stderr: `${program}: not found` };
 }
 
-export function rootDisk(board: Board): Board["storage"][number] {
+function rootDisk(board: Board): Board["storage"][number] {
   const disk = board.storage.find(({ root }) => root);
   return disk ?? { name: "mmcblk0", type: "unknown", bytes: 32 * 2 ** 30, root: true };
 }

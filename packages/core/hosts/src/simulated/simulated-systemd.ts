@@ -5,8 +5,7 @@ import { CARD_UNIT } from "../acts/system-protection.ts";
 import type { ProgramResult, RootAccess } from "../root-access.ts";
 import type { KeptProcess } from "./kept-process.ts";
 import { takeCardSettings } from "./simulated-card.ts";
-import { SimulatedSocket } from "./simulated-socket.ts";
-import { parseUnit, SimulatedUnit, type UnitComponents } from "./simulated-unit.ts";
+import { parseUnit, SimulatedSocket, SimulatedUnit, type UnitComponents } from "./simulated-unit.ts";
 
 const UNITS = "/etc/systemd/system";
 /** Units that start with the machine are linked here. */

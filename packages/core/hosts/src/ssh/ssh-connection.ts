@@ -2,7 +2,6 @@ import { createHash } from "node:crypto";
 import { MeshError } from "@pi-controller/schema";
 import type { Client, ClientChannel, ConnectConfig } from "ssh2";
 import { MAX_OUTPUT_BYTES, type ProgramResult } from "../root-access.ts";
-import { commandLine } from "./shell-words.ts";
 
 export interface SshTarget {
   /** Host name or address. */
@@ -229,4 +228,9 @@ function loginError(
 
 function fingerprintOf(key: Buffer): string {
   return `SHA256:${createHash("sha256").update(key).digest("base64").replace(/=+$/, "")}`;
+}
+
+/** A command line for a POSIX shell, which is all that SSH can carry: each word arrives as it is. */
+export function commandLine(words: readonly string[]): string {
+  return words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" ");
 }

@@ -1,14 +1,15 @@
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { chmodSync, existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import * as fc from "fast-check";
 import ssh from "ssh2";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { makeHostKey, startSshServer } from "../testing/ssh-server.ts";
 import { sshAccess } from "./ssh-access.ts";
-import { fetchHostKey, SshConnection } from "./ssh-connection.ts";
+import { commandLine, fetchHostKey, SshConnection } from "./ssh-connection.ts";
 
 const PASSWORD = 'it\'s $HOME `id` \\ "quoted"';
 /** Asks for the password like the real one: it reads one line, and leaves the rest to the command. */
@@ -195,4 +196,16 @@ describe("a machine by SSH", { timeout: 60_000 }, () => {
       message: expect.stringContaining("cannot use sudo"),
     });
   });
+});
+
+it("brings each word through a shell as it is", () => {
+  const word = fc.string({ unit: "grapheme" }).filter((text) => !text.includes("\0") && text.isWellFormed());
+  const nasty = fc.constantFrom("$(reboot)", "'", "''", "a b", "`id`", "\\", "\n", "--", "*", '"', "!x", "");
+  fc.assert(
+    fc.property(fc.array(fc.oneof(word, nasty), { maxLength: 40 }), (words) => {
+      const output = execFileSync("/bin/sh", ["-c", commandLine(["printf", "%s\\0", "first", ...words])]);
+      expect(output.toString().split("\0").slice(1, -1)).toEqual(words);
+    }),
+    { numRuns: 10 },
+  );
 });

@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import type { K3sConfiguration } from "../host-types.ts";
-import { LocalFiles } from "../local/local-files.ts";
+import { LocalFiles } from "../local/local-access.ts";
 import type { RootAccess } from "../root-access.ts";
-import { configureK3s } from "./configure-k3s.ts";
-import { writeRecord } from "./k3s-record.ts";
+import { writeRecord } from "./k3s-state.ts";
+import { configureK3s } from "./set-up-k3s.ts";
 
 const DATABASE = "var/lib/rancher/k3s/server/db";
 const roots: string[] = [];

@@ -1,8 +1,47 @@
-import type { K3sConfiguration } from "../host-types.ts";
-import type { RootAccess } from "../root-access.ts";
-import { DATA_FOLDER, PROGRAM, roles, SETTINGS, UNIT_FOLDER, unitOf } from "./k3s-files.ts";
-import { installedRecord, UNIT_MARK } from "./k3s-record.ts";
+import type { K3sConfiguration, K3sFiles } from "../host-types.ts";
+import type { RootAccess, SourceFile } from "../root-access.ts";
+import {
+  configuredUnit,
+  DATA_FOLDER,
+  IMAGES_FOLDER,
+  installedRecord,
+  ownRecord,
+  PROGRAM,
+  roles,
+  SETTINGS,
+  unitOf,
+  writeRecord,
+} from "./k3s-state.ts";
 import { runChecked } from "./run-checked.ts";
+import { removeUnit, STOP_WITHIN_MS, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
+
+/** Copies only what is not there yet, and drops the images of the version before: K3s would load them at each start. */
+export async function installK3s(access: RootAccess, files: K3sFiles): Promise<void> {
+  const previous = await ownRecord(access);
+  const { version, program, images } = files;
+  const record = {
+    version,
+    sha256: program.sha256,
+    imagesFileName: images?.fileName ?? null,
+    imagesSha256: images?.sha256 ?? null,
+  };
+  await writeRecord(access, { ...record, complete: false });
+  await copyUnlessThere(access, program, PROGRAM, 0o755);
+  if (images !== null) await copyUnlessThere(access, images, `${IMAGES_FOLDER}/${images.fileName}`, 0o644);
+  const old = previous?.imagesFileName ?? null;
+  if (old !== null && old !== images?.fileName) await access.remove(`${IMAGES_FOLDER}/${old}`);
+  await writeRecord(access, { ...record, complete: true });
+}
+
+async function copyUnlessThere(
+  access: RootAccess,
+  { path, sha256 }: SourceFile,
+  target: string,
+  mode: number,
+) {
+  const { stdout } = await access.run("sha256sum", [target], { timeoutMs: 120_000 });
+  if (!stdout.startsWith(`${sha256} `)) await access.copyIn({ path, sha256 }, target, mode);
+}
 
 /** Writes settings and unit; the unit of the other role goes, if the machine had that one before. */
 export async function configureK3s(access: RootAccess, configuration: K3sConfiguration): Promise<void> {
@@ -22,17 +61,6 @@ async function removeHalfMadeEtcd(access: RootAccess): Promise<void> {
   const folder = `${DATA_FOLDER}/server/db`;
   if (await access.exists(`${folder}/state.db`)) await access.remove(`${folder}/etcd`);
 }
-
-/** Stops a unit, has it start no more, and removes it. */
-export async function removeUnit(access: RootAccess, unit: string): Promise<void> {
-  const path = `${UNIT_FOLDER}/${unit}`;
-  if (!(await access.exists(path))) return;
-  await runChecked(access, "systemctl", ["disable", "--now", unit], { timeoutMs: STOP_WITHIN_MS });
-  await access.remove(path);
-}
-
-/** systemd kills what does not stop after 90 s. */
-export const STOP_WITHIN_MS = 120_000;
 
 /** `config.yaml`: flags of K3s by their names. JSON's scalars and lists are YAML as well, so nothing needs quoting by hand. */
 export function settingsText(configuration: K3sConfiguration): string {
@@ -91,4 +119,20 @@ RestartSec=5s
 [Install]
 WantedBy=multi-user.target
 `;
+}
+
+export async function startK3s(access: RootAccess): Promise<void> {
+  const unit = await configuredUnit(access);
+  // Has systemd read the unit again as well: it may have been written anew.
+  await runChecked(access, "systemctl", ["enable", unit]);
+  // Forgets earlier failures, which would be taken for those of this start.
+  await access.run("systemctl", ["reset-failed", unit]);
+  // A server would be waited for until it is ready.
+  await runChecked(access, "systemctl", ["start", "--no-block", unit]);
+}
+
+export async function stopK3s(access: RootAccess): Promise<void> {
+  await runChecked(access, "systemctl", ["stop", await configuredUnit(access)], {
+    timeoutMs: STOP_WITHIN_MS,
+  });
 }

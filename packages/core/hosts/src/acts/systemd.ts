@@ -1,0 +1,16 @@
+import type { RootAccess } from "../root-access.ts";
+import { runChecked } from "./run-checked.ts";
+
+export const UNIT_FOLDER = "/etc/systemd/system";
+export const UNIT_MARK = "# Written by Pi-Controller, which also removes it.";
+
+/** systemd kills what does not stop after 90 s. */
+export const STOP_WITHIN_MS = 120_000;
+
+/** Stops a unit, has it start no more, and removes it. */
+export async function removeUnit(access: RootAccess, unit: string): Promise<void> {
+  const path = `${UNIT_FOLDER}/${unit}`;
+  if (!(await access.exists(path))) return;
+  await runChecked(access, "systemctl", ["disable", "--now", unit], { timeoutMs: STOP_WITHIN_MS });
+  await access.remove(path);
+}

@@ -10,8 +10,7 @@ import {
   type InstallationPage,
   provisionNode,
 } from "./contract/index.ts";
-import { Logins } from "./logins.ts";
-import { withRootBySsh } from "./machine-access.ts";
+import { Logins, withRootBySsh } from "./logins.ts";
 import { MachineFinder } from "./machine-finder.ts";
 import type { ClustersPort, MachinesPort, MeshPort } from "./ports.ts";
 import { Provisioning } from "./provisioning.ts";

@@ -16,7 +16,7 @@ export const leaseFiles: readonly { readonly path: string; readonly parse: (text
 ];
 
 /** One a line: expiry, MAC address, address, name or `*`, client id (dnsmasq(8), `--dhcp-leasefile`). */
-export function dnsmasqLeases(text: string): Lease[] {
+function dnsmasqLeases(text: string): Lease[] {
   return text.split("\n").flatMap((line) => {
     const [, macAddress, address, name] = line.split(" ");
     return leaseOf(address, macAddress, name === "*" ? undefined : name);
@@ -24,7 +24,7 @@ export function dnsmasqLeases(text: string): Lease[] {
 }
 
 /** Declarations, of which the last one of an address counts (dhcpd.leases(5)). */
-export function iscLeases(text: string): Lease[] {
+function iscLeases(text: string): Lease[] {
   const byAddress = new Map<string, Lease | undefined>();
   for (const [, address = "", body = ""] of text.matchAll(/^lease (\S+) \{\n(.*?)^\}/gms)) {
     const isActive = /^\s*binding state active;/m.test(body);
@@ -36,7 +36,7 @@ export function iscLeases(text: string): Lease[] {
 }
 
 /** CSV with a header, to which changes are appended: the last line of an address counts. State 0 is a lease in use. */
-export function keaLeases(text: string): Lease[] {
+function keaLeases(text: string): Lease[] {
   const [header = "", ...lines] = text.split("\n");
   const columns = header.trim().split(",");
   const byAddress = new Map<string, Lease | undefined>();

@@ -1,4 +1,5 @@
-import type { SshLogin, SshTarget } from "@pi-controller/hosts/ssh";
+import type { RootAccess } from "@pi-controller/hosts";
+import { SshConnection, type SshLogin, type SshTarget, sshAccess } from "@pi-controller/hosts/ssh";
 import type { Clock, Timer } from "@pi-controller/runtime";
 import type { Asker } from "./ports.ts";
 
@@ -43,3 +44,18 @@ export class Logins {
     this.#logins.delete(id);
   }
 }
+
+/** Port: becomes root on a machine for as long as `act` takes. */
+export type WithRoot = <Result>(
+  login: Login,
+  act: (access: RootAccess) => Promise<Result>,
+) => Promise<Result>;
+
+export const withRootBySsh: WithRoot = async ({ target, hostKey, login, sudoPassword }, act) => {
+  const connection = await SshConnection.open(target, login, hostKey);
+  try {
+    return await act(await sshAccess(connection, sudoPassword));
+  } finally {
+    connection.close();
+  }
+};

@@ -4,8 +4,7 @@ import { type Clock, sleep } from "@pi-controller/runtime";
 import { MeshError, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type InstallStep, installPeer, removePeer } from "./install-peer.ts";
-import type { Logins } from "./logins.ts";
-import type { WithRoot } from "./machine-access.ts";
+import type { Logins, WithRoot } from "./logins.ts";
 import type { MachinesPort, MeshPort } from "./ports.ts";
 
 export interface StepParts {

@@ -3,8 +3,6 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-export { installCommand } from "./install-command.ts";
-
 const oneLine = (what: string) =>
   z
     .string()
@@ -146,3 +144,10 @@ export const findMachines = procedure({
   at: ({ node }) => node,
   http: { method: "POST", path: "/api/v1/machines/find" },
 });
+
+/** What a person types on a new machine: nobody but the node with this key can answer, and the token is in no address. */
+export function installCommand({ url, publicKey }: InstallationPage, token: string): string {
+  const check = `--insecure --pinnedpubkey '${publicKey}'`;
+  const body = `--json '{"token":"${token}"}'`;
+  return `curl -fsS ${check} ${body} ${url}/api/v1/installation/script | sudo sh`;
+}

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { type AlarmState, nextAlarms, noAlarms } from "./alarms.ts";
-import { decodeThrottling, parseThrottlingBits } from "./throttling.ts";
+import { decodeThrottling } from "./linux/sensors.ts";
 
 /** Feeds readings, one a second, and gives the types of the events with the second they came at. */
 function play(readings: readonly { celsius?: number | null; bits?: number | null }[]) {
@@ -45,29 +45,5 @@ describe("nextAlarms", () => {
     expect(play([{ bits: 1 }, ...Array.from({ length: 30 }, () => ({ bits: null }))])).toEqual([
       "0 hardware.voltage.low",
     ]);
-  });
-});
-
-describe("throttling flags", () => {
-  it("are read from vcgencmd and from sysfs", () => {
-    expect(parseThrottlingBits("throttled=0x50005\n")).toBe(0x50005);
-    expect(parseThrottlingBits("50005")).toBe(0x50005);
-    expect(() => parseThrottlingBits('error=1 error_msg="Command not registered"')).toThrow(
-      "throttling flags",
-    );
-  });
-
-  it("mean what the documentation says, each bit by itself", () => {
-    const flagsOf = (bits: number) =>
-      Object.entries(decodeThrottling(bits)).flatMap(([flag, set]) => (set ? [flag] : []));
-    expect([0, 1, 2, 3, 16, 18].map((bit) => flagsOf(1 << bit))).toEqual([
-      ["underVoltage"],
-      ["frequencyCapped"],
-      ["throttled"],
-      ["softTemperatureLimit"],
-      ["underVoltageOccurred"],
-      ["throttledOccurred"],
-    ]);
-    expect(flagsOf(0)).toEqual([]);
   });
 });

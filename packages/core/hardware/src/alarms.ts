@@ -16,11 +16,11 @@ export interface AlarmState {
 export const noAlarms: AlarmState = { hot: false, lowVoltage: false, voltageGoodSinceMs: null };
 
 /** The firmware starts to slow the board down here (Raspberry Pi documentation, "Frequency management"). */
-export const HIGH_CELSIUS = 80;
+const HIGH_CELSIUS = 80;
 /** Well below, so that a board that hovers at the limit gives one event and not one a second. */
-export const NORMAL_CELSIUS = 75;
+const NORMAL_CELSIUS = 75;
 /** A weak supply sags with every peak of load: it is good again when it was for this long. */
-export const VOLTAGE_SETTLES_MS = 10_000;
+const VOLTAGE_SETTLES_MS = 10_000;
 
 /**
  * What a new sample changes.

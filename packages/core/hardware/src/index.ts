@@ -1,4 +1,5 @@
 export { type HardwareEventType, nextAlarms, noAlarms } from "./alarms.ts";
+export { WearWatch } from "./disk-wear.ts";
 export { type Edge, idleInput, type LineConfig, type LineLevel } from "./gpio/gpio-driver.ts";
 export { type DescriptorStore, systemdStore } from "./gpio/gpiod/systemd-store.ts";
 export type { PinSimulation } from "./gpio/simulated/simulated-hardware.ts";
@@ -14,4 +15,3 @@ export type { PinHardware, PinHardwareOptions } from "./pin-hardware.ts";
 export type { GrantedSignal, PwmDriver, PwmOutput, PwmSetting } from "./pwm/pwm-driver.ts";
 export { faultFile } from "./simulated/fault-file.ts";
 export { type SimulatedControl, simulatedMachine } from "./simulated/simulated-machine.ts";
-export { WearWatch } from "./wear-watch.ts";

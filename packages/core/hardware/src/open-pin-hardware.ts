@@ -7,14 +7,12 @@ import {
   systemRandom,
 } from "@pi-controller/runtime";
 import { type Board, MeshError } from "@pi-controller/schema";
-import { absentHardware } from "./gpio/absent-hardware.ts";
 import { chooseDriver, type DriverChoice } from "./gpio/choose-driver.ts";
 import { type DescriptorStore, dropAll } from "./gpio/gpiod/systemd-store.ts";
-import type { PinAdapters } from "./gpio/pin-adapters.ts";
 import type { PinSimulation } from "./gpio/simulated/simulated-hardware.ts";
 import type { Header } from "./header/header.ts";
 import { headerOf, headerOfChip } from "./header/header-of.ts";
-import type { PinHardware, PinHardwareOptions } from "./pin-hardware.ts";
+import type { PinAdapters, PinHardware, PinHardwareOptions } from "./pin-hardware.ts";
 
 export interface PinHardwareComponents {
   readonly clock: Clock;
@@ -138,11 +136,11 @@ class BoardPinHardware implements PinHardware {
       case "gpiod":
         return this.#openGpiod(choice.chip);
       case "pigpio": {
-        const { pigpioHardware } = await import("./gpio/pigpio-hardware.ts");
+        const { pigpioHardware } = await import("./pigpio/pigpio-hardware.ts");
         return pigpioHardware(this.#pigpioComponents(), this.#pigpioOptions());
       }
       case "pigpio-or-gpiod": {
-        const { pigpioHardwareIfThere } = await import("./gpio/pigpio-hardware.ts");
+        const { pigpioHardwareIfThere } = await import("./pigpio/pigpio-hardware.ts");
         const pigpio = await pigpioHardwareIfThere(
           this.#pigpioComponents(),
           this.#pigpioOptions(),
@@ -185,4 +183,30 @@ function headerFor(board: Board, { chip }: PinHardwareOptions, choice: DriverCho
   if (choice.kind === "simulated") return headerOf({ family: SIMULATED_FAMILY, gpioChips: [] });
   const named = board.gpioChips.find(({ name, label }) => chip !== "" && (name === chip || label === chip));
   return named === undefined ? header : headerOfChip(named.lines);
+}
+
+/** Drivers of hardware that is not there: each call fails with the problem. Releasing, ending and stopping succeed. */
+function absentHardware(problem: string): PinAdapters {
+  const refuse = async (): Promise<never> => {
+    throw new MeshError("FAILED_PRECONDITION", problem);
+  };
+  const nothing = async () => {};
+  const service = { start: nothing, stop: nothing };
+  return {
+    kind: "none",
+    gpio: {
+      ...service,
+      name: "no-gpio",
+      features: { pulls: false, openDrain: false, openSource: false, debounce: false, edges: false },
+      configure: refuse,
+      release: nothing,
+      read: refuse,
+      write: refuse,
+      observe: () => () => {},
+    },
+    pwm: { ...service, name: "no-pwm", outputs: () => [], set: refuse, end: nothing },
+    i2c: { buses: () => [], scan: refuse, transact: refuse, stop: nothing },
+    spi: { devices: () => [], transact: refuse, stop: nothing },
+    services: [],
+  };
 }

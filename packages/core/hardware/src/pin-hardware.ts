@@ -1,3 +1,4 @@
+import type { Service } from "@pi-controller/runtime";
 import type { GpioDriver } from "./gpio/gpio-driver.ts";
 import type { Header } from "./header/header.ts";
 import type { I2cDriver } from "./i2c/i2c-driver.ts";
@@ -34,3 +35,9 @@ export interface PinHardwareOptions {
   /** For a simulated board: the file that tells what happens at its pins; empty for none. */
   readonly simulationFile: string;
 }
+
+export type PinAdapters = Pick<PinHardware, "kind" | "gpio" | "pwm" | "i2c" | "spi"> & {
+  readonly services: readonly Service[];
+  /** Why they can do nothing at the moment, though they have started; null when they can. Left out: always null. */
+  readonly problem?: () => string | null;
+};

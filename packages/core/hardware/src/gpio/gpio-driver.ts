@@ -1,5 +1,5 @@
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
-import type { Edges, Level, Pull } from "@pi-controller/schema";
+import { type Edges, type Level, MeshError, type Pull } from "@pi-controller/schema";
 
 /**
  * What pulls an input. `power-up`: what does before anybody has set the pin up, so that whatever hangs on it is as it is
@@ -93,4 +93,50 @@ export interface GpioDriver extends Service {
   write(levels: readonly LineLevel[]): Promise<void>;
   /** Edges of all inputs that report them, in the kernel's order for one line. Listeners must not throw. */
   observe(listener: (edges: readonly Edge[]) => void): Unsubscribe;
+}
+
+export function opposite(level: Level): Level {
+  return level === "low" ? "high" : "low";
+}
+
+/** Whether a change to this level is one of the edges that were asked for. */
+export function isAskedFor(edges: Edges, level: Level): boolean {
+  return edges === "both" || edges === (level === "high" ? "rising" : "falling");
+}
+
+/** From what a wire has to what it means, and back. */
+export function swappedWhen(activeLow: boolean, level: Level): Level {
+  return activeLow ? opposite(level) : level;
+}
+
+/** What the adapters of `GpioDriver` say in the same words. */
+
+export function noSuchLine(line: number, lines: number): MeshError {
+  return new MeshError(
+    "OUT_OF_RANGE",
+    `GPIO${line} does not exist: the GPIO chip of this machine has GPIO0 to GPIO${lines - 1}`,
+  );
+}
+
+export function takenElsewhere(line: number, consumer: string): MeshError {
+  return new MeshError(
+    "FAILED_PRECONDITION",
+    `GPIO${line} is in use by ${consumer === "" ? "another program" : consumer}`,
+  );
+}
+
+export function notTaken(line: number): MeshError {
+  return new MeshError("FAILED_PRECONDITION", `GPIO${line} is not set up by this process`);
+}
+
+export function noOutput(line: number): MeshError {
+  return new MeshError("FAILED_PRECONDITION", `GPIO${line} is set up as an input and cannot be written`);
+}
+
+export function notStarted(): MeshError {
+  return new MeshError("FAILED_PRECONDITION", "The GPIO driver is not started");
+}
+
+export function unsupported(what: string): MeshError {
+  return new MeshError("UNIMPLEMENTED", `This GPIO driver does not support ${what}`);
 }

@@ -1,10 +1,7 @@
 import { type I2cOperation, MeshError } from "@pi-controller/schema";
-import { KeptOpen } from "../kept-open.ts";
-import { errorCode, loadNativePart } from "../native-part.ts";
-import { FIRST_ADDRESS, LAST_ADDRESS } from "./i2c-address.ts";
-import type { NativeI2c, NativeI2cBus } from "./i2c-bus.ts";
-import type { I2cDriver } from "./i2c-driver.ts";
-import { i2cError, isNoAnswer, isNoBus, noSuchBus } from "./i2c-errors.ts";
+import { KeptOpen } from "../device-queue.ts";
+import { deviceError, errorCode, loadNativePart } from "../native-part.ts";
+import { addressText, FIRST_ADDRESS, type I2cDriver, LAST_ADDRESS, noSuchBus } from "./i2c-driver.ts";
 
 export interface LinuxI2cOptions {
   /** Numbers of the buses of the header. */
@@ -153,4 +150,85 @@ function complete(done: number, wanted: number): void {
   if (done !== wanted) {
     throw new MeshError("UNAVAILABLE", `The device took part in ${done} of ${wanted} bytes only`);
   }
+}
+
+/** What is used here of a bus of the npm package i2c-bus 5. Buffers must be as long as what is read or written. */
+export interface NativeI2cBus {
+  i2cFuncs(): Promise<{ readonly smbusQuick: boolean; readonly smbusReceiveByte: boolean }>;
+  receiveByte(address: number): Promise<number>;
+  writeQuick(address: number, bit: 0 | 1): Promise<void>;
+  readByte(address: number, register: number): Promise<number>;
+  writeByte(address: number, register: number, byte: number): Promise<void>;
+  readI2cBlock(
+    address: number,
+    register: number,
+    length: number,
+    buffer: Buffer,
+  ): Promise<{ readonly bytesRead: number }>;
+  writeI2cBlock(address: number, register: number, length: number, buffer: Buffer): Promise<unknown>;
+  i2cRead(address: number, length: number, buffer: Buffer): Promise<{ readonly bytesRead: number }>;
+  i2cWrite(address: number, length: number, buffer: Buffer): Promise<{ readonly bytesWritten: number }>;
+  close(): Promise<void>;
+}
+
+export interface NativeI2c {
+  /** Touches no file: whether the bus is there shows with its first use. */
+  openPromisified(bus: number): Promise<NativeI2cBus>;
+}
+
+/** What a transfer fails with when nobody acknowledges: which one depends on the controller. */
+const NO_ANSWER = new Set(["ENXIO", "EREMOTEIO", "ENODEV"]);
+
+/** Whether an error means only that nobody is at an address. */
+function isNoAnswer(error: unknown): boolean {
+  return NO_ANSWER.has(errorCode(error)) && !isNoBus(error);
+}
+
+/** Whether an error means that the whole bus cannot be used. */
+function isNoBus(error: unknown): boolean {
+  return error instanceof Error && "syscall" in error && error.syscall === "open";
+}
+
+/**
+ * @param at where it happened; left out for what concerns the whole bus
+ * @returns what an error of the kernel means to who used the bus
+ *   (Linux, Documentation/i2c/fault-codes.rst)
+ */
+function i2cError(
+  error: unknown,
+  bus: number,
+  at?: { readonly address: number; readonly operation: number },
+): MeshError {
+  const address = at === undefined ? "" : addressText(at.address);
+  const where = at === undefined ? `on I2C bus ${bus}` : `on I2C bus ${bus} at operation ${at.operation}`;
+  return deviceError(error, (code) => {
+    if (isNoAnswer(error)) return ["UNAVAILABLE", `No answer from ${address} ${where}`];
+    switch (code) {
+      case "ENOENT":
+      case "ENODEV":
+      case "ENXIO":
+        return [
+          "NOT_FOUND",
+          `I2C bus ${bus} not found: /dev/i2c-${bus} is missing. To turn on bus 1, set dtparam=i2c_arm=on in config.txt (see firmware-notes)`,
+        ];
+      case "EACCES":
+      case "EPERM":
+        return [
+          "PERMISSION_DENIED",
+          `No permission to use /dev/i2c-${bus}: add the user to the group i2c (sudo usermod -aG i2c USER)`,
+        ];
+      case "EBUSY":
+        return ["FAILED_PRECONDITION", `A kernel driver uses ${address} on I2C bus ${bus}: unload it first`];
+      case "EOPNOTSUPP":
+      case "ENOTSUP":
+        return [
+          "UNIMPLEMENTED",
+          `The controller does not support this ${where}: some only support SMBus register transfers`,
+        ];
+      case "ETIMEDOUT":
+        return ["UNAVAILABLE", `Timeout ${where}: a device may be blocking the bus`];
+      default:
+        return ["UNAVAILABLE", `A transfer failed ${where}: ${code || "unknown"}`];
+    }
+  });
 }

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { describeI2cDriverContract } from "../testing/i2c-contract.ts";
-import { simulatedI2c } from "./simulated-i2c.ts";
-import { registerMemory, simulatedThermometer } from "./simulated-i2c-devices.ts";
+import { registerMemory, simulatedI2c, simulatedThermometer } from "./simulated-i2c.ts";
 
 const twoDevices = () =>
   simulatedI2c({

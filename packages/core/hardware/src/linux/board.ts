@@ -1,13 +1,11 @@
 import { arch, availableParallelism, hostname, release } from "node:os";
 import type { Board } from "@pi-controller/schema";
+import { headerUarts } from "./device-tree.ts";
+import { findStorage } from "./disks.ts";
 import type { FileTree } from "./file-tree.ts";
 import { findGpioChips } from "./gpio-chips.ts";
-import type { Inventory } from "./inventory.ts";
-import { machineName } from "./machine-name.ts";
 import { parseAssignment, parseCpuInfo, parseMemory } from "./parse.ts";
 import { decodeRevision, familyFromModel } from "./revision.ts";
-import { findStorage } from "./storage.ts";
-import { headerUarts } from "./uarts.ts";
 
 /**
  * Reads what the machine is from its files.
@@ -82,4 +80,38 @@ async function pwmChips(files: FileTree): Promise<Board["pwmChips"]> {
 async function operatingSystem(files: FileTree): Promise<string> {
   const osRelease = (await files.text("etc/os-release")) ?? (await files.text("usr/lib/os-release")) ?? "";
   return parseAssignment(osRelease, "PRETTY_NAME") ?? "Linux";
+}
+
+/** What Docker, Podman, and systemd in any other container say that it is one. */
+const CONTAINER_MARKS = [".dockerenv", "run/.containerenv", "run/systemd/container"];
+
+/**
+ * The name of a machine without a device tree, from what the firmware of PCs and virtual machines says (SMBIOS, in
+ * sysfs), else that it is a container. Read here although systeminformation knows it too: that costs 4 to 11 MB of
+ * memory, and runs commands synchronously, so that this process does nothing else for 25 ms in the middle of its start.
+ *
+ * @returns undefined when no file says it
+ */
+async function machineName(files: FileTree): Promise<string | undefined> {
+  const parts = [
+    await files.text("sys/class/dmi/id/sys_vendor"),
+    await files.text("sys/class/dmi/id/product_name"),
+  ];
+  const name = parts.flatMap((part) => part?.trim() || []).join(" ");
+  if (name !== "") return name;
+  for (const mark of CONTAINER_MARKS) if ((await files.text(mark)) !== undefined) return "Container";
+  return undefined;
+}
+
+/** Names a machine that none of its files names. */
+export type Inventory = () => Promise<string>;
+
+/**
+ * Asks systeminformation, which knows the many ways in which PCs, hypervisors and containers tell what
+ * they are. Loaded only when called: it costs 4 to 11 MB of memory, and hardly any machine needs it.
+ */
+export async function askSystemInformation(): Promise<string> {
+  const { default: systemInformation } = await import("systeminformation");
+  const { manufacturer, model } = await systemInformation.system();
+  return [manufacturer, model].filter((part) => part !== "" && part !== "-").join(" ");
 }

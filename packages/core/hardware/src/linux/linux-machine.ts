@@ -3,11 +3,9 @@ import { join } from "node:path";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import type { Board, MetricsSample, Throttling } from "@pi-controller/schema";
 import type { DiskCounters, Machine } from "../machine.ts";
-import { detectBoard } from "./board.ts";
-import { readDiskCounters } from "./disk-counters.ts";
+import { askSystemInformation, detectBoard } from "./board.ts";
+import { readDiskCounters } from "./disks.ts";
 import { FileTree } from "./file-tree.ts";
-import { type FirmwareSensors, findFirmwareSensors } from "./firmware.ts";
-import { askSystemInformation } from "./inventory.ts";
 import {
   type CpuTimes,
   cpuUsage,
@@ -17,7 +15,7 @@ import {
   parseNetworkCounters,
   parseUptime,
 } from "./parse.ts";
-import { findTemperatureFile } from "./temperature.ts";
+import { type FirmwareSensors, findFirmwareSensors, findTemperatureFile } from "./sensors.ts";
 
 export interface LinuxMachineComponents {
   readonly clock: Pick<Clock, "now" | "monotonic">;

@@ -1,7 +1,7 @@
 import type { NetworkInterfaceInfo } from "node:os";
 import { describe, expect, it } from "vitest";
 import { machineNames, type NameSources } from "./machine-names.ts";
-import { searchDomainsIn } from "./read-machine-names.ts";
+import { searchDomainsIn } from "./machine-names-watch.ts";
 
 function at(address: string, internal = false): NetworkInterfaceInfo {
   const common = { address, internal, netmask: "", mac: "", cidr: null };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ChangesOfReports } from "./changes-of-reports.ts";
-import { ticksBetween, timeOfTick } from "./tick-time.ts";
+import { ticksBetween, timeOfTick } from "./wire.ts";
 
 const timeOf = (tick: number) => BigInt(tick) * 1_000n;
 const watched = { edges: "both", activeLow: false, sinceNs: 0n, high: false, lost: 0 } as const;

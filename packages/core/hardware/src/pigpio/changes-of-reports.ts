@@ -1,6 +1,5 @@
 import type { Edges } from "@pi-controller/schema";
-import type { Edge } from "../gpio/gpio-driver.ts";
-import { isAskedFor, swappedWhen } from "../gpio/levels.ts";
+import { type Edge, isAskedFor, swappedWhen } from "../gpio/gpio-driver.ts";
 import type { Report } from "./wire.ts";
 
 export interface WatchedLine {

@@ -10,8 +10,7 @@ import {
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { DaemonSocket } from "./daemon-socket.ts";
-import { type TickAnchor, timeOfTick } from "./tick-time.ts";
-import { type Command, command, type Report } from "./wire.ts";
+import { type Command, command, type Report, type TickAnchor, timeOfTick } from "./wire.ts";
 
 export interface PigpioConnectionComponents {
   readonly clock: Clock;

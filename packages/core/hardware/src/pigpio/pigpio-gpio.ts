@@ -8,10 +8,14 @@ import {
   type LineConfig,
   type LineLevel,
   type LinePull,
+  noOutput,
+  noSuchLine,
+  notStarted,
+  notTaken,
+  swappedWhen,
+  unsupported,
 } from "../gpio/gpio-driver.ts";
-import { noOutput, noSuchLine, notStarted, notTaken, unsupported } from "../gpio/gpio-errors.ts";
-import type { PowerUpPulls } from "../gpio/header-buses.ts";
-import { swappedWhen } from "../gpio/levels.ts";
+import type { PowerUpPulls } from "../header/header.ts";
 import { ChangesOfReports } from "./changes-of-reports.ts";
 import type { PigpioConnection, Request } from "./pigpio-connection.ts";
 import { command, type Report } from "./wire.ts";

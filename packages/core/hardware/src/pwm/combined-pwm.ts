@@ -1,7 +1,7 @@
 import { startAll, stopAll } from "@pi-controller/runtime";
 import { deviceQueue } from "../device-queue.ts";
 import type { GrantedSignal, PwmDriver, PwmOutput, PwmSetting } from "./pwm-driver.ts";
-import { otherMethod } from "./pwm-errors.ts";
+import { otherMethod } from "./pwm-rules.ts";
 
 export interface CombinedPwmComponents {
   readonly hardware: PwmDriver;

@@ -1,7 +1,7 @@
 import { MeshError } from "@pi-controller/schema";
 import type { PwmPin } from "../header/header.ts";
-import { PwmClaims } from "./pwm-claims.ts";
 import type { PwmDriver, PwmOutput, PwmSetting } from "./pwm-driver.ts";
+import { PwmClaims } from "./pwm-rules.ts";
 
 export interface SimulatedPwmOptions {
   /** The pins of the header that have PWM. */

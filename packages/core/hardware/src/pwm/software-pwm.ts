@@ -1,9 +1,8 @@
 import { deviceQueue } from "../device-queue.ts";
 import type { GpioDriver } from "../gpio/gpio-driver.ts";
 import { type LineSwitcher, levelWhen } from "./line-switcher.ts";
-import { PwmClaims } from "./pwm-claims.ts";
 import type { PwmDriver, PwmOutput, PwmSetting } from "./pwm-driver.ts";
-import { allEnded } from "./pwm-errors.ts";
+import { allEnded, PwmClaims } from "./pwm-rules.ts";
 
 export interface SoftwarePwmComponents {
   /** Started and stopped by others; its lines stay with it after the end of a signal, as outputs that are off. */

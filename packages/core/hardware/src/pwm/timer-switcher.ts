@@ -1,8 +1,13 @@
 import { type Clock, type Logger, LogLimiter, type Timer } from "@pi-controller/runtime";
 import type { GpioDriver } from "../gpio/gpio-driver.ts";
-import type { LineSignal, LineSwitcher } from "./line-switcher.ts";
-import { levelWhen } from "./line-switcher.ts";
-import { changed, phaseAt, type Waveform } from "./software-phase.ts";
+import {
+  changed,
+  type LineSignal,
+  type LineSwitcher,
+  levelWhen,
+  phaseAt,
+  type Waveform,
+} from "./line-switcher.ts";
 
 export interface TimerSwitcherComponents {
   readonly clock: Clock;

@@ -3,8 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { parseBoardFaults } from "./board-faults.ts";
-import { faultFile } from "./fault-file.ts";
+import { faultFile, parseBoardFaults } from "./fault-file.ts";
 import { simulatedMachine } from "./simulated-machine.ts";
 
 let directory: string;

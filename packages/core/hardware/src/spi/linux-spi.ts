@@ -1,10 +1,7 @@
 import { MeshError } from "@pi-controller/schema";
-import { KeptOpen } from "../kept-open.ts";
-import { loadNativePart } from "../native-part.ts";
-import type { NativeSpi, NativeSpiDevice } from "./spi-device.ts";
-import type { SpiDriver, SpiSettings } from "./spi-driver.ts";
-import { noSuchDevice, spiError } from "./spi-errors.ts";
-import { checkWholeWords } from "./spi-settings.ts";
+import { KeptOpen } from "../device-queue.ts";
+import { deviceError, loadNativePart } from "../native-part.ts";
+import { checkWholeWords, noSuchDevice, type SpiDriver, type SpiSettings } from "./spi-driver.ts";
 
 export interface LinuxSpiOptions {
   /** Bus and chip select of the devices of the header, as `0.0`. */
@@ -87,5 +84,63 @@ function completed(call: (done: (error: Error | null | undefined) => void) => vo
       if (error === null || error === undefined) resolve();
       else reject(error);
     });
+  });
+}
+
+/** What is used here of the npm package spi-device 3. */
+export interface NativeSpiDevice {
+  transfer(message: readonly NativeSpiTransfer[], done: (error: Error | null | undefined) => void): void;
+  setOptions(options: NativeSpiOptions, done: (error: Error | null | undefined) => void): void;
+  close(done: (error: Error | null | undefined) => void): void;
+}
+
+export interface NativeSpiTransfer {
+  readonly sendBuffer: Buffer;
+  readonly receiveBuffer: Buffer;
+  readonly byteLength: number;
+}
+
+export interface NativeSpiOptions {
+  readonly mode: 0 | 1 | 2 | 3;
+  readonly bitsPerWord: number;
+  readonly maxSpeedHz: number;
+}
+
+export interface NativeSpi {
+  open(bus: number, chipSelect: number, done: (error: Error | null | undefined) => void): NativeSpiDevice;
+}
+
+/** @returns what an error of the kernel means to who used the device (Linux, drivers/spi/spidev.c) */
+function spiError(error: unknown, device: string, settings: SpiSettings): MeshError {
+  return deviceError(error, (code) => {
+    switch (code) {
+      case "ENOENT":
+      case "ENODEV":
+      case "ENXIO":
+        return [
+          "NOT_FOUND",
+          `SPI device ${device} not found: /dev/spidev${device} is missing. To turn on SPI, set dtparam=spi=on in config.txt (see firmware-notes)`,
+        ];
+      case "EACCES":
+      case "EPERM":
+        return [
+          "PERMISSION_DENIED",
+          `No permission to use /dev/spidev${device}: add the user to the group spi (sudo usermod -aG spi USER)`,
+        ];
+      case "EMSGSIZE":
+        return [
+          "OUT_OF_RANGE",
+          "All transfers of one transaction together are longer than the kernel takes: 4096 bytes unless spidev.bufsiz on its command line says more",
+        ];
+      case "EINVAL":
+        return [
+          "OUT_OF_RANGE",
+          `The controller of SPI device ${device} does not support mode ${settings.mode} with words of ${settings.bitsPerWord} bits at ${settings.speedHz} Hz`,
+        ];
+      case "EBUSY":
+        return ["FAILED_PRECONDITION", `Another process is using SPI device ${device}`];
+      default:
+        return ["UNAVAILABLE", `A transfer with SPI device ${device} failed: ${code || "unknown"}`];
+    }
   });
 }

@@ -1,9 +1,7 @@
 import type { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { deviceQueue } from "../device-queue.ts";
-import type { SpiDriver, SpiSettings } from "./spi-driver.ts";
-import { noSuchDevice } from "./spi-errors.ts";
-import { checkWholeWords } from "./spi-settings.ts";
+import { checkWholeWords, noSuchDevice, type SpiDriver, type SpiSettings } from "./spi-driver.ts";
 
 export interface SimulatedSpiDevice {
   /** One transfer: gives as many bytes as it takes. `selected`: the chip was selected just now. */

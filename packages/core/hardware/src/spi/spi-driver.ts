@@ -24,3 +24,20 @@ export interface SpiDriver {
   ): Promise<readonly (readonly number[])[]>;
   stop(): Promise<void>;
 }
+
+export function noSuchDevice(device: string): MeshError {
+  return new MeshError("NOT_FOUND", `There is no SPI device ${device}`);
+}
+
+import { MeshError } from "@pi-controller/schema";
+
+/** @throws MeshError OUT_OF_RANGE when a transfer ends within a word */
+export function checkWholeWords(settings: SpiSettings, transfers: readonly (readonly number[])[]): void {
+  const bytesPerWord = settings.bitsPerWord / 8;
+  const half = transfers.findIndex((bytes) => bytes.length % bytesPerWord !== 0);
+  if (half === -1) return;
+  throw new MeshError(
+    "OUT_OF_RANGE",
+    `Words of ${settings.bitsPerWord} bits are ${bytesPerWord} bytes each, and transfer ${half + 1} has ${transfers[half]?.length}`,
+  );
+}

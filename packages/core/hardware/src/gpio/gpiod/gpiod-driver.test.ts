@@ -1,8 +1,8 @@
 import { constants } from "node:os";
 import { silentLogger } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
+import { gpiodError } from "./gpio-kernel.ts";
 import { gpiodDriver } from "./gpiod-driver.ts";
-import { gpiodError } from "./gpiod-errors.ts";
 
 // What it does with a chip is tested in test/kernel, under a kernel that has one.
 describe("gpiodDriver without a chip", () => {

@@ -1,21 +1,23 @@
 import { closeSync } from "node:fs";
 import { Emitter, type Logger, type Unsubscribe } from "@pi-controller/runtime";
 import type { Board, Level } from "@pi-controller/schema";
+import type { PowerUpPulls } from "../../header/header.ts";
 import {
   allFeatures,
   type Edge,
   type GpioDriver,
   idleInput,
+  isAskedFor,
   type LineConfig,
   type LineLevel,
+  noOutput,
+  noSuchLine,
+  notStarted,
+  notTaken,
+  takenElsewhere,
 } from "../gpio-driver.ts";
-import { noOutput, noSuchLine, notStarted, notTaken, takenElsewhere } from "../gpio-errors.ts";
-import type { PowerUpPulls } from "../header-buses.ts";
-import { isAskedFor } from "../levels.ts";
 import { EdgeReader } from "./edge-reader.ts";
-import { chipInfo, openChip } from "./find-chip.ts";
-import { type GpioKernel, loadGpioKernel } from "./gpio-kernel.ts";
-import { gpiodError } from "./gpiod-errors.ts";
+import { chipInfo, type GpioKernel, gpiodError, loadGpioKernel, openChip } from "./gpio-kernel.ts";
 import { linesOfName } from "./kept-lines.ts";
 import { LineRequest } from "./line-request.ts";
 import type { LineAccess } from "./switching-loop.ts";

@@ -1,13 +1,12 @@
 import type { Clock, Logger } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
-import type { Header } from "../../header/header.ts";
+import { freeLines, type Header, headerBuses, powerUpPulls } from "../../header/header.ts";
 import { linuxI2c } from "../../i2c/linux-i2c.ts";
+import type { PinAdapters } from "../../pin-hardware.ts";
 import { combinedPwm } from "../../pwm/combined-pwm.ts";
 import { softwarePwm } from "../../pwm/software-pwm.ts";
 import { sysfsPwm } from "../../pwm/sysfs-pwm.ts";
 import { linuxSpi } from "../../spi/linux-spi.ts";
-import { freeLines, headerBuses, powerUpPulls } from "../header-buses.ts";
-import type { PinAdapters } from "../pin-adapters.ts";
 import { gpiodDriver } from "./gpiod-driver.ts";
 import type { DescriptorStore } from "./systemd-store.ts";
 import { threadSwitcher } from "./thread-switcher.ts";

@@ -1,8 +1,7 @@
 import type { Level } from "@pi-controller/schema";
+import type { PowerUpPulls } from "../../header/header.ts";
 import { idleInput, type LineConfig, type LineLevel } from "../gpio-driver.ts";
-import type { PowerUpPulls } from "../header-buses.ts";
-import type { GpioKernel } from "./gpio-kernel.ts";
-import { gpiodError } from "./gpiod-errors.ts";
+import { type GpioKernel, gpiodError } from "./gpio-kernel.ts";
 import { type KeptLine, nameOfLines } from "./kept-lines.ts";
 import { type LineState, linesConfig } from "./lines-config.ts";
 import type { LineAccess } from "./switching-loop.ts";

@@ -1,5 +1,4 @@
-import type { LineSignal } from "../../pwm/line-switcher.ts";
-import { changed, phaseAt, type Waveform } from "../../pwm/software-phase.ts";
+import { changed, type LineSignal, phaseAt, type Waveform } from "../../pwm/line-switcher.ts";
 
 /** Where an output is for whoever drives it past the driver. */
 export interface LineAccess {

@@ -4,7 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 import { deviceQueue } from "../../device-queue.ts";
 import { type LineSignal, type LineSwitcher, levelWhen } from "../../pwm/line-switcher.ts";
 import type { GpioDriver } from "../gpio-driver.ts";
-import { gpiodError } from "./gpiod-errors.ts";
+import { gpiodError } from "./gpio-kernel.ts";
 import type { LineAccess } from "./switching-loop.ts";
 import type { SwitchingFailure, SwitchingOrder } from "./switching-thread.ts";
 

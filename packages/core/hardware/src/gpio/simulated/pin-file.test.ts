@@ -4,8 +4,7 @@ import { join } from "node:path";
 import { silentLogger, VirtualClock } from "@pi-controller/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Edge } from "../gpio-driver.ts";
-import { pinFile } from "./pin-file.ts";
-import { parsePinScene, pinSceneForms } from "./pin-scene.ts";
+import { parsePinScene, pinFile, pinSceneForms } from "./pin-file.ts";
 import { simulatedGpio } from "./simulated-gpio.ts";
 
 let directory: string;

@@ -1,18 +1,15 @@
 import type { Clock, Logger } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
-import type { Header } from "../../header/header.ts";
-import { type SimulatedI2cControl, simulatedI2c } from "../../i2c/simulated-i2c.ts";
-import { simulatedThermometer } from "../../i2c/simulated-i2c-devices.ts";
+import { freeLines, type Header, headerBuses, powerUpPulls } from "../../header/header.ts";
+import { type SimulatedI2cControl, simulatedI2c, simulatedThermometer } from "../../i2c/simulated-i2c.ts";
+import type { PinAdapters } from "../../pin-hardware.ts";
 import { combinedPwm } from "../../pwm/combined-pwm.ts";
 import { type SimulatedPwmControl, simulatedPwm } from "../../pwm/simulated-pwm.ts";
 import { softwarePwm } from "../../pwm/software-pwm.ts";
 import { timerSwitcher } from "../../pwm/timer-switcher.ts";
 import { loopbackDevice, type SimulatedSpiControl, simulatedSpi } from "../../spi/simulated-spi.ts";
-import { freeLines, headerBuses, powerUpPulls } from "../header-buses.ts";
-import type { PinAdapters } from "../pin-adapters.ts";
 import { pinFile } from "./pin-file.ts";
-import { simulatedGpio } from "./simulated-gpio.ts";
-import type { SimulatedPins } from "./simulated-pins.ts";
+import { type SimulatedPins, simulatedGpio } from "./simulated-gpio.ts";
 
 /** What a test or a demonstration does behind the drivers' backs. */
 export interface PinSimulation {

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@pi-controller/runtime";
 import type { Level } from "@pi-controller/schema";
-import { opposite } from "../levels.ts";
+import { opposite } from "../gpio-driver.ts";
 
 interface Square {
   readonly halfPeriodMs: number;

@@ -1,7 +1,7 @@
 import type { Level } from "@pi-controller/schema";
 import { expect } from "vitest";
 import type { Edge, GpioDriver, GpioFeatures, LineConfig } from "../../gpio/gpio-driver.ts";
-import { type PowerUpPulls, powerUpPulls } from "../../gpio/header-buses.ts";
+import { type PowerUpPulls, powerUpPulls } from "../../header/header.ts";
 import { headerOf } from "../../header/header-of.ts";
 
 /** Of a Raspberry Pi. */

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { changed, phaseAt, type Waveform } from "./software-phase.ts";
+import { changed, phaseAt, type Waveform } from "./line-switcher.ts";
 
 describe("the phase of a software signal", () => {
   const waveform: Waveform = { originMs: 1_000, periodMs: 100, onMs: 25 };

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type SysfsPwmState, type SysfsWrite, settingOf, stateOf, writesBetween } from "./sysfs-plan.ts";
+import { type SysfsPwmState, type SysfsWrite, settingOf, stateOf, writesBetween } from "./sysfs-channel.ts";
 
 const state: fc.Arbitrary<SysfsPwmState> = fc
   .record({

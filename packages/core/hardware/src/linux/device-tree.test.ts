@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Files, writeFiles } from "../testing/pi-fixtures.ts";
+import { headerUarts } from "./device-tree.ts";
 import { FileTree } from "./file-tree.ts";
-import { headerUarts } from "./uarts.ts";
 
 const BASE = "sys/firmware/devicetree/base";
 const cells = (...values: number[]) => {

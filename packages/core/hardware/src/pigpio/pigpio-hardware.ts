@@ -1,13 +1,12 @@
 import type { Clock, Logger, Random } from "@pi-controller/runtime";
 import { type Board, MeshError } from "@pi-controller/schema";
-import type { Header } from "../header/header.ts";
+import { freeLines, type Header, headerBuses, powerUpPulls } from "../header/header.ts";
 import { linuxI2c } from "../i2c/linux-i2c.ts";
-import { type PigpioConnection, pigpioConnection } from "../pigpio/pigpio-connection.ts";
-import { pigpioGpio } from "../pigpio/pigpio-gpio.ts";
-import { pigpioPwm } from "../pigpio/pigpio-pwm.ts";
+import type { PinAdapters } from "../pin-hardware.ts";
 import { linuxSpi } from "../spi/linux-spi.ts";
-import { freeLines, headerBuses, powerUpPulls } from "./header-buses.ts";
-import type { PinAdapters } from "./pin-adapters.ts";
+import { type PigpioConnection, pigpioConnection } from "./pigpio-connection.ts";
+import { pigpioGpio } from "./pigpio-gpio.ts";
+import { pigpioPwm } from "./pigpio-pwm.ts";
 
 export interface PigpioHardwareComponents {
   readonly clock: Clock;

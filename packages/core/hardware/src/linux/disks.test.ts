@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { type Files, pi4, writeFiles } from "../testing/pi-fixtures.ts";
-import { readDiskCounters } from "./disk-counters.ts";
+import { readDiskCounters } from "./disks.ts";
 import { FileTree } from "./file-tree.ts";
 
 const folders: string[] = [];

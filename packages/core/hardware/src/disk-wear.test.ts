@@ -1,9 +1,8 @@
 import { silentLogger, VirtualClock } from "@pi-controller/runtime";
 import type { EventData } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { DAY_SECONDS, diskWear } from "./disk-wear.ts";
+import { DAY_SECONDS, diskWear, WearWatch } from "./disk-wear.ts";
 import type { DiskCounters } from "./machine.ts";
-import { WearWatch } from "./wear-watch.ts";
 
 const HOUR_MS = 3_600_000;
 const GIGABYTE = 1e9;

@@ -1,8 +1,31 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { Throttling } from "@pi-controller/schema";
-import { decodeThrottling, parseThrottlingBits } from "../throttling.ts";
 import type { FileTree } from "./file-tree.ts";
+
+/** Names of sensors that measure the processor: thermal zones first, then hwmon drivers. */
+const PROCESSOR_ZONE = /^(cpu|soc|x86_pkg_temp|acpitz)/;
+const PROCESSOR_HWMON = /^(cpu_thermal|coretemp|k10temp|soc_thermal)$/;
+
+/**
+ * Finds the file with the processor's temperature, in thousandths of a degree Celsius. On a Pi it is the
+ * thermal zone `cpu-thermal`.
+ *
+ * @returns its path, or undefined when the machine has none
+ */
+export async function findTemperatureFile(files: FileTree): Promise<string | undefined> {
+  for (const zone of await files.list("sys/class/thermal")) {
+    const type = await files.text(`sys/class/thermal/${zone}/type`);
+    if (zone.startsWith("thermal_zone") && type !== undefined && PROCESSOR_ZONE.test(type)) {
+      return `sys/class/thermal/${zone}/temp`;
+    }
+  }
+  for (const monitor of await files.list("sys/class/hwmon")) {
+    const name = await files.text(`sys/class/hwmon/${monitor}/name`);
+    if (name !== undefined && PROCESSOR_HWMON.test(name)) return `sys/class/hwmon/${monitor}/temp1_input`;
+  }
+  return undefined;
+}
 
 /** The kernel's driver for a Pi's firmware; its devices are named differently on every model. */
 const DRIVER = "sys/bus/platform/drivers/raspberrypi-firmware";
@@ -89,4 +112,41 @@ function atMostEvery<T>(
     if (last === undefined || nowMs - last.askedMs >= intervalMs) last = { askedMs: nowMs, answer: ask() };
     return last.answer;
   };
+}
+
+/**
+ * Bits of `vcgencmd get_throttled`.
+ * Source: Raspberry Pi documentation, "vcgencmd", section get_throttled.
+ */
+const bitOfFlag: Readonly<Record<keyof Throttling, number>> = {
+  underVoltage: 0,
+  frequencyCapped: 1,
+  throttled: 2,
+  softTemperatureLimit: 3,
+  underVoltageOccurred: 16,
+  throttledOccurred: 18,
+};
+
+export function decodeThrottling(bits: number): Throttling {
+  const flag = (name: keyof Throttling) => (bits & (1 << bitOfFlag[name])) !== 0;
+  return {
+    underVoltage: flag("underVoltage"),
+    frequencyCapped: flag("frequencyCapped"),
+    throttled: flag("throttled"),
+    softTemperatureLimit: flag("softTemperatureLimit"),
+    underVoltageOccurred: flag("underVoltageOccurred"),
+    throttledOccurred: flag("throttledOccurred"),
+  };
+}
+
+/**
+ * Reads the bit field from what the firmware prints: `throttled=0x50005` by vcgencmd, `50005` by the
+ * kernel's sysfs file.
+ *
+ * @throws Error when it is neither
+ */
+export function parseThrottlingBits(text: string): number {
+  const match = /^\s*(?:throttled=)?(?:0x)?([0-9a-f]{1,8})\s*$/i.exec(text);
+  if (match?.[1] === undefined) throw new Error(`Expected throttling flags, got ${JSON.stringify(text)}`);
+  return Number.parseInt(match[1], 16);
 }

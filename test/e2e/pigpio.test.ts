@@ -2,7 +2,7 @@ import type { PwmDriver, PwmSetting } from "@pi-controller/hardware";
 import {
   describeGpioDriverContract,
   describePwmDriverContract,
-  pigpioConnection,
+  PigpioConnection,
   pigpioGpio,
   pigpioPwm,
   piPulls,
@@ -38,7 +38,7 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("through pigpiod", () => {
   });
 
   const connection = () =>
-    pigpioConnection(
+    new PigpioConnection(
       {
         clock: systemClock(),
         random: systemRandom(),

@@ -135,29 +135,16 @@ class BoardPinHardware implements PinHardware {
         return this.#openSimulated();
       case "gpiod":
         return this.#openGpiod(choice.chip);
-      case "pigpio": {
-        const { pigpioHardware } = await import("./pigpio/pigpio-hardware.ts");
-        return pigpioHardware(this.#pigpioComponents(), this.#pigpioOptions());
-      }
+      case "pigpio":
       case "pigpio-or-gpiod": {
-        const { pigpioHardwareIfThere } = await import("./pigpio/pigpio-hardware.ts");
-        const pigpio = await pigpioHardwareIfThere(
-          this.#pigpioComponents(),
-          this.#pigpioOptions(),
-          PIGPIO_WITHIN_MS,
-          signal,
-        );
+        const { pigpioHardware, pigpioHardwareIfThere } = await import("./pigpio/pigpio-hardware.ts");
+        const components = { random: systemRandom(), ...this.#components };
+        const options = { board: this.#board, header: this.header, address: this.#options.pigpiodAddress };
+        if (!("chip" in choice)) return pigpioHardware(components, options);
+        const pigpio = await pigpioHardwareIfThere(components, options, PIGPIO_WITHIN_MS, signal);
         return pigpio ?? this.#openGpiod(choice.chip);
       }
     }
-  }
-
-  #pigpioComponents() {
-    return { random: systemRandom(), ...this.#components };
-  }
-
-  #pigpioOptions() {
-    return { board: this.#board, header: this.header, address: this.#options.pigpiodAddress };
   }
 
   async #openSimulated(): Promise<PinAdapters> {

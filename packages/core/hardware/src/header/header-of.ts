@@ -1,5 +1,6 @@
+import type { Board } from "@pi-controller/schema";
 import { bcm2711, bcm2835, type HeaderChip, rp1 } from "./chips.ts";
-import type { Header, HeaderOf, HeaderPlace } from "./header.ts";
+import type { Header, HeaderPlace } from "./header.ts";
 
 /**
  * The 40 places, 1 to 40: numbers are GPIOs by BCM number.
@@ -33,6 +34,8 @@ const OWN_CARRIER =
 
 const UNKNOWN =
   "This board is not in the tables: its header is taken for that of other boards with this GPIO chip";
+
+type KnownBoard = Pick<Board, "family" | "gpioChips">;
 
 interface Family {
   readonly chip: HeaderChip;
@@ -72,20 +75,20 @@ const chips: readonly HeaderChip[] = [bcm2835, bcm2711, rp1];
  * Looks up the header of a board, by its family, or, for a Pi that we do not know yet, by its GPIO chip. A machine
  * that is no Raspberry Pi has an empty one, and so has the first Pi with its 26 pins.
  */
-export const headerOf: HeaderOf = (board) => {
+export function headerOf(board: KnownBoard): Header {
   const found = families[board.family];
   if (found !== undefined) return headerWith(found);
   const chip = chipOf(board);
   return chip === undefined ? emptyHeader : headerWith({ chip, note: UNKNOWN });
-};
+}
 
 /** Label of the GPIO chip behind a board's header, as `pinctrl-rp1`; undefined for a board without one. */
-export function headerChipLabel(board: Parameters<HeaderOf>[0]): string | undefined {
+export function headerChipLabel(board: KnownBoard): string | undefined {
   return chipOf(board)?.label;
 }
 
 /** A machine that is no Pi may carry a chip of such a label too, a simulated one: its header is a Pi's then. */
-function chipOf({ family, gpioChips }: Parameters<HeaderOf>[0]): HeaderChip | undefined {
+function chipOf({ family, gpioChips }: KnownBoard): HeaderChip | undefined {
   if (tooOld.has(family)) return undefined;
   return families[family]?.chip ?? chips.find((chip) => gpioChips.some(({ label }) => label === chip.label));
 }

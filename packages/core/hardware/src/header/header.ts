@@ -71,9 +71,6 @@ export interface Header {
   readonly note?: string;
 }
 
-/** Looks up the header of a board; a machine that is no Raspberry Pi has none, and an empty one. */
-export type HeaderOf = (board: Pick<Board, "family" | "gpioChips">) => Header;
-
 /** Those of a board's buses that are on its header: others serve displays, cameras and what is soldered on. */
 export function headerBuses(
   { i2cBuses, spiDevices }: Pick<Board, "i2cBuses" | "spiDevices">,

@@ -10,74 +10,56 @@ export interface LinuxI2cOptions {
 
 /** I2C through the kernel's `/dev/i2c-N`, by the npm package i2c-bus, which is loaded with the first use. */
 export function linuxI2c(options: LinuxI2cOptions): I2cDriver {
-  return new LinuxI2c(options);
-}
+  const keptOpen = (bus: number) =>
+    new KeptOpen<NativeI2cBus>({ open: () => native().openPromisified(bus), close: (open) => open.close() });
+  const buses = new Map(options.buses.map((bus) => [bus, keptOpen(bus)]));
 
-class LinuxI2c implements I2cDriver {
-  readonly #buses: ReadonlyMap<number, KeptOpen<NativeI2cBus>>;
-
-  constructor({ buses }: LinuxI2cOptions) {
-    this.#buses = new Map(
-      buses.map((number) => [
-        number,
-        new KeptOpen({
-          open: () => native().openPromisified(number),
-          close: (open) => open.close(),
-        }),
-      ]),
-    );
-  }
-
-  buses(): readonly number[] {
-    return [...this.#buses.keys()];
-  }
-
-  async scan(bus: number): Promise<readonly number[]> {
-    return this.#bus(bus).run(async () => {
-      // Of its own, and closed afterwards: it holds a file for each address.
-      const open = await native().openPromisified(bus);
-      try {
-        return await answering(open);
-      } catch (error) {
-        throw i2cError(error, bus);
-      } finally {
-        await open.close();
-      }
-    });
-  }
-
-  async transact(
-    bus: number,
-    address: number,
-    operations: readonly I2cOperation[],
-  ): Promise<readonly (readonly number[] | null)[]> {
-    const kept = this.#bus(bus);
-    return kept.run(async () => {
-      const open = await kept.handle();
-      const results: (readonly number[] | null)[] = [];
-      for (const [index, operation] of operations.entries()) {
-        try {
-          results.push(await apply(open, address, operation));
-        } catch (error) {
-          // i2c-bus 5.2 keeps the file of an address that it was refused (EBUSY): what it would write there next would
-          // go to address 0, which all devices listen to. So it starts over with new files.
-          if (!isNoAnswer(error)) await kept.close();
-          throw i2cError(error, bus, { address, operation: index + 1 });
-        }
-      }
-      return results;
-    });
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all([...this.#buses.values()].map((bus) => bus.stop()));
-  }
-
-  #bus(bus: number): KeptOpen<NativeI2cBus> {
-    const found = this.#buses.get(bus);
+  function busOf(bus: number): KeptOpen<NativeI2cBus> {
+    const found = buses.get(bus);
     if (found === undefined) throw noSuchBus(bus);
     return found;
   }
+
+  return {
+    buses: () => [...buses.keys()],
+
+    async scan(bus) {
+      return busOf(bus).run(async () => {
+        // Of its own, and closed afterwards: it holds a file for each address.
+        const open = await native().openPromisified(bus);
+        try {
+          return await answering(open);
+        } catch (error) {
+          throw i2cError(error, bus);
+        } finally {
+          await open.close();
+        }
+      });
+    },
+
+    async transact(bus, address, operations) {
+      const kept = busOf(bus);
+      return kept.run(async () => {
+        const open = await kept.handle();
+        const results: (readonly number[] | null)[] = [];
+        for (const [index, operation] of operations.entries()) {
+          try {
+            results.push(await apply(open, address, operation));
+          } catch (error) {
+            // i2c-bus 5.2 keeps the file of an address that it was refused (EBUSY): what it would write there next would
+            // go to address 0, which all devices listen to. So it starts over with new files.
+            if (!isNoAnswer(error)) await kept.close();
+            throw i2cError(error, bus, { address, operation: index + 1 });
+          }
+        }
+        return results;
+      });
+    },
+
+    async stop() {
+      await Promise.all([...buses.values()].map((bus) => bus.stop()));
+    },
+  };
 }
 
 function native(): NativeI2c {

@@ -26,81 +26,65 @@ interface Bus {
 export function simulatedI2c(
   options: SimulatedI2cOptions,
 ): I2cDriver & { readonly control: SimulatedI2cControl } {
-  return new SimulatedI2c(options);
-}
-
-class SimulatedI2c implements I2cDriver {
-  readonly control: SimulatedI2cControl;
-  readonly #buses = new Map<number, Bus>();
-
-  constructor({ buses }: SimulatedI2cOptions) {
-    for (const [number, devices] of buses) {
-      this.#buses.set(number, {
-        queue: deviceQueue(),
-        devices: new Map(devices),
-        failing: new Map(),
-      });
-    }
-    this.control = {
-      plug: (bus, address, device) => {
-        const { devices } = this.#bus(bus);
-        if (device === null) devices.delete(address);
-        else devices.set(address, device);
-      },
-      failNext: (bus, address, transfers) => void this.#bus(bus).failing.set(address, transfers),
-    };
+  const buses = new Map<number, Bus>();
+  for (const [number, devices] of options.buses) {
+    buses.set(number, { queue: deviceQueue(), devices: new Map(devices), failing: new Map() });
   }
 
-  buses(): readonly number[] {
-    return [...this.#buses.keys()];
-  }
-
-  async scan(bus: number): Promise<readonly number[]> {
-    const { queue, devices } = this.#bus(bus);
-    return queue.run(async () =>
-      [...devices.keys()].filter((address) => this.#answers(bus, address)).sort((a, b) => a - b),
-    );
-  }
-
-  async transact(
-    bus: number,
-    address: number,
-    operations: readonly I2cOperation[],
-  ): Promise<readonly (readonly number[] | null)[]> {
-    const { queue, devices } = this.#bus(bus);
-    return queue.run(async () => {
-      const results: (readonly number[] | null)[] = [];
-      for (const [index, operation] of operations.entries()) {
-        // As on a wire: others get a turn of the processor between two transfers, though not of the bus.
-        await Promise.resolve();
-        const device = devices.get(address);
-        if (device === undefined || !this.#answers(bus, address)) {
-          throw new MeshError(
-            "UNAVAILABLE",
-            `No answer from ${addressText(address)} on I2C bus ${bus} at operation ${index + 1}`,
-          );
-        }
-        results.push(apply(device, operation));
-      }
-      return results;
-    });
-  }
-
-  async stop(): Promise<void> {}
-
-  #bus(bus: number): Bus {
-    const found = this.#buses.get(bus);
+  function busOf(bus: number): Bus {
+    const found = buses.get(bus);
     if (found === undefined) throw noSuchBus(bus);
     return found;
   }
 
-  #answers(bus: number, address: number): boolean {
-    const { failing } = this.#bus(bus);
+  function answers(bus: number, address: number): boolean {
+    const { failing } = busOf(bus);
     const left = failing.get(address) ?? 0;
     if (left <= 1) failing.delete(address);
     else failing.set(address, left - 1);
     return left === 0;
   }
+
+  return {
+    control: {
+      plug(bus, address, device) {
+        const { devices } = busOf(bus);
+        if (device === null) devices.delete(address);
+        else devices.set(address, device);
+      },
+      failNext: (bus, address, transfers) => void busOf(bus).failing.set(address, transfers),
+    },
+    buses: () => [...buses.keys()],
+
+    async scan(bus) {
+      const { queue, devices } = busOf(bus);
+      return queue.run(async () =>
+        [...devices.keys()].filter((address) => answers(bus, address)).sort((a, b) => a - b),
+      );
+    },
+
+    async transact(bus, address, operations) {
+      const { queue, devices } = busOf(bus);
+      return queue.run(async () => {
+        const results: (readonly number[] | null)[] = [];
+        for (const [index, operation] of operations.entries()) {
+          // As on a wire: others get a turn of the processor between two transfers, though not of the bus.
+          await Promise.resolve();
+          const device = devices.get(address);
+          if (device === undefined || !answers(bus, address)) {
+            throw new MeshError(
+              "UNAVAILABLE",
+              `No answer from ${addressText(address)} on I2C bus ${bus} at operation ${index + 1}`,
+            );
+          }
+          results.push(apply(device, operation));
+        }
+        return results;
+      });
+    },
+
+    async stop() {},
+  };
 }
 
 function apply(device: SimulatedI2cDevice, operation: I2cOperation): readonly number[] | null {

@@ -28,7 +28,7 @@ export async function detectBoard(
     treeModel ??
     parseCpuInfo(cpuInfo, "Model") ??
     (await attempt("machine name", () => machineName(files), undefined)) ??
-    (await attempt("model", inventory ?? none, ""));
+    (await attempt("model", async () => inventory?.() ?? "", ""));
   return {
     model: model === "" ? "Unknown machine" : model,
     // A PC's CPU information may hold a word "revision" too: only a Raspberry Pi's is one of these codes.
@@ -50,10 +50,6 @@ export async function detectBoard(
       (await attempt("host name", () => files.text("proc/sys/kernel/hostname"), undefined)) ?? hostname(),
     simulated: false,
   };
-}
-
-async function none(): Promise<string> {
-  return "";
 }
 
 /** In hexadecimal without leading zeros, or empty. Recent kernels for arm64 have it in the device tree only. */

@@ -14,10 +14,6 @@ import {
   type Report,
 } from "./wire.ts";
 
-export interface DaemonSocketComponents {
-  readonly clock: Clock;
-}
-
 export interface DaemonSocketOptions {
   readonly host: string;
   readonly port: number;
@@ -51,7 +47,7 @@ export class DaemonSocket {
 
   /** @throws MeshError UNAVAILABLE when nobody answers there */
   static async open(
-    components: DaemonSocketComponents,
+    components: { readonly clock: Clock },
     { host, port }: DaemonSocketOptions,
   ): Promise<DaemonSocket> {
     const socket = connect({ host, port, noDelay: true, keepAlive: true });
@@ -73,7 +69,7 @@ export class DaemonSocket {
     return new DaemonSocket(components, socket, where);
   }
 
-  private constructor({ clock }: DaemonSocketComponents, socket: Socket, where: string) {
+  private constructor({ clock }: { readonly clock: Clock }, socket: Socket, where: string) {
     this.#clock = clock;
     this.#socket = socket;
     // On a connection of reports, too, the answer to the command that made it one comes first.

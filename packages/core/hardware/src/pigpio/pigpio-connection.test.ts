@@ -1,7 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { pigpioConnection } from "./pigpio-connection.ts";
+import { PigpioConnection } from "./pigpio-connection.ts";
 import { pigpioGpio } from "./pigpio-gpio.ts";
 import { pigpioPwm } from "./pigpio-pwm.ts";
 import { command } from "./wire.ts";
@@ -71,7 +71,7 @@ describe("the connection to pigpiod", () => {
   const make = () => {
     const random = seededRandom(1);
     const nowNs = () => BigInt(Math.round(clock.monotonic() * 1e6));
-    const connection = pigpioConnection(
+    const connection = new PigpioConnection(
       { clock, random, logger: silentLogger, nowNs },
       { address: `127.0.0.1:${far.port}` },
     );
@@ -110,7 +110,7 @@ describe("the connection to pigpiod", () => {
 
   it.each(["nowhere", "host:port", ":8888", "host:99999"])("takes no address such as %s", (address) => {
     const components = { clock, random: seededRandom(1), logger: silentLogger, nowNs: () => 0n };
-    expect(() => pigpioConnection(components, { address })).toThrow(
+    expect(() => new PigpioConnection(components, { address })).toThrow(
       expect.objectContaining({ code: "INVALID_ARGUMENT" }),
     );
   });

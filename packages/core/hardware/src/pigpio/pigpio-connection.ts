@@ -48,7 +48,10 @@ interface Session {
   anchor: TickAnchor;
 }
 
-/** The way to pigpiod for all adapters that use it. When it is lost it comes back, with all that was set up. */
+/**
+ * The way to pigpiod, shared by `pigpioGpio`, which starts and stops it, and `pigpioPwm`. When it is lost it comes back,
+ * with all that was set up.
+ */
 export class PigpioConnection implements Service {
   readonly name = "pigpiod";
   readonly #components: PigpioConnectionComponents;
@@ -227,12 +230,4 @@ function parseAddress(address: string): { readonly host: string; readonly port: 
     throw new MeshError("INVALID_ARGUMENT", `The address of pigpiod must be host:port, not ${address}`);
   }
   return { host, port: Number(port) };
-}
-
-/** Shared by `pigpioGpio`, which starts and stops it, and `pigpioPwm`. */
-export function pigpioConnection(
-  components: PigpioConnectionComponents,
-  options: PigpioConnectionOptions,
-): PigpioConnection {
-  return new PigpioConnection(components, options);
 }

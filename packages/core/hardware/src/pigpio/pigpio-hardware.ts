@@ -4,7 +4,7 @@ import { freeLines, type Header, headerBuses, powerUpPulls } from "../header/hea
 import { linuxI2c } from "../i2c/linux-i2c.ts";
 import type { PinAdapters } from "../pin-hardware.ts";
 import { linuxSpi } from "../spi/linux-spi.ts";
-import { type PigpioConnection, pigpioConnection } from "./pigpio-connection.ts";
+import { PigpioConnection } from "./pigpio-connection.ts";
 import { pigpioGpio } from "./pigpio-gpio.ts";
 import { pigpioPwm } from "./pigpio-pwm.ts";
 
@@ -69,7 +69,7 @@ function connectionTo(
   { address }: PigpioHardwareOptions,
   waits: boolean,
 ): PigpioConnection {
-  return pigpioConnection({ ...components, nowNs: () => process.hrtime.bigint() }, { address, waits });
+  return new PigpioConnection({ ...components, nowNs: () => process.hrtime.bigint() }, { address, waits });
 }
 
 function adaptersOver(

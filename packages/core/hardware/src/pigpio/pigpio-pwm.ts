@@ -1,8 +1,15 @@
 import { MeshError } from "@pi-controller/schema";
 import { deviceQueue } from "../device-queue.ts";
 import type { PwmPin } from "../header/header.ts";
-import type { GrantedSignal, PwmDriver, PwmOutput, PwmSetting } from "../pwm/pwm-driver.ts";
-import { allEnded, isCloseTo, notMadeSo, PwmClaims } from "../pwm/pwm-rules.ts";
+import type { PwmDriver, PwmOutput, PwmSetting } from "../pwm/pwm-driver.ts";
+import {
+  allEnded,
+  hardwareOutputs,
+  isCloseTo,
+  notMadeSo,
+  PwmClaims,
+  softwareOutputs,
+} from "../pwm/pwm-rules.ts";
 import type { PigpioConnection, Request } from "./pigpio-connection.ts";
 import { command } from "./wire.ts";
 
@@ -33,94 +40,70 @@ const HARDWARE_RANGE = 1_000_000;
 const BY_DMA = { minFrequencyHz: 10, maxFrequencyHz: 8_000 } as const;
 
 /** PWM through pigpiod, by hardware at the pins that have it and by DMA, called software, at all. */
-export function pigpioPwm(components: PigpioPwmComponents, options: PigpioPwmOptions): PwmDriver {
-  return new PigpioPwm(components, options);
-}
+export function pigpioPwm({ connection }: PigpioPwmComponents, { pins, lines }: PigpioPwmOptions): PwmDriver {
+  const outputs = [...hardwareOutputs(pins, HARDWARE, false), ...softwareOutputs(lines, BY_DMA)];
+  const queue = deviceQueue();
+  const settings = new Map<number, PwmSetting>();
+  const claims = new PwmClaims();
+  connection.addUser({ restore });
 
-class PigpioPwm implements PwmDriver {
-  readonly name = "pigpio-pwm";
-  readonly #connection: PigpioConnection;
-  readonly #outputs: readonly PwmOutput[];
-  readonly #queue = deviceQueue();
-  readonly #settings = new Map<number, PwmSetting>();
-  readonly #claims = new PwmClaims();
-
-  constructor({ connection }: PigpioPwmComponents, { pins, lines }: PigpioPwmOptions) {
-    this.#connection = connection;
-    this.#outputs = [
-      ...pins.map(({ gpio, channel }) => ({
-        ...{ line: gpio, method: "hardware" as const, channel, fixedFunction: false },
-        ...HARDWARE,
-      })),
-      ...lines.map((line) => ({
-        ...{ line, method: "software" as const, channel: `software-${line}`, fixedFunction: false },
-        ...BY_DMA,
-      })),
-    ];
-    connection.addUser({ restore: (request) => this.#restore(request) });
-  }
-
-  async start(): Promise<void> {
-    this.#claims.start(this.#outputs);
-  }
-
-  async stop(): Promise<void> {
-    await this.#queue.run(async () => {
-      const held = this.#claims.stop();
-      try {
-        await allEnded(held.map((output) => this.#off(output)));
-      } finally {
-        this.#settings.clear();
-      }
-    });
-  }
-
-  outputs(): readonly PwmOutput[] {
-    return this.#outputs;
-  }
-
-  async set(
-    line: number,
-    method: PwmOutput["method"],
-    setting: PwmSetting,
-    granted?: GrantedSignal,
-  ): Promise<PwmSetting> {
-    return this.#queue.run(async () => {
-      const output = this.#claims.check(line, method, setting);
-      const { request } = this.#connection;
-      const signal = signalOf(setting, await stepsAt(output, setting, request));
-      // Before the pin hears of it: what is attached to it may be a motor.
-      if (!isCloseTo(setting, signal.made, granted)) throw notMadeSo(line, method, setting, [signal.made]);
-      this.#claims.hold(output);
-      this.#settings.set(line, setting);
-      return apply(output, signal, request);
-    });
-  }
-
-  async end(line: number): Promise<void> {
-    await this.#queue.run(async () => {
-      const output = this.#claims.held(line);
-      if (output === undefined) return;
-      await this.#off(output);
-      this.#claims.release(line);
-      this.#settings.delete(line);
-    });
-  }
-
-  async #off({ line, method }: PwmOutput): Promise<void> {
-    const { request } = this.#connection;
+  async function off({ line, method }: PwmOutput): Promise<void> {
+    const { request } = connection;
     if (method === "hardware") await request(command.HP, line, 0, 0);
     else await request(command.PWM, line, 0);
-    await request(command.WRITE, line, this.#settings.get(line)?.inverted === true ? 1 : 0);
+    await request(command.WRITE, line, settings.get(line)?.inverted === true ? 1 : 0);
   }
 
-  async #restore(request: Request): Promise<void> {
-    for (const output of this.#claims.allHeld()) {
-      const setting = this.#settings.get(output.line);
+  async function restore(request: Request): Promise<void> {
+    for (const output of claims.allHeld()) {
+      const setting = settings.get(output.line);
       if (setting === undefined) continue;
       await apply(output, signalOf(setting, await stepsAt(output, setting, request)), request);
     }
   }
+
+  return {
+    name: "pigpio-pwm",
+    async start() {
+      claims.start(outputs);
+    },
+
+    async stop() {
+      await queue.run(async () => {
+        const held = claims.stop();
+        try {
+          await allEnded(held.map((output) => off(output)));
+        } finally {
+          settings.clear();
+        }
+      });
+    },
+
+    outputs: () => outputs,
+
+    async set(line, method, setting, granted) {
+      return queue.run(async () => {
+        const output = claims.check(line, method, setting);
+        const { request } = connection;
+        const signal = signalOf(setting, await stepsAt(output, setting, request));
+        // Before the pin hears of it: what is attached to it may be a motor.
+        if (!isCloseTo(setting, signal.made, granted)) throw notMadeSo(line, method, setting, [signal.made]);
+        claims.hold(output);
+        settings.set(line, setting);
+        return apply(output, signal, request);
+      });
+    },
+
+    async end(line) {
+      await queue.run(async () => {
+        const output = claims.held(line);
+        if (output === undefined) return;
+        await off(output);
+        claims.release(line);
+        settings.delete(line);
+      });
+    },
+  };
 }
 
 /** What is told to the daemon. */

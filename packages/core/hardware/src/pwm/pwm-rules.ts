@@ -1,5 +1,29 @@
 import { MeshError } from "@pi-controller/schema";
+import type { PwmPin } from "../header/header.ts";
 import type { GrantedSignal, PwmOutput, PwmSetting } from "./pwm-driver.ts";
+
+type FrequencyRange = Pick<PwmOutput, "minFrequencyHz" | "maxFrequencyHz">;
+
+/** @param fixedFunction see `PwmOutput` */
+export function hardwareOutputs(
+  pins: readonly PwmPin[],
+  range: FrequencyRange,
+  fixedFunction: boolean,
+): readonly PwmOutput[] {
+  return pins.map(({ gpio, channel }) => ({
+    line: gpio,
+    method: "hardware",
+    channel,
+    ...range,
+    fixedFunction,
+  }));
+}
+
+/** Each line is a channel of its own. */
+export function softwareOutputs(lines: readonly number[], range: FrequencyRange): readonly PwmOutput[] {
+  const common = { ...range, fixedFunction: false };
+  return lines.map((line) => ({ line, method: "software", channel: `software-${line}`, ...common }));
+}
 
 /** Which output has which channel, and what may be asked of it: the rules that all adapters keep alike. */
 export class PwmClaims {
@@ -53,11 +77,8 @@ export class PwmClaims {
     this.#byLine.set(output.line, output);
   }
 
-  /** @returns what the line had, if anything */
-  release(line: number): PwmOutput | undefined {
-    const output = this.#byLine.get(line);
+  release(line: number): void {
     this.#byLine.delete(line);
-    return output;
   }
 
   /** @throws MeshError FAILED_PRECONDITION when the adapter is stopped */

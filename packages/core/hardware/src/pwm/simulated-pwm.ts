@@ -1,7 +1,7 @@
 import { MeshError } from "@pi-controller/schema";
 import type { PwmPin } from "../header/header.ts";
-import type { PwmDriver, PwmOutput, PwmSetting } from "./pwm-driver.ts";
-import { PwmClaims } from "./pwm-rules.ts";
+import type { PwmDriver, PwmSetting } from "./pwm-driver.ts";
+import { hardwareOutputs, PwmClaims } from "./pwm-rules.ts";
 
 export interface SimulatedPwmOptions {
   /** The pins of the header that have PWM. */
@@ -20,76 +20,59 @@ export interface SimulatedPwmControl {
 
 /** The clock that it divides, so that a step is 20 ns. */
 const CLOCK_HZ = 50_000_000;
-const MIN_FREQUENCY_HZ = 0.1;
-const MAX_FREQUENCY_HZ = 1_000_000;
+const RANGE = { minFrequencyHz: 0.1, maxFrequencyHz: 1_000_000 };
 
 export function simulatedPwm(
   options: SimulatedPwmOptions,
 ): PwmDriver & { readonly control: SimulatedPwmControl } {
-  return new SimulatedPwm(options);
-}
+  const outputs = hardwareOutputs(options.pins, RANGE, options.fixedFunction ?? false);
+  const signals = new Map<number, PwmSetting>();
+  const failing = new Map<number, string>();
+  const claims = new PwmClaims();
 
-class SimulatedPwm implements PwmDriver {
-  readonly name = "simulated-pwm";
-  readonly control: SimulatedPwmControl;
-  readonly #outputs: readonly PwmOutput[];
-  readonly #signals = new Map<number, PwmSetting>();
-  readonly #failing = new Map<number, string>();
-  readonly #claims = new PwmClaims();
-
-  constructor({ pins, fixedFunction = false }: SimulatedPwmOptions) {
-    this.#outputs = pins.map(({ gpio, channel }) => ({
-      line: gpio,
-      method: "hardware",
-      channel,
-      minFrequencyHz: MIN_FREQUENCY_HZ,
-      maxFrequencyHz: MAX_FREQUENCY_HZ,
-      fixedFunction,
-    }));
-    this.control = {
-      signalAt: (line) => this.#signals.get(line) ?? null,
-      fail: (line, reason) => {
-        if (reason === null) this.#failing.delete(line);
-        else this.#failing.set(line, reason);
-      },
-    };
-  }
-
-  async start(): Promise<void> {
-    this.#claims.start(this.#outputs);
-  }
-
-  async stop(): Promise<void> {
-    for (const { line } of this.#claims.stop()) this.#signals.delete(line);
-  }
-
-  outputs(): readonly PwmOutput[] {
-    return this.#outputs;
-  }
-
-  async set(line: number, method: PwmOutput["method"], setting: PwmSetting): Promise<PwmSetting> {
-    const output = this.#claims.check(line, method, setting);
-    this.#throwIfFailing(line);
-    this.#claims.hold(output);
-    // A signal that was left on at another pin of the channel is over.
-    for (const other of this.#outputs) if (other.channel === output.channel) this.#signals.delete(other.line);
-    const became = divided(setting);
-    this.#signals.set(line, became);
-    return became;
-  }
-
-  async end(line: number, leave: "off" | "as-is" = "off"): Promise<void> {
-    const held = this.#claims.held(line);
-    if (held === undefined) return;
-    this.#throwIfFailing(line);
-    this.#claims.release(line);
-    if (leave === "off" || !held.fixedFunction) this.#signals.delete(line);
-  }
-
-  #throwIfFailing(line: number): void {
-    const reason = this.#failing.get(line);
+  function throwIfFailing(line: number): void {
+    const reason = failing.get(line);
     if (reason !== undefined) throw new MeshError("UNAVAILABLE", `PWM at GPIO${line} fails: ${reason}`);
   }
+
+  return {
+    name: "simulated-pwm",
+    control: {
+      signalAt: (line) => signals.get(line) ?? null,
+      fail(line, reason) {
+        if (reason === null) failing.delete(line);
+        else failing.set(line, reason);
+      },
+    },
+    async start() {
+      claims.start(outputs);
+    },
+
+    async stop() {
+      for (const { line } of claims.stop()) signals.delete(line);
+    },
+
+    outputs: () => outputs,
+
+    async set(line, method, setting) {
+      const output = claims.check(line, method, setting);
+      throwIfFailing(line);
+      claims.hold(output);
+      // A signal that was left on at another pin of the channel is over.
+      for (const other of outputs) if (other.channel === output.channel) signals.delete(other.line);
+      const became = divided(setting);
+      signals.set(line, became);
+      return became;
+    },
+
+    async end(line, leave = "off") {
+      const held = claims.held(line);
+      if (held === undefined) return;
+      throwIfFailing(line);
+      claims.release(line);
+      if (leave === "off" || !held.fixedFunction) signals.delete(line);
+    },
+  };
 }
 
 /** What a divider of whole steps makes of a setting. */

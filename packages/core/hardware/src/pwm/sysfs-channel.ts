@@ -5,10 +5,6 @@ import { MeshError } from "@pi-controller/schema";
 import { deviceError } from "../native-part.ts";
 import type { PwmSetting } from "./pwm-driver.ts";
 
-export interface SysfsChannelComponents {
-  readonly clock: Clock;
-}
-
 export interface SysfsChannelOptions {
   /** Folder of the controller, as `/sys/class/pwm/pwmchip0`. */
   readonly chip: string;
@@ -28,7 +24,7 @@ export class SysfsChannel {
   readonly #options: SysfsChannelOptions;
   readonly #folder: string;
 
-  constructor({ clock }: SysfsChannelComponents, options: SysfsChannelOptions) {
+  constructor({ clock }: { readonly clock: Clock }, options: SysfsChannelOptions) {
     this.#clock = clock;
     this.#options = options;
     this.#folder = `${options.chip}/pwm${options.number}`;

@@ -5,13 +5,9 @@ import { deviceQueue } from "../device-queue.ts";
 import type { PwmPin } from "../header/header.ts";
 import { pinsOfNode } from "../linux/device-tree.ts";
 import { FileTree } from "../linux/file-tree.ts";
-import type { PwmDriver, PwmOutput, PwmSetting } from "./pwm-driver.ts";
-import { allEnded, PwmClaims } from "./pwm-rules.ts";
+import type { PwmDriver, PwmOutput } from "./pwm-driver.ts";
+import { allEnded, hardwareOutputs, PwmClaims } from "./pwm-rules.ts";
 import { SysfsChannel, settingOf, stateOf } from "./sysfs-channel.ts";
-
-export interface SysfsPwmComponents {
-  readonly clock: Clock;
-}
 
 export interface SysfsPwmOptions {
   /** The pins of the header that have PWM. */
@@ -26,100 +22,78 @@ export interface SysfsPwmOptions {
  * The range that is told. Both kinds of controller divide a clock by 32 bits: that of the RP1 has 50 MHz (rp1.dtsi),
  * that of the BCM2835 what the overlay sets, 100 MHz by itself; at 5 MHz ten steps of a duty cycle are left.
  */
-const MIN_FREQUENCY_HZ = 0.1;
-const MAX_FREQUENCY_HZ = 5_000_000;
+const RANGE = { minFrequencyHz: 0.1, maxFrequencyHz: 5_000_000 };
 
 /** PWM by the hardware of the board, through the kernel's sysfs interface. */
-export function sysfsPwm(components: SysfsPwmComponents, options: SysfsPwmOptions): PwmDriver {
-  return new SysfsPwm(components, options);
-}
+export function sysfsPwm(components: { readonly clock: Clock }, options: SysfsPwmOptions): PwmDriver {
+  const queue = deviceQueue();
+  const channels = new Map<number, SysfsChannel>();
+  const claims = new PwmClaims();
+  let outputs: readonly PwmOutput[] = [];
+  let folder = "";
 
-class SysfsPwm implements PwmDriver {
-  readonly name = "sysfs-pwm";
-  readonly #components: SysfsPwmComponents;
-  readonly #options: SysfsPwmOptions;
-  readonly #queue = deviceQueue();
-  readonly #channels = new Map<number, SysfsChannel>();
-  readonly #claims = new PwmClaims();
-  #outputs: readonly PwmOutput[] = [];
-  #folder = "";
-
-  constructor(components: SysfsPwmComponents, options: SysfsPwmOptions) {
-    this.#components = components;
-    this.#options = options;
+  async function close(line: number): Promise<void> {
+    await channels.get(line)?.close();
+    channels.delete(line);
   }
 
-  /** Finds the controller. One that is off is no error: there are no outputs then, and `set` says how to turn it on. */
-  async start(): Promise<void> {
-    const { pins, chip: wanted = "", root = "/" } = this.#options;
-    const chip = await findHeaderPwmChip(new FileTree(root), wanted);
-    if (chip === undefined) {
-      this.#outputs = [];
-      this.#claims.stop(pwmOff);
-      return;
-    }
-    this.#folder = join(root, "sys/class/pwm", chip.name);
-    this.#outputs = pins
-      .filter((pin) => channelNumber(pin) < chip.channels && (chip.connected?.has(pin.gpio) ?? true))
-      .map(({ gpio, channel }) => ({
-        line: gpio,
-        method: "hardware",
-        channel,
-        minFrequencyHz: MIN_FREQUENCY_HZ,
-        maxFrequencyHz: MAX_FREQUENCY_HZ,
-        fixedFunction: true,
-      }));
-    this.#claims.start(this.#outputs);
-  }
-
-  async stop(): Promise<void> {
-    await this.#queue.run(async () => {
-      await allEnded(this.#claims.stop().map(({ line }) => this.#close(line)));
-    });
-  }
-
-  outputs(): readonly PwmOutput[] {
-    return this.#outputs;
-  }
-
-  async set(line: number, method: PwmOutput["method"], setting: PwmSetting): Promise<PwmSetting> {
-    return this.#queue.run(async () => {
-      const output = this.#claims.check(line, method, setting);
-      const held = this.#channels.get(line);
-      if (held !== undefined) return settingOf(await held.apply(stateOf(setting)));
-      const channel = this.#channelOf(output);
-      await channel.open();
-      try {
-        const became = await channel.apply(stateOf(setting));
-        this.#channels.set(line, channel);
-        this.#claims.hold(output);
-        return settingOf(became);
-      } catch (error) {
-        // What never began has nothing to end: it must not keep the channel from others.
-        await channel.close();
-        throw error;
+  return {
+    name: "sysfs-pwm",
+    /** Finds the controller. One that is off is no error: there are no outputs then, and `set` says how to turn it on. */
+    async start() {
+      const { pins, chip: wanted = "", root = "/" } = options;
+      const chip = await findHeaderPwmChip(new FileTree(root), wanted);
+      if (chip === undefined) {
+        outputs = [];
+        claims.stop(pwmOff);
+        return;
       }
-    });
-  }
+      folder = join(root, "sys/class/pwm", chip.name);
+      const usable = pins.filter(
+        (pin) => channelNumber(pin) < chip.channels && (chip.connected?.has(pin.gpio) ?? true),
+      );
+      outputs = hardwareOutputs(usable, RANGE, true);
+      claims.start(outputs);
+    },
 
-  async end(line: number, leave: "off" | "as-is" = "off"): Promise<void> {
-    await this.#queue.run(async () => {
-      if (this.#claims.held(line) === undefined) return;
-      // What is not closed goes on in the kernel, until somebody sets the channel again.
-      if (leave === "as-is") this.#channels.delete(line);
-      else await this.#close(line);
-      this.#claims.release(line);
-    });
-  }
+    async stop() {
+      await queue.run(async () => {
+        await allEnded(claims.stop().map(({ line }) => close(line)));
+      });
+    },
 
-  async #close(line: number): Promise<void> {
-    await this.#channels.get(line)?.close();
-    this.#channels.delete(line);
-  }
+    outputs: () => outputs,
 
-  #channelOf(output: PwmOutput): SysfsChannel {
-    return new SysfsChannel(this.#components, { chip: this.#folder, number: channelNumber(output) });
-  }
+    async set(line, method, setting) {
+      return queue.run(async () => {
+        const output = claims.check(line, method, setting);
+        const held = channels.get(line);
+        if (held !== undefined) return settingOf(await held.apply(stateOf(setting)));
+        const channel = new SysfsChannel(components, { chip: folder, number: channelNumber(output) });
+        await channel.open();
+        try {
+          const became = await channel.apply(stateOf(setting));
+          channels.set(line, channel);
+          claims.hold(output);
+          return settingOf(became);
+        } catch (error) {
+          // What never began has nothing to end: it must not keep the channel from others.
+          await channel.close();
+          throw error;
+        }
+      });
+    },
+
+    async end(line, leave = "off") {
+      await queue.run(async () => {
+        if (claims.held(line) === undefined) return;
+        // What is not closed goes on in the kernel, until somebody sets the channel again.
+        if (leave === "as-is") channels.delete(line);
+        else await close(line);
+        claims.release(line);
+      });
+    },
+  };
 }
 
 function pwmOff(): MeshError {

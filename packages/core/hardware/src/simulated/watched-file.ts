@@ -7,6 +7,7 @@ import {
   type Service,
   type Timer,
 } from "@pi-controller/runtime";
+import { errorCode } from "../native-part.ts";
 
 export interface WatchedFileComponents {
   readonly clock: Clock;
@@ -83,7 +84,7 @@ export class WatchedFile implements Service {
         await handle.close();
       }
     } catch (error) {
-      if (error instanceof Error && "code" in error && error.code === "ENOENT") return "";
+      if (errorCode(error) === "ENOENT") return "";
       this.#components.logger.debug({ error, file }, "The file of a simulated board cannot be read");
       return undefined;
     }

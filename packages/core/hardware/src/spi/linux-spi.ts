@@ -10,60 +10,42 @@ export interface LinuxSpiOptions {
 
 /** SPI through the kernel's `/dev/spidevB.C`, by the npm package spi-device, which is loaded with the first use. */
 export function linuxSpi(options: LinuxSpiOptions): SpiDriver {
-  return new LinuxSpi(options);
-}
+  const keptOpen = (name: string) =>
+    new KeptOpen({ open: () => opened(name), close: (open) => completed((done) => open.close(done)) });
+  const devices = new Map(options.devices.map((name) => [name, keptOpen(name)]));
 
-class LinuxSpi implements SpiDriver {
-  readonly #devices: ReadonlyMap<string, KeptOpen<NativeSpiDevice>>;
+  return {
+    devices: () => [...devices.keys()],
 
-  constructor({ devices }: LinuxSpiOptions) {
-    this.#devices = new Map(
-      devices.map((name) => [
-        name,
-        new KeptOpen({
-          open: () => opened(name),
-          close: (open) => completed((done) => open.close(done)),
-        }),
-      ]),
-    );
-  }
+    async transact(device, settings, transfers) {
+      const kept = devices.get(device);
+      if (kept === undefined) throw noSuchDevice(device);
+      checkWholeWords(settings, transfers);
+      return kept.run(async () => {
+        try {
+          const open = await kept.handle();
+          const { mode, bitsPerWord, speedHz: maxSpeedHz } = settings;
+          // Words are in the order of the processor in memory, and with the high byte first on the wire.
+          const swap = bitsPerWord === 16;
+          const message = transfers.map((bytes) => {
+            const sendBuffer = Buffer.from(bytes);
+            if (swap) sendBuffer.swap16();
+            return { sendBuffer, receiveBuffer: Buffer.alloc(bytes.length), byteLength: bytes.length };
+          });
+          await completed((done) => open.setOptions({ mode, bitsPerWord, maxSpeedHz }, done));
+          await completed((done) => open.transfer(message, done));
+          return message.map(({ receiveBuffer }) => [...(swap ? receiveBuffer.swap16() : receiveBuffer)]);
+        } catch (error) {
+          await kept.close();
+          throw spiError(error, device, settings);
+        }
+      });
+    },
 
-  devices(): readonly string[] {
-    return [...this.#devices.keys()];
-  }
-
-  async transact(
-    device: string,
-    settings: SpiSettings,
-    transfers: readonly (readonly number[])[],
-  ): Promise<readonly (readonly number[])[]> {
-    const kept = this.#devices.get(device);
-    if (kept === undefined) throw noSuchDevice(device);
-    checkWholeWords(settings, transfers);
-    return kept.run(async () => {
-      try {
-        const open = await kept.handle();
-        const { mode, bitsPerWord, speedHz: maxSpeedHz } = settings;
-        // Words are in the order of the processor in memory, and with the high byte first on the wire.
-        const swap = bitsPerWord === 16;
-        const message = transfers.map((bytes) => {
-          const sendBuffer = Buffer.from(bytes);
-          if (swap) sendBuffer.swap16();
-          return { sendBuffer, receiveBuffer: Buffer.alloc(bytes.length), byteLength: bytes.length };
-        });
-        await completed((done) => open.setOptions({ mode, bitsPerWord, maxSpeedHz }, done));
-        await completed((done) => open.transfer(message, done));
-        return message.map(({ receiveBuffer }) => [...(swap ? receiveBuffer.swap16() : receiveBuffer)]);
-      } catch (error) {
-        await kept.close();
-        throw spiError(error, device, settings);
-      }
-    });
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all([...this.#devices.values()].map((device) => device.stop()));
-  }
+    async stop() {
+      await Promise.all([...devices.values()].map((device) => device.stop()));
+    },
+  };
 }
 
 /** Opened without options: spi-device 3.1 leaves the file open when it does not like one. */
@@ -78,7 +60,7 @@ async function opened(device: string): Promise<NativeSpiDevice> {
   return open;
 }
 
-function completed(call: (done: (error: Error | null | undefined) => void) => void): Promise<void> {
+function completed(call: (done: Done) => void): Promise<void> {
   return new Promise((resolve, reject) => {
     call((error) => {
       if (error === null || error === undefined) resolve();
@@ -87,11 +69,13 @@ function completed(call: (done: (error: Error | null | undefined) => void) => vo
   });
 }
 
+type Done = (error: Error | null | undefined) => void;
+
 /** What is used here of the npm package spi-device 3. */
 export interface NativeSpiDevice {
-  transfer(message: readonly NativeSpiTransfer[], done: (error: Error | null | undefined) => void): void;
-  setOptions(options: NativeSpiOptions, done: (error: Error | null | undefined) => void): void;
-  close(done: (error: Error | null | undefined) => void): void;
+  transfer(message: readonly NativeSpiTransfer[], done: Done): void;
+  setOptions(options: NativeSpiOptions, done: Done): void;
+  close(done: Done): void;
 }
 
 export interface NativeSpiTransfer {
@@ -107,7 +91,7 @@ export interface NativeSpiOptions {
 }
 
 export interface NativeSpi {
-  open(bus: number, chipSelect: number, done: (error: Error | null | undefined) => void): NativeSpiDevice;
+  open(bus: number, chipSelect: number, done: Done): NativeSpiDevice;
 }
 
 /** @returns what an error of the kernel means to who used the device (Linux, drivers/spi/spidev.c) */

@@ -1,7 +1,6 @@
-import type { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { deviceQueue } from "../device-queue.ts";
-import { checkWholeWords, noSuchDevice, type SpiDriver, type SpiSettings } from "./spi-driver.ts";
+import { checkWholeWords, noSuchDevice, type SpiDriver } from "./spi-driver.ts";
 
 export interface SimulatedSpiDevice {
   /** One transfer: gives as many bytes as it takes. `selected`: the chip was selected just now. */
@@ -22,55 +21,41 @@ export interface SimulatedSpiControl {
 export function simulatedSpi(
   options: SimulatedSpiOptions,
 ): SpiDriver & { readonly control: SimulatedSpiControl } {
-  return new SimulatedSpi(options);
+  const devices = new Map(options.devices);
+  const queues = new Map([...devices.keys()].map((name) => [name, deviceQueue()]));
+  const failing = new Map<string, string>();
+
+  return {
+    control: {
+      fail(device, reason) {
+        if (reason === null) failing.delete(device);
+        else failing.set(device, reason);
+      },
+    },
+    devices: () => [...devices.keys()],
+
+    async transact(device, settings, transfers) {
+      const found = devices.get(device);
+      const queue = queues.get(device);
+      if (found === undefined || queue === undefined) throw noSuchDevice(device);
+      checkWholeWords(settings, transfers);
+      return queue.run(async () => {
+        const reason = failing.get(device);
+        if (reason !== undefined) throw new MeshError("UNAVAILABLE", `SPI device ${device} fails: ${reason}`);
+        const results: (readonly number[])[] = [];
+        for (const [index, bytes] of transfers.entries()) {
+          await Promise.resolve();
+          results.push(found.exchange(bytes, index === 0));
+        }
+        return results;
+      });
+    },
+
+    async stop() {},
+  };
 }
 
 /** Sends back what it receives: a wire from the one data line to the other. */
 export function loopbackDevice(): SimulatedSpiDevice {
   return { exchange: (bytes) => [...bytes] };
-}
-
-class SimulatedSpi implements SpiDriver {
-  readonly control: SimulatedSpiControl;
-  readonly #devices: ReadonlyMap<string, SimulatedSpiDevice>;
-  readonly #queues: ReadonlyMap<string, SerialQueue>;
-  readonly #failing = new Map<string, string>();
-
-  constructor({ devices }: SimulatedSpiOptions) {
-    this.#devices = new Map(devices);
-    this.#queues = new Map([...devices.keys()].map((name) => [name, deviceQueue()]));
-    this.control = {
-      fail: (device, reason) => {
-        if (reason === null) this.#failing.delete(device);
-        else this.#failing.set(device, reason);
-      },
-    };
-  }
-
-  devices(): readonly string[] {
-    return [...this.#devices.keys()];
-  }
-
-  async transact(
-    device: string,
-    settings: SpiSettings,
-    transfers: readonly (readonly number[])[],
-  ): Promise<readonly (readonly number[])[]> {
-    const found = this.#devices.get(device);
-    const queue = this.#queues.get(device);
-    if (found === undefined || queue === undefined) throw noSuchDevice(device);
-    checkWholeWords(settings, transfers);
-    return queue.run(async () => {
-      const reason = this.#failing.get(device);
-      if (reason !== undefined) throw new MeshError("UNAVAILABLE", `SPI device ${device} fails: ${reason}`);
-      const results: (readonly number[])[] = [];
-      for (const [index, bytes] of transfers.entries()) {
-        await Promise.resolve();
-        results.push(found.exchange(bytes, index === 0));
-      }
-      return results;
-    });
-  }
-
-  async stop(): Promise<void> {}
 }

@@ -5,7 +5,7 @@ export { loadLibc } from "../gpio/gpiod/ioctl.ts";
 export { threadSwitcher } from "../gpio/gpiod/thread-switcher.ts";
 export { linuxI2c } from "../i2c/linux-i2c.ts";
 export { DaemonSocket } from "../pigpio/daemon-socket.ts";
-export { pigpioConnection } from "../pigpio/pigpio-connection.ts";
+export { PigpioConnection } from "../pigpio/pigpio-connection.ts";
 export { pigpioGpio } from "../pigpio/pigpio-gpio.ts";
 export { pigpioPwm } from "../pigpio/pigpio-pwm.ts";
 export { command as pigpioCommand, type Report as PigpioReport } from "../pigpio/wire.ts";

@@ -1,4 +1,5 @@
 import { readSync } from "node:fs";
+import { errorCode } from "../../native-part.ts";
 import type { Edge } from "../gpio-driver.ts";
 import { decodeEvent, EVENT_BYTES } from "./uapi.ts";
 
@@ -34,7 +35,7 @@ export class EdgeReader {
     try {
       return readSync(this.#descriptor, this.#buffer);
     } catch (error) {
-      if (error instanceof Error && "code" in error && error.code === "EAGAIN") return 0;
+      if (errorCode(error) === "EAGAIN") return 0;
       throw error;
     }
   }

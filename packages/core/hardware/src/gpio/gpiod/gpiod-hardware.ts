@@ -1,4 +1,4 @@
-import type { Clock, Logger } from "@pi-controller/runtime";
+import type { Clock } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
 import { freeLines, type Header, headerBuses, powerUpPulls } from "../../header/header.ts";
 import { linuxI2c } from "../../i2c/linux-i2c.ts";
@@ -7,8 +7,7 @@ import { combinedPwm } from "../../pwm/combined-pwm.ts";
 import { softwarePwm } from "../../pwm/software-pwm.ts";
 import { sysfsPwm } from "../../pwm/sysfs-pwm.ts";
 import { linuxSpi } from "../../spi/linux-spi.ts";
-import { gpiodDriver } from "./gpiod-driver.ts";
-import type { DescriptorStore } from "./systemd-store.ts";
+import { type GpiodDriverComponents, gpiodDriver } from "./gpiod-driver.ts";
 import { threadSwitcher } from "./thread-switcher.ts";
 
 export interface GpiodHardwareOptions {
@@ -19,11 +18,7 @@ export interface GpiodHardwareOptions {
 }
 
 export function gpiodHardware(
-  components: {
-    readonly clock: Clock;
-    readonly logger: Logger;
-    readonly store?: DescriptorStore | undefined;
-  },
+  components: GpiodDriverComponents & { readonly clock: Clock },
   { board, header, chip }: GpiodHardwareOptions,
 ): PinAdapters {
   const gpio = gpiodDriver(components, { chip, chips: board.gpioChips, powerUpPulls: powerUpPulls(header) });

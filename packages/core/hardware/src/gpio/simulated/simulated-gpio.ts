@@ -43,10 +43,6 @@ export interface SimulatedPins {
   take(line: number, consumer: string | null): void;
 }
 
-export interface SimulatedGpioComponents {
-  readonly clock: Clock;
-}
-
 export interface SimulatedGpioOptions {
   /** How many lines there are: GPIO0, GPIO1, ... */
   readonly lines: number;
@@ -60,7 +56,7 @@ interface Line {
 
 /** GPIO that is not there. It moves with the clock and by its control, and does nothing by chance. */
 export function simulatedGpio(
-  components: SimulatedGpioComponents,
+  components: { readonly clock: Clock },
   options: SimulatedGpioOptions,
 ): GpioDriver & { readonly control: SimulatedPins } {
   return new SimulatedGpio(components, options);
@@ -86,7 +82,7 @@ class SimulatedGpio implements GpioDriver {
   /** While a stimulus moves wires: when that fell due, which may be a moment ago. */
   #movedAtMs: number | undefined;
 
-  constructor({ clock }: SimulatedGpioComponents, { lines, powerUpPulls }: SimulatedGpioOptions) {
+  constructor({ clock }: { readonly clock: Clock }, { lines, powerUpPulls }: SimulatedGpioOptions) {
     this.#clock = clock;
     this.#lineCount = lines;
     this.#powerUpPulls = powerUpPulls;

@@ -231,6 +231,33 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/core/feature:
+    dependencies:
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../document
+      '@pi-controller/files':
+        specifier: workspace:*
+        version: link:../files
+      '@pi-controller/hosts':
+        specifier: workspace:*
+        version: link:../hosts
+      '@pi-controller/mesh':
+        specifier: workspace:*
+        version: link:../mesh
+      '@pi-controller/operations':
+        specifier: workspace:*
+        version: link:../operations
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../procedures
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../schema
+
   packages/core/files:
     dependencies:
       '@pi-controller/mesh':
@@ -522,6 +549,9 @@ importers:
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
       '@pi-controller/files':
         specifier: workspace:*
         version: link:../../core/files
@@ -562,6 +592,9 @@ importers:
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
       '@pi-controller/files':
         specifier: workspace:*
         version: link:../../core/files
@@ -595,6 +628,9 @@ importers:
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../../core/hosts
@@ -640,6 +676,9 @@ importers:
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
       '@pi-controller/kube':
         specifier: workspace:*
         version: link:../../core/kube
@@ -661,6 +700,9 @@ importers:
 
   packages/features/logs:
     dependencies:
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../../core/hosts
@@ -676,6 +718,9 @@ importers:
 
   packages/features/machine:
     dependencies:
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../../core/hosts
@@ -694,6 +739,9 @@ importers:
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../../core/hosts
@@ -763,6 +811,9 @@ importers:
 
   packages/features/provisioning:
     dependencies:
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../../core/hosts
@@ -787,6 +838,9 @@ importers:
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
       '@pi-controller/files':
         specifier: workspace:*
         version: link:../../core/files
@@ -823,6 +877,9 @@ importers:
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../packages/core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../packages/core/feature
       '@pi-controller/files':
         specifier: workspace:*
         version: link:../packages/core/files
@@ -949,6 +1006,9 @@ importers:
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../packages/core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../packages/core/feature
       '@pi-controller/files':
         specifier: workspace:*
         version: link:../packages/core/files

@@ -11,13 +11,13 @@ import { protectKeys, TrustStore } from "@pi-controller/trust";
 import type { Config } from "./config/config.ts";
 import type { LogComponent } from "./config/options.ts";
 import type { Log } from "./log.ts";
-import type { MemberStage } from "./member-stage.ts";
+import { SystemdNotifier } from "./machine/systemd.ts";
+import type { MemberStage } from "./member/stage.ts";
 import type { Stage, StageEnd } from "./stage.ts";
 import { forgetMesh, isForgetting, KEY_FILES, makeDataDirectory } from "./storage/data-directory.ts";
 import { diskProblem } from "./storage/disk-problem.ts";
 import { removeLeftCopies } from "./storage/memory-directory.ts";
 import { mendDataDirectory } from "./storage/mend-data-directory.ts";
-import { SystemdNotifier } from "./systemd.ts";
 
 export interface PeerEnvironment {
   readonly log: Log;
@@ -145,7 +145,7 @@ async function nextStage(config: Config, context: PeerContext): Promise<Stage> {
   });
   const store = TrustStore.open(dataDir);
   if (store !== undefined) return createMember(config, store, { ...context, keys });
-  const { createUnclaimedStage } = await import("./unclaimed-stage.ts");
+  const { createUnclaimedStage } = await import("./unclaimed/stage.ts");
   return createUnclaimedStage(config, { ...context, keys });
 }
 
@@ -154,7 +154,7 @@ function keysOf({ dataDir, tpm }: Config, { env, log }: PeerContext): Promise<Ke
 }
 
 async function createMember(config: Config, store: TrustStore, context: StageContext): Promise<MemberStage> {
-  const { createMemberStage } = await import("./member-stage.ts");
+  const { createMemberStage } = await import("./member/stage.ts");
   return createMemberStage(config, store, context);
 }
 

@@ -2,9 +2,9 @@
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { MeshError } from "@pi-controller/schema";
-import { becomeOwnerOf } from "./become-owner.ts";
 import { type Config, loadConfig, printConfig } from "./config/config.ts";
 import { helpText } from "./config/help.ts";
+import { becomeOwnerOf } from "./storage/become-owner.ts";
 import { productVersion } from "./version.ts";
 
 /** A graceful stop that takes longer is given up: what had to be kept is on disk long before. */
@@ -23,12 +23,12 @@ async function main(argv: readonly string[]): Promise<void> {
   const [command] = argv;
   const isStatus = command === "status";
   const isBoardPlugin = command === "board-plugin";
-  // A backup is tried in this one: see backups/throw-away-peer.ts.
+  // A backup is tried in this one: see wiring/backups/throw-away-peer.ts.
   if (command === "trial") process.stdin.on("end", () => process.exit(0)).resume();
   const config = await readConfig(isStatus || isBoardPlugin || command === "trial" ? argv.slice(1) : argv);
   if (config === undefined) return;
   if (isBoardPlugin) {
-    const { runBoardPlugin } = await import("./run-board-plugin.ts");
+    const { runBoardPlugin } = await import("./machine/run-board-plugin.ts");
     return runBoardPlugin(config, process.env);
   }
   if (isStatus) {

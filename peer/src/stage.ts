@@ -6,6 +6,12 @@ export type StageEnd =
   /** It stays what it is, and begins anew. */
   | { readonly kind: "again" };
 
+/** Where a peer listens: for people and programs, and for other peers. */
+export interface Ports {
+  readonly port: number;
+  readonly meshPort: number;
+}
+
 /** One part of a peer's life: while it belongs to no mesh, or to one. */
 export interface Stage {
   /** @throws what the service that failed threw; those that had started are stopped again */
@@ -14,7 +20,7 @@ export interface Stage {
   /** Of the API and the web UI, once started. */
   url(): string;
   /** Where it listens, once started: the next stage does so at the same ports. */
-  ports(): { readonly port: number; readonly meshPort: number };
+  ports(): Ports;
   /** Resolves when this stage is over. Never rejects. */
   readonly ended: Promise<StageEnd>;
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { ClusterBackups, Clusters } from "@pi-controller/clusters";
 import type { Host } from "@pi-controller/hosts";
 import { checkDatastore } from "../../packages/features/backups/src/clusters/check-datastore.ts";
-import { clusterSource } from "../../peer/src/backups/cluster-source.ts";
+import { clusterSource } from "../../packages/features/backups/src/clusters/cluster-source.ts";
 
 type Found = ReturnType<ClusterBackups["find"]>;
 type Opened = Awaited<ReturnType<ClusterBackups["open"]>>;

@@ -7,7 +7,7 @@ import { readMachineNames } from "@pi-controller/hardware/names";
 import { healthSchema, sessionStatusSchema } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Config } from "../config/config.ts";
-import { pageUrls } from "../reachable-names.ts";
+import { pageUrls } from "../network/reachable-names.ts";
 import { productVersion } from "../version.ts";
 import { RUNTIME_DIRECTORY, SETUP_CODE_FILE } from "./setup-files.ts";
 import { type PeerStatus, statusText } from "./status-text.ts";

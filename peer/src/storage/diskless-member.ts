@@ -3,7 +3,7 @@ import type { StorageProblem } from "@pi-controller/schema";
 import { TrustStore } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
 import type { StageContext } from "../create-peer.ts";
-import { createMemberStage } from "../member-stage.ts";
+import { createMemberStage } from "../member/stage.ts";
 import type { Stage, StageEnd } from "../stage.ts";
 import { diskError, diskProblem } from "./disk-problem.ts";
 import { memoryDirectory } from "./memory-directory.ts";

@@ -10,8 +10,8 @@ import type { CallOrigin } from "@pi-controller/procedures";
 import { silentLogger, systemClock, systemRandom, unsyncedPageFile } from "@pi-controller/runtime";
 import { type Board, builtInRoles, ruleSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { machineTime } from "../../../peer/src/machine-time.ts";
-import { sealOf } from "../../../peer/src/own-seal.ts";
+import { machineTime } from "../../../peer/src/machine/machine-time.ts";
+import { sealOf } from "../../../peer/src/member/own-seal.ts";
 import { newNetwork, startPeer } from "../document/peers.ts";
 import type { Times } from "./shared-time.ts";
 

@@ -5,7 +5,7 @@ import { valueFits } from "../../../packages/features/pins/src/ledger/value-fits
 import { Registry } from "../../../packages/features/pins/src/owner/registry.ts";
 import { Reservation } from "../../../packages/features/pins/src/owner/reservation.ts";
 import { guarded } from "../../../packages/features/pins/src/owner/writing/guard.ts";
-import { machineTime } from "../../../peer/src/machine-time.ts";
+import { machineTime } from "../../../peer/src/machine/machine-time.ts";
 import { median } from "../../support/statistics.ts";
 import { benchOwner } from "./bench-owner.ts";
 import type { Times } from "./shared-time.ts";

@@ -1,9 +1,10 @@
+import type { Feature } from "@pi-controller/feature";
 import type { HostFacts } from "@pi-controller/hosts";
 import type { OperationView } from "@pi-controller/operations";
 import { contextOf } from "@pi-controller/pins/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { silentLogger } from "@pi-controller/runtime";
-import { createUpgrades, startUpgrade, type Upgrades } from "@pi-controller/upgrades";
+import { startUpgrade, upgradesFeature } from "@pi-controller/upgrades";
 import { beDeterministic, type Determinism } from "../world/determinism.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import { World } from "../world/world.ts";
@@ -24,7 +25,7 @@ export class UpgradeWorld {
   /** Told every second. */
   onSecond: () => void = () => {};
   readonly #determinism: Determinism;
-  readonly #upgrades = new Map<SimulatedMachine, Upgrades>();
+  readonly #upgrades = new Map<SimulatedMachine, Feature>();
 
   private constructor(world: World, determinism: Determinism) {
     this.world = world;
@@ -39,12 +40,12 @@ export class UpgradeWorld {
     for (const [machine, root] of this.roots) {
       machine.moreFeatures = (parts, clock) => {
         const { documents, membership, operations, procedures } = parts;
-        const upgrades = createUpgrades({
+        const upgrades = upgradesFeature({
           clock,
           logger: silentLogger,
           host: hostOf(root),
           hasRoot: () => true,
-          own: {
+          packages: {
             installed: async () => ({ path: "", sha256: "0".repeat(64) }),
             // What is in such a file is its version.
             read: async (path) => ({ version: files.text(path), architecture: "arm64" }),
@@ -57,18 +58,15 @@ export class UpgradeWorld {
             all: () => world.machines.map(({ id }) => id),
             isAlive: (node) => node === machine.id || membership.member(node)?.state === "alive",
           },
-          health: {
-            apiAnswers: async () => defectOf(root, this.defects, machine) === undefined,
-            isInSync: () => documents.status().synced,
-            isWriting: () => documents.status().refusal === null,
-          },
+          apiUrl: () => "",
+          isReady: async () => defectOf(root, this.defects, machine) === undefined,
           operations,
           calls: procedures,
-          isSigned: async (signature, digest) => signature === `ada/${digest}`,
+          signatures: { current: () => async (signature, digest) => signature === `ada/${digest}` },
           confirm: async () => {},
         });
         this.#upgrades.set(machine, upgrades);
-        return [{ name: "upgrades", ...upgrades }];
+        return [upgrades];
       };
     }
   }
@@ -158,5 +156,5 @@ function hostOf(root: SimulatedRoot) {
     keepPeer: (id) => root.keepPeer(id),
     returnPeer: (id) => root.returnPeer(id),
     installedSystem: async () => ({ operatingSystem: "", kernel: "", hasSecond: false, upgrade: null }),
-  } as Parameters<typeof createUpgrades>[0]["host"];
+  } as Parameters<typeof upgradesFeature>[0]["host"];
 }

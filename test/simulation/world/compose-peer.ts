@@ -1,4 +1,5 @@
 import { SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
+import type { Feature } from "@pi-controller/feature";
 import {
   HardwareMonitor,
   openPinHardware,
@@ -25,10 +26,9 @@ import {
   Trust,
   TrustIntroduction,
 } from "@pi-controller/trust";
-import type { Feature, FeatureParts } from "../../../peer/src/features.ts";
-import { createMemberCore } from "../../../peer/src/member-core.ts";
-import { createMemberEnrolment } from "../../../peer/src/member-enrolment.ts";
-import { witnessesOf } from "../../../peer/src/witnesses.ts";
+import { createMemberCore, type FeatureParts } from "../../../peer/src/member/core.ts";
+import { createMemberEnrolment } from "../../../peer/src/member/enrolment.ts";
+import { witnessesOf } from "../../../peer/src/member/witnesses.ts";
 import { type PinCall, watchedPins } from "../gpio/watched-pins.ts";
 import type { UnclaimedContext } from "./compose-unclaimed.ts";
 import type { SimulatedMachine } from "./simulated-machine.ts";
@@ -150,7 +150,8 @@ export function composePeer(machine: SimulatedMachine, context: SimulatedPeerCon
         return { evidence, callAudit: { record() {} }, early: [], late: [enrolment, inquiry], enrolment };
       },
       features: (parts) => [
-        { name: "things", procedures: [], actions: [machine.things.action()] },
+        parts.pins,
+        { actions: [machine.things.action()] },
         ...machine.moreFeatures(parts, clock),
       ],
       isPending: async () => false,

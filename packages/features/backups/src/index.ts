@@ -1,19 +1,11 @@
 export type { ClusterRestores } from "./clusters/cluster-restores.ts";
 export * from "./contract/index.ts";
-export {
-  type Backups,
-  type BackupsComponents,
-  type BackupsOptions,
-  createBackups,
-} from "./create-backups.ts";
+export { type BackupsFeature, type BackupsOptions, type BackupsPorts, backupsFeature } from "./feature.ts";
 export { type AgeKey, badBackup, readAgeKey } from "./format/age.ts";
 export { MAX_BACKUP_CHARACTERS, type OpenedBackup, openBackup } from "./format/backup-file.ts";
 export type { MeshContent, SavedNode, SavedReservation } from "./format/mesh-content.ts";
 export type {
   BackupAuthority,
-  BackupEvents,
-  BackupNodes,
-  ClusterSource,
   Difference,
   MeshParts,
   MeshSource,

@@ -1,3 +1,4 @@
+import type { KnownNodes } from "@pi-controller/feature";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { ClusterData } from "./clusters/cluster-file.ts";
@@ -5,13 +6,7 @@ import type { BackupPart, BackupSummary } from "./contract/index.ts";
 import type { OpenedBackup } from "./format/backup-file.ts";
 import type { MeshContent, SavedNode, SavedReservation } from "./format/mesh-content.ts";
 
-/** Port: the nodes of the mesh. */
-export interface BackupNodes {
-  readonly self: NodeId;
-  nameOf(node: NodeId): string;
-  /** All that run a peer. */
-  all(): readonly NodeId[];
-  isAlive(node: NodeId): boolean;
+export interface BackupNodes extends KnownNodes {
   /** Of its board; undefined while that is not known. */
   memoryBytesOf(node: NodeId): number | undefined;
 }

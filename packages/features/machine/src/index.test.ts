@@ -1,14 +1,14 @@
 import type { CallContext } from "@pi-controller/procedures";
 import { expect, it } from "vitest";
 import { showProtection } from "./contract/index.ts";
-import { machineProcedures } from "./index.ts";
+import { machineFeature } from "./index.ts";
 
 it.each([true, false])(
   "says beforehand whether the machine can be changed (root helper: %s)",
   async (has) => {
     const protection = { available: true, protected: false, afterRestart: false, problem: null };
     const refuse = () => Promise.reject(new Error("nobody asked for that"));
-    const procedures = machineProcedures({
+    const { procedures = [] } = machineFeature({
       host: { systemProtection: async () => protection, protectSystem: refuse, reboot: refuse },
       hasRoot: () => has,
       calls: { call: refuse },

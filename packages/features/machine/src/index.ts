@@ -1,26 +1,16 @@
 // A node's machine itself: restarted, and its system partition protected from power cuts.
+import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { Host } from "@pi-controller/hosts";
 import { NO_HELPER } from "@pi-controller/hosts/helper";
-import { type CallContext, type Implementation, implement, type Procedures } from "@pi-controller/procedures";
+import { implement } from "@pi-controller/procedures";
 import { changeMachine, protectNode, restartNode, showProtection } from "./contract/index.ts";
 
-export interface MachineComponents {
+export interface MachineContext extends Pick<FeatureContext, "calls" | "confirm" | "hasRoot"> {
   readonly host: Pick<Host, "protectSystem" | "reboot" | "systemProtection">;
-  /** Whether this peer can have its machine changed at all. */
-  readonly hasRoot: () => boolean;
-  /** Asks other nodes what only they can do. */
-  readonly calls: Pick<Procedures, "call">;
-  /** @throws MeshError UNAUTHENTICATED when that is not the user's password */
-  readonly confirm: (password: string, context: CallContext) => Promise<void>;
 }
 
-export function machineProcedures({
-  calls,
-  confirm,
-  hasRoot,
-  host,
-}: MachineComponents): readonly Implementation[] {
-  return [
+export function machineFeature({ calls, confirm, hasRoot, host }: MachineContext): Feature {
+  const procedures = [
     implement(showProtection, async () => ({
       ...(await host.systemProtection()),
       ...(hasRoot()
@@ -42,4 +32,5 @@ export function machineProcedures({
       return null;
     }),
   ];
+  return { procedures };
 }

@@ -1,3 +1,3 @@
 // The virtual address of the mesh. What is agreed is a signed record; each node follows it for itself (`own-address.ts`), and
 // keepalived decides which of them has the address.
-export { createMeshAddress, type MeshAddressComponents } from "./create-mesh-address.ts";
+export { meshAddressFeature } from "./feature.ts";

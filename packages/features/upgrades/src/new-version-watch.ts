@@ -1,7 +1,8 @@
+import type { KnownNodes } from "@pi-controller/feature";
 import { isUnderWay, type LastUpgrade } from "@pi-controller/hosts";
 import { type Clock, type Logger, type Service, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { hasCompany, type MeshNodesPort, type PeerHealthPort } from "./ports.ts";
+import { hasCompany, type PeerHealthPort } from "./ports.ts";
 
 export interface NewVersionWatchComponents {
   /** What may be on trial on this machine: the peer, or the whole system. */
@@ -10,7 +11,7 @@ export interface NewVersionWatchComponents {
     keep(upgrade: string): Promise<void>;
   };
   readonly health: PeerHealthPort;
-  readonly nodes: MeshNodesPort;
+  readonly nodes: KnownNodes;
   /** An upgrade of this machine is over, whichever version it has now, or waits to be tried. */
   readonly onSettled: () => void;
   readonly clock: Clock;

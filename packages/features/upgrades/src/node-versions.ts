@@ -1,8 +1,8 @@
 import { type Documents, defineCollection } from "@pi-controller/document";
+import type { KnownNodes } from "@pi-controller/feature";
 import type { Host } from "@pi-controller/hosts";
 import { nodeIdSchema } from "@pi-controller/schema";
 import { type NodeVersionView, nodeVersionViewSchema } from "./contract/index.ts";
-import type { MeshNodesPort } from "./ports.ts";
 
 /** What a node says of its own installation, in its own document: others know it when it is off, too. */
 const nodeVersionsCollection = defineCollection({
@@ -20,7 +20,7 @@ const UNKNOWN = "Its version cannot be upgraded from here yet: install the newer
 
 export interface NodeVersionsComponents {
   readonly documents: Pick<Documents, "own" | "node">;
-  readonly nodes: MeshNodesPort;
+  readonly nodes: KnownNodes;
   readonly host: Pick<Host, "installedPeer">;
   /** Whether this peer can have its machine changed at all. */
   readonly hasRoot: () => boolean;

@@ -1,18 +1,9 @@
+import type { KnownNodes } from "@pi-controller/feature";
 import type { SourceFile } from "@pi-controller/hosts";
 import type { PackageFacts } from "@pi-controller/hosts/package";
-import type { NodeId } from "@pi-controller/schema";
-
-/** Port: what is known of the nodes of the mesh. */
-export interface MeshNodesPort {
-  readonly self: NodeId;
-  nameOf(node: NodeId): string;
-  /** All that run a peer, this one among them. */
-  all(): readonly NodeId[];
-  isAlive(node: NodeId): boolean;
-}
 
 /** Whether another node is in reach. */
-export function hasCompany(nodes: MeshNodesPort): boolean {
+export function hasCompany(nodes: KnownNodes): boolean {
   return nodes.all().some((node) => node !== nodes.self && nodes.isAlive(node));
 }
 

@@ -1,3 +1,4 @@
+import type { KnownNodes } from "@pi-controller/feature";
 import type { FileStore } from "@pi-controller/files";
 import type { Host, InstalledPeer } from "@pi-controller/hosts";
 import { packageVersionSchema } from "@pi-controller/hosts/contract";
@@ -8,13 +9,13 @@ import { sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import { carryOut, explained, type MachineUpgrade, takeBack, upgradeOf } from "./machine-upgrade.ts";
 import type { NewVersionWatch } from "./new-version-watch.ts";
-import { hasCompany, type MeshNodesPort, type OwnPackages } from "./ports.ts";
+import { hasCompany, type OwnPackages } from "./ports.ts";
 
 export interface StepParts {
   readonly files: Pick<FileStore, "fetch">;
   readonly host: Pick<Host, "facts" | "installedPeer" | "upgradePeer" | "returnPeer">;
-  readonly own: OwnPackages;
-  readonly nodes: MeshNodesPort;
+  readonly packages: OwnPackages;
+  readonly nodes: KnownNodes;
   readonly watch: Pick<NewVersionWatch, "follow">;
   readonly clock: Clock;
 }
@@ -33,7 +34,7 @@ export function upgradeSteps(parts: StepParts): readonly StepAction[] {
   return [fetchStep(parts), installStep(parts)];
 }
 
-function fetchStep({ files, host, own }: StepParts): StepAction {
+function fetchStep({ files, host, packages }: StepParts): StepAction {
   return stepAction({
     name: "upgrades.fetch",
     input: fileSchema,
@@ -50,24 +51,24 @@ function fetchStep({ files, host, own }: StepParts): StepAction {
         const onProgress = (doneBytes: number) =>
           context.report(`Copying ${version}`, Math.min(1, doneBytes / file.bytes));
         const path = await files.fetch(file, { signal: context.signal, onProgress });
-        check(await own.read(path), version, await host.installedPeer());
+        check(await packages.read(path), version, await host.installedPeer());
         if ((await host.installedPeer()).hasPackage) return;
         context.report("Packing the installed version, to go back to it");
-        await own.installed();
+        await packages.installed();
       });
     },
   });
 }
 
-function installStep({ clock, files, host, nodes, own, watch }: StepParts): StepAction {
+function installStep({ clock, files, host, nodes, packages, watch }: StepParts): StepAction {
   type Input = z.infer<typeof fileSchema> & { readonly healthyWithinMs: number };
   const upgradeTo = ({ healthyWithinMs, version, ...file }: Input): MachineUpgrade => ({
     last: async () => (await host.installedPeer()).upgrade,
     async begin({ operation, signal }) {
       const peer = await host.installedPeer();
       const path = await files.fetch(file, { signal });
-      check(await own.read(path), version, peer);
-      const before = peer.hasPackage ? null : await own.installed();
+      check(await packages.read(path), version, peer);
+      const before = peer.hasPackage ? null : await packages.installed();
       signal.throwIfAborted();
       await host.upgradePeer({
         id: operation,

@@ -12,7 +12,7 @@ import type { SignedPackage } from "./package-records.ts";
 export interface AddPackagesComponents {
   readonly files: FileStore;
   readonly catalogue: PackageCatalogue;
-  readonly own: OwnPackages;
+  readonly packages: OwnPackages;
   readonly calls: Pick<Procedures, "call">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -90,7 +90,7 @@ export class AddPackages {
   }
 
   #pack(): Promise<SignedPackage> {
-    const packing = this.#components.own
+    const packing = this.#components.packages
       .installed()
       .then(({ path, sha256 }) =>
         this.#store(createReadStream(path), { maxBytes: MAX_PACKAGE_BYTES, sha256 }),
@@ -106,7 +106,7 @@ export class AddPackages {
   }
 
   async #share(node: NodeId, author: CallContext): Promise<void> {
-    const { calls, catalogue, clock, files, own } = this.#components;
+    const { calls, catalogue, clock, files, packages } = this.#components;
     const { signal } = this.#stopping;
     const startedMs = clock.monotonic();
     for (;;) {
@@ -114,7 +114,7 @@ export class AddPackages {
       if (packed !== null) {
         await files.fetch(packed, { signal });
         // What the other node says of it is not believed.
-        const facts = await own.read(files.pathOf(packed.sha256));
+        const facts = await packages.read(files.pathOf(packed.sha256));
         await catalogue.put({ ...packed, ...facts }, author);
         return;
       }
@@ -130,11 +130,11 @@ export class AddPackages {
     content: AsyncIterable<Uint8Array>,
     expected: Parameters<FileStore["add"]>[1],
   ): Promise<SignedPackage> {
-    const { files, own } = this.#components;
+    const { files, packages } = this.#components;
     const before = new Set(files.list().map((file) => file.sha256));
     const file = await files.add(content, expected, { signal: this.#stopping.signal });
     try {
-      return { ...file, ...(await own.read(files.pathOf(file.sha256))) };
+      return { ...file, ...(await packages.read(files.pathOf(file.sha256))) };
     } catch (error) {
       if (!before.has(file.sha256)) await files.remove(file.sha256);
       throw error;

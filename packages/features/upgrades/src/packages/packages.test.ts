@@ -66,7 +66,7 @@ describe("packages of Pi-Controller in a mesh", () => {
       documents,
       store,
       catalogue,
-      add: new AddPackages({ ...common, files: store, catalogue, own, calls }),
+      add: new AddPackages({ ...common, files: store, catalogue, packages: own, calls }),
       async stop() {
         unwatch();
         await documents.stop();

@@ -1,14 +1,18 @@
+import type { Feature } from "@pi-controller/feature";
 import { type Implementation, implement } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import { listSystems, planSystemUpgrade, startSystemUpgrade } from "../contract/index.ts";
-import type { Upgrades, UpgradesComponents } from "../create-upgrades.ts";
+import type { UpgradesContext } from "../feature.ts";
 import { NewVersionWatch } from "../new-version-watch.ts";
+import type { PeerHealthPort } from "../ports.ts";
 import { NodeSystems } from "./node-systems.ts";
 import { planOfSystemUpgrade, type SystemPlanOptions } from "./plan-system-upgrade.ts";
 import { systemSteps } from "./system-steps.ts";
 
 /** Newer packages of Debian, and its kernel, for nodes whose card has two systems. */
-export function createSystemUpgrades(components: UpgradesComponents): Omit<Upgrades, "uploads"> {
+export function createSystemUpgrades(
+  components: UpgradesContext & { readonly health: PeerHealthPort },
+): Required<Pick<Feature, "actions" | "procedures" | "services">> {
   const { confirm, host, logger, nodes, operations } = components;
   const systems = new NodeSystems(components);
   const tellSystem = () => {

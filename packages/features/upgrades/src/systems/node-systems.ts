@@ -1,8 +1,8 @@
 import { type Documents, defineCollection } from "@pi-controller/document";
+import type { KnownNodes } from "@pi-controller/feature";
 import type { Host } from "@pi-controller/hosts";
 import { nodeIdSchema } from "@pi-controller/schema";
 import { type NodeSystemView, nodeSystemViewSchema } from "../contract/index.ts";
-import type { MeshNodesPort } from "../ports.ts";
 
 /** What a node says of its system, in its own document: others know it when it is off, too. */
 const nodeSystemsCollection = defineCollection({
@@ -19,7 +19,7 @@ const UNKNOWN = "Its version of Pi-Controller cannot do that yet: upgrade that f
 
 export interface NodeSystemsComponents {
   readonly documents: Pick<Documents, "own" | "node">;
-  readonly nodes: MeshNodesPort;
+  readonly nodes: KnownNodes;
   readonly host: Pick<Host, "installedSystem">;
   /** Whether this peer can have its machine changed at all. */
   readonly hasRoot: () => boolean;

@@ -1,3 +1,4 @@
+import type { KnownNodes } from "@pi-controller/feature";
 import type { Host } from "@pi-controller/hosts";
 import { debianReleaseSchema } from "@pi-controller/hosts/contract";
 import { type StepAction, stepAction } from "@pi-controller/operations";
@@ -5,11 +6,11 @@ import type { Clock } from "@pi-controller/runtime";
 import * as z from "zod";
 import { carryOut, type MachineUpgrade, takeBack, upgradeOf } from "../machine-upgrade.ts";
 import type { NewVersionWatch } from "../new-version-watch.ts";
-import { hasCompany, type MeshNodesPort } from "../ports.ts";
+import { hasCompany } from "../ports.ts";
 
 export interface SystemStepParts {
   readonly host: Pick<Host, "installedSystem" | "upgradeSystem" | "trySystem" | "returnSystem">;
-  readonly nodes: MeshNodesPort;
+  readonly nodes: KnownNodes;
   readonly watch: Pick<NewVersionWatch, "follow">;
   readonly clock: Clock;
 }

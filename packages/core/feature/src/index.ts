@@ -1,0 +1,97 @@
+// What a feature is, and what the peer gives it. Types only.
+import type { Documents } from "@pi-controller/document";
+import type { FileStore } from "@pi-controller/files";
+import type { Host } from "@pi-controller/hosts";
+import type { PackageSource } from "@pi-controller/hosts/package";
+import type { Network } from "@pi-controller/mesh";
+import type { Operations, StepAction } from "@pi-controller/operations";
+import type { CallContext, Implementation, Procedures, Requester } from "@pi-controller/procedures";
+import type { DownloadImplementation } from "@pi-controller/procedures/download";
+import type { UploadImplementation } from "@pi-controller/procedures/upload";
+import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
+import type { Access, Board, NodeId } from "@pi-controller/schema";
+
+/** What a feature adds to a peer. */
+export interface Feature {
+  readonly procedures?: readonly Implementation[];
+  /** Procedures that answer with a whole file. */
+  readonly downloads?: readonly DownloadImplementation[];
+  /** Procedures that take a whole file. */
+  readonly uploads?: readonly UploadImplementation[];
+  /** What the steps of its operations do at a node. */
+  readonly actions?: readonly StepAction[];
+  /** Started before the network, to hear of each peer that connects. */
+  readonly earlyServices?: readonly Service[];
+  /** Started in their order once the peer talks to others, and stopped before that ends. */
+  readonly services?: readonly Service[];
+  /** Verifies a caller from another node that is not a user. @returns undefined for evidence of another kind */
+  readonly verify?: (evidence: string) => Promise<Requester> | undefined;
+  /** Addresses at which all nodes answer in turn; they go into each node's certificate. */
+  readonly sharedAddresses?: () => readonly string[];
+}
+
+/** What the peer offers to every feature. A feature picks what it uses; what it needs of another feature is a port of its own. */
+export interface FeatureContext {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** A new ULID. */
+  readonly newId: () => string;
+  /** The time that the mesh agrees on, in ms since 1970. */
+  readonly now: () => number;
+
+  readonly nodes: KnownNodes;
+  /** Undefined until that node has described its board. */
+  readonly boardOf: (node: NodeId) => Board | undefined;
+  /** The URLs at which a node last said that its API answers. */
+  readonly apiUrlsOf: (node: NodeId) => readonly string[];
+  readonly documents: Pick<Documents, "mesh" | "own" | "node" | "status">;
+  readonly network: Pick<Network, "self" | "request" | "handle">;
+  /** Large files, passed from node to node. */
+  readonly files: FileStore;
+  /** Calls procedures on a user's behalf, here or at another node. */
+  readonly calls: Pick<Procedures, "call">;
+  readonly operations: Operations;
+
+  readonly signatures: UserSignatures;
+  /** @throws MeshError UNAUTHENTICATED when that is not the password of the user who asks */
+  readonly confirm: (password: string, context: CallContext) => Promise<void>;
+
+  /** Root's work on this machine. */
+  readonly host: Host;
+  /** Whether this peer can have its machine changed at all. */
+  readonly hasRoot: () => boolean;
+  /** Whether board and machine are simulated: then nothing on the real network may be asked. */
+  readonly isSimulated: boolean;
+  /** Our own Debian package. */
+  readonly packages: Pick<PackageSource, "find" | "installed" | "read">;
+  /** Where this node's API answers the machine itself, once it is started. */
+  readonly apiUrl: () => string;
+  /** Names by which people reach this node, such as `pi-a.local`. */
+  readonly hostNames: () => readonly string[];
+  /** Asks the API at a URL whether it is ready, over a new connection. Never rejects. */
+  readonly isReady: (url: string) => Promise<boolean>;
+}
+
+/** The nodes that run a peer. */
+export interface KnownNodes {
+  readonly self: NodeId;
+  /** This one among them. */
+  all(): readonly NodeId[];
+  /** Its id when it has no name. */
+  nameOf(node: NodeId): string;
+  isAlive(node: NodeId): boolean;
+}
+
+/** @param digest SHA-256 of all that was decided, hexadecimal */
+export type SignatureCheck = (signature: string, digest: string) => Promise<boolean>;
+
+/** Any member can write into the mesh document, so what users decide there counts only by their signature. */
+export interface UserSignatures {
+  /** Signed by a user who has this right now, with a login or token that still counts. */
+  current(access: Access): SignatureCheck;
+  /** The same, now or at any earlier time when this node checked: it goes on counting after the user has logged out. */
+  accepted(access: Access): SignatureCheck;
+  /** Signed by a user who had this right, with an API token that has been revoked since. */
+  former(access: Access): SignatureCheck;
+}

@@ -1,0 +1,34 @@
+import type { Host } from "@pi-controller/hosts";
+import { MeshError } from "@pi-controller/schema";
+import type { ClusterSource } from "../ports.ts";
+
+/** Of the snapshot that is there while it is read; a kill leaves it to the next backup. */
+const NAME = "backup";
+
+/** What is in the cluster of this node, by root's acts on this machine. */
+export function clusterSource(clusters: Pick<ClusterSource, "inTurn">, host: Host): ClusterSource {
+  return {
+    inTurn: () => clusters.inTurn(),
+    async read(use) {
+      await host.removeK3sSnapshot(NAME);
+      await host.saveK3sSnapshot(NAME);
+      try {
+        const token = await host.serverToken();
+        const first = await host.readK3sSnapshot({ name: NAME, offset: 0 });
+        const content = async function* () {
+          let part = Buffer.from(first.content, "base64");
+          for (let offset = 0; part.length > 0; ) {
+            yield part;
+            offset += part.length;
+            if (offset >= first.bytes) return;
+            part = Buffer.from((await host.readK3sSnapshot({ name: NAME, offset })).content, "base64");
+          }
+          throw new MeshError("DATA_LOSS", "The data of the cluster is shorter than it was");
+        };
+        return await use({ datastore: first.datastore, bytes: first.bytes, token, content: content() });
+      } finally {
+        await host.removeK3sSnapshot(NAME);
+      }
+    },
+  };
+}

@@ -1,0 +1,140 @@
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { type CallContext, implement } from "@pi-controller/procedures";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import {
+  confirmFirewall,
+  type FirewallResult,
+  listFirewalls,
+  type NodeFirewall,
+  previewFirewall,
+  removeFirewall,
+  tryFirewall,
+} from "./contract/index.ts";
+import { demandNewConnection, NotYet } from "./new-connection.ts";
+import { firewallsCollection, OwnFirewall } from "./own-firewall.ts";
+import { keepHere, removeHere, tryHere } from "./parts.ts";
+import type { ClusterPlace, UsedNetwork } from "./rules.ts";
+
+/** What the peer and its other features use of the network. */
+export interface FirewallPorts {
+  readonly ownPorts: () => Pick<UsedNetwork, "mdns" | "meshPort" | "page">;
+  /** The Kubernetes cluster that this node is in or joins, with all its nodes. */
+  readonly clusterPlace: () =>
+    | {
+        readonly cluster: { readonly network: Pick<ClusterPlace, "flannelBackend" | "podCidr"> };
+        readonly nodes: readonly {
+          readonly node: NodeId;
+          readonly role: string;
+          readonly address: string | null;
+        }[];
+      }
+    | undefined;
+  readonly addressPeers: () => UsedNetwork["addressPeers"];
+}
+
+const AWAY = "This node is off or out of reach: change its firewall when it is back";
+
+/** The firewalls of the nodes: each node has the say over its own. */
+export function firewallFeature(components: FeatureContext, ports: FirewallPorts): Feature {
+  const { apiUrlsOf, calls, documents, isReady, isSimulated, nodes } = components;
+  const network = () => ({
+    ...ports.ownPorts(),
+    cluster: clusterPlace(),
+    addressPeers: ports.addressPeers(),
+  });
+  const own = new OwnFirewall({ ...components, network }, nodes.self);
+
+  const sorted = () =>
+    nodes
+      .all()
+      .toSorted((one, other) =>
+        nodes.nameOf(one).localeCompare(nodes.nameOf(other), "en", { numeric: true }),
+      );
+
+  /** Has nodes do something, each for itself. @param wanted all that are on when left out */
+  const atEach = async (
+    wanted: readonly NodeId[] | undefined,
+    act: (id: NodeId) => Promise<FirewallResult["state"]>,
+  ) => {
+    const items = (wanted ?? sorted().filter((id) => nodes.isAlive(id))).map(
+      async (id): Promise<FirewallResult> => {
+        const name = nodes.nameOf(id);
+        if (!nodes.isAlive(id)) return { id, name, state: "unknown", problem: AWAY };
+        try {
+          return { id, name, state: await act(id), problem: null };
+        } catch (error) {
+          if (!(error instanceof MeshError)) throw error;
+          const state = error instanceof NotYet ? "trying" : "unknown";
+          return { id, name, state, problem: error.message };
+        }
+      },
+    );
+    return { items: await Promise.all(items) };
+  };
+
+  const confirm = async (id: NodeId, context: CallContext) => {
+    if (id !== nodes.self) await connectTo(id);
+    else if (!isSimulated && (await own.isTrying())) demandNewConnection(context.arrival, own.triedMs);
+    return calls.call(keepHere, { id }, context);
+  };
+
+  return {
+    procedures: [
+      implement(listFirewalls, () => ({ items: sorted().map(viewOf) })),
+      implement(previewFirewall, ({ id: _id, ...settings }) => own.preview(settings)),
+      implement(tryFirewall, async ({ nodes: wanted, withinSeconds, ...settings }, context) => {
+        // A browser would go on with it, and not notice that it is locked out.
+        context.tell?.({ endsConnection: true });
+        const withinMs = withinSeconds * 1_000;
+        return atEach(wanted, (id) => calls.call(tryHere, { id, settings, withinMs }, context));
+      }),
+      implement(confirmFirewall, async ({ nodes: wanted }, context) => {
+        context.tell?.({ endsConnection: true });
+        return atEach(wanted, (id) => confirm(id, context));
+      }),
+      implement(removeFirewall, ({ nodes: wanted }, context) =>
+        atEach(wanted, (id) => calls.call(removeHere, { id }, context)),
+      ),
+      implement(tryHere, ({ settings, withinMs }) => own.try(settings, withinMs)),
+      implement(keepHere, () => own.keep()),
+      implement(removeHere, () => own.remove()),
+    ],
+    services: [own],
+  };
+
+  /** Opens a new connection to the page of another node. @throws MeshError UNAVAILABLE when it does not answer */
+  async function connectTo(node: NodeId): Promise<void> {
+    for (const url of apiUrlsOf(node)) if (await isReady(url)) return;
+    throw new MeshError("UNAVAILABLE", "A new connection to the page of this node does not get through");
+  }
+
+  function clusterPlace(): ClusterPlace | null {
+    const place = ports.clusterPlace();
+    if (place === undefined) return null;
+    const { flannelBackend, podCidr } = place.cluster.network;
+    const hostOf = (url: string) => new URL(url).hostname.replace(/^\[|\]$/g, "");
+    return {
+      isServer: place.nodes.some(({ node, role }) => node === nodes.self && role === "server"),
+      podCidr,
+      flannelBackend,
+      others: place.nodes
+        .filter(({ node }) => node !== nodes.self)
+        .map(({ address, node, role }) => ({
+          isServer: role === "server",
+          addresses: [...(address === null ? [] : [address]), ...apiUrlsOf(node).map(hostOf)],
+        })),
+    };
+  }
+
+  function viewOf(id: NodeId): NodeFirewall {
+    const record = documents.node(id).collection(firewallsCollection).get(id);
+    const settings = record?.settings ?? null;
+    return {
+      id,
+      name: nodes.nameOf(id),
+      state: record === undefined ? "unknown" : settings === null ? "off" : "on",
+      settings,
+      obstacle: nodes.isAlive(id) ? (record?.obstacle ?? null) : AWAY,
+    };
+  }
+}

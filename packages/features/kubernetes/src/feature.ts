@@ -1,0 +1,69 @@
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { NodeId } from "@pi-controller/schema";
+import { ElectedController } from "./controller/elected-controller.ts";
+import { LeftCluster } from "./controller/left-cluster.ts";
+import { PinDriver, type PinDriverComponents } from "./driver/pin-driver.ts";
+import type { NodeHostPort } from "./driver/ports.ts";
+import { ClusterEvidence } from "./evidence/cluster-evidence.ts";
+import { GuestNode, ownPod } from "./guest/guest-node.ts";
+import { type OverviewComponents, overviewProcedures } from "./overview/overview.ts";
+import type { MeshPinsPort, OwnKubeNode } from "./ports.ts";
+
+/** What pins for Kubernetes need of clusters, of pins, and of the HTTP edge. */
+export interface KubernetesPorts extends Pick<PinDriverComponents, "openSocket"> {
+  readonly clusters: Pick<OverviewComponents, "askServer" | "nodesOf" | "ownNode">;
+  readonly meshPins: MeshPinsPort;
+  readonly ownPins: PinDriverComponents["pins"];
+}
+
+export interface KubernetesOptions {
+  readonly buildDateMs: number;
+  /** Of this process. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /** Where the kubelet finds this peer. */
+  readonly places: NodeHostPort["places"];
+}
+
+/** Pins for what runs in clusters: as custom resources, and as devices that pods claim. */
+export function kubernetesFeature(
+  context: FeatureContext,
+  { clusters, meshPins, openSocket, ownPins }: KubernetesPorts,
+  { places, ...given }: KubernetesOptions,
+): Feature {
+  const { host, nodes } = context;
+  const options = { ...given, self: nodes.self };
+  const machine = {
+    ...context,
+    members: () => nodes.all(),
+    isAlive: (node: NodeId) => nodes.isAlive(node),
+    kubeconfig: () => host.kubeconfig(),
+    nodeKubeconfig: () => host.nodeKubeconfig(),
+  };
+  const pod = ownPod(options.env);
+  const guest = new GuestNode(machine, { ...options, pod });
+  const components = {
+    ...machine,
+    pins: meshPins,
+    askServer: clusters.askServer,
+    // A peer in a pod cannot make clusters of its own.
+    ownNode: pod === undefined ? clusters.ownNode : guest,
+    nodesOf:
+      pod === undefined ? clusters.nodesOf : (cluster: OwnKubeNode["cluster"]) => guest.nodesOf(cluster),
+  };
+  const nodeHost: NodeHostPort = {
+    nodeKubeconfig: machine.nodeKubeconfig,
+    offerDevices: (names) => host.offerDevices(names),
+    places,
+  };
+  const evidence = new ClusterEvidence(components, options);
+  return {
+    procedures: overviewProcedures(components),
+    services: [
+      guest,
+      new LeftCluster(components, options),
+      new ElectedController(components, options),
+      new PinDriver({ ...components, host: nodeHost, openSocket, pins: ownPins }),
+    ],
+    verify: (text) => evidence.verify(text),
+  };
+}

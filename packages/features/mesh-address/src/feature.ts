@@ -1,0 +1,95 @@
+import { networkInterfaces } from "node:os";
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { implement } from "@pi-controller/procedures";
+import type { NodeId } from "@pi-controller/schema";
+import { whoHas } from "./address-check.ts";
+import { getMeshAddress, type MeshAddress, removeMeshAddress, setMeshAddress } from "./contract/index.ts";
+import { demandNetwork, invalidAddress, ownNetworks } from "./networks.ts";
+import { OwnAddress } from "./own-address.ts";
+import { addressDigest, addressNodesCollection, MESH, meshAddressesCollection } from "./records.ts";
+
+export interface MeshAddressFeature extends Feature {
+  /** Addresses of the machines with which this one shares the address. */
+  peers(): readonly string[];
+}
+
+/** For the record alone: what the signature is worth later is decided by `isSigned`. */
+const SIGNED_FOR_MS = 1_000;
+
+/** One address for the mesh, at which a node answers that is on. */
+export function meshAddressFeature(context: FeatureContext): MeshAddressFeature {
+  const { apiUrl, apiUrlsOf, clock, documents, isSimulated, nodes, signatures } = context;
+  const otherAddresses = () =>
+    nodes
+      .all()
+      .filter((node) => node !== nodes.self)
+      .flatMap((node) => apiUrlsOf(node))
+      .map((url) => new URL(url).hostname)
+      .filter((address) => !address.startsWith("["));
+  const own = new OwnAddress({
+    ...context,
+    self: nodes.self,
+    interfaces: networkInterfaces,
+    isSigned: signatures.accepted({ verb: "update", resource: "mesh" }),
+    otherAddresses,
+    page() {
+      const { hostname, port, protocol } = new URL(apiUrl());
+      const usual = protocol === "https:" ? 443 : 80;
+      return { address: hostname.replace(/^\[|\]$/g, ""), port: Number(port || usual) };
+    },
+  });
+  const records = documents.mesh.collection(meshAddressesCollection);
+
+  const view = (): MeshAddress => {
+    const address = own.current();
+    if (address === null) return { address, nodes: [] };
+    const views = nodes.all().map((id) => nodeView(id, address));
+    return {
+      address,
+      nodes: views.toSorted((one, other) => one.name.localeCompare(other.name, "en", { numeric: true })),
+    };
+  };
+  const nodeView = (id: NodeId, address: string): MeshAddress["nodes"][number] => {
+    const record = documents.node(id).collection(addressNodesCollection).get(id);
+    const known = { id, name: nodes.nameOf(id) };
+    if (!nodes.isAlive(id) || record?.address !== address)
+      return { ...known, state: "unknown", problem: null };
+    const { hasIt, problem } = record;
+    return { ...known, state: problem !== null ? "off" : hasIt ? "has-it" : "ready", problem };
+  };
+
+  return {
+    procedures: [
+      implement(getMeshAddress, view),
+      implement(setMeshAddress, async ({ address }, call) => {
+        const signature = await call.signIntent(addressDigest(address), SIGNED_FOR_MS);
+        if (address !== own.current()) await demandFree(address);
+        await records.put(MESH, { address, signature });
+        await own.refresh();
+        return view();
+      }),
+      implement(removeMeshAddress, async () => {
+        await records.delete(MESH);
+        await own.refresh();
+        return null;
+      }),
+    ],
+    services: [own],
+    sharedAddresses() {
+      const address = own.current();
+      return address === null ? [] : [address];
+    },
+    peers: () => own.peers(),
+  };
+
+  /** @throws MeshError INVALID_ARGUMENT */
+  async function demandFree(address: string): Promise<void> {
+    const network = demandNetwork(address, ownNetworks(networkInterfaces()));
+    if (address === network.own || otherAddresses().includes(address)) {
+      throw invalidAddress("is the address of a node: choose one that nobody has");
+    }
+    const holder = isSimulated ? undefined : await whoHas(address, clock);
+    if (holder === undefined) return;
+    throw invalidAddress(`is in use by another machine (${holder}): choose one that nobody has`);
+  }
+}

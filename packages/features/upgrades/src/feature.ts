@@ -1,0 +1,119 @@
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { implement } from "@pi-controller/procedures";
+import { implementUpload } from "@pi-controller/procedures/upload";
+import type { Unsubscribe } from "@pi-controller/runtime";
+import {
+  deletePackages,
+  listUpgrades,
+  packVersion,
+  planUpgrade,
+  sharePackage,
+  startUpgrade,
+  uploadPackage,
+} from "./contract/index.ts";
+import { NewVersionWatch } from "./new-version-watch.ts";
+import { NodeVersions } from "./node-versions.ts";
+import { AddPackages } from "./packages/add-packages.ts";
+import { PackageCatalogue } from "./packages/package-catalogue.ts";
+import { planOfUpgrade } from "./plan-upgrade.ts";
+import type { OwnPackages, PeerHealthPort } from "./ports.ts";
+import { upgradeSteps } from "./steps.ts";
+import { createSystemUpgrades } from "./systems/create-system-upgrades.ts";
+
+export interface UpgradesContext
+  extends Pick<
+    FeatureContext,
+    | "apiUrl"
+    | "calls"
+    | "clock"
+    | "confirm"
+    | "documents"
+    | "files"
+    | "hasRoot"
+    | "host"
+    | "isReady"
+    | "logger"
+    | "nodes"
+    | "operations"
+  > {
+  readonly packages: OwnPackages;
+  readonly signatures: Pick<FeatureContext["signatures"], "current">;
+}
+
+/** Other versions of Pi-Controller for all nodes of the mesh. */
+export function upgradesFeature(context: UpgradesContext): Feature {
+  const { apiUrl, clock, confirm, documents, files, host, isReady, logger, nodes, operations } = context;
+  const isSigned = context.signatures.current({ verb: "create", resource: "upgrades" });
+  const health: PeerHealthPort = {
+    apiAnswers: () => isReady(apiUrl()),
+    isInSync: () => documents.status().synced,
+    isWriting: () => documents.status().refusal === null,
+  };
+  const catalogue = new PackageCatalogue({ ...context, isSigned, now: () => clock.now() });
+  const add = new AddPackages({ ...context, catalogue });
+  const versions = new NodeVersions(context);
+  const tellVersion = () => {
+    // Nothing waits for it: a node that cannot tell its version works all the same.
+    versions.tell().catch((error: unknown) => {
+      logger.warn({ error }, "The other nodes cannot be told which version this one has");
+    });
+  };
+  const trial = {
+    last: async () => (await host.installedPeer()).upgrade,
+    keep: (upgrade: string) => host.keepPeer(upgrade),
+  };
+  const watch = new NewVersionWatch({ ...context, health, trial, onSettled: tellVersion });
+  const planOf = async (wanted: {
+    readonly version?: string | undefined;
+    readonly healthyWithinMs: number;
+  }) =>
+    planOfUpgrade({
+      self: nodes.self,
+      nodes: versions.all(),
+      packages: await catalogue.confirmed(),
+      version: wanted.version,
+      healthyWithinMs: wanted.healthyWithinMs,
+    });
+  const systems = createSystemUpgrades({ ...context, health });
+  let unwatch: Unsubscribe | undefined;
+  return {
+    procedures: [
+      ...systems.procedures,
+      implement(listUpgrades, async () => {
+        const packages = catalogue.all().map(async (record) => {
+          const { signature: _signature, ...file } = record;
+          const confirmed = await catalogue.isConfirmed(record);
+          return { ...file, holders: [...files.holders(file.sha256)], confirmed };
+        });
+        return { items: [...versions.all()], packages: await Promise.all(packages), sharing: add.sharing };
+      }),
+      implement(planUpgrade, async (wanted, context) => operations.preview(await planOf(wanted), context)),
+      implement(startUpgrade, async ({ password, ...wanted }, context) => {
+        await confirm(password, context);
+        return operations.start(await planOf(wanted), context);
+      }),
+      implement(sharePackage, ({ id }, context) => add.share(id, context)),
+      implement(packVersion, () => add.pack()),
+      implement(deletePackages, ({ version }) => catalogue.delete(version)),
+    ],
+    uploads: [
+      implementUpload(uploadPackage, ({ sha256 }, file, context) => add.upload(file, sha256, context)),
+    ],
+    actions: [...upgradeSteps({ ...context, watch }), ...systems.actions],
+    services: [
+      {
+        name: "packages of Pi-Controller",
+        async start() {
+          unwatch = await catalogue.watch();
+          tellVersion();
+        },
+        async stop() {
+          add.stop();
+          unwatch?.();
+        },
+      },
+      watch,
+      ...systems.services,
+    ],
+  };
+}

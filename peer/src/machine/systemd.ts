@@ -1,0 +1,104 @@
+import { execFile } from "node:child_process";
+import { readFile } from "node:fs/promises";
+import { promisify } from "node:util";
+import { type Clock, type Logger, repeat, type Timer } from "@pi-controller/runtime";
+import { type ConfigSources, loadConfig } from "../config/config.ts";
+
+export interface SystemdComponents {
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/**
+ * Tells systemd that the peer is ready, alive and stopping (sd_notify(3)); does nothing when the peer does
+ * not run under it. Node cannot open the datagram socket that systemd listens on, so `systemd-notify` speaks
+ * for us: the unit needs `NotifyAccess=all`.
+ */
+export class SystemdNotifier {
+  readonly #components: SystemdComponents;
+  readonly #env: Readonly<Record<string, string | undefined>>;
+  #watchdog: Timer | undefined;
+
+  constructor(
+    components: SystemdComponents,
+    options: { readonly env: Readonly<Record<string, string | undefined>> },
+  ) {
+    this.#components = components;
+    this.#env = options.env;
+  }
+
+  /** To be started once the peer serves, and stopped when its process is to end. */
+  async start(): Promise<void> {
+    if (!this.#active) return;
+    await this.#notify("READY=1");
+    const watchdogMs = Number(this.#env.WATCHDOG_USEC ?? 0) / 1000;
+    if (watchdogMs > 0) {
+      // Half the time that systemd allows, as sd_watchdog_enabled(3) advises.
+      this.#watchdog = repeat(
+        this.#components.clock,
+        () => watchdogMs / 2,
+        () => this.#notify("WATCHDOG=1"),
+        () => {},
+      );
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#watchdog?.cancel();
+    if (this.#active) await this.#notify("STOPPING=1");
+  }
+
+  get #active(): boolean {
+    return this.#env.NOTIFY_SOCKET !== undefined && this.#env.NOTIFY_SOCKET !== "";
+  }
+
+  #notify(state: string): Promise<void> {
+    const pid = String(process.pid);
+    return new Promise((resolve) => {
+      execFile("systemd-notify", [`--pid=${pid}`, state], { timeout: 5_000 }, (error) => {
+        if (error !== null) {
+          this.#components.logger.warn(
+            { error, state },
+            "systemd could not be told; is systemd-notify there?",
+          );
+        }
+        resolve();
+      });
+    });
+  }
+}
+
+const LOOK_WITHIN_MS = 1_000;
+
+/**
+ * Whether systemd stops this process to start it again, as for an upgrade or new settings. False where it cannot be told,
+ * and when the machine is shut down.
+ */
+export async function isBeingRestarted(env: Readonly<Record<string, string | undefined>>): Promise<boolean> {
+  if (env.INVOCATION_ID === undefined) return false;
+  try {
+    const groups = await readFile("/proc/self/cgroup", "utf8");
+    const unit = /\/([^/\n]+\.service)$/m.exec(groups)?.[1];
+    if (unit === undefined) return false;
+    const list = ["list-jobs", "--no-legend", "--plain", unit];
+    const { stdout } = await promisify(execFile)("systemctl", list, { timeout: LOOK_WITHIN_MS });
+    // Its number, unit, type and state.
+    return stdout.split("\n").some((line) => line.trim().split(/\s+/)[2] === "restart");
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Whether this peer is back in a moment, so that outputs may go on meanwhile. With settings that are wrong it would not be:
+ * systemd leaves it at that.
+ *
+ * @param sources of the settings, as the next process has them
+ */
+export async function comesBack(sources: ConfigSources, isRestarted = isBeingRestarted): Promise<boolean> {
+  if (!(await isRestarted(sources.env))) return false;
+  return loadConfig(sources).then(
+    () => true,
+    () => false,
+  );
+}

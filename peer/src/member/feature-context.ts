@@ -1,0 +1,90 @@
+import { join } from "node:path";
+import type { FeatureContext } from "@pi-controller/feature";
+import { MeshFileStore } from "@pi-controller/files";
+import type { WearWatch } from "@pi-controller/hardware";
+import { PackageSource } from "@pi-controller/hosts/package";
+import type { Api } from "@pi-controller/http";
+import type { IdentityFeature } from "@pi-controller/identity";
+import type { RecentLines } from "@pi-controller/logs";
+import { announcementsCollection, boardsCollection } from "@pi-controller/nodes";
+import { ulidFactory } from "@pi-controller/telemetry";
+import type { Config } from "../config/config.ts";
+import type { LogComponent } from "../config/options.ts";
+import { isSimulated } from "../machine/board.ts";
+import type { OwnHost } from "../machine/host.ts";
+import { isReady } from "../network/is-ready.ts";
+import type { Ports } from "../stage.ts";
+import { ACCEPTED, FILES, IMPORT, PACKING } from "../storage/data-directory.ts";
+import type { CoreSecurity, FeatureParts } from "./core.ts";
+import type { MemberSecurity } from "./security.ts";
+import { AcceptedSignatures, userSignatures } from "./user-signatures.ts";
+
+/** All parts of a member that its features are made of. */
+export interface Member extends FeatureParts<CoreSecurity & MemberSecurity> {
+  readonly config: Config;
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly bootEpoch: number;
+  readonly host: OwnHost;
+  readonly wear: WearWatch;
+  readonly identity: IdentityFeature;
+  /** What this peer has written into its log lately. */
+  readonly recentLog: RecentLines;
+  /** By which people reach this node. */
+  readonly hostNames: () => readonly string[];
+  /** The API is made of the features, so it and the two below can be asked only once the member is started. */
+  readonly api: () => Api;
+  readonly apiUrls: () => readonly string[];
+  readonly ports: () => Ports;
+}
+
+/** Opens what all features share. @returns with it the context of a feature, by the name under which that logs */
+export function openShared(member: Member) {
+  const {
+    bootEpoch,
+    component,
+    config,
+    documents,
+    gossip,
+    host,
+    knownNodes: nodes,
+    network,
+    security,
+    trust,
+  } = member;
+  const importDirectory = config.importDir === "" ? join(config.dataDir, IMPORT) : config.importDir;
+  const files = new MeshFileStore(
+    {
+      ...component("files"),
+      network,
+      gossip,
+      isMember: (node) => trust.view.members.has(node),
+      isAlive: (node) => nodes.isAlive(node),
+    },
+    { path: join(config.dataDir, FILES), bootEpoch },
+  );
+  const packages = new PackageSource({ importDirectory, directory: join(config.dataDir, PACKING) });
+  const accepted = new AcceptedSignatures(join(config.dataDir, ACCEPTED), component("peer").logger);
+  const context = (name: LogComponent): FeatureContext => ({
+    ...component(name),
+    newId: ulidFactory(component(name)),
+    now: () => trust.now(),
+    nodes,
+    boardOf: (node) => documents.node(node).collection(boardsCollection).get(node)?.board,
+    apiUrlsOf: (node) => documents.mesh.collection(announcementsCollection).get(node)?.apiUrls ?? [],
+    documents,
+    network,
+    files,
+    calls: member.procedures,
+    operations: member.operations,
+    signatures: userSignatures(security.useCases, accepted),
+    confirm: (password, call) => security.confirm(password, call),
+    host: host.host,
+    hasRoot: () => host.hasRoot(),
+    isSimulated: isSimulated(config),
+    packages,
+    apiUrl: () => member.api().url(),
+    hostNames: member.hostNames,
+    isReady,
+  });
+  return { context, files, importDirectory, packages };
+}

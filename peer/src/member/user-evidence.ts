@@ -1,0 +1,53 @@
+import { earlierAuditMethod, type Principal, type SecurityUseCases } from "@pi-controller/access";
+import { listAuditRecords } from "@pi-controller/access/contract";
+import type { CallAudit, Requester, UserEvidence } from "@pi-controller/procedures";
+
+/**
+ * Who asks, and what they may, by what security knows of them.
+ *
+ * @param others verifies evidence of those who are no users; undefined for what is none
+ */
+export function userEvidence(
+  { authorize, evidence, intents }: Pick<SecurityUseCases, "authorize" | "evidence" | "intents">,
+  others: (text: string) => Promise<Requester> | undefined,
+): UserEvidence {
+  const requesterOf = (principal: Principal): Requester => ({
+    userName: principal.userName,
+    userId: principal.userId,
+    refusal: (access) => authorize(principal, access),
+  });
+  return {
+    verify: async (text, from) => others(text) ?? requesterOf(await evidence.verify(text, from)),
+    verifyIntent: async (signature, digest, { isLasting } = { isLasting: false }) =>
+      requesterOf(
+        await (isLasting ? intents.verifyLasting(signature, digest) : intents.verify(signature, digest)),
+      ),
+  };
+}
+
+/** Records in this node's audit log what users of other nodes have asked of it. */
+export function callAudit({ audit }: Pick<SecurityUseCases, "audit">): CallAudit {
+  return {
+    record({ code, correlationId, from, outcome, procedure, requester, target }) {
+      // As it always was for the log itself.
+      const refused = procedure === listAuditRecords.name && {
+        action: earlierAuditMethod.name,
+        target: "audit log",
+        detail:
+          requester?.refusal({ verb: "list", resource: "audit" }) ?? "the evidence of the user is not valid",
+      };
+      audit.record({
+        actor: requester?.userName ?? from,
+        userId: requester?.userId ?? null,
+        via: "jwt",
+        address: from,
+        action: procedure,
+        target,
+        outcome,
+        detail: code ?? "asked over the mesh",
+        correlationId,
+        ...refused,
+      });
+    },
+  };
+}

@@ -1,0 +1,22 @@
+import type { ApiOptions } from "@pi-controller/http";
+import type { Config } from "../config/config.ts";
+import { apiHosts } from "./reachable-names.ts";
+
+/** How a peer serves people and programs, in either part of its life. */
+export function apiOptions(
+  config: Config,
+  { version, hostNames }: { readonly version: string; readonly hostNames: () => readonly string[] },
+): ApiOptions {
+  const [host = "0.0.0.0", ...moreHosts] = apiHosts(config);
+  return {
+    host,
+    moreHosts,
+    port: config.port,
+    version,
+    hostNames: () => [...hostNames(), ...config.hostName],
+    hsts: config.hsts,
+    ...(config.allowFrom.length === 0 ? {} : { allowedNetworks: config.allowFrom }),
+    trustedProxies: config.trustedProxy,
+    ...(config.uiDir === "" ? {} : { uiDirectory: config.uiDir }),
+  };
+}

@@ -1,0 +1,244 @@
+import { networkInterfaces } from "node:os";
+import { MachineNamesWatch } from "@pi-controller/hardware/names";
+import { helperHost } from "@pi-controller/hosts/helper";
+import { createSetupApi } from "@pi-controller/http";
+import { AddressBook, hostAnnouncer, openGater, pageAnnouncer, pendingAnnouncer } from "@pi-controller/mesh";
+import { libp2pRequests, loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
+import { type Service, startAll, stopAll } from "@pi-controller/runtime";
+import type { RestoreRequest } from "@pi-controller/schema";
+import {
+  createRoot,
+  type EnrolmentSecretsOptions,
+  type Envelope,
+  type FoundedMesh,
+  firstCertificate,
+  loadEnrolmentSecrets,
+  NodeCertificates,
+  namesOfNode,
+  nodeKeyOf,
+  PasswordHasher,
+  type SetupUseCases,
+  selfReportSigner,
+  TrustStore,
+  UnclaimedNode,
+} from "@pi-controller/trust";
+import type { Config } from "../config/config.ts";
+import type { StageContext } from "../create-peer.ts";
+import { createMachine, isSimulated } from "../machine/board.ts";
+import {
+  apiUrlsOf,
+  isLoopback,
+  knockOriginsOf,
+  macAddressesOf,
+  multiaddrOf,
+  tcpPortOf,
+} from "../network/addresses.ts";
+import { apiOptions } from "../network/api-options.ts";
+import { createMulticast } from "../network/multicast.ts";
+import { meshHosts, pageUrls, reachableNames } from "../network/reachable-names.ts";
+import type { Stage } from "../stage.ts";
+import { SetupFiles } from "../status/setup-files.ts";
+import { buildDateMs } from "../version.ts";
+import { formerMember } from "./former-member.ts";
+import { setupNotice } from "./setup-notice.ts";
+
+/** Members that speak to it at once are few; strangers on one machine do not take all places. */
+const MAX_CONNECTIONS = 32;
+const MAX_CONNECTIONS_OF_HOST = 8;
+
+/** Where a node finds what it is enrolled with. */
+export function enrolmentSecretsOptions(config: Config): EnrolmentSecretsOptions {
+  return {
+    dataDirectory: config.dataDir,
+    ...(config.setupCodeFile === "" ? {} : { setupCodeFile: config.setupCodeFile }),
+    ...(config.joinTokenFile === "" ? {} : { joinTokenFile: config.joinTokenFile }),
+  };
+}
+
+/**
+ * A peer that belongs to no mesh: it shows its set-up page, waits to be admitted, and does nothing else.
+ *
+ * @throws MeshError when the data directory or what is in it cannot be used
+ */
+export async function createUnclaimedStage(config: Config, context: StageContext): Promise<Stage> {
+  const { component, log, version, env } = context;
+  const { privateKey, peer: self } = await loadOrCreateIdentity(config.dataDir, context.keys);
+  const nodeKey = nodeKeyOf(self, privateKey);
+  const secretsOptions = enrolmentSecretsOptions(config);
+  const secrets = await loadEnrolmentSecrets(secretsOptions, log.component("enrolment"));
+  const { network } = libp2pRequests(
+    { ...component("network"), privateKey, addressBook: new AddressBook(), gater: openGater },
+    {
+      listen: meshHosts(config).map((address) => multiaddrOf(address, config.meshPort)),
+      meshName: "pending",
+      maxConnections: MAX_CONNECTIONS,
+      maxConnectionsOfHost: MAX_CONNECTIONS_OF_HOST,
+    },
+  );
+  const multicast = createMulticast(config, component);
+  const announcer =
+    multicast &&
+    pendingAnnouncer(
+      { mdns: multicast },
+      {
+        self,
+        name: config.name,
+        joinToken: secrets.joinToken?.id,
+        macAddresses: () => macAddressesOf(networkInterfaces()),
+      },
+    );
+  const now = () => Math.max(Date.now(), buildDateMs());
+  const machineNames = new MachineNamesWatch(component("network"));
+  const reachable = () => reachableNames(config, machineNames.current());
+  const certificateNames = () => namesOfNode(config.name, reachable());
+  const certificates = new NodeCertificates(
+    {
+      ...component("certificates"),
+      names: {
+        nodeName: () => config.name,
+        certificateNames,
+        observe: (listener) => machineNames.observe(listener),
+      },
+      now,
+    },
+    { directory: config.dataDir, keys: context.keys },
+  );
+  const signFirst = (mesh: FoundedMesh) =>
+    firstCertificate(
+      { ...component("certificates"), certificates, nodeKey, nodeName: config.name, now },
+      mesh,
+    );
+  const store = async (meshId: string, envelopes: readonly Envelope[]) =>
+    TrustStore.create(config.dataDir, meshId, envelopes).close();
+  const hasher = new PasswordHasher(component("users"));
+  const { machine } = createMachine(component("hardware"), config);
+  const node = new UnclaimedNode(
+    {
+      ...component("enrolment"),
+      network,
+      nodeKey,
+      secrets,
+      announcer,
+      hasher,
+      createRoot: (meshName) => createRoot(meshName, now()),
+      certificateRequest: () => certificates.certificateRequest(self, nodeKey),
+      signFirst,
+      store,
+    },
+    {
+      ...secretsOptions,
+      name: config.name,
+      board: (await machine.detect()).model,
+      buildDateMs: buildDateMs(),
+      knockAt: secrets.joinToken === undefined ? [] : knockOriginsOf(config.join, config.port),
+    },
+  );
+  const restore = async (request: RestoreRequest) => {
+    const { restoreMesh } = await import("../wiring/backups/restore-mesh.ts");
+    const components = { nodeKey, signer: selfReportSigner(privateKey), hasher, signFirst, store, now };
+    return restoreMesh({ ...components, createRoot: (meshName) => createRoot(meshName, now()) }, request, {
+      dataDirectory: config.dataDir,
+      nodeName: config.name,
+    });
+  };
+  const setup: SetupUseCases = {
+    status: (origin) => node.status(origin),
+    setUp: (request, origin) => node.setUp(request, origin),
+    checkCode: (code, origin) => node.checkCode(code, origin),
+    restore: (request, origin) => node.found({ code: request.code, create: () => restore(request) }, origin),
+  };
+  const api = createSetupApi(
+    { ...component("api"), setup, tls: certificates },
+    apiOptions(config, {
+      version,
+      hostNames: () => [...certificateNames().dnsNames, ...reachable().dnsNames],
+    }),
+  );
+  const ports = () => ({
+    port: Number(new URL(api.url()).port),
+    meshPort: tcpPortOf(network.status().addresses[0]) ?? config.meshPort,
+  });
+  const services: readonly Service[] = [
+    machineNames,
+    network,
+    ...(multicast === undefined ? [] : [multicast]),
+    ...(announcer === undefined ? [] : [announcer]),
+    certificates,
+    node,
+    api,
+    ...(isSimulated(config) ? [] : formerMember({ ...component("peer"), host: helperHost(), ports }, config)),
+    ...(multicast === undefined
+      ? []
+      : [
+          pageAnnouncer({ mdns: multicast }, { self, page }),
+          hostAnnouncer({ ...component("discovery"), mdns: multicast }, { self, urls: () => page().urls }),
+        ]),
+    ...(env.RUNTIME_DIRECTORY === undefined ? [] : [setupFiles(env.RUNTIME_DIRECTORY)]),
+  ];
+  const logger = log.component("peer");
+  return {
+    async start(signal) {
+      await startAll(services, signal);
+      const { addresses } = network.status();
+      logger.info({ node: self, url: api.url(), addresses }, `Belongs to no mesh: serving ${api.url()}`);
+      showSetupNotice();
+    },
+    stop: () => stopAll(services),
+    url: () => api.url(),
+    ports,
+    ended: node.enrolled.then(({ nodeName }) => ({ kind: "enrolled", nodeName }) as const),
+  };
+
+  function page() {
+    const apiPort = Number(new URL(api.url()).port);
+    return {
+      nodeName: config.name,
+      meshName: null,
+      urls: apiUrlsOf(network.status().addresses, apiPort),
+    };
+  }
+
+  function setupFiles(directory: string): SetupFiles {
+    return new SetupFiles(
+      {
+        ...component("enrolment"),
+        observeAddresses: (listener) => machineNames.observe(listener),
+      },
+      {
+        directory,
+        setupCode: node.setupCode,
+        urls,
+      },
+    );
+  }
+
+  /** Where the page can be opened: by this machine alone when no other one reaches it. */
+  function urls(): readonly string[] {
+    return pageUrls({ ...config, port: Number(new URL(api.url()).port) }, machineNames.current());
+  }
+
+  /**
+   * On purpose the one secret that is shown: whoever sees the console or the log of a node that belongs to nobody is
+   * taken for its owner.
+   */
+  function showSetupNotice(): void {
+    const { fingerprint, setupCode } = node;
+    if (secrets.joinToken !== undefined) {
+      logger.info({ fingerprint }, "Waiting for a member of the mesh whose join token this node carries");
+      return;
+    }
+    const [origin = api.url(), ...others] = urls();
+    const { leaf } = certificates.served();
+    log.showPerson(
+      { setupCode, fingerprint, url: node.setupUrl(origin) },
+      setupNotice({
+        nodeName: config.name,
+        fingerprint,
+        setupCode,
+        url: node.setupUrl(origin),
+        otherUrls: others,
+        certificateFingerprint: config.listen.every(isLoopback) ? null : leaf.fingerprint,
+      }),
+    );
+  }
+}

@@ -3,10 +3,7 @@ import type { MeshError } from "@pi-controller/schema";
 import type { StatementOf } from "@pi-controller/trust";
 import { TEST_PASSWORD, type TestMesh, testMesh } from "@pi-controller/trust/testing";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import { acting, addAdmin, origin, type TestLogins, testLogins } from "../sessions/testing.ts";
-import { OidcLogins } from "./oidc.ts";
-import { type OidcOptions, parseOidcOptions } from "./oidc-options.ts";
-import { PendingLogins } from "./pending-logins.ts";
+import { acting, addAdmin, origin, type TestLogins, testLogins } from "../testing/logins.ts";
 import {
   CALLBACK_URL,
   goThere,
@@ -14,7 +11,10 @@ import {
   TEST_SECRET,
   type TestProvider,
   testProvider,
-} from "./testing.ts";
+} from "../testing/oidc-provider.ts";
+import { OidcLogins } from "./oidc.ts";
+import { type OidcOptions, parseOidcOptions } from "./oidc-options.ts";
+import { PendingLogins } from "./pending-logins.ts";
 
 let provider: TestProvider;
 let mesh: TestMesh;

@@ -17,7 +17,7 @@ import {
 } from "@pi-controller/trust/testing";
 import { SignJWT } from "jose";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { acting, addAdmin, origin, type TestLogins, testLogins } from "../sessions/testing.ts";
+import { acting, addAdmin, origin, type TestLogins, testLogins } from "../testing/logins.ts";
 import { makeJwt, verifyJwt } from "./access-jwt.ts";
 import { ACCESS_TYPE, DELEGATION_TYPE, signCompact } from "./compact-jws.ts";
 import { signDelegation } from "./delegation.ts";

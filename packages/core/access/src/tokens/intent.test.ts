@@ -3,7 +3,7 @@ import type { MeshError } from "@pi-controller/schema";
 import type { StatementOf } from "@pi-controller/trust";
 import { TEST_PASSWORD, type TestMesh, testMesh, testNode } from "@pi-controller/trust/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { acting, addAdmin, origin, type TestLogins, testLogins } from "../sessions/testing.ts";
+import { acting, addAdmin, origin, type TestLogins, testLogins } from "../testing/logins.ts";
 import { ACCESS_TYPE, signCompact } from "./compact-jws.ts";
 import { Intents } from "./intents.ts";
 

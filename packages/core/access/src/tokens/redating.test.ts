@@ -8,7 +8,7 @@ import {
   testNode,
 } from "@pi-controller/trust/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { acting, origin, type TestLogins, testLogins } from "../sessions/testing.ts";
+import { acting, origin, type TestLogins, testLogins } from "../testing/logins.ts";
 
 const DAY_MS = 86_400_000;
 const YEAR_MS = 365 * DAY_MS;

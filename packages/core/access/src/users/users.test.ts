@@ -3,7 +3,7 @@ import type { MeshError, UserChange, UserCreation } from "@pi-controller/schema"
 import { overdueStatements, type StatementOf, type Trust } from "@pi-controller/trust";
 import { TEST_PASSWORD, type TestMesh, testCost, testMesh } from "@pi-controller/trust/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { acting, origin, type TestLogins, testLogins } from "../sessions/testing.ts";
+import { acting, origin, type TestLogins, testLogins } from "../testing/logins.ts";
 import type { Acting, Principal } from "../use-cases.ts";
 import { Users } from "./users.ts";
 

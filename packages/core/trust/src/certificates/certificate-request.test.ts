@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { randomInteger, seededRandom } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
+import { temporaryDirectory } from "../testing/certificates.ts";
 import { newKeyPair } from "./certificate-files.ts";
 import { readRequest } from "./certificate-request.ts";
-import { temporaryDirectory } from "./testing.ts";
 import { buildRequest } from "./x509-builder.ts";
 
 /** A request as OpenSSL makes it. */

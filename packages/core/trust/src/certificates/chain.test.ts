@@ -4,11 +4,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { checkServerIdentity, connect, createServer } from "node:tls";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { type Certified, certificateMesh, opensslVerify, startCertified } from "../testing/certificates.ts";
 import { newKeyPair, pemOf } from "./certificate-files.ts";
 import type { CertificateNames } from "./certificate-names.ts";
 import { leafTemplate } from "./profiles.ts";
 import { readCertificate } from "./read-certificate.ts";
-import { type Certified, certificateMesh, opensslVerify, startCertified } from "./testing.ts";
 import { buildCertificate } from "./x509-builder.ts";
 
 const NOW_MS = Date.now();

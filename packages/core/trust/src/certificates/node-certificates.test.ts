@@ -3,11 +3,6 @@ import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { testNode } from "../crypto/testing.ts";
-import { rootIssuer, waitingRequests } from "./certificate-authority.ts";
-import { firstCertificate } from "./first-certificate.ts";
-import { NodeCertificates } from "./node-certificates.ts";
-import { nodeAuthorityTemplate } from "./profiles.ts";
 import {
   type CertificateMesh,
   type Certified,
@@ -17,7 +12,12 @@ import {
   startCertified,
   TestNames,
   temporaryDirectory,
-} from "./testing.ts";
+} from "../testing/certificates.ts";
+import { testNode } from "../testing/nodes.ts";
+import { rootIssuer, waitingRequests } from "./certificate-authority.ts";
+import { firstCertificate } from "./first-certificate.ts";
+import { NodeCertificates } from "./node-certificates.ts";
+import { nodeAuthorityTemplate } from "./profiles.ts";
 import { buildCertificate } from "./x509-builder.ts";
 
 const HOUR_MS = 3_600_000;

@@ -1,6 +1,7 @@
 import { seededRandom, systemClock, VirtualClock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
+import { testNode } from "../testing/nodes.ts";
 import {
   boxKey,
   fingerprintOf,
@@ -29,7 +30,6 @@ import {
   utf8,
   verifySignature,
 } from "./index.ts";
-import { testNode } from "./testing.ts";
 
 const cheap = { memoryKib: 64, passes: 1, parallelism: 1 };
 

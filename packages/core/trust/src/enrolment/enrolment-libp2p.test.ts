@@ -14,12 +14,12 @@ import {
   parseJoinToken,
 } from "../crypto/index.ts";
 import { PasswordKeyring } from "../statements/keyring.ts";
-import { TEST_BUILD_MS, TEST_PASSWORD, temporaryDirectory, testCost } from "../statements/testing.ts";
 import { Trust } from "../statements/trust.ts";
 import { TrustStore } from "../statements/trust-store.ts";
+import { actingAs, knownSecrets, ORIGIN, TestDiscovery, withoutEffect } from "../testing/enrolment.ts";
+import { TEST_BUILD_MS, TEST_PASSWORD, temporaryDirectory, testCost } from "../testing/mesh.ts";
 import { Enrolment } from "./member/enrolment.ts";
 import { UnclaimedNode } from "./pending/unclaimed-node.ts";
-import { actingAs, knownSecrets, ORIGIN, TestDiscovery, withoutEffect } from "./testing.ts";
 
 const clock = systemClock();
 const closing: (() => Promise<unknown> | void)[] = [];

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { newSetupCode, parseJoinToken } from "../crypto/index.ts";
-import { testNode } from "../crypto/testing.ts";
-import { type TestMesh, testMesh } from "../statements/testing.ts";
-import { actingAs, EnrolmentFixture, password } from "./testing.ts";
+import { actingAs, EnrolmentFixture, password } from "../testing/enrolment.ts";
+import { type TestMesh, testMesh } from "../testing/mesh.ts";
+import { testNode } from "../testing/nodes.ts";
 
 let fixture: EnrolmentFixture;
 let mesh: TestMesh;

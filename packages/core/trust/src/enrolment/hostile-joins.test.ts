@@ -18,16 +18,16 @@ import {
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { newSeed, newSetupCode, newTokenId, toBase64Url } from "../crypto/index.ts";
-import { type TestNode, testNode, testSeed } from "../crypto/testing.ts";
 import { meshSecretStatements } from "../statements/building/mesh-secrets.ts";
 import { PasswordKeyring } from "../statements/keyring.ts";
 import type { StatementOf } from "../statements/statements.ts";
-import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testMesh } from "../statements/testing.ts";
-import { DirectNetwork } from "./direct-network.fixture.ts";
-import { type Ask, type HostileAttempt, hostileAttempts, type Loot } from "./hostile-attempts.fixture.ts";
+import { DirectNetwork } from "../testing/direct-network.ts";
+import { actingAs, knownSecrets, password, TestDiscovery, withoutEffect } from "../testing/enrolment.ts";
+import { type Ask, type HostileAttempt, hostileAttempts, type Loot } from "../testing/hostile-attempts.ts";
+import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testMesh } from "../testing/mesh.ts";
+import { type TestNode, testNode, testSeed } from "../testing/nodes.ts";
 import { Enrolment } from "./member/enrolment.ts";
 import { UnclaimedNode } from "./pending/unclaimed-node.ts";
-import { actingAs, knownSecrets, password, TestDiscovery, withoutEffect } from "./testing.ts";
 
 const SEED = 3;
 /** Together 100,000. */

@@ -2,9 +2,9 @@ import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { parseJoinToken } from "../crypto/index.ts";
 import { statementSchema } from "../statements/statements.ts";
-import { type TestMesh, testMesh } from "../statements/testing.ts";
 import { TrustStore } from "../statements/trust-store.ts";
-import { EnrolmentFixture, password } from "./testing.ts";
+import { EnrolmentFixture, password } from "../testing/enrolment.ts";
+import { type TestMesh, testMesh } from "../testing/mesh.ts";
 
 let fixture: EnrolmentFixture;
 let mesh: TestMesh;

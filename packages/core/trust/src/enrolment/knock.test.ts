@@ -1,11 +1,11 @@
 import type { EnrolmentKnock } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { unverifiableServer } from "../certificates/testing.ts";
 import { joinTokenSigningKey, newSeed, parseJoinToken, toBase64Url } from "../crypto/index.ts";
-import { type TestMesh, testMesh } from "../statements/testing.ts";
+import { unverifiableServer } from "../testing/certificates.ts";
+import { EnrolmentFixture, ORIGIN, password, type TestMember } from "../testing/enrolment.ts";
+import { type TestMesh, testMesh } from "../testing/mesh.ts";
 import { httpsKnock } from "./pending/https-knock.ts";
 import { knockBytes } from "./protocol/knock.ts";
-import { EnrolmentFixture, ORIGIN, password, type TestMember } from "./testing.ts";
 
 let fixture: EnrolmentFixture;
 let mesh: TestMesh;

@@ -3,9 +3,9 @@ import { MeshError } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { toBase64Url } from "../crypto/encoding.ts";
 import { signingKey } from "../crypto/signing-keys.ts";
-import { testNode, testSeed } from "../crypto/testing.ts";
+import { type TestMesh, testMesh } from "../testing/mesh.ts";
+import { testNode, testSeed } from "../testing/nodes.ts";
 import { TrustIntroduction } from "./introduction.ts";
-import { type TestMesh, testMesh } from "./testing.ts";
 import type { Trust } from "./trust.ts";
 
 const meshes: TestMesh[] = [];

@@ -2,13 +2,13 @@ import { afterEach, describe, expect, it } from "vitest";
 import { deriveKey } from "../crypto/derive.ts";
 import { toBase64Url } from "../crypto/encoding.ts";
 import type { PasswordCost } from "../crypto/password.ts";
+import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testCost, testMesh } from "../testing/mesh.ts";
 import { authorityStatement, keepersOf } from "./building/authority.ts";
 import { credentialOf } from "./building/credentials.ts";
 import { overdueStatements } from "./building/overdue.ts";
 import { type BuiltUser, newUser, resetUser } from "./building/users.ts";
 import { PasswordKeyring } from "./keyring.ts";
 import type { StatementOf } from "./statements.ts";
-import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testCost, testMesh } from "./testing.ts";
 
 let mesh: TestMesh;
 afterEach(() => mesh.dispose());

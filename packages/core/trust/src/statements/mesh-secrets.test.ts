@@ -4,11 +4,11 @@ import { afterEach, describe, expect, it } from "vitest";
 import { publicKeyOfSeed } from "../crypto/ed25519.ts";
 import { toBase64Url } from "../crypto/encoding.ts";
 import { joinTokenSigningKey } from "../crypto/signing-keys.ts";
-import { type TestNode, testNode, testSeed } from "../crypto/testing.ts";
+import { type TestNode, testNode, testSeed } from "../testing/nodes.ts";
+import { type FixturePeer, TrustFixture } from "../testing/peers.ts";
 import { meshSecretStatements, nextMeshSecret } from "./building/mesh-secrets.ts";
 import { overdueStatements } from "./building/overdue.ts";
 import { MeshSecrets } from "./mesh-secrets.ts";
-import { type FixturePeer, TrustFixture } from "./peers.fixture.ts";
 import { acknowledgementsCollection, SecretRollover } from "./secret-rollover.ts";
 import type { StoredSecret } from "./trust-store.ts";
 

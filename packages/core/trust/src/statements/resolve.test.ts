@@ -3,13 +3,13 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { publicKeyOfSeed } from "../crypto/ed25519.ts";
 import { toBase64Url } from "../crypto/encoding.ts";
 import { joinTokenSigningKey, signingKey } from "../crypto/signing-keys.ts";
-import { type TestNode, testNode, testSeed } from "../crypto/testing.ts";
 import type { UserKey } from "../keys.ts";
+import { TEST_START_MS, type TestMesh, testCost, testMesh } from "../testing/mesh.ts";
+import { type TestNode, testNode, testSeed } from "../testing/nodes.ts";
 import { newUser } from "./building/users.ts";
 import { resolve } from "./resolve.ts";
 import { readEnvelope, type SignedStatement, signStatement } from "./signed-statement.ts";
 import type { Envelope, Statement, StatementOf } from "./statements.ts";
-import { TEST_START_MS, type TestMesh, testCost, testMesh } from "./testing.ts";
 import type { SigningKey } from "./trust-port.ts";
 import { viewOf } from "./view.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { testSeed } from "../crypto/testing.ts";
+import { testSeed } from "../testing/nodes.ts";
 import {
   diallingOrder,
   inOrder,

@@ -1,10 +1,10 @@
 import { pick, type Random, randomInteger, seededRandom } from "@pi-controller/runtime";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { testNode } from "../crypto/testing.ts";
+import { testCost } from "../testing/mesh.ts";
+import { testNode } from "../testing/nodes.ts";
+import { type FixturePeer, TrustFixture } from "../testing/peers.ts";
 import { resetUser } from "./building/users.ts";
-import { type FixturePeer, TrustFixture } from "./peers.fixture.ts";
 import type { Envelope } from "./statements.ts";
-import { testCost } from "./testing.ts";
 import { trustCollection } from "./trust-carrier.ts";
 import type { StatementDraft } from "./trust-port.ts";
 

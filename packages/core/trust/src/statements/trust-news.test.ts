@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
+import { TrustFixture } from "../testing/peers.ts";
 import { revocationStatements } from "./building/revocation.ts";
-import { TrustFixture } from "./peers.fixture.ts";
 import { TrustNews } from "./trust-news.ts";
 
 const fixtures: TrustFixture[] = [];

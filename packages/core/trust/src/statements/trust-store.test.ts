@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { type TestMesh, testMesh } from "../testing/mesh.ts";
 import { SimulatedTrustDisk } from "../testing/simulated-trust.ts";
 import { readEnvelope } from "./signed-statement.ts";
 import type { Envelope } from "./statements.ts";
-import { type TestMesh, testMesh } from "./testing.ts";
 import { TrustStore } from "./trust-store.ts";
 
 type Store = NonNullable<ReturnType<SimulatedTrustDisk["open"]>>;

@@ -4,12 +4,18 @@ import { randomInteger, seededRandom, silentLogger, VirtualClock } from "@pi-con
 import { afterEach, describe, expect, it } from "vitest";
 import { toBase64Url } from "../crypto/encoding.ts";
 import { signingKey } from "../crypto/signing-keys.ts";
-import { testNode, testSeed } from "../crypto/testing.ts";
+import {
+  TEST_BUILD_MS,
+  TEST_START_MS,
+  type TestMesh,
+  temporaryDirectory,
+  testMesh,
+} from "../testing/mesh.ts";
+import { testNode, testSeed } from "../testing/nodes.ts";
 import { SimulatedTrustDisk } from "../testing/simulated-trust.ts";
 import { defaultSetLimits, type SetLimits } from "./set-limits.ts";
 import { signStatement } from "./signed-statement.ts";
 import type { Envelope, StatementOf } from "./statements.ts";
-import { TEST_BUILD_MS, TEST_START_MS, type TestMesh, temporaryDirectory, testMesh } from "./testing.ts";
 import { Trust } from "./trust.ts";
 import type { StatementDraft } from "./trust-port.ts";
 import { TrustStore } from "./trust-store.ts";

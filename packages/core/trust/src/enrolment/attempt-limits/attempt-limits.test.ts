@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { silentLogger, VirtualClock } from "@pi-controller/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { wipePaths } from "../../files/wipe-paths.ts";
-import { temporaryDirectory } from "../../statements/testing.ts";
+import { temporaryDirectory } from "../../testing/mesh.ts";
 import { AttemptLimits } from "./attempt-limits.ts";
 import { lockOutFile } from "./lock-out-file.ts";
 

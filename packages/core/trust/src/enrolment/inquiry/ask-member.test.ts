@@ -1,7 +1,7 @@
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { unverifiableServer } from "../../certificates/testing.ts";
+import { unverifiableServer } from "../../testing/certificates.ts";
 import { askMember } from "./ask-member.ts";
 
 const question = { node: "12D3KooWsomewhere", signature: "A".repeat(86) };

@@ -2,10 +2,10 @@ import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime
 import { MeshError, type RevocationQuestion } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { toBase64Url } from "../../crypto/index.ts";
-import { type TestNode, testNode } from "../../crypto/testing.ts";
 import { departureStatement, revocationStatements } from "../../statements/building/revocation.ts";
-import { TEST_START_MS, type TestMesh, testMesh } from "../../statements/testing.ts";
 import type { Trust } from "../../statements/trust.ts";
+import { TEST_START_MS, type TestMesh, testMesh } from "../../testing/mesh.ts";
+import { type TestNode, testNode } from "../../testing/nodes.ts";
 import { RevocationAnswers } from "../member/revocation-answers.ts";
 import { revocationQuestionBytes } from "../protocol/revocation-question.ts";
 import { RevocationInquiry, type Witness } from "./revocation-inquiry.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { testMesh } from "../../statements/testing.ts";
 import { verifyAll } from "../../statements/verify-all.ts";
+import { testMesh } from "../../testing/mesh.ts";
 import { bundleFor } from "./bundle.ts";
 
 it("gives a new member everything, and of a mesh that is too large for one message what its entry stands on", async () => {

@@ -3,12 +3,12 @@ import { type Random, randomInteger, seededRandom, silentLogger, VirtualClock } 
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { newSetupCode, parseJoinToken, toBase64Url } from "../../crypto/index.ts";
-import { testNode } from "../../crypto/testing.ts";
 import { wipePaths } from "../../files/wipe-paths.ts";
-import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testMesh } from "../../statements/testing.ts";
-import { DirectNetwork } from "../direct-network.fixture.ts";
+import { DirectNetwork } from "../../testing/direct-network.ts";
+import { actingAs, knownSecrets, TestDiscovery, withoutEffect } from "../../testing/enrolment.ts";
+import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testMesh } from "../../testing/mesh.ts";
+import { testNode } from "../../testing/nodes.ts";
 import { UnclaimedNode } from "../pending/unclaimed-node.ts";
-import { actingAs, knownSecrets, TestDiscovery, withoutEffect } from "../testing.ts";
 import { Enrolment } from "./enrolment.ts";
 
 const SEED = 11;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { testNode } from "../../crypto/testing.ts";
+import { testNode } from "../../testing/nodes.ts";
 import { sponsorDelayMs } from "./sponsor-rank.ts";
 
 const members = Array.from({ length: 20 }, (_, index) => testNode(`member ${index}`).node);

@@ -3,9 +3,9 @@ import { silentLogger, VirtualClock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { beforeEach, describe, expect, it } from "vitest";
 import { newSeed, newSetupCode, newTokenId, toBase64Url } from "../../crypto/index.ts";
-import { testNode } from "../../crypto/testing.ts";
+import { DirectNetwork } from "../../testing/direct-network.ts";
+import { testNode } from "../../testing/nodes.ts";
 import { AttemptLimits } from "../attempt-limits/attempt-limits.ts";
-import { DirectNetwork } from "../direct-network.fixture.ts";
 import {
   ADMIT_METHOD,
   encodeMessage,

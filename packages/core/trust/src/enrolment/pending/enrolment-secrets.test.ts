@@ -5,7 +5,7 @@ import { silentLogger } from "@pi-controller/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { formatJoinToken, newSeed, newSetupCode, newTokenId, parseSetupCode } from "../../crypto/index.ts";
 import { wipePaths } from "../../files/wipe-paths.ts";
-import { temporaryDirectory } from "../../statements/testing.ts";
+import { temporaryDirectory } from "../../testing/mesh.ts";
 import { loadEnrolmentSecrets, wipeEnrolmentSecrets } from "./enrolment-secrets.ts";
 
 let dataDirectory: string;

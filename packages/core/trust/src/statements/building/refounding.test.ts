@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { toBase64Url } from "../../crypto/encoding.ts";
-import { testNode } from "../../crypto/testing.ts";
 import { newSeed } from "../../crypto/tokens.ts";
+import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testCost, testMesh } from "../../testing/mesh.ts";
+import { testNode } from "../../testing/nodes.ts";
 import { PasswordKeyring } from "../keyring.ts";
-import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testCost, testMesh } from "../testing.ts";
 import { verifyAll } from "../verify-all.ts";
 import { type Restorer, refoundMesh, savedStatements, verifySaved } from "./refounding.ts";
 import { newUser } from "./users.ts";

@@ -2,9 +2,9 @@ import { afterEach, describe, expect, it } from "vitest";
 import { publicKeyOfSeed } from "../../crypto/ed25519.ts";
 import { toBase64Url } from "../../crypto/encoding.ts";
 import { joinTokenSigningKey } from "../../crypto/signing-keys.ts";
-import { type TestNode, testNode, testSeed } from "../../crypto/testing.ts";
+import { TEST_START_MS, type TestMesh, testMesh } from "../../testing/mesh.ts";
+import { type TestNode, testNode, testSeed } from "../../testing/nodes.ts";
 import { coSign } from "../signed-statement.ts";
-import { TEST_START_MS, type TestMesh, testMesh } from "../testing.ts";
 import { verifyAll } from "../verify-all.ts";
 import { departureStatement, revocationStatements } from "./revocation.ts";
 

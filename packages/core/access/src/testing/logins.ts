@@ -13,10 +13,10 @@ import {
 } from "@pi-controller/trust";
 import { TEST_PASSWORD, type TestMesh, testCost } from "@pi-controller/trust/testing";
 import { CredentialAuthenticator } from "../authentication/authenticator.ts";
+import { defaultSessionOptions, SessionStore } from "../sessions/session-store.ts";
+import { Sessions } from "../sessions/sessions.ts";
 import { ApiTokens } from "../tokens/api-tokens.ts";
 import type { Acting, Principal } from "../use-cases.ts";
-import { defaultSessionOptions, SessionStore } from "./session-store.ts";
-import { Sessions } from "./sessions.ts";
 
 export interface TestLogins {
   readonly trust: Trust;

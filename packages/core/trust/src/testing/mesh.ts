@@ -3,12 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Clock, silentLogger, systemClock, VirtualClock } from "@pi-controller/runtime";
 import { PasswordHasher } from "../crypto/password.ts";
-import { type TestNode, testNode } from "../crypto/testing.ts";
 import type { AuthorityKey } from "../keys.ts";
-import { type FoundedMesh, newMesh } from "./building/mesh.ts";
-import { PasswordKeyring } from "./keyring.ts";
-import { Trust } from "./trust.ts";
-import { TrustStore } from "./trust-store.ts";
+import { type FoundedMesh, newMesh } from "../statements/building/mesh.ts";
+import { PasswordKeyring } from "../statements/keyring.ts";
+import { Trust } from "../statements/trust.ts";
+import { TrustStore } from "../statements/trust-store.ts";
+import { type TestNode, testNode } from "./nodes.ts";
 
 /** The least that a credential may cost: 10 ms. */
 export const testCost = { memoryKib: 8_192, passes: 1, parallelism: 1 };

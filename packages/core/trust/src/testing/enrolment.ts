@@ -11,8 +11,14 @@ import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { Emitter, seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
 import type { MeshError, NodeId } from "@pi-controller/schema";
 import { type JoinTokenSecret, type NodeKey, newSetupCode } from "../crypto/index.ts";
-import { type TestNode, testNode } from "../crypto/testing.ts";
+import type { KnownSecrets } from "../enrolment/member/admission.ts";
+import { Enrolment, type EnrolmentComponents } from "../enrolment/member/enrolment.ts";
+import { UnclaimedNode, type UnclaimedNodeComponents } from "../enrolment/pending/unclaimed-node.ts";
+import { ownMeshSecret } from "../enrolment/pending/verify-admission.ts";
+import type { ActingUser } from "../enrolment/use-cases.ts";
 import { PasswordKeyring } from "../statements/keyring.ts";
+import { Trust } from "../statements/trust.ts";
+import { TrustStore } from "../statements/trust-store.ts";
 import {
   TEST_BUILD_MS,
   TEST_PASSWORD,
@@ -20,14 +26,8 @@ import {
   type TestMesh,
   temporaryDirectory,
   testCost,
-} from "../statements/testing.ts";
-import { Trust } from "../statements/trust.ts";
-import { TrustStore } from "../statements/trust-store.ts";
-import type { KnownSecrets } from "./member/admission.ts";
-import { Enrolment, type EnrolmentComponents } from "./member/enrolment.ts";
-import { UnclaimedNode, type UnclaimedNodeComponents } from "./pending/unclaimed-node.ts";
-import { ownMeshSecret } from "./pending/verify-admission.ts";
-import type { ActingUser } from "./use-cases.ts";
+} from "./mesh.ts";
+import { type TestNode, testNode } from "./nodes.ts";
 
 export const ORIGIN = { address: "192.0.2.1", userAgent: "test", correlationId: "test" };
 

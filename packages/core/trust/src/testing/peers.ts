@@ -4,14 +4,14 @@ import { AddressBook, type Network } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { type Random, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { toBase64Url } from "../crypto/encoding.ts";
-import { type TestNode, testNode } from "../crypto/testing.ts";
-import { meshSecretStatements } from "./building/mesh-secrets.ts";
-import { TrustIntroduction } from "./introduction.ts";
-import { memberGater } from "./member-gater.ts";
-import type { StatementOf } from "./statements.ts";
-import { type TestMesh, testMesh } from "./testing.ts";
-import type { Trust } from "./trust.ts";
-import { TrustCarrier } from "./trust-carrier.ts";
+import { meshSecretStatements } from "../statements/building/mesh-secrets.ts";
+import { TrustIntroduction } from "../statements/introduction.ts";
+import { memberGater } from "../statements/member-gater.ts";
+import type { StatementOf } from "../statements/statements.ts";
+import type { Trust } from "../statements/trust.ts";
+import { TrustCarrier } from "../statements/trust-carrier.ts";
+import { type TestMesh, testMesh } from "./mesh.ts";
+import { type TestNode, testNode } from "./nodes.ts";
 
 /** How long a busy machine may take for work that does not follow the virtual clock. */
 const REAL_WORK_MS = 10_000;

@@ -2,9 +2,6 @@ import { randomBytes } from "node:crypto";
 import { pick, type Random, randomInteger, shuffle } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { signingKey, toBase64Url } from "../crypto/index.ts";
-import { testSeed } from "../crypto/testing.ts";
-import { coSign } from "../statements/signed-statement.ts";
-import type { Envelope } from "../statements/statements.ts";
 import {
   ADMIT_METHOD,
   encodeMessage,
@@ -12,8 +9,11 @@ import {
   type HelloAnswer,
   helloAnswerSchema,
   PROVE_METHOD,
-} from "./protocol/messages.ts";
-import { codeKey, NONCE_BYTES, proofOf, transcriptOf } from "./protocol/transcript.ts";
+} from "../enrolment/protocol/messages.ts";
+import { codeKey, NONCE_BYTES, proofOf, transcriptOf } from "../enrolment/protocol/transcript.ts";
+import { coSign } from "../statements/signed-statement.ts";
+import type { Envelope } from "../statements/statements.ts";
+import { testSeed } from "./nodes.ts";
 
 /** Sends one request to the pending node. */
 export type Ask = (method: string, payload: Uint8Array) => Promise<Uint8Array>;

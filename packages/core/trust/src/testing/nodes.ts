@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { publicKeyFromRaw } from "@libp2p/crypto/keys";
 import { peerIdFromPublicKey } from "@libp2p/peer-id";
 import type { NodeId } from "@pi-controller/schema";
-import { publicKeyOfSeed } from "./ed25519.ts";
-import { type NodeKey, nodeKeyOf } from "./signing-keys.ts";
+import { publicKeyOfSeed } from "../crypto/ed25519.ts";
+import { type NodeKey, nodeKeyOf } from "../crypto/signing-keys.ts";
 
 export interface TestNode {
   readonly node: NodeId;

@@ -1,17 +1,21 @@
-export * from "./audit/index.ts";
+export { AuditLog } from "./audit/audit-log.ts";
 export { CredentialAuthenticator } from "./authentication/authenticator.ts";
-export { LocalRequester } from "./authentication/local-requester.ts";
-export { principalView, sessionStatus } from "./authentication/session-status.ts";
-export { needsLogin } from "./authentication/unix-user.ts";
-export { authorize } from "./authorization/authorize.ts";
+export { needsLogin, principalView, sessionStatus } from "./authentication/principal.ts";
+export { authorize } from "./authorize.ts";
 export { certificateUseCases } from "./certificates/certificate-use-cases.ts";
-export * from "./oidc/index.ts";
-export { type SecurityProceduresComponents, securityProcedures } from "./procedures.ts";
-export * from "./sessions/index.ts";
+export { OidcLogins } from "./oidc/oidc.ts";
+export { type OidcOptions, parseOidcOptions } from "./oidc/provider.ts";
+export {
+  earlierAuditMethod,
+  LocalRequester,
+  type SecurityProceduresComponents,
+  securityProcedures,
+} from "./procedures.ts";
+export { defaultSessionOptions, SessionStore } from "./sessions/session-store.ts";
+export { Sessions } from "./sessions/sessions.ts";
 export { ApiTokens } from "./tokens/api-tokens.ts";
 export { Evidence } from "./tokens/evidence.ts";
-export { firstIntents } from "./tokens/first-intents.ts";
-export { Intents } from "./tokens/intents.ts";
+export { firstIntents, Intents } from "./tokens/intents.ts";
 export { TerminalLogins } from "./tokens/terminal-logins.ts";
 export type * from "./use-cases.ts";
 export { Users } from "./users/users.ts";

@@ -1,8 +1,14 @@
-import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
-import type { Inventory } from "@pi-controller/schema";
-import { localRequesterOf } from "./authentication/local-requester.ts";
+import {
+  type CallContext,
+  type EarlierMethod,
+  type Implementation,
+  implement,
+  type Requester,
+} from "@pi-controller/procedures";
+import { type Access, type Inventory, MeshError } from "@pi-controller/schema";
 import * as contract from "./contract/index.ts";
-import type { Acting, SecurityUseCases } from "./use-cases.ts";
+import { listAuditRecords } from "./contract/index.ts";
+import type { Acting, Authorize, PresentedCredentials, SecurityUseCases } from "./use-cases.ts";
 
 export interface SecurityProceduresComponents {
   readonly security: Pick<
@@ -90,3 +96,47 @@ export function securityProcedures(components: SecurityProceduresComponents): re
 
 const by = (context: CallContext): Acting => localRequesterOf(context).acting;
 const credentialsOf = (context: CallContext) => localRequesterOf(context).credentials;
+
+/** Somebody who talks to this very node, with the login that they have shown to it. */
+export class LocalRequester implements Requester {
+  readonly userName: string;
+  readonly userId: string | null;
+  readonly acting: Acting;
+  readonly credentials: PresentedCredentials;
+  readonly #authorize: Authorize;
+
+  constructor(acting: Acting, credentials: PresentedCredentials, authorize: Authorize) {
+    this.userName = acting.principal.userName;
+    this.userId = acting.principal.userId;
+    this.acting = acting;
+    this.credentials = credentials;
+    this.#authorize = authorize;
+  }
+
+  refusal(access: Access): string | undefined {
+    return this.#authorize(this.acting.principal, access);
+  }
+}
+
+/** @throws MeshError PERMISSION_DENIED to whom another node speaks for: their login is there */
+export function localRequesterOf({ requester }: Pick<CallContext, "requester">): LocalRequester {
+  if (requester instanceof LocalRequester) return requester;
+  throw new MeshError("PERMISSION_DENIED", "This takes a login at the node that does it");
+}
+
+/** How the first releases ask for the audit logs of other nodes. */
+export const earlierAuditMethod: EarlierMethod = {
+  name: "audit.query",
+  standsFor: (procedure) => procedure === listAuditRecords.name,
+  callOf: ({ jwt, query }, node) => ({
+    procedure: listAuditRecords.name,
+    input: { ...(query as object), node },
+    evidence: jwt,
+    correlationId: "",
+    idempotencyKey: null,
+  }),
+  payloadOf({ input, evidence }) {
+    const { node: _, ...query } = input as { readonly node: string };
+    return { jwt: evidence, query };
+  },
+};

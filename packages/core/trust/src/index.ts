@@ -1,8 +1,56 @@
-export * from "./certificates/index.ts";
+export {
+  CertificateAuthority,
+  createRoot,
+  firstCertificate,
+  rootIssuer,
+  waitingRequests,
+} from "./certificates/certificate-authority.ts";
+export { namesOfNode } from "./certificates/certificate-names.ts";
+export { NodeCertificates, type NodeNames } from "./certificates/node-certificates.ts";
+export { clientTemplate } from "./certificates/profiles.ts";
+export {
+  type CertificateFacts,
+  readCertificate,
+  readRequest,
+  shownFingerprint,
+} from "./certificates/read-certificate.ts";
 export * from "./crypto/index.ts";
-export * from "./enrolment/index.ts";
+export { askUnverified } from "./enrolment/inquiry/ask-member.ts";
+export { RevocationInquiry, type Witness } from "./enrolment/inquiry/revocation-inquiry.ts";
+export { Enrolment, type EnrolmentComponents } from "./enrolment/member/enrolment.ts";
+export {
+  type EnrolmentSecretsOptions,
+  loadEnrolmentSecrets,
+  wipeEnrolmentSecrets,
+} from "./enrolment/pending/enrolment-secrets.ts";
+export { UnclaimedNode } from "./enrolment/pending/unclaimed-node.ts";
+export type * from "./enrolment/use-cases.ts";
 export { protectKeys, TPM_KEY } from "./files/key-protection.ts";
-export { wipePaths } from "./files/wipe-paths.ts";
-export type * from "./keys.ts";
-export * from "./limits/index.ts";
-export * from "./statements/index.ts";
+export { wipePaths } from "./files/secret-files.ts";
+export { type AuthorityKey, type Keyring, type UserKey, unlockUser, withAuthority } from "./keys.ts";
+export { addressFilter } from "./limits/address.ts";
+export { AddressLimit, type AttemptPolicy } from "./limits/attempts.ts";
+export { LimitedKeyring, LoginLimit } from "./limits/password-limits.ts";
+export {
+  authorityContext,
+  authorityStatement,
+  keepersOf,
+  overdueStatements,
+} from "./statements/building/authority.ts";
+export { type FoundedMesh, newMesh } from "./statements/building/mesh.ts";
+export { type MeshSecret, meshSecretStatements } from "./statements/building/mesh-secrets.ts";
+export { refoundMesh, savedStatements, verifySaved } from "./statements/building/refounding.ts";
+export { credentialOf, newUser, resetUser } from "./statements/building/users.ts";
+export { datedBy, Redating } from "./statements/dating.ts";
+export { TrustIntroduction } from "./statements/introduction.ts";
+export { openAuthority, PasswordKeyring, userByName } from "./statements/keyring.ts";
+export { memberGater } from "./statements/member-gater.ts";
+export { MeshSecrets } from "./statements/mesh-secrets.ts";
+export { SecretRollover } from "./statements/secret-rollover.ts";
+export { coSign, signStatement } from "./statements/signed-statement.ts";
+export * from "./statements/statements.ts";
+export { type ClockStatus, type MergeResult, Trust } from "./statements/trust.ts";
+export { TrustCarrier, trustCollection } from "./statements/trust-carrier.ts";
+export { TrustNews } from "./statements/trust-news.ts";
+export { TrustStore } from "./statements/trust-store.ts";
+export type { TrustView } from "./statements/view.ts";

@@ -1,6 +1,9 @@
+import { MeshError } from "@pi-controller/schema";
 import type { BoxContext } from "./crypto/box.ts";
-import type { Box, StatementOf, UserId } from "./statements/statements.ts";
-import type { SigningKey } from "./statements/trust-port.ts";
+import { publicKeyOfSeed, SEED_BYTES } from "./crypto/ed25519.ts";
+import { signingKey, userKeysOf } from "./crypto/signing-keys.ts";
+import type { ActingUser } from "./enrolment/use-cases.ts";
+import type { Box, SigningKey, StatementOf, UserId } from "./statements/statements.ts";
 
 /** A user's key while it is unsealed: for one request, never kept. */
 export interface UserKey extends SigningKey {
@@ -35,4 +38,75 @@ export interface Keyring {
   ): Promise<UserKey>;
   /** @throws MeshError as `unlockUser`; PERMISSION_DENIED when the user is no keeper of the authority */
   unlockAuthority(user: UserId, password: string): Promise<AuthorityKey>;
+}
+
+export function unsealedUser(user: StatementOf<"user">, seed: Uint8Array): UserKey {
+  const { signing, box } = userKeysOf(user.id, seed);
+  return { ...signing, user, seed, open: (sealed, context) => box.open(sealed, context) };
+}
+
+/** The authority, from what its keepers hold sealed. Takes `seed` and `rootKey` over: `wipe` overwrites them. */
+export function unsealedAuthority(user: UserKey, seed: Uint8Array, rootKey: Uint8Array): AuthorityKey {
+  let wiped = false;
+  return {
+    signer: { kind: "authority" },
+    user,
+    seed,
+    rootKey,
+    sign(bytes) {
+      if (wiped) throw new MeshError("FAILED_PRECONDITION", "The authority is sealed again");
+      return signingKey({ kind: "authority" }, seed).sign(bytes);
+    },
+    wipe() {
+      wiped = true;
+      seed.fill(0);
+      rootKey.fill(0);
+    },
+  };
+}
+
+/** What is sealed to each keeper: the seed of the authority, then the private key of the root. */
+export function packAuthority({ seed, rootKey }: Pick<AuthorityKey, "seed" | "rootKey">): Uint8Array {
+  return Buffer.concat([seed, rootKey]);
+}
+
+/** @throws MeshError DATA_LOSS when it is not the authority of this mesh */
+export function unpackAuthority(bytes: Uint8Array, publicKey: Uint8Array, user: UserKey): AuthorityKey {
+  const seed = bytes.slice(0, SEED_BYTES);
+  const genuine = seed.byteLength === SEED_BYTES && Buffer.compare(publicKeyOfSeed(seed), publicKey) === 0;
+  if (!genuine) throw new MeshError("DATA_LOSS", "What was sealed is not the authority of this mesh");
+  return unsealedAuthority(user, seed, bytes.slice(SEED_BYTES));
+}
+
+/**
+ * Unseals the authority for one act of the acting user, and wipes it afterwards.
+ *
+ * @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED or PERMISSION_DENIED as `Keyring` does, and what `act` throws
+ */
+export async function withAuthority<Result>(
+  keyring: Pick<Keyring, "unlockAuthority">,
+  acting: ActingUser,
+  password: string,
+  act: (authority: AuthorityKey) => Promise<Result>,
+): Promise<Result> {
+  const authority = await keyring.unlockAuthority(userOf(acting), password);
+  try {
+    return await act(authority);
+  } finally {
+    authority.wipe();
+  }
+}
+
+/** Makes sure that it is the acting user himself. @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED, PERMISSION_DENIED */
+export async function unlockUser(
+  keyring: Pick<Keyring, "unlockUser">,
+  acting: ActingUser,
+  password: string,
+): Promise<void> {
+  await keyring.unlockUser({ id: userOf(acting) }, password);
+}
+
+function userOf({ principal: { userId } }: ActingUser): UserId {
+  if (userId !== null) return userId;
+  throw new MeshError("PERMISSION_DENIED", "Only users with a password in this mesh can do this");
 }

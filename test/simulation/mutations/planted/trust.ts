@@ -42,7 +42,7 @@ export const trustMutations: readonly Mutation[] = [
   },
   {
     name: "enrolment-token-once-too-often",
-    file: `${folder}/enrolment/member/join-token-state.ts`,
+    file: `${folder}/enrolment/member/join-tokens.ts`,
     find: 'return used >= token.uses ? "used-up" : "valid";',
     replace: 'return used > token.uses ? "used-up" : "valid";',
     why: "A join token admits as many nodes as it says.",

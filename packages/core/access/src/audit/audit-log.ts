@@ -24,9 +24,8 @@ import {
 } from "@pi-controller/schema";
 import type { AuditEntry } from "../use-cases.ts";
 import { bounded, parseRecord, type UnchainedRecord } from "./audit-record.ts";
-import { AuditStore } from "./audit-store.ts";
-import { type ChainState, ChainWatch } from "./chain-watch.ts";
-import { type AuditRetention, BLOCK, cutUpTo } from "./retention.ts";
+import { type AuditRetention, AuditStore, BLOCK, cutUpTo } from "./audit-store.ts";
+import { type ChainState, ChainWatch } from "./chain-check.ts";
 
 export interface AuditLogComponents {
   readonly clock: Clock;

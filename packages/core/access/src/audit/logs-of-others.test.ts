@@ -8,9 +8,8 @@ import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime
 import { type AuditQuery, MeshError, type NodeId } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { listAuditRecords } from "../contract/index.ts";
-import { type SecurityProceduresComponents, securityProcedures } from "../procedures.ts";
+import { earlierAuditMethod, type SecurityProceduresComponents, securityProcedures } from "../procedures.ts";
 import { AuditLog } from "./audit-log.ts";
-import { earlierAuditMethod } from "./earlier-method.ts";
 
 const [DOOR, GATE, AWAY] = ["node-of-the-door", "node-of-the-gate", "node-that-is-away"];
 

@@ -1,7 +1,7 @@
 import type { MeshError, Resource, Verb } from "@pi-controller/schema";
 import { TEST_PASSWORD, type TestMesh, testMesh, testNode } from "@pi-controller/trust/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { authorize } from "../authorization/authorize.ts";
+import { authorize } from "../authorize.ts";
 import { acting, addAdmin, origin, type TestLogins, testLogins } from "../testing/logins.ts";
 import type { Principal } from "../use-cases.ts";
 

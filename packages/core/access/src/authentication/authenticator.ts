@@ -8,13 +8,11 @@ import {
   type Trust,
   type TrustView,
 } from "@pi-controller/trust";
-import { principalOfSession } from "../sessions/session-principal.ts";
+import { principalOfSession } from "../sessions/session.ts";
 import type { SessionStore } from "../sessions/session-store.ts";
-import { clientCertificateState } from "../tokens/usable.ts";
 import type { PresentedCredentials, Principal } from "../use-cases.ts";
 import { type Bearer, findBearer } from "./bearer.ts";
-import { principalOf } from "./principal.ts";
-import { principalOfUnixUser } from "./unix-user.ts";
+import { clientCertificateState, principalOf, principalOfUnixUser } from "./principal.ts";
 
 export interface AuthenticatorComponents {
   readonly clock: Pick<Clock, "monotonic">;

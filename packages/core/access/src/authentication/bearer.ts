@@ -7,10 +7,9 @@ import {
   type TrustView,
 } from "@pi-controller/trust";
 import { isStopPass, stopPassScope, verifyJwt, verifyStopPass } from "../tokens/access-jwt.ts";
-import { type ApiToken, apiTokenState } from "../tokens/usable.ts";
 import type { VerifiedJwt } from "../tokens/user-jwt.ts";
 import type { Principal } from "../use-cases.ts";
-import { principalOf } from "./principal.ts";
+import { type ApiToken, apiTokenState, principalOf } from "./principal.ts";
 
 const API_TOKEN_PREFIX = "pic_";
 

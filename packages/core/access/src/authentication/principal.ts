@@ -1,6 +1,13 @@
-import type { Rule } from "@pi-controller/schema";
-import type { StatementOf, TrustView } from "@pi-controller/trust";
-import { effectiveRules } from "../authorization/effective-rules.ts";
+import {
+  MeshError,
+  type NodeId,
+  type PrincipalView,
+  partRules,
+  type Rule,
+  type SessionStatus,
+} from "@pi-controller/schema";
+import { fingerprintOf, type StatementOf, type Trust, type TrustView } from "@pi-controller/trust";
+import { effectiveRules } from "../authorize.ts";
 import type { Principal } from "../use-cases.ts";
 
 /** What a credential adds to, or takes from, the user that it belongs to. */
@@ -44,4 +51,113 @@ const LAST_MS = Date.UTC(9999, 11, 31);
 
 export function timestamp(ms: number): string {
   return new Date(Math.min(ms, LAST_MS)).toISOString();
+}
+
+export type ApiToken = StatementOf<"api-token">;
+export type CredentialState = "valid" | "expired" | "revoked";
+
+/** Whether an API token still is one. A view has none that was shown on a node that was revoked later. */
+export function apiTokenState(token: ApiToken, view: TrustView, nowMs: number): CredentialState {
+  return token.revoked ? "revoked" : stateOf(token, view, nowMs);
+}
+
+export function clientCertificateState(
+  certificate: StatementOf<"client-certificate">,
+  view: TrustView,
+  nowMs: number,
+): CredentialState {
+  return certificate.revoked ? "revoked" : stateOf(certificate, view, nowMs);
+}
+
+function stateOf(
+  { user, expiresAt }: { readonly user: string; readonly expiresAt: string },
+  view: TrustView,
+  nowMs: number,
+): CredentialState {
+  const owner = view.users.get(user);
+  if (owner === undefined || owner.disabled) return "revoked";
+  return nowMs < Date.parse(expiresAt) ? "valid" : "expired";
+}
+
+/**
+ * Somebody whom the kernel of this machine knows as a user in the group for it. Their word for that is this node's alone, and
+ * a stolen one could give it for anybody: so they see what every member sees, and do what the node decides by itself. There is
+ * nothing that could prove them to another node.
+ *
+ * @param name of the Unix user; the mesh may have a user of the same name, who is somebody else
+ */
+export function principalOfUnixUser(name: string, node: NodeId): Principal {
+  return {
+    userId: null,
+    userName: `unix:${name}`,
+    roles: ["monitor"],
+    rules: rulesAt(node),
+    via: "unix-group",
+    credentialId: name,
+    idleExpiresAt: null,
+    expiresAt: null,
+    canUnseal: false,
+    rulesAlone: true,
+  };
+}
+
+/** What they are told where another node, a signature or a password is needed. */
+export function needsLogin(): MeshError {
+  return new MeshError("PERMISSION_DENIED", "This takes a login to the mesh: pictl login");
+}
+
+function rulesAt(node: NodeId): readonly Rule[] {
+  return [
+    ...effectiveRules(["monitor"], new Map(), null),
+    // Pins of other nodes take evidence, which there is none of.
+    { verbs: ["*"], resources: ["gpio"] },
+    { verbs: ["create", "delete"], resources: ["gpio-stops"], names: [node] },
+    { verbs: ["update"], resources: ["nodes"], names: [node] },
+    { verbs: ["get"], resources: ["logs"], names: [node] },
+  ];
+}
+
+export interface SessionStatusFacts {
+  readonly trust: Pick<Trust, "view" | "clockStatus">;
+  readonly node: NodeId;
+  readonly nodeName: string;
+  /** What the OpenID provider is called, where there is one. */
+  readonly oidcLabel: string | undefined;
+}
+
+/** What a member tells anybody of itself, and whoever is logged in of himself. */
+export function sessionStatus(
+  principal: Principal | undefined,
+  { node, nodeName, oidcLabel, trust }: SessionStatusFacts,
+): SessionStatus {
+  const { meshDisplayName } = trust.view;
+  return {
+    state: "member",
+    node,
+    nodeName,
+    fingerprint: fingerprintOf(node),
+    meshName: trust.view.meshName,
+    ...(meshDisplayName === undefined ? {} : { meshDisplayName }),
+    principal: principal === undefined ? null : principalView(principal, trust.view),
+    oidc: oidcLabel === undefined ? null : { label: oidcLabel },
+    clock: trust.clockStatus(),
+    lockedUntil: null,
+  };
+}
+
+/** What somebody is told of themselves. */
+export function principalView(
+  { credentialId: _hidden, roles, rules, via, ...principal }: Principal,
+  { users }: Pick<TrustView, "users">,
+): PrincipalView {
+  const displayName = principal.userId === null ? undefined : users.get(principal.userId)?.displayName;
+  const named = displayName === undefined ? {} : { displayName };
+  return {
+    ...principal,
+    ...named,
+    // Programs of the first release know no other credentials. The name begins with `unix:`.
+    via: via === "unix-group" ? "session" : via,
+    roles: [...roles],
+    ...partRules(rules),
+  };
 }

@@ -12,9 +12,8 @@ import {
   type TestProvider,
   testProvider,
 } from "../testing/oidc-provider.ts";
-import { OidcLogins } from "./oidc.ts";
-import { type OidcOptions, parseOidcOptions } from "./oidc-options.ts";
-import { PendingLogins } from "./pending-logins.ts";
+import { OidcLogins, PendingLogins } from "./oidc.ts";
+import { type OidcOptions, parseOidcOptions } from "./provider.ts";
 
 let provider: TestProvider;
 let mesh: TestMesh;

@@ -1,13 +1,11 @@
-import { type Clock, type Logger, RateLimiter, senderOf } from "@pi-controller/runtime";
+import { type Clock, type Logger, RateLimiter, RecentMap, senderOf } from "@pi-controller/runtime";
 import { MeshError, type NodeId, requireNoWait } from "@pi-controller/schema";
 import type { RequestOrigin, StatementOf, Trust } from "@pi-controller/trust";
 import * as z from "zod";
-import { beginSession } from "../sessions/begin-session.ts";
 import type { SessionStore } from "../sessions/session-store.ts";
+import { beginSession } from "../sessions/sessions.ts";
 import type { Principal } from "../use-cases.ts";
-import type { OidcOptions } from "./oidc-options.ts";
-import { PendingLogins } from "./pending-logins.ts";
-import { type IdentityClaims, OidcProvider } from "./provider.ts";
+import { type IdentityClaims, type OidcOptions, OidcProvider } from "./provider.ts";
 
 export interface OidcLoginsComponents {
   readonly clock: Pick<Clock, "monotonic">;
@@ -122,5 +120,40 @@ export class OidcLogins {
   #require(): OidcProvider {
     if (this.#provider !== undefined) return this.#provider;
     throw new MeshError("UNIMPLEMENTED", "This node has no OpenID provider");
+  }
+}
+
+/** A login that was sent to the provider and has not come back. */
+export interface PendingLogin {
+  readonly nonce: string;
+  /** PKCE's secret (RFC 7636). */
+  readonly codeVerifier: string;
+  readonly callbackUrl: string;
+}
+
+const LIFETIME_MS = 10 * 60_000;
+const MAX_PENDING = 512;
+
+/** Logins under way, by their state: bounded, each good once and for ten minutes. */
+export class PendingLogins {
+  readonly #clock: Pick<Clock, "monotonic">;
+  readonly #pending = new RecentMap<string, PendingLogin & { readonly untilMs: number }>(MAX_PENDING);
+
+  constructor(components: { readonly clock: Pick<Clock, "monotonic"> }) {
+    this.#clock = components.clock;
+  }
+
+  add(state: string, login: PendingLogin): void {
+    this.#pending.set(state, { ...login, untilMs: this.#clock.monotonic() + LIFETIME_MS });
+  }
+
+  take(state: string): PendingLogin | undefined {
+    const login = this.#pending.get(state);
+    this.#pending.delete(state);
+    return login === undefined || this.#clock.monotonic() >= login.untilMs ? undefined : login;
+  }
+
+  get size(): number {
+    return this.#pending.size;
   }
 }

@@ -9,7 +9,7 @@ import {
 } from "@pi-controller/trust";
 import { decodeJwt } from "jose";
 import { findApiToken } from "../authentication/bearer.ts";
-import { needsLogin } from "../authentication/unix-user.ts";
+import { needsLogin } from "../authentication/principal.ts";
 import type { JwtFacts, JwtSource } from "../tokens/user-jwt.ts";
 import type { Acting, PresentedCredentials } from "../use-cases.ts";
 import type { Session } from "./session.ts";

@@ -8,8 +8,7 @@ import {
   type Tables,
 } from "@pi-controller/database";
 import * as z from "zod";
-import { type Session, sessionSchema } from "./session.ts";
-import type { StoredTimes } from "./session-times.ts";
+import { type Session, type StoredTimes, sessionSchema } from "./session.ts";
 
 /** Every commit is on disk when it returns: a session that was ended must not come back after a power cut. */
 const tables: Tables = {

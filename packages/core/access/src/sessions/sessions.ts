@@ -3,6 +3,7 @@ import {
   type Jwt,
   type LoginRequest,
   MeshError,
+  type NodeId,
   type PasswordChange,
   type SessionView,
 } from "@pi-controller/schema";
@@ -23,13 +24,19 @@ import {
 } from "@pi-controller/trust";
 import { timestamp } from "../authentication/principal.ts";
 import { makeJwt, makeStopPass } from "../tokens/access-jwt.ts";
-import { signDelegation } from "../tokens/delegation.ts";
+import { signDelegation } from "../tokens/jws.ts";
 import type { Acting, PresentedCredentials, Principal } from "../use-cases.ts";
-import { beginSession } from "./begin-session.ts";
 import { jwtSource } from "./jwt-source.ts";
-import { loginHolds, type Session } from "./session.ts";
+import {
+  endsAt,
+  loginHolds,
+  type Now,
+  principalOfSession,
+  type Session,
+  type SessionLimits,
+  wallTime,
+} from "./session.ts";
 import type { SessionStore } from "./session-store.ts";
-import { endsAt, type Now, type SessionLimits, wallTime } from "./session-times.ts";
 
 export interface SessionsComponents {
   readonly clock: Pick<Clock, "monotonic">;
@@ -284,4 +291,36 @@ function sessionView(
     idleExpiresAt: timestamp(ends.idleMs),
     expiresAt: timestamp(ends.absoluteMs),
   };
+}
+
+export interface BeginSessionComponents {
+  readonly clock: Pick<Clock, "monotonic">;
+  readonly trust: Pick<Trust, "view" | "now">;
+  readonly store: Pick<SessionStore, "create" | "end" | "limits">;
+}
+
+export type Login = Pick<
+  Session,
+  "userId" | "userVersion" | "credentialVersion" | "via" | "roles" | "delegation"
+>;
+
+/**
+ * Begins a session.
+ *
+ * @param node this one
+ * @returns the secret for the cookie
+ * @throws MeshError UNAUTHENTICATED when the user was disabled or reset in this very moment
+ */
+export function beginSession(
+  { clock, trust, store }: BeginSessionComponents,
+  login: Login,
+  { address, userAgent }: RequestOrigin,
+  node: NodeId,
+): { readonly secret: string; readonly principal: Principal } {
+  const { secret, session } = store.create({ ...login, node, address, userAgent });
+  const now = { wallMs: trust.now(), monotonicMs: clock.monotonic() };
+  const principal = principalOfSession(session, trust.view, store.limits, now);
+  if (principal !== undefined) return { secret, principal };
+  store.end([session.id]);
+  throw new MeshError("UNAUTHENTICATED", "The user was changed in the meantime: log in again");
 }

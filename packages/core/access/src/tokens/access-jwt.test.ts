@@ -19,8 +19,7 @@ import { SignJWT } from "jose";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { acting, addAdmin, origin, type TestLogins, testLogins } from "../testing/logins.ts";
 import { makeJwt, verifyJwt } from "./access-jwt.ts";
-import { ACCESS_TYPE, DELEGATION_TYPE, signCompact } from "./compact-jws.ts";
-import { signDelegation } from "./delegation.ts";
+import { ACCESS_TYPE, DELEGATION_TYPE, signCompact, signDelegation } from "./jws.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -1,7 +1,7 @@
 import type { Jwt, Rule } from "@pi-controller/schema";
 import type { TrustView } from "@pi-controller/trust";
 import { decodeProtectedHeader } from "jose";
-import { ACCESS_TYPE, STOP_PASS_TYPE } from "./compact-jws.ts";
+import { ACCESS_TYPE, STOP_PASS_TYPE } from "./jws.ts";
 import {
   type JwtFacts,
   type JwtSource,

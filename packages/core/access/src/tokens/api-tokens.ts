@@ -19,8 +19,8 @@ import {
   toBase64Url,
   withAuthority,
 } from "@pi-controller/trust";
+import { type ApiToken, apiTokenState } from "../authentication/principal.ts";
 import type { Acting } from "../use-cases.ts";
-import { type ApiToken, apiTokenState } from "./usable.ts";
 
 export interface ApiTokensComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "now" | "clock">;

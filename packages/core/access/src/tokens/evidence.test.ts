@@ -1,11 +1,11 @@
 import type { NodeKey } from "@pi-controller/trust";
 import { TEST_PASSWORD, type TestMesh, testMesh, testNode } from "@pi-controller/trust/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { principalOfUnixUser } from "../authentication/unix-user.ts";
+import { principalOfUnixUser } from "../authentication/principal.ts";
 import { acting, addAdmin, origin, type TestLogins, testLogins } from "../testing/logins.ts";
-import { EVIDENCE_TYPE } from "./compact-jws.ts";
 import { Evidence } from "./evidence.ts";
 import { Intents } from "./intents.ts";
+import { EVIDENCE_TYPE } from "./jws.ts";
 import { makeUserJwt } from "./user-jwt.ts";
 
 let mesh: TestMesh;

@@ -6,7 +6,7 @@ import type { CredentialAuthenticator } from "../authentication/authenticator.ts
 import { principalOfJwt } from "../authentication/bearer.ts";
 import { type JwtSourceComponents, jwtSource } from "../sessions/jwt-source.ts";
 import type { Acting, PresentedCredentials, Principal } from "../use-cases.ts";
-import { EVIDENCE_TYPE } from "./compact-jws.ts";
+import { EVIDENCE_TYPE } from "./jws.ts";
 import { makeUserJwt, type UserJwtKind, verifyUserJwt } from "./user-jwt.ts";
 
 export interface EvidenceComponents extends JwtSourceComponents {

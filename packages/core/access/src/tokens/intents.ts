@@ -1,9 +1,47 @@
-import { MeshError, sha256Schema } from "@pi-controller/schema";
+import { type Jwt, MeshError, sha256Schema } from "@pi-controller/schema";
+import type { Envelope, NodeKey, StatementOf, TrustView, UserKey } from "@pi-controller/trust";
 import { decodeJwt } from "jose";
 import { principalOfJwt } from "../authentication/bearer.ts";
 import { type JwtSourceComponents, jwtSource, type UnableToSign } from "../sessions/jwt-source.ts";
 import type { Acting, PresentedCredentials, Principal } from "../use-cases.ts";
-import { INTENT_LIFETIME_MS, makeIntent, verifyIntent } from "./intent.ts";
+import { INTENT_TYPE, signDelegation } from "./jws.ts";
+import {
+  type JwtFacts,
+  type JwtSource,
+  makeUserJwt,
+  type UserJwtKind,
+  type VerifiedJwt,
+  verifyUserJwt,
+} from "./user-jwt.ts";
+
+export const INTENT_LIFETIME_MS = 7 * 86_400_000;
+const intent: UserJwtKind = { type: INTENT_TYPE, lifetimeMs: INTENT_LIFETIME_MS };
+
+/**
+ * Signs that a user wants one thing done later, when he may not be there: as a JWT does, but good for nothing else
+ * than what has this digest, and no bearer token.
+ */
+export function makeIntent(digest: string, validForMs: number, source: JwtSource, facts: JwtFacts): Jwt {
+  const lifetimeMs = Math.min(validForMs, intent.lifetimeMs);
+  return makeUserJwt({ ...intent, lifetimeMs }, source, facts, { digest });
+}
+
+/**
+ * Verifies whose intent a digest is, by what is known now.
+ *
+ * @throws as `verifyUserJwt`, and MeshError UNAUTHENTICATED when it is of another digest
+ */
+export async function verifyIntent(
+  text: string,
+  digest: string,
+  view: TrustView,
+  nowMs: number,
+): Promise<VerifiedJwt> {
+  const verified = await verifyUserJwt(intent, text, view, nowMs);
+  const signed = sha256Schema.safeParse(verified.payload["digest"]);
+  if (signed.success && signed.data === digest) return verified;
+  throw new MeshError("UNAUTHENTICATED", "The signature is not valid: it is of something else");
+}
 
 const LOG_IN = "log in with your password, on the page of any node, or use an API token";
 const UNABLE: UnableToSign = {
@@ -95,4 +133,49 @@ function madeAtMs(text: string): number {
   } catch (error) {
     throw new MeshError("UNAUTHENTICATED", "The signature cannot be read", { cause: error });
   }
+}
+
+/** Judged as of the time at which it was made. */
+const SIGNED_FOR_MS = 1_000;
+
+export interface FirstIntentsComponents {
+  readonly meshId: string;
+  /** Who signs. */
+  readonly admin: UserKey;
+  /** The mesh as it is founded: it has the credential of the admin. */
+  readonly envelopes: readonly Envelope[];
+  readonly nodeKey: NodeKey;
+  readonly nowMs: number;
+}
+
+/**
+ * What an admin wants all nodes to go by, in the moment in which they found a mesh: there is no session yet that could sign
+ * it later. @returns signs a digest as `Intents.sign`
+ */
+export function firstIntents({
+  admin,
+  envelopes,
+  meshId,
+  nodeKey,
+  nowMs,
+}: FirstIntentsComponents): (digest: string) => string {
+  const { id: userId, version: userVersion } = admin.user;
+  const credential = envelopes
+    .map(({ statement }) => JSON.parse(statement) as StatementOf<"credential">)
+    .find(({ kind, user }) => kind === "credential" && user === userId);
+  const endsAtMs = nowMs + 60_000;
+  const delegation = signDelegation(
+    {
+      sub: userId,
+      iss: meshId,
+      node: nodeKey.node,
+      userVersion,
+      credentialVersion: credential?.version ?? 1,
+      exp: Math.floor(endsAtMs / 1_000),
+    },
+    admin,
+  );
+  const source = { via: "session", userId, sessionId: "founding", delegation, nodeKey } as const;
+  return (digest) =>
+    makeIntent(digest, SIGNED_FOR_MS, source, { meshId, node: nodeKey.node, nowMs, endsAtMs }).token;
 }

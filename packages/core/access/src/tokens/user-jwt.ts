@@ -11,10 +11,9 @@ import {
 } from "@pi-controller/trust";
 import { errors, type JWTHeaderParameters, type JWTPayload, jwtVerify } from "jose";
 import * as z from "zod";
+import { type ApiToken, apiTokenState } from "../authentication/principal.ts";
 import { loginHolds } from "../sessions/session.ts";
-import { JWS_ALGORITHM, signCompact } from "./compact-jws.ts";
-import { verifyDelegation } from "./delegation.ts";
-import { type ApiToken, apiTokenState } from "./usable.ts";
+import { JWS_ALGORITHM, signCompact, verifyDelegation } from "./jws.ts";
 
 /** What kind of token it is: one is never taken for another. */
 export interface UserJwtKind {

@@ -9,9 +9,9 @@ import {
   roleNameSchema,
 } from "@pi-controller/schema";
 import type { Keyring, Trust } from "@pi-controller/trust";
-import { isBuiltIn, rulesOfRole } from "../authorization/effective-rules.ts";
+import { isBuiltIn, rulesOfRole } from "../authorize.ts";
 import type { Acting } from "../use-cases.ts";
-import { withOwnAuthority } from "./acting-user.ts";
+import { withOwnAuthority } from "./user-rules.ts";
 
 export interface RolesComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish">;

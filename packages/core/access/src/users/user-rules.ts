@@ -1,6 +1,14 @@
 import { builtInRoles, MeshError, type UserChange } from "@pi-controller/schema";
-import { keepersOf, type StatementOf, type TrustView } from "@pi-controller/trust";
-import { isBuiltIn } from "../authorization/effective-rules.ts";
+import {
+  type AuthorityKey,
+  type Keyring,
+  keepersOf,
+  type StatementOf,
+  type TrustView,
+  withAuthority,
+} from "@pi-controller/trust";
+import { isBuiltIn } from "../authorize.ts";
+import type { Acting } from "../use-cases.ts";
 
 type User = StatementOf<"user">;
 
@@ -99,4 +107,26 @@ export function describeChange(before: User, after: User, newPassword: boolean):
     newPassword ? "password reset" : [],
   ];
   return parts.flat().join("; ");
+}
+
+/**
+ * As `withAuthority`, which it tells beforehand who can never do it.
+ *
+ * @throws MeshError PERMISSION_DENIED for whom the authority is not sealed to, or who has not logged in with a password
+ */
+export async function withOwnAuthority<Result>(
+  keyring: Pick<Keyring, "unlockAuthority">,
+  acting: Acting,
+  password: string,
+  act: (authority: AuthorityKey) => Promise<Result>,
+): Promise<Result> {
+  const { userId, via, canUnseal } = acting.principal;
+  if (via === "oidc" || userId === null) {
+    throw new MeshError(
+      "PERMISSION_DENIED",
+      "This needs your password: log in with it instead of the OpenID provider",
+    );
+  }
+  if (!canUnseal) throw new MeshError("PERMISSION_DENIED", "Only an admin can do this");
+  return withAuthority(keyring, acting, password, act);
 }

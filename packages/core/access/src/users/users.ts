@@ -23,7 +23,6 @@ import {
 } from "@pi-controller/trust";
 import { keepsAuthority } from "../authentication/principal.ts";
 import type { Acting } from "../use-cases.ts";
-import { withOwnAuthority } from "./acting-user.ts";
 import { Roles } from "./roles.ts";
 import {
   changedUser,
@@ -33,6 +32,7 @@ import {
   requireFreeName,
   requireFreeSubject,
   requireRoles,
+  withOwnAuthority,
 } from "./user-rules.ts";
 
 export interface UsersComponents {

@@ -1,16 +1,21 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import type { Logger } from "@pi-controller/runtime";
-import type { NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { NodeKey } from "../crypto/signing-keys.ts";
 import type { AuthorityKey } from "../keys.ts";
+import { addressFilter } from "../limits/address.ts";
+import type { FoundedMesh } from "../statements/building/mesh.ts";
+import { readEnvelope, signStatement } from "../statements/signed-statement.ts";
 import type { Envelope, StatementOf } from "../statements/statements.ts";
 import type { Trust } from "../statements/trust.ts";
-import type { TrustView } from "../statements/trust-port.ts";
+import type { TrustView } from "../statements/view.ts";
 import { newKeyPair } from "./certificate-files.ts";
-import { type CertificateNames, normalNames } from "./certificate-names.ts";
-import { type AuthorityOptions, certifyRequest, policyOf } from "./certify-request.ts";
-import { rootCommonName, rootTemplate } from "./profiles.ts";
-import { readCertificate } from "./read-certificate.ts";
-import type { Claim, ReviewPolicy } from "./request-review.ts";
+import { type CertificateNames, isEmpty, normalNames } from "./certificate-names.ts";
+import type { NodeCertificates } from "./node-certificates.ts";
+import { nodeAuthorityTemplate, rootCommonName, rootTemplate } from "./profiles.ts";
+import { readCertificate, readRequest } from "./read-certificate.ts";
+import { type Claim, privateNetworks, type ReviewPolicy, reviewRequest } from "./request-review.ts";
+import type { Issuer } from "./x509-builder.ts";
 
 export interface AuthorityComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "now">;
@@ -136,4 +141,114 @@ const NO_NAMES: CertificateNames = { dnsNames: [], ipAddresses: [] };
 
 function certifiedNames(statement: StatementOf<"certificate"> | undefined): CertificateNames {
   return statement === undefined ? NO_NAMES : normalNames(readCertificate(statement.certificate).names);
+}
+
+export interface FirstCertificateComponents {
+  /** Of the node while it belongs to no mesh. */
+  readonly certificates: Pick<NodeCertificates, "certificateRequest">;
+  readonly nodeKey: NodeKey;
+  readonly nodeName: string;
+  readonly now: () => number;
+  readonly logger: Logger;
+}
+
+/**
+ * Certifies the first member of a mesh while that is founded, when no trust is there yet to ask.
+ *
+ * @returns its request and, where it may have any name, its certificate
+ */
+export async function firstCertificate(
+  components: FirstCertificateComponents,
+  mesh: Pick<FoundedMesh, "authority" | "envelopes">,
+  options: AuthorityOptions = {},
+): Promise<readonly Envelope[]> {
+  const { certificates, logger, nodeKey, nodeName, now } = components;
+  const { node } = nodeKey;
+  const envelope = await certificates.certificateRequest(node, nodeKey);
+  const request = readEnvelope(envelope).statement;
+  const genesis = mesh.envelopes.map((each) => readEnvelope(each).statement).find(isGenesis);
+  if (request.kind !== "certificate-request" || genesis === undefined) {
+    throw new MeshError("INTERNAL", "A mesh is founded without a genesis");
+  }
+  const none = { dnsNames: [], ipAddresses: [] };
+  const claim = { node, name: nodeName, requested: normalNames(request), certified: none };
+  const root = rootIssuer(genesis, mesh.authority);
+  const certificate = await certifyRequest(request, claim, [], {
+    root,
+    policy: policyOf(options),
+    logger,
+  });
+  if (certificate === undefined) return [envelope];
+  const statement = {
+    kind: "certificate",
+    version: 1,
+    issuedAt: new Date(now()).toISOString(),
+    node,
+    requestVersion: request.version,
+    certificate,
+  } as const;
+  return [envelope, signStatement(statement, [mesh.authority])];
+}
+
+type Read = ReturnType<typeof readEnvelope>["statement"];
+
+function isGenesis(statement: Read): statement is Extract<Read, { kind: "genesis" }> {
+  return statement.kind === "genesis";
+}
+
+export interface AuthorityOptions {
+  /** Domains that nodes may have names in besides their own, as `example.com`. */
+  readonly domains?: readonly string[];
+  /** Networks that nodes may have addresses in besides private ones, as `2001:db8::/32`. */
+  readonly networks?: readonly string[];
+}
+
+export interface Certifier {
+  readonly root: Issuer & { readonly notAfterMs: number };
+  readonly policy: ReviewPolicy;
+  readonly logger: Logger;
+}
+
+/** @throws MeshError INVALID_ARGUMENT when a network is none */
+export function policyOf({ domains = [], networks = [] }: AuthorityOptions): ReviewPolicy {
+  return { domains, allowsAddress: addressFilter([...privateNetworks, ...networks]) };
+}
+
+/**
+ * Certifies the authority of a node for what of its names it may have; the rest is logged.
+ *
+ * @param claim of the node that asks
+ * @param others of all members
+ * @returns PEM; undefined when it may have nothing, or asks for what is no key
+ */
+export async function certifyRequest(
+  request: Pick<StatementOf<"certificate-request">, "node" | "request">,
+  claim: Claim,
+  others: readonly Claim[],
+  { root, policy, logger }: Certifier,
+): Promise<string | undefined> {
+  const key = await keyOf(request, logger);
+  if (key === undefined) return undefined;
+  const { granted, refused } = reviewRequest(claim, others, policy);
+  if (refused.length > 0) {
+    logger.warn({ node: request.node, refused }, "A node asks for names that it may not have");
+  }
+  if (isEmpty(granted)) return undefined;
+  const { buildCertificate } = await import("./x509-builder.ts");
+  const subject = { name: claim.name ?? request.node, key, names: granted };
+  return buildCertificate(nodeAuthorityTemplate(subject, root), root);
+}
+
+async function keyOf(
+  { node, request }: Pick<StatementOf<"certificate-request">, "node" | "request">,
+  logger: Logger,
+): Promise<KeyObject | undefined> {
+  try {
+    const key = await readRequest(request);
+    if (key.asymmetricKeyDetails?.namedCurve === "prime256v1") return key;
+    logger.warn({ node }, "A node asks for a certificate for no P-256 key");
+  } catch (error) {
+    logger.warn({ node, error }, "A node's certificate request is none");
+  }
+  return undefined;
 }

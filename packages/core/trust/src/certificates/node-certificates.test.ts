@@ -14,8 +14,7 @@ import {
   temporaryDirectory,
 } from "../testing/certificates.ts";
 import { testNode } from "../testing/nodes.ts";
-import { rootIssuer, waitingRequests } from "./certificate-authority.ts";
-import { firstCertificate } from "./first-certificate.ts";
+import { firstCertificate, rootIssuer, waitingRequests } from "./certificate-authority.ts";
 import { NodeCertificates } from "./node-certificates.ts";
 import { nodeAuthorityTemplate } from "./profiles.ts";
 import { buildCertificate } from "./x509-builder.ts";

@@ -2,12 +2,13 @@ export { boxKey, sealTo } from "./box.ts";
 export {
   fingerprintOf,
   grouped,
+  newSetupCode,
   newTokenId,
   newUserId,
   normaliseCrockford,
+  parseSetupCode,
   randomCrockford,
-} from "./crockford.ts";
-export { deriveKey } from "./derive.ts";
+} from "./codes.ts";
 export {
   inDomain,
   privateKeyOfSeed,
@@ -18,12 +19,17 @@ export {
   verifySignature,
 } from "./ed25519.ts";
 export { fromBase64Url, toBase64Url, utf8 } from "./encoding.ts";
-export { publicKeyOfNode } from "./node-public-key.ts";
 export { equalBytes, newSalt, type PasswordCost, PasswordHasher } from "./password.ts";
-export { seal, unseal } from "./seal.ts";
-export { selfReportSigner } from "./self-report-signer.ts";
-export { newSetupCode, parseSetupCode } from "./setup-code.ts";
-export { joinTokenSigningKey, type NodeKey, nodeKeyOf, signingKey, userKeysOf } from "./signing-keys.ts";
+export {
+  joinTokenSigningKey,
+  type NodeKey,
+  nodeKeyOf,
+  publicKeyOfNode,
+  selfReportSigner,
+  signingKey,
+  userKeysOf,
+} from "./signing-keys.ts";
+export { deriveKey, seal, unseal } from "./symmetric.ts";
 export {
   formatApiToken,
   formatJoinToken,

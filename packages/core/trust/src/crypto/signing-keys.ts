@@ -1,9 +1,19 @@
+import type { KeyObject } from "node:crypto";
+import { peerIdFromString } from "@libp2p/peer-id";
+import type { SelfReportSigner } from "@pi-controller/mesh";
+import { RecentMap } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import type { Signer, UserId } from "../statements/statements.ts";
-import type { SigningKey } from "../statements/trust-port.ts";
+import type { Signer, SigningKey, UserId } from "../statements/statements.ts";
 import { type BoxKey, boxKey } from "./box.ts";
-import { deriveKey } from "./derive.ts";
-import { privateKeyOfSeed, publicKeyOfSeed, SEED_BYTES, signWith } from "./ed25519.ts";
+import {
+  privateKeyOfSeed,
+  publicKeyFromRaw,
+  publicKeyOfSeed,
+  SEED_BYTES,
+  signWith,
+  verifySignature,
+} from "./ed25519.ts";
+import { deriveKey } from "./symmetric.ts";
 
 /** A key that signs in somebody's name, from its seed of 32 bytes. */
 export function signingKey(signer: Signer, seed: Uint8Array): SigningKey {
@@ -50,5 +60,47 @@ export function userKeysOf(user: UserId, seed: Uint8Array): UserKeys {
     signing: signingKey({ kind: "user", user }, signingSeed),
     publicKey: publicKeyOfSeed(signingSeed),
     box: boxKey(deriveKey(seed, "user box key")),
+  };
+}
+
+/** A key that is used again need not be parsed again; more nodes than these have theirs parsed each time. */
+const MAX_KEPT_KEYS = 2_048;
+const keptKeys = new RecentMap<NodeId, KeyObject>(MAX_KEPT_KEYS);
+
+/**
+ * The Ed25519 key that a node id is: a libp2p peer id of that kind holds it whole (libp2p's peer id specification).
+ *
+ * @returns undefined for any other id
+ */
+export function publicKeyOfNode(node: NodeId): KeyObject | undefined {
+  const key = keptKeys.get(node) ?? parse(node);
+  if (key !== undefined) keptKeys.set(node, key);
+  return key;
+}
+
+function parse(node: NodeId): KeyObject | undefined {
+  try {
+    const peer = peerIdFromString(node);
+    // One key has one id: other spellings of it would be other members.
+    if (peer.type !== "Ed25519" || peer.toString() !== node) return undefined;
+    return publicKeyFromRaw(peer.publicKey.raw);
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Signs what a peer says of itself, and finds the keys of others in their ids. Synchronous: a signature takes 0.1 ms.
+ *
+ * @param privateKey libp2p's Ed25519 private key
+ */
+export function selfReportSigner(privateKey: { readonly raw: Uint8Array }): SelfReportSigner {
+  const key = privateKeyOfSeed(privateKey.raw.subarray(0, SEED_BYTES));
+  return {
+    sign: (bytes) => signWith(key, bytes),
+    verify(node, bytes, signature) {
+      const publicKey = publicKeyOfNode(node);
+      return publicKey !== undefined && verifySignature(publicKey, bytes, signature);
+    },
   };
 }

@@ -4,8 +4,8 @@ import { joinTokenSigningKey, newSeed, parseJoinToken, toBase64Url } from "../cr
 import { unverifiableServer } from "../testing/certificates.ts";
 import { EnrolmentFixture, ORIGIN, password, type TestMember } from "../testing/enrolment.ts";
 import { type TestMesh, testMesh } from "../testing/mesh.ts";
-import { httpsKnock } from "./pending/https-knock.ts";
-import { knockBytes } from "./protocol/knock.ts";
+import { httpsKnock } from "./pending/knocker.ts";
+import { knockBytes } from "./protocol/transcript.ts";
 
 let fixture: EnrolmentFixture;
 let mesh: TestMesh;

@@ -3,8 +3,8 @@ import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type KeyCipher, type Logger, plainKeys } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { seal, unseal } from "../crypto/seal.ts";
-import { readPrivateFile, writePrivateFile } from "./private-file.ts";
+import { seal, unseal } from "../crypto/symmetric.ts";
+import { readPrivateFile, writePrivateFile } from "./secret-files.ts";
 import { hasTpm, openInTpm, sealInTpm, type TpmSealed, tpmSealedSchema } from "./tpm.ts";
 
 /** In the data directory: what the key files are encrypted with, as only the TPM opens it. */

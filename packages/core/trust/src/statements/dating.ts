@@ -1,5 +1,9 @@
+import type { Clock, Logger, NodeClock } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
 import type { SignedStatement } from "./signed-statement.ts";
-import type { StatementOf } from "./statements.ts";
+import type { DatedBy, SigningKey, StatementDraft, StatementOf } from "./statements.ts";
+import type { Trust } from "./trust.ts";
+import type { TrustView } from "./view.ts";
 
 type Token = StatementOf<"join-token"> | StatementOf<"api-token">;
 /** What stands under a key. */
@@ -35,4 +39,91 @@ function lifeOf({
   readonly expiresAt: string;
 }): number {
   return Date.parse(expiresAt) - Date.parse(createdAt);
+}
+
+export interface RedatingComponents {
+  readonly trust: Pick<Trust, "view" | "statement" | "clock" | "sign" | "publish">;
+  readonly nodeKey: SigningKey & { readonly node: NodeId };
+  readonly clock: Pick<Clock, "monotonic">;
+  readonly logger: Logger;
+}
+
+/** Smaller errors are no cause to trouble the mesh. */
+const TOLERANCE_MS = 120_000;
+/** A clock that was not set right for so long after a token was made was right. */
+const WATCHED_MS = 86_400_000;
+
+/**
+ * Names whose clock dates a token, unless the mesh agrees on the time.
+ *
+ * @returns to be a part of the token's statement
+ */
+export function datedBy(clock: NodeClock, node: NodeId): { readonly datedBy?: DatedBy } {
+  const { basis } = clock.status();
+  if (basis === "mesh") return {};
+  return { datedBy: { node, time: basis === "unknown" ? "unknown" : "unconfirmed" } };
+}
+
+/**
+ * Dates tokens anew that this node made while its clock was wrong, once it is right: else one that was made for a month
+ * on a first start in 1970 would be over at once, and one that was made in 2030 good for years.
+ */
+export class Redating {
+  readonly #components: RedatingComponents;
+  /** When the tokens were made that may have to be dated, on the monotonic clock. */
+  readonly #made = new Map<string, number>();
+  /** All whose turn has come, or that were made before this start by a clock that was not known to be wrong. */
+  readonly #known = new Set<string>();
+  #view: TrustView | undefined;
+
+  constructor(components: RedatingComponents) {
+    this.#components = components;
+  }
+
+  /** To be called again and again. @throws MeshError as `Trust.publish` */
+  async update(): Promise<void> {
+    const { clock, logger, nodeKey, trust } = this.#components;
+    const monotonicMs = clock.monotonic();
+    if (trust.view !== this.#view) this.#takeNote(trust.view, monotonicMs);
+    if (this.#made.size === 0 || trust.clock.status().basis === "unknown") return;
+    const nowMs = trust.clock.now();
+    const drafts: StatementDraft[] = [];
+    for (const [id, madeMs] of this.#made) {
+      const token = trust.view.apiTokens.get(id) ?? trust.view.joinTokens.get(id);
+      const ageMs = monotonicMs - madeMs;
+      if (token === undefined || ageMs > WATCHED_MS) this.#made.delete(id);
+      if (token === undefined || token.revoked) continue;
+      const createdMs = Math.floor(nowMs - ageMs);
+      if (Math.abs(createdMs - Date.parse(token.createdAt)) > TOLERANCE_MS) {
+        drafts.push(datingOf(token, nodeKey.node, createdMs));
+      }
+    }
+    if (drafts.length === 0) return;
+    logger.info({ count: drafts.length }, "Tokens that were made while the clock was wrong are dated anew");
+    await trust.publish(drafts.map((draft) => trust.sign(draft, [nodeKey])));
+  }
+
+  #takeNote(view: TrustView, monotonicMs: number): void {
+    const { nodeKey, trust } = this.#components;
+    const isStart = this.#view === undefined;
+    this.#view = view;
+    for (const { id, datedBy: by } of [...view.apiTokens.values(), ...view.joinTokens.values()]) {
+      if (by?.node !== nodeKey.node || this.#known.has(id)) continue;
+      this.#known.add(id);
+      const isOpen = by.time === "unknown" && trust.statement(`dating/${nodeKey.node}/${id}`) === undefined;
+      if (!isStart || isOpen) this.#made.set(id, monotonicMs);
+    }
+  }
+}
+
+/** It lasts as long as it was meant to. */
+function datingOf(token: Token, node: NodeId, createdMs: number): StatementDraft {
+  const lifeMs = Date.parse(token.expiresAt) - Date.parse(token.createdAt);
+  return {
+    kind: "dating",
+    node,
+    token: token.id,
+    createdAt: new Date(createdMs).toISOString(),
+    expiresAt: new Date(createdMs + lifeMs).toISOString(),
+  };
 }

@@ -1,12 +1,10 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { deriveKey } from "../crypto/derive.ts";
 import { toBase64Url } from "../crypto/encoding.ts";
 import type { PasswordCost } from "../crypto/password.ts";
+import { deriveKey } from "../crypto/symmetric.ts";
 import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testCost, testMesh } from "../testing/mesh.ts";
-import { authorityStatement, keepersOf } from "./building/authority.ts";
-import { credentialOf } from "./building/credentials.ts";
-import { overdueStatements } from "./building/overdue.ts";
-import { type BuiltUser, newUser, resetUser } from "./building/users.ts";
+import { authorityStatement, keepersOf, overdueStatements } from "./building/authority.ts";
+import { type BuiltUser, credentialOf, newUser, resetUser } from "./building/users.ts";
 import { PasswordKeyring } from "./keyring.ts";
 import type { StatementOf } from "./statements.ts";
 

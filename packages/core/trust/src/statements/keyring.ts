@@ -8,14 +8,13 @@ import {
   type PasswordHasher,
   SALT_BYTES,
 } from "../crypto/password.ts";
-import { unseal } from "../crypto/seal.ts";
-import type { AuthorityKey, Keyring, UserKey } from "../keys.ts";
+import { unseal } from "../crypto/symmetric.ts";
+import { type AuthorityKey, type Keyring, type UserKey, unpackAuthority, unsealedUser } from "../keys.ts";
 import { authorityContext } from "./building/authority.ts";
-import { seedSubject } from "./building/credentials.ts";
+import { seedSubject } from "./building/users.ts";
 import type { StatementOf, UserId } from "./statements.ts";
 import type { Trust } from "./trust.ts";
-import type { TrustView } from "./trust-port.ts";
-import { unpackAuthority, unsealedUser } from "./unsealed-keys.ts";
+import type { TrustView } from "./view.ts";
 
 const ADMIN = "admin";
 

@@ -9,8 +9,7 @@ import { type TestNode, testNode, testSeed } from "../testing/nodes.ts";
 import { newUser } from "./building/users.ts";
 import { resolve } from "./resolve.ts";
 import { readEnvelope, type SignedStatement, signStatement } from "./signed-statement.ts";
-import type { Envelope, Statement, StatementOf } from "./statements.ts";
-import type { SigningKey } from "./trust-port.ts";
+import type { Envelope, SigningKey, Statement, StatementOf } from "./statements.ts";
 import { viewOf } from "./view.ts";
 
 const DAY_MS = 86_400_000;

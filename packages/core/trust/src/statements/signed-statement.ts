@@ -2,16 +2,16 @@ import { createHash } from "node:crypto";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import { inDomain, SIGNATURE_BYTES, verifySignature } from "../crypto/ed25519.ts";
 import { fromBase64Url, toBase64Url } from "../crypto/encoding.ts";
-import { publicKeyOfNode } from "../crypto/node-public-key.ts";
+import { publicKeyOfNode } from "../crypto/signing-keys.ts";
 import {
   type Envelope,
   envelopeSchema,
   keyOf,
   type Signer,
+  type SigningKey,
   type Statement,
   statementSchema,
 } from "./statements.ts";
-import type { SigningKey } from "./trust-port.ts";
 
 /** Of what is signed; see `inDomain`. */
 const DOMAIN = "statement";

@@ -265,3 +265,20 @@ export function keyOf(statement: Statement): string {
       return `${statement.kind}/${statement.fingerprint}`;
   }
 }
+
+type Draft<S> = S extends Statement
+  ? Omit<S, "version" | "issuedAt"> & Partial<Pick<S, "version" | "issuedAt">>
+  : never;
+/** A statement of any kind before it is signed: version and time may be left to whoever signs. */
+export type StatementDraft = Draft<Statement>;
+
+/** What signs: the authority while it is unsealed, a node, a user while his key is unsealed, a join token. */
+export interface SigningKey {
+  readonly signer: Signer;
+  sign(bytes: Uint8Array): Uint8Array;
+}
+
+/** What makes envelopes: the trust of a mesh; of one that is being founded, something simpler. */
+export interface StatementSigner {
+  sign(draft: StatementDraft, keys: readonly SigningKey[]): Envelope;
+}

@@ -4,9 +4,8 @@ import { testCost } from "../testing/mesh.ts";
 import { testNode } from "../testing/nodes.ts";
 import { type FixturePeer, TrustFixture } from "../testing/peers.ts";
 import { resetUser } from "./building/users.ts";
-import type { Envelope } from "./statements.ts";
+import type { Envelope, StatementDraft } from "./statements.ts";
 import { trustCollection } from "./trust-carrier.ts";
-import type { StatementDraft } from "./trust-port.ts";
 
 let fixture: TrustFixture;
 afterEach(() => fixture.dispose());

@@ -13,11 +13,10 @@ import {
 } from "../testing/mesh.ts";
 import { testNode, testSeed } from "../testing/nodes.ts";
 import { SimulatedTrustDisk } from "../testing/simulated-trust.ts";
-import { defaultSetLimits, type SetLimits } from "./set-limits.ts";
 import { signStatement } from "./signed-statement.ts";
-import type { Envelope, StatementOf } from "./statements.ts";
+import { defaultSetLimits, type SetLimits } from "./statement-set.ts";
+import type { Envelope, StatementDraft, StatementOf } from "./statements.ts";
 import { Trust } from "./trust.ts";
-import type { StatementDraft } from "./trust-port.ts";
 import { TrustStore } from "./trust-store.ts";
 
 const DAY_MS = 86_400_000;

@@ -1,20 +1,43 @@
 import { setImmediate } from "node:timers/promises";
-import { type Clock, Emitter, type Logger, limitedLogger, type Unsubscribe } from "@pi-controller/runtime";
+import {
+  type Clock,
+  Emitter,
+  type Logger,
+  limitedLogger,
+  RecentMap,
+  type Unsubscribe,
+} from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { JudgedClock, type JudgedClockOptions } from "./judged-clock.ts";
-import { RecentStatements } from "./recent-statements.ts";
-import { defaultSetLimits, type SetLimits } from "./set-limits.ts";
-import { type SignedStatement, sameEnvelope, signStatement } from "./signed-statement.ts";
+import { readEnvelope, type SignedStatement, sameEnvelope, signStatement } from "./signed-statement.ts";
 import { checkSignatures, MAX_VERSION_OF_OTHERS } from "./signer-rules.ts";
-import { type Addition, addTo, type StatementSet, statementSet } from "./statement-set.ts";
-import { type Envelope, keyOf, type Statement } from "./statements.ts";
-import type { ClockStatus, MergeResult, SigningKey, StatementDraft, TrustView } from "./trust-port.ts";
+import {
+  type Addition,
+  addTo,
+  defaultSetLimits,
+  type SetLimits,
+  type StatementSet,
+  statementSet,
+} from "./statement-set.ts";
+import { type Envelope, keyOf, type SigningKey, type Statement, type StatementDraft } from "./statements.ts";
 import type { TrustStore } from "./trust-store.ts";
-import { viewOf } from "./view.ts";
+import { type TrustView, viewOf } from "./view.ts";
 
 const LOG_PERIOD_MS = 60_000;
 /** Statements that are verified in one go: some 30 ms of a Pi. */
 const READ_IN_ONE_TURN = 100;
+
+export interface MergeResult {
+  /** Keys of statements that were new. */
+  readonly accepted: readonly string[];
+  /** Why each of the others was not taken, apart from those that were known. */
+  readonly rejected: readonly { readonly key: string | undefined; readonly reason: string }[];
+}
+
+export interface ClockStatus {
+  /** Negative when it is ahead. */
+  readonly behindByMs: number;
+}
 
 type Rejected = MergeResult["rejected"][number];
 
@@ -265,4 +288,30 @@ export class Trust {
       return false;
     }
   }
+}
+
+const MAX_KEPT = 1_000;
+const MAX_KEPT_LENGTH = 4_096;
+
+/**
+ * Statements that were refused lately, as they were read: whoever sends them again and again does not have their
+ * signatures checked again and again. Bounded to some megabytes.
+ */
+export class RecentStatements {
+  readonly #kept = new RecentMap<string, SignedStatement>(MAX_KEPT);
+
+  /** @throws MeshError INVALID_ARGUMENT when it is no envelope */
+  read(envelope: Envelope): SignedStatement {
+    return this.#kept.get(nameOf(envelope)) ?? readEnvelope(envelope);
+  }
+
+  remember(signed: SignedStatement): void {
+    const name = nameOf(signed.envelope);
+    if (name.length > MAX_KEPT_LENGTH) return;
+    this.#kept.set(name, signed);
+  }
+}
+
+function nameOf(envelope: Envelope): string {
+  return JSON.stringify(envelope);
 }

@@ -1,10 +1,45 @@
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { fromBase64Url } from "../crypto/encoding.ts";
 import { dated } from "./dating.ts";
-import { lastKeepers } from "./last-keepers.ts";
-import type { Resolution } from "./resolve.ts";
+import { type Resolution, resolve } from "./resolve.ts";
+import { readEnvelope, type SignedStatement } from "./signed-statement.ts";
 import { isKind, isRevoked } from "./signer-rules.ts";
-import type { StatementOf } from "./statements.ts";
-import type { TrustView } from "./trust-port.ts";
+import type { Envelope, StatementOf, UserId } from "./statements.ts";
+import type { MergeResult } from "./trust.ts";
+
+/**
+ * What this peer has verified, as of one moment; immutable. Only what is valid now is in it: a revoked member, an
+ * expired or revoked token, a deleted user, a token of a revoked node are not, except where a list says so.
+ */
+export interface TrustView {
+  readonly meshId: string;
+  readonly meshName: string;
+  readonly meshDisplayName: string | undefined;
+  /** Ed25519, raw. */
+  readonly authority: Uint8Array;
+  /** PEM. */
+  readonly rootCertificate: string;
+  readonly members: ReadonlyMap<NodeId, StatementOf<"member">>;
+  /** Nodes whose membership was revoked or that left, and that were not enrolled anew. */
+  readonly revocations: ReadonlyMap<NodeId, StatementOf<"revocation">>;
+  readonly authorityBoxes: StatementOf<"authority"> | undefined;
+  readonly certificateRequests: ReadonlyMap<NodeId, StatementOf<"certificate-request">>;
+  readonly certificates: ReadonlyMap<NodeId, StatementOf<"certificate">>;
+  readonly meshSecrets: ReadonlyMap<NodeId, StatementOf<"mesh-secret">>;
+  /** All that are not deleted, disabled ones included. */
+  readonly users: ReadonlyMap<UserId, StatementOf<"user">>;
+  /** Of the users, those who count as admins though their statements say otherwise: see `lastKeepers`. */
+  readonly lastKeepers?: ReadonlySet<UserId>;
+  readonly credentials: ReadonlyMap<UserId, StatementOf<"credential">>;
+  /** Custom roles; the built-in ones are in the schema package. */
+  readonly roles: ReadonlyMap<string, StatementOf<"role">>;
+  /** All that are known, revoked and expired ones included: `isUsable` of its reader judges by time. */
+  readonly joinTokens: ReadonlyMap<string, StatementOf<"join-token">>;
+  readonly apiTokens: ReadonlyMap<string, StatementOf<"api-token">>;
+  readonly clientCertificates: ReadonlyMap<string, StatementOf<"client-certificate">>;
+  /** How many valid members a join token has admitted. */
+  usesOf(joinToken: string): number;
+}
 
 /** What a program sees of what stands: see `TrustView` for what is left out. */
 export function viewOf(resolution: Resolution, meshId: string): TrustView {
@@ -121,4 +156,59 @@ export function viewOf(resolution: Resolution, meshId: string): TrustView {
 function isOfRevokedNode(token: StatementOf<"api-token">, resolution: Resolution): boolean {
   const revocation = resolution.revocations.get(token.node);
   return revocation !== undefined && Date.parse(token.createdAt) <= revocation.issuedAtMs;
+}
+
+const ADMIN = "admin";
+
+type User = StatementOf<"user">;
+
+/**
+ * Pure: who is an admin after all where nobody is one. On two nodes at once, two admins may have taken the role from
+ * each other, or disabled each other: what is left of the two is a mesh that nobody could ever change again. Then
+ * those count as admins, on every node alike, to whom the authority is sealed: they can open it in any case.
+ *
+ * @param users that are not deleted
+ * @returns them as they count; none when there is an admin, as nearly always
+ */
+export function lastKeepers(
+  users: ReadonlyMap<UserId, User>,
+  authority: StatementOf<"authority"> | undefined,
+): readonly User[] {
+  for (const { disabled, roles } of users.values()) if (!disabled && roles.includes(ADMIN)) return [];
+  return Object.keys(authority?.boxes ?? {}).flatMap((id) => {
+    const user = users.get(id);
+    if (user === undefined) return [];
+    return [{ ...user, disabled: false, roles: [...new Set([...user.roles, ADMIN])] }];
+  });
+}
+
+export interface VerifiedMesh {
+  readonly view: TrustView;
+  /** What stands: to be kept. */
+  readonly envelopes: readonly Envelope[];
+  readonly rejected: MergeResult["rejected"];
+}
+
+/**
+ * Verifies what somebody says of a mesh, on a node that does not belong to it yet.
+ *
+ * @param envelopes as they came
+ * @param meshId of the mesh that it has to be: whoever admits this node may be nobody
+ * @throws MeshError FAILED_PRECONDITION when the genesis of that mesh is not among them
+ */
+export function verifyAll(envelopes: readonly unknown[], meshId: string): VerifiedMesh {
+  const statements: SignedStatement[] = [];
+  const rejected: { key: string | undefined; reason: string }[] = [];
+  for (const envelope of envelopes) {
+    try {
+      statements.push(readEnvelope(envelope));
+    } catch (error) {
+      if (!(error instanceof MeshError)) throw error;
+      rejected.push({ key: undefined, reason: error.message });
+    }
+  }
+  const resolution = resolve(statements, meshId);
+  for (const { signed, reason } of resolution.rejected) rejected.push({ key: signed.key, reason });
+  const standing = [...resolution.standing.values()].map(({ envelope }) => envelope);
+  return { view: viewOf(resolution, meshId), envelopes: standing, rejected };
 }

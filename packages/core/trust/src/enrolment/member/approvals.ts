@@ -1,14 +1,12 @@
 import { type Approval, type Labels, MeshError, type NodeId, type PendingNode } from "@pi-controller/schema";
 import { fingerprintOf, parseSetupCode } from "../../crypto/index.ts";
-import type { AuthorityKey } from "../../keys.ts";
+import { type AuthorityKey, withAuthority } from "../../keys.ts";
 import type { ActingUser } from "../use-cases.ts";
-import { type Admission, memberDraft } from "./admission.ts";
-import { bundleFor } from "./bundle.ts";
+import { type Admission, bundleFor, memberDraft } from "./admission.ts";
 import type { Contact, Contacts } from "./contacts.ts";
 import type { EnrolmentComponents } from "./enrolment.ts";
 import { admit, greet, proveCode } from "./exchange.ts";
 import type { PendingList } from "./pending-list.ts";
-import { withAuthority } from "./unlock.ts";
 
 interface Components extends EnrolmentComponents {
   readonly contacts: Contacts;

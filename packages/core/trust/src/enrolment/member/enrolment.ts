@@ -4,6 +4,7 @@ import type {
   Approval,
   Confirmation,
   EnrolmentKnock,
+  EventData,
   JoinTokenRequest,
   JoinTokenView,
   NewJoinToken,
@@ -15,24 +16,36 @@ import type {
   RevocationRequest,
 } from "@pi-controller/schema";
 import type { NodeKey } from "../../crypto/index.ts";
-import type { AuthorityKey, Keyring } from "../../keys.ts";
+import { type AuthorityKey, type Keyring, unlockUser } from "../../keys.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import type { Trust } from "../../statements/trust.ts";
-import type { TrustView } from "../../statements/trust-port.ts";
+import type { TrustView } from "../../statements/view.ts";
 import type { ActingUser, RequestOrigin } from "../use-cases.ts";
 import { Admission, type KnownSecrets } from "./admission.ts";
 import { Approvals, type NodeWish } from "./approvals.ts";
 import { Contacts } from "./contacts.ts";
-import { Departure } from "./departure.ts";
-import type { EnrolmentEvents } from "./events.ts";
 import { JoinTokens } from "./join-tokens.ts";
-import { Knocks } from "./knocks.ts";
-import { lookUpPending } from "./look-up.ts";
-import { PendingList } from "./pending-list.ts";
-import { RevocationAnswers } from "./revocation-answers.ts";
-import { Revocations } from "./revocations.ts";
+import { Knocks, lookUpPending, PendingList } from "./pending-list.ts";
+import { Departure, RevocationAnswers, Revocations } from "./revocations.ts";
 import { TokenAdmission } from "./token-admission.ts";
-import { unlockUser } from "./unlock.ts";
+
+type EnrolmentEvent =
+  | "security.node.admitted"
+  | "security.node.revoked"
+  | "security.node.left"
+  | "security.join-token.overused";
+
+/** What enrolment needs to tell what happened. */
+export interface EnrolmentEvents {
+  emit<Type extends EnrolmentEvent>(
+    type: Type,
+    event: {
+      readonly node: NodeId;
+      readonly data: EventData<Type>;
+      readonly correlationId?: string | undefined;
+    },
+  ): void;
+}
 
 export interface EnrolmentComponents {
   readonly trust: Trust;

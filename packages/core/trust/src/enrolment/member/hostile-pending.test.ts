@@ -3,7 +3,7 @@ import { type Random, randomInteger, seededRandom, silentLogger, VirtualClock } 
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { newSetupCode, parseJoinToken, toBase64Url } from "../../crypto/index.ts";
-import { wipePaths } from "../../files/wipe-paths.ts";
+import { wipePaths } from "../../files/secret-files.ts";
 import { DirectNetwork } from "../../testing/direct-network.ts";
 import { actingAs, knownSecrets, TestDiscovery, withoutEffect } from "../../testing/enrolment.ts";
 import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testMesh } from "../../testing/mesh.ts";

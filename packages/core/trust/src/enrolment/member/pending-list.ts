@@ -1,7 +1,24 @@
-import type { PendingDiscovery } from "@pi-controller/mesh";
-import type { Clock, Unsubscribe } from "@pi-controller/runtime";
-import type { NodeId, PendingNode } from "@pi-controller/schema";
-import { fingerprintOf } from "../../crypto/index.ts";
+import {
+  addressesOf,
+  type JoinTarget,
+  type LookUpHost,
+  type PendingDiscovery,
+  parseJoinTarget,
+} from "@pi-controller/mesh";
+import { type Clock, RateLimiter, RecentMap, senderOf, type Unsubscribe } from "@pi-controller/runtime";
+import {
+  type EnrolmentKnock,
+  MeshError,
+  type NodeId,
+  type PendingNode,
+  requireNoWait,
+} from "@pi-controller/schema";
+import { fingerprintOf, fromBase64Url, verifySignature } from "../../crypto/index.ts";
+import type { Trust } from "../../statements/trust.ts";
+import { knockBytes } from "../protocol/transcript.ts";
+import type { Contacts } from "./contacts.ts";
+import { greet } from "./exchange.ts";
+import { joinTokenState } from "./join-tokens.ts";
 
 /** Nodes that were looked up by address; the one looked up longest ago goes when there are more. */
 const MAX_LOOKED_UP = 64;
@@ -116,5 +133,123 @@ export class PendingList {
   #forget(id: NodeId): void {
     this.#lookedUp.delete(id);
     this.#notes.delete(id);
+  }
+}
+
+interface LookUpComponents {
+  readonly contacts: Contacts;
+  readonly pending: PendingList;
+  readonly trust: Pick<Trust, "view">;
+  readonly clock: Clock;
+  /** Asks DNS, mDNS included where the system does. */
+  readonly lookUpHost: LookUpHost;
+}
+
+/**
+ * Looks for a pending node where somebody says that it is.
+ *
+ * @param address multiaddr, host or host:port of its mesh port
+ * @throws MeshError INVALID_ARGUMENT naming `address`, NOT_FOUND when no pending node answers there
+ */
+export async function lookUpPending(components: LookUpComponents, address: string): Promise<PendingNode> {
+  const { clock, contacts, pending, trust } = components;
+  const addresses = await resolve(components, address);
+  try {
+    return await contacts.reach({ addresses }, async (contact) => {
+      const { answer } = await greet(clock, contact, trust.view.meshId);
+      const { joinToken, name } = answer;
+      return pending.add({ id: contact.pending, name, joinToken, addresses: addresses.map(withoutPeerId) });
+    });
+  } catch (error) {
+    if (!(error instanceof MeshError) || error.code === "RESOURCE_EXHAUSTED") throw error;
+    const message = `No node that waits for approval found at ${address}: ${error.message}`;
+    throw new MeshError("NOT_FOUND", message, { cause: error });
+  }
+}
+
+async function resolve({ lookUpHost }: LookUpComponents, address: string): Promise<readonly string[]> {
+  const target = parse(address.trim());
+  try {
+    const addresses = addressesOf(target, target.kind === "host" ? await lookUpHost(target.host) : []);
+    if (addresses.length > 0) return addresses;
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    throw new MeshError("NOT_FOUND", `The host name in ${address} was not found: ${why}`, { cause: error });
+  }
+  throw new MeshError("NOT_FOUND", `The host name in ${address} has no address`);
+}
+
+function parse(address: string): JoinTarget {
+  try {
+    return parseJoinTarget(address);
+  } catch (error) {
+    if (!(error instanceof MeshError)) throw error;
+    const message = "must be a host name or IP address, with or without :port, or a multiaddr";
+    const fields = [{ field: "address", message }];
+    throw new MeshError("INVALID_ARGUMENT", `Invalid address: ${message}`, { fields, cause: error });
+  }
+}
+
+function withoutPeerId(address: string): string {
+  return address.replace(/\/p2p\/[^/]+$/, "");
+}
+
+interface KnocksComponents {
+  readonly trust: Pick<Trust, "view" | "now">;
+  readonly clock: Pick<Clock, "monotonic">;
+}
+
+const ALL = "all";
+const MAX_SENDERS = 1_000;
+/** Nodes whose last knock is remembered; the one that knocked longest ago is forgotten when there are more. */
+const MAX_NODES = 256;
+/** A node whose clock was set back is heard again after this. */
+const REMEMBERED_MS = 10 * 60_000;
+
+/** Decides which knocks of nodes that carry a join token are believed, and so cost this member a dial. */
+export class Knocks {
+  readonly #components: KnocksComponents;
+  readonly #limit = new RateLimiter({ perSecond: 0.2, burst: 5, maxSenders: MAX_SENDERS });
+  readonly #limitOfAll = new RateLimiter({ perSecond: 2, burst: 20, maxSenders: 1 });
+  readonly #last = new RecentMap<NodeId, { readonly atMs: number; readonly heardMs: number }>(MAX_NODES);
+
+  constructor(components: KnocksComponents) {
+    this.#components = components;
+  }
+
+  /**
+   * @param address of whoever sent it
+   * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs`; PERMISSION_DENIED when no token that is good now has
+   *   signed it (which of the reasons is not told), or when it is not newer than what was heard of the node before
+   */
+  believe(knock: EnrolmentKnock, address: string): PendingNodeReport {
+    const nowMs = this.#components.clock.monotonic();
+    const waitMs = this.#limit.take(senderOf(address), nowMs) || this.#limitOfAll.take(ALL, nowMs);
+    requireNoWait(waitMs, "There are too many knocks");
+    if (!this.#isGenuine(knock) || !this.#isNew(knock, nowMs)) {
+      throw new MeshError("PERMISSION_DENIED", "This is no knock of a node with a join token that is good");
+    }
+    const { node, name, joinToken, addresses } = knock;
+    return { id: node, name, joinToken, addresses };
+  }
+
+  #isGenuine(knock: EnrolmentKnock): boolean {
+    const { trust } = this.#components;
+    const token = trust.view.joinTokens.get(knock.joinToken);
+    const key = fromBase64Url(token?.publicKey ?? "", 32);
+    const signature = fromBase64Url(knock.signature, 64);
+    if (token === undefined || key === undefined || signature === undefined) return false;
+    const state = joinTokenState(token, trust.view.usesOf(token.id), trust.now());
+    // A node whose admission was cut short has used its token up itself.
+    const isItsOwn = trust.view.members.get(knock.node)?.admittedBy.token === token.id;
+    return (state === "valid" || isItsOwn) && verifySignature(key, knockBytes(knock), signature);
+  }
+
+  #isNew({ at, node }: EnrolmentKnock, nowMs: number): boolean {
+    const atMs = Date.parse(at);
+    const last = this.#last.get(node);
+    if (last !== undefined && nowMs - last.heardMs < REMEMBERED_MS && atMs <= last.atMs) return false;
+    this.#last.set(node, { atMs, heardMs: nowMs });
+    return true;
   }
 }

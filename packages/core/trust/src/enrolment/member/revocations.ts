@@ -1,12 +1,28 @@
-import { SerialQueue } from "@pi-controller/runtime";
-import { MeshError, type NodeId, type RevocationRequest } from "@pi-controller/schema";
-import type { AuthorityKey } from "../../keys.ts";
-import { revocationStatements } from "../../statements/building/revocation.ts";
+import {
+  type Clock,
+  RateLimiter,
+  SerialQueue,
+  senderOf,
+  type Timer,
+  type Unsubscribe,
+} from "@pi-controller/runtime";
+import {
+  MeshError,
+  type NodeId,
+  type RevocationAnswer,
+  type RevocationQuestion,
+  type RevocationRequest,
+  requireNoWait,
+} from "@pi-controller/schema";
+import { fromBase64Url, publicKeyOfNode, SIGNATURE_BYTES, verifySignature } from "../../crypto/index.ts";
+import { type AuthorityKey, withAuthority } from "../../keys.ts";
+import { departureStatement, revocationStatements } from "../../statements/building/revocation.ts";
 import { type Envelope, memberSchema, statementSchema } from "../../statements/statements.ts";
-import type { TrustView } from "../../statements/trust-port.ts";
+import type { Trust } from "../../statements/trust.ts";
+import type { TrustView } from "../../statements/view.ts";
+import { revocationQuestionBytes } from "../protocol/transcript.ts";
 import type { ActingUser } from "../use-cases.ts";
 import type { EnrolmentComponents } from "./enrolment.ts";
-import { withAuthority } from "./unlock.ts";
 
 /** Cuts nodes off, and changes what they knew. */
 export class Revocations {
@@ -82,5 +98,133 @@ export class Revocations {
     if (entry === undefined || view.revocations.get(node)?.by !== node) return undefined;
     const member = memberSchema.parse(JSON.parse(entry.statement));
     return { ...view, members: new Map(view.members).set(node, member) };
+  }
+}
+
+interface Components {
+  readonly trust: Pick<Trust, "view" | "envelopes">;
+  readonly clock: Pick<Clock, "monotonic">;
+}
+
+const ALL = "all";
+const MAX_SENDERS = 1_000;
+const NOTHING: RevocationAnswer = { envelopes: [] };
+const UNKNOWN: RevocationAnswer = { envelopes: [], isUnknown: true };
+
+/**
+ * Tells a node that was revoked so, however late it asks: members speak with it in no other way any more. A member
+ * that is out of reach gets the mesh secret that is sealed to it: one whose card was put back to an older copy knows
+ * none that anybody takes. Remembers nobody who asked.
+ */
+export class RevocationAnswers {
+  readonly #components: Components;
+  readonly #limit = new RateLimiter({ perSecond: 0.2, burst: 10, maxSenders: MAX_SENDERS });
+  readonly #limitOfAll = new RateLimiter({ perSecond: 5, burst: 50, maxSenders: 1 });
+
+  constructor(components: Components) {
+    this.#components = components;
+  }
+
+  /**
+   * Nothing for whoever asks in another one's name, or of another mesh.
+   *
+   * @param address of whoever asks
+   * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs`
+   */
+  answer({ node, signature }: RevocationQuestion, address: string): RevocationAnswer {
+    const { clock, trust } = this.#components;
+    const nowMs = clock.monotonic();
+    const waitMs = this.#limit.take(senderOf(address), nowMs) || this.#limitOfAll.take(ALL, nowMs);
+    requireNoWait(waitMs, "There are too many questions");
+    if (!this.#isItself(node, signature)) return NOTHING;
+    const { members, revocations } = trust.view;
+    // It takes itself for a member of this mesh, or it could not have signed that.
+    if (!revocations.has(node) && !members.has(node)) return UNKNOWN;
+    const keys = revocations.has(node)
+      ? [`revocation/${node}`, `departure/${node}`]
+      : [`mesh-secret/${node}`];
+    return { envelopes: [...trust.envelopes(keys)] };
+  }
+
+  #isItself(node: string, signature: string): boolean {
+    const key = publicKeyOfNode(node);
+    const value = fromBase64Url(signature, SIGNATURE_BYTES);
+    if (key === undefined || value === undefined) return false;
+    return verifySignature(key, revocationQuestionBytes(this.#components.trust.view.meshId, node), value);
+  }
+}
+
+/** Whoever asked for it gets his answer within this time; then the node goes. */
+const ANSWER_MS = 1_000;
+
+/** How this node leaves its mesh: by its own wish, or because it hears that it was revoked. */
+export class Departure {
+  readonly #components: EnrolmentComponents;
+  #unsubscribe: Unsubscribe | undefined;
+  #timer: Timer | undefined;
+  #leaving = false;
+
+  constructor(components: EnrolmentComponents) {
+    this.#components = components;
+  }
+
+  start(): void {
+    this.#unsubscribe = this.#components.trust.observe(() => this.#notice());
+    this.#notice();
+  }
+
+  stop(): void {
+    this.#unsubscribe?.();
+    this.#timer?.cancel();
+  }
+
+  /** Says that it leaves, tells the others, and forgets everything. Resolves when all that is left is to stop. */
+  async leave(correlationId?: string): Promise<void> {
+    const { clock, onGone, wipe } = this.#components;
+    this.#leaving = true;
+    this.#timer?.cancel();
+    try {
+      await this.#sayGoodbye(correlationId);
+      await wipe();
+    } catch (error) {
+      this.#leaving = false;
+      throw error;
+    }
+    this.#timer = clock.setTimer(() => onGone("left"), ANSWER_MS);
+  }
+
+  async #sayGoodbye(correlationId: string | undefined): Promise<void> {
+    const { events, nameOf, nodeKey, spread, trust } = this.#components;
+    const { node } = nodeKey;
+    if (!trust.view.members.has(node)) return;
+    const goodbye = departureStatement(trust, trust.view, nodeKey);
+    await trust.publish([goodbye]);
+    events.emit("security.node.left", { node, data: { name: nameOf(node) }, correlationId });
+    await spread([goodbye]);
+  }
+
+  /** Hears that the authority has revoked it: also a month later, from the first peer that it meets. */
+  #notice(): void {
+    const { clock, logger, nodeKey, trust } = this.#components;
+    const revocation = trust.view.revocations.get(nodeKey.node);
+    if (this.#leaving || revocation === undefined || trust.view.members.has(nodeKey.node)) return;
+    this.#leaving = true;
+    logger.warn(
+      { reason: revocation.reason },
+      "This node was revoked: it leaves the mesh and forgets its keys",
+    );
+    this.#timer = clock.setTimer(() => void this.#goRevoked(), ANSWER_MS);
+  }
+
+  /** Never rejects. */
+  async #goRevoked(): Promise<void> {
+    const { logger, onGone, spread, wipe } = this.#components;
+    try {
+      await spread();
+      await wipe();
+    } catch (error) {
+      logger.error({ error }, "Not all that this node knew of the mesh could be removed");
+    }
+    onGone("revoked");
   }
 }

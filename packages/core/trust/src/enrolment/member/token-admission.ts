@@ -1,16 +1,14 @@
 import { canonicalJson } from "@pi-controller/document";
-import { backoffMs, type Timer, type Unsubscribe } from "@pi-controller/runtime";
+import { backoffMs, rendezvousOrder, type Timer, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId, type PendingNode } from "@pi-controller/schema";
 import { coSign } from "../../statements/signed-statement.ts";
 import type { StatementOf } from "../../statements/statements.ts";
-import { type Admission, memberDraft } from "./admission.ts";
-import { bundleFor } from "./bundle.ts";
+import { type Admission, bundleFor, memberDraft } from "./admission.ts";
 import type { Contact, Contacts } from "./contacts.ts";
 import type { EnrolmentComponents } from "./enrolment.ts";
 import { admit, greet, presentedBy } from "./exchange.ts";
-import { joinTokenProblem, joinTokenState } from "./join-token-state.ts";
+import { joinTokenProblem, joinTokenState } from "./join-tokens.ts";
 import type { PendingList } from "./pending-list.ts";
-import { sponsorDelayMs } from "./sponsor-rank.ts";
 
 interface Components extends EnrolmentComponents {
   readonly contacts: Contacts;
@@ -217,4 +215,18 @@ function saysTheSame(text: string, expected: StatementOf<"member">): boolean {
 
 function refused(problem: string | null): MeshError {
   return new MeshError("FAILED_PRECONDITION", problem ?? "It is not admitted");
+}
+
+/** How long each sponsor leaves to the one before it, the dial and two messages being a matter of a second. */
+const TURN_MS = 2_000;
+
+/**
+ * Which member admits a node that carries a join token: an order that all members find by themselves, another one
+ * for each node, so that not all of them dial it.
+ *
+ * @param members those that are believed alive; whether this one is among them does not matter
+ * @returns after how many ms it is the turn of `self`
+ */
+export function sponsorDelayMs(self: NodeId, members: Iterable<NodeId>, pending: NodeId): number {
+  return rendezvousOrder(`${pending} `, new Set([self, ...members])).indexOf(self) * TURN_MS;
 }

@@ -5,7 +5,6 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { newSeed, newSetupCode, newTokenId, toBase64Url } from "../../crypto/index.ts";
 import { DirectNetwork } from "../../testing/direct-network.ts";
 import { testNode } from "../../testing/nodes.ts";
-import { AttemptLimits } from "../attempt-limits/attempt-limits.ts";
 import {
   ADMIT_METHOD,
   encodeMessage,
@@ -14,9 +13,9 @@ import {
   PROVE_METHOD,
 } from "../protocol/messages.ts";
 import { codeKey, proofOf, transcriptOf } from "../protocol/transcript.ts";
-import { EnrolmentAnswerer } from "./enrolment-answerer.ts";
+import { AttemptLimits } from "./attempt-limits.ts";
+import { EnrolmentAnswerer, TokenBearer } from "./enrolment-answerer.ts";
 import { MeshBinding } from "./mesh-binding.ts";
-import { TokenBearer } from "./token-bearer.ts";
 
 const node = testNode("answering");
 const member = testNode("member").node;

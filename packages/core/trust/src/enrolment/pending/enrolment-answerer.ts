@@ -2,9 +2,16 @@ import { randomBytes } from "node:crypto";
 import type { IncomingRequest, Network } from "@pi-controller/mesh";
 import type { Clock, Logger, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { equalBytes, toBase64Url } from "../../crypto/index.ts";
-import type { Envelope } from "../../statements/statements.ts";
-import type { AttemptLimits } from "../attempt-limits/attempt-limits.ts";
+import {
+  equalBytes,
+  inDomain,
+  type JoinTokenSecret,
+  joinTokenSigningKey,
+  publicKeyOfSeed,
+  toBase64Url,
+} from "../../crypto/index.ts";
+import { signStatement } from "../../statements/signed-statement.ts";
+import type { Envelope, SigningKey, StatementOf } from "../../statements/statements.ts";
 import {
   ADMIT_METHOD,
   type Application,
@@ -19,6 +26,7 @@ import {
   maxBytesOf,
   PROVE_METHOD,
   proveSchema,
+  TOKEN_PROOF_DOMAIN,
 } from "../protocol/messages.ts";
 import { type OpenAttempt, OpenAttempts } from "../protocol/open-attempts.ts";
 import {
@@ -29,8 +37,8 @@ import {
   proofOf,
   transcriptOf,
 } from "../protocol/transcript.ts";
+import type { AttemptLimits } from "./attempt-limits.ts";
 import type { MeshBinding } from "./mesh-binding.ts";
-import type { TokenBearer } from "./token-bearer.ts";
 
 export interface Admitted {
   readonly meshId: string;
@@ -236,4 +244,47 @@ export class EnrolmentAnswerer {
 
 function attemptOver(): MeshError {
   return new MeshError("FAILED_PRECONDITION", "This attempt has expired: start again");
+}
+
+/** A pending node's join token. It signs for its own mesh alone, and for this node alone. */
+export class TokenBearer {
+  readonly id: string;
+  readonly meshId: string;
+  readonly publicKey: Uint8Array;
+  readonly #key: SigningKey;
+  readonly #nodeKey: SigningKey;
+
+  constructor({ nodeKey }: { readonly nodeKey: SigningKey }, secret: JoinTokenSecret) {
+    this.id = secret.id;
+    this.meshId = secret.meshId;
+    this.publicKey = publicKeyOfSeed(secret.seed);
+    this.#key = joinTokenSigningKey(secret);
+    this.#nodeKey = nodeKey;
+  }
+
+  /**
+   * Proves that this node carries the token, and signs the member entry with it, and as itself.
+   *
+   * @param wanted what the sponsor, who signs after it, wants the entry to say
+   */
+  present(
+    wanted: NonNullable<Hello["joinToken"]>,
+    conversation: Conversation,
+    application: Application,
+  ): NonNullable<HelloAnswer["token"]> {
+    const said = transcriptOf(conversation, "pending", applicationBytes(application));
+    const member: StatementOf<"member"> = {
+      kind: "member",
+      version: wanted.memberVersion,
+      issuedAt: wanted.issuedAt,
+      node: conversation.pending,
+      boxKey: application.boxKey,
+      admittedBy: { kind: "join-token", token: this.id, sponsor: wanted.sponsor },
+    };
+    return {
+      ...application,
+      proof: toBase64Url(this.#key.sign(inDomain(TOKEN_PROOF_DOMAIN, said))),
+      member: signStatement(member, [this.#key, this.#nodeKey]),
+    };
+  }
 }

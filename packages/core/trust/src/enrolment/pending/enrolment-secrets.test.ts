@@ -4,7 +4,7 @@ import { inspect } from "node:util";
 import { silentLogger } from "@pi-controller/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { formatJoinToken, newSeed, newSetupCode, newTokenId, parseSetupCode } from "../../crypto/index.ts";
-import { wipePaths } from "../../files/wipe-paths.ts";
+import { wipePaths } from "../../files/secret-files.ts";
 import { temporaryDirectory } from "../../testing/mesh.ts";
 import { loadEnrolmentSecrets, wipeEnrolmentSecrets } from "./enrolment-secrets.ts";
 

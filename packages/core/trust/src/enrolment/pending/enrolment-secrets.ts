@@ -2,9 +2,7 @@ import { join } from "node:path";
 import { type Logger, typedValue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type JoinTokenSecret, newSetupCode, parseJoinToken, parseSetupCode } from "../../crypto/index.ts";
-import { writePrivateFile } from "../../files/private-file.ts";
-import { readSmallFile } from "../../files/small-file.ts";
-import { wipePaths } from "../../files/wipe-paths.ts";
+import { readSmallFile, wipePaths, writePrivateFile } from "../../files/secret-files.ts";
 
 const SETUP_CODE_FILE = "setup-code";
 const JOIN_TOKEN_FILE = "join-token";

@@ -1,5 +1,10 @@
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { type NodeKey, toBase64Url } from "../../crypto/index.ts";
+import { type MeshSecret, meshSecretContext } from "../../statements/building/mesh-secrets.ts";
+import type { Envelope } from "../../statements/statements.ts";
+import { type TrustView, verifyAll } from "../../statements/view.ts";
+import type { TokenBearer } from "./enrolment-answerer.ts";
 
 /** The one change of an unclaimed node: it becomes a member of one mesh, once, whoever asks and how many at once. */
 export class MeshBinding {
@@ -56,4 +61,60 @@ export class MeshBinding {
 
 function alreadyMember(): MeshError {
   return new MeshError("FAILED_PRECONDITION", "This node is already a member of a mesh");
+}
+
+/**
+ * Verifies what a member wants this node to be admitted with, from the id of the mesh down to the node's own entry
+ * and the mesh secret, which it must be able to open.
+ *
+ * @param meshId what was proven: by the set-up code, or by the text of the join token
+ * @param token the join token, when that is what admits it: the authority must have signed its key
+ * @returns what is to be stored
+ * @throws MeshError FAILED_PRECONDITION when anything of it does not verify, DATA_LOSS when the secret does not open
+ */
+export async function verifyAdmission(
+  meshId: string,
+  envelopes: readonly Envelope[],
+  nodeKey: NodeKey,
+  token: TokenBearer | undefined,
+): Promise<readonly Envelope[]> {
+  const { view, envelopes: standing } = verifyAll(envelopes, meshId);
+  checkMember(view, nodeKey);
+  if (token !== undefined) checkToken(view, token, nodeKey);
+  await ownMeshSecret(view, nodeKey);
+  return standing;
+}
+
+function checkMember(view: TrustView, { box, node }: NodeKey): void {
+  const member = view.members.get(node);
+  if (member === undefined) throw refused("it has no entry for this node that verifies");
+  if (member.boxKey !== toBase64Url(box.publicKey))
+    throw refused("its entry is for another key of this node");
+}
+
+function checkToken(view: TrustView, token: TokenBearer, { node }: NodeKey): void {
+  const known = view.joinTokens.get(token.id);
+  if (known?.publicKey !== toBase64Url(token.publicKey)) {
+    throw refused("its authority has not signed this node's join token");
+  }
+  if (view.members.get(node)?.admittedBy.token !== token.id) {
+    throw refused("it is not this node's join token that admits it");
+  }
+}
+
+function refused(why: string): MeshError {
+  return new MeshError("FAILED_PRECONDITION", `This node does not join that mesh: ${why}`);
+}
+
+/** The newest mesh secret that this node was given. @throws MeshError FAILED_PRECONDITION when it has none */
+export async function ownMeshSecret(
+  view: Pick<TrustView, "meshSecrets">,
+  { box, node }: Pick<NodeKey, "box" | "node">,
+): Promise<MeshSecret> {
+  const given = view.meshSecrets.get(node);
+  if (given === undefined) {
+    throw new MeshError("FAILED_PRECONDITION", "This node does not have the secret of the mesh yet");
+  }
+  const { epoch } = given;
+  return { epoch, secret: await box.open(given.box, meshSecretContext(node, epoch)) };
 }

@@ -3,10 +3,10 @@ import { MeshError } from "@pi-controller/schema";
 import { beforeEach, describe, expect, it } from "vitest";
 import { newSetupCode, PasswordHasher } from "../../crypto/index.ts";
 import type { Envelope } from "../../statements/statements.ts";
-import { verifyAll } from "../../statements/verify-all.ts";
+import { verifyAll } from "../../statements/view.ts";
 import { TEST_BUILD_MS, TEST_PASSWORD, TEST_START_MS, testCost } from "../../testing/mesh.ts";
 import { testNode } from "../../testing/nodes.ts";
-import { AttemptLimits } from "../attempt-limits/attempt-limits.ts";
+import { AttemptLimits } from "./attempt-limits.ts";
 import { MeshBinding } from "./mesh-binding.ts";
 import { Setup, type SetupComponents } from "./setup.ts";
 

@@ -11,8 +11,8 @@ import {
 } from "../../crypto/index.ts";
 import { type FoundedMesh, newMesh } from "../../statements/building/mesh.ts";
 import type { Envelope } from "../../statements/statements.ts";
-import type { AttemptLimits } from "../attempt-limits/attempt-limits.ts";
 import type { RequestOrigin, SetupUseCases } from "../use-cases.ts";
+import type { AttemptLimits } from "./attempt-limits.ts";
 import type { MeshBinding } from "./mesh-binding.ts";
 
 export interface SetupComponents {

@@ -12,22 +12,18 @@ import {
 import type { NodeId, SessionStatus, SetupRequest, SetupResult } from "@pi-controller/schema";
 import { fingerprintOf, type JoinTokenSecret, type NodeKey, toBase64Url } from "../../crypto/index.ts";
 import type { Envelope } from "../../statements/statements.ts";
-import { AttemptLimits, type LockOutStore } from "../attempt-limits/attempt-limits.ts";
-import { lockOutFile } from "../attempt-limits/lock-out-file.ts";
 import type { RequestOrigin, SetupUseCases } from "../use-cases.ts";
-import { EnrolmentAnswerer } from "./enrolment-answerer.ts";
+import { AttemptLimits, type LockOutStore, lockOutFile } from "./attempt-limits.ts";
+import { EnrolmentAnswerer, TokenBearer } from "./enrolment-answerer.ts";
 import {
   type EnrolmentSecrets,
   type EnrolmentSecretsOptions,
   LOCK_OUT_FILE,
   wipeEnrolmentSecrets,
 } from "./enrolment-secrets.ts";
-import type { httpsKnock } from "./https-knock.ts";
-import { Knocker } from "./knocker.ts";
-import { MeshBinding } from "./mesh-binding.ts";
+import { type httpsKnock, Knocker } from "./knocker.ts";
+import { MeshBinding, verifyAdmission } from "./mesh-binding.ts";
 import { type Founding, Setup, type SetupComponents } from "./setup.ts";
-import { TokenBearer } from "./token-bearer.ts";
-import { verifyAdmission } from "./verify-admission.ts";
 
 export interface UnclaimedNodeComponents
   extends Pick<SetupComponents, "hasher" | "createRoot" | "signFirst" | "store"> {

@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
-import type { NodeId } from "@pi-controller/schema";
-import { deriveKey, utf8 } from "../../crypto/index.ts";
+import type { EnrolmentKnock, NodeId } from "@pi-controller/schema";
+import { deriveKey, inDomain, utf8 } from "../../crypto/index.ts";
 
 /** Of everything that is spoken here; a side that speaks another one is refused. */
 export const ENROLMENT_VERSION = 1;
@@ -53,4 +53,15 @@ function lengthOf(part: Uint8Array): Uint8Array {
   const bytes = Buffer.alloc(4);
   bytes.writeUInt32BE(part.byteLength);
   return bytes;
+}
+
+/** What the join token signs when a node knocks: everything but the signature. */
+export function knockBytes(knock: Omit<EnrolmentKnock, "signature">): Uint8Array {
+  const { node, name, joinToken, addresses, at } = knock;
+  return inDomain("enrolment knock", JSON.stringify([node, name, joinToken, addresses, at]));
+}
+
+/** What a node signs to show that it is itself who asks whether it was revoked. */
+export function revocationQuestionBytes(meshId: string, node: NodeId): Uint8Array {
+  return inDomain("revocation question", JSON.stringify([meshId, node]));
 }

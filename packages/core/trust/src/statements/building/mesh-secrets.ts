@@ -2,9 +2,8 @@ import { randomBytes } from "node:crypto";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type BoxContext, sealTo } from "../../crypto/box.ts";
 import { fromBase64Url } from "../../crypto/encoding.ts";
-import type { Envelope, StatementOf } from "../statements.ts";
-import type { SigningKey, TrustView } from "../trust-port.ts";
-import type { StatementSigner } from "./credentials.ts";
+import type { Envelope, SigningKey, StatementOf, StatementSigner } from "../statements.ts";
+import type { TrustView } from "../view.ts";
 
 export const MESH_SECRET_BYTES = 32;
 const KEY_BYTES = 32;

@@ -1,15 +1,12 @@
 import { publicKeyOfSeed } from "../../crypto/ed25519.ts";
 import { toBase64Url } from "../../crypto/encoding.ts";
-import { type PasswordCost, type PasswordHasher } from "../../crypto/password.ts";
+import type { PasswordCost, PasswordHasher } from "../../crypto/password.ts";
 import { type NodeKey, signingKey } from "../../crypto/signing-keys.ts";
 import { newSeed } from "../../crypto/tokens.ts";
-import type { AuthorityKey, UserKey } from "../../keys.ts";
+import { type AuthorityKey, type UserKey, unsealedAuthority } from "../../keys.ts";
 import { meshIdOf, signStatement } from "../signed-statement.ts";
-import type { Envelope, StatementOf } from "../statements.ts";
-import type { SigningKey } from "../trust-port.ts";
-import { unsealedAuthority } from "../unsealed-keys.ts";
+import type { Envelope, SigningKey, StatementOf, StatementSigner } from "../statements.ts";
 import { authorityStatement } from "./authority.ts";
-import type { StatementSigner } from "./credentials.ts";
 import { type MeshSecret, meshSecretStatements, newMeshSecret } from "./mesh-secrets.ts";
 import { newUser } from "./users.ts";
 

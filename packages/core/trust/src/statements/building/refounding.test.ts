@@ -4,7 +4,7 @@ import { newSeed } from "../../crypto/tokens.ts";
 import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testCost, testMesh } from "../../testing/mesh.ts";
 import { testNode } from "../../testing/nodes.ts";
 import { PasswordKeyring } from "../keyring.ts";
-import { verifyAll } from "../verify-all.ts";
+import { verifyAll } from "../view.ts";
 import { type Restorer, refoundMesh, savedStatements, verifySaved } from "./refounding.ts";
 import { newUser } from "./users.ts";
 

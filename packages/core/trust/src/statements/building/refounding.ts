@@ -4,7 +4,7 @@ import type { UserKey } from "../../keys.ts";
 import { PasswordKeyring } from "../keyring.ts";
 import type { Envelope, Statement, StatementOf } from "../statements.ts";
 import type { Trust } from "../trust.ts";
-import { type VerifiedMesh, verifyAll } from "../verify-all.ts";
+import { type VerifiedMesh, verifyAll } from "../view.ts";
 import { keepersOf } from "./authority.ts";
 import { type FoundedMesh, type NewFoundation, newFoundation } from "./mesh.ts";
 import { resetUser } from "./users.ts";

@@ -5,7 +5,7 @@ import { joinTokenSigningKey } from "../../crypto/signing-keys.ts";
 import { TEST_START_MS, type TestMesh, testMesh } from "../../testing/mesh.ts";
 import { type TestNode, testNode, testSeed } from "../../testing/nodes.ts";
 import { coSign } from "../signed-statement.ts";
-import { verifyAll } from "../verify-all.ts";
+import { verifyAll } from "../view.ts";
 import { departureStatement, revocationStatements } from "./revocation.ts";
 
 const TOKEN = { id: "t0ken00000000001", seed: testSeed("join token") };

@@ -1,9 +1,8 @@
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { NodeKey } from "../../crypto/signing-keys.ts";
 import type { AuthorityKey } from "../../keys.ts";
-import type { Envelope } from "../statements.ts";
-import type { TrustView } from "../trust-port.ts";
-import type { StatementSigner } from "./credentials.ts";
+import type { Envelope, StatementSigner } from "../statements.ts";
+import type { TrustView } from "../view.ts";
 import { meshSecretStatements, nextMeshSecret } from "./mesh-secrets.ts";
 
 /**

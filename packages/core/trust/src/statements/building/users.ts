@@ -1,13 +1,16 @@
-import { newUserId } from "../../crypto/crockford.ts";
+import { newUserId } from "../../crypto/codes.ts";
 import { toBase64Url } from "../../crypto/encoding.ts";
-import type { PasswordCost } from "../../crypto/password.ts";
+import {
+  defaultPasswordCost,
+  newSalt,
+  type PasswordCost,
+  type PasswordHasher,
+} from "../../crypto/password.ts";
 import { userKeysOf } from "../../crypto/signing-keys.ts";
+import { seal } from "../../crypto/symmetric.ts";
 import { newSeed } from "../../crypto/tokens.ts";
-import type { UserKey } from "../../keys.ts";
-import type { Envelope, StatementOf } from "../statements.ts";
-import type { SigningKey } from "../trust-port.ts";
-import { unsealedUser } from "../unsealed-keys.ts";
-import { type CredentialComponents, credentialOf } from "./credentials.ts";
+import { type UserKey, unsealedUser } from "../../keys.ts";
+import type { Envelope, SigningKey, StatementOf, StatementSigner, UserId } from "../statements.ts";
 
 export interface NewUser {
   readonly name: string;
@@ -90,4 +93,41 @@ async function withNewKeys(
   const user = JSON.parse(envelope.statement) as StatementOf<"user">;
   const credential = await credentialOf(components, user, seed, password, cost);
   return { envelopes: [envelope, credential], key: unsealedUser(user, seed) };
+}
+
+export interface CredentialComponents {
+  readonly signer: StatementSigner;
+  readonly hasher: Pick<PasswordHasher, "derive">;
+}
+
+/** What a user's seed is sealed as. */
+export function seedSubject(user: UserId): string {
+  return `credential ${user}`;
+}
+
+/**
+ * The credential of a user: his seed under a password, signed with the key that follows from the seed. For a new
+ * user, and for another password of the same one.
+ *
+ * @param seed 32 bytes
+ * @throws MeshError RESOURCE_EXHAUSTED when too many passwords wait
+ */
+export async function credentialOf(
+  { signer, hasher }: CredentialComponents,
+  user: StatementOf<"user">,
+  seed: Uint8Array,
+  password: string,
+  cost: PasswordCost = defaultPasswordCost,
+): Promise<Envelope> {
+  const salt = newSalt();
+  const keys = await hasher.derive(password, salt, cost);
+  const credential = {
+    kind: "credential",
+    user: user.id,
+    salt: toBase64Url(salt),
+    argon2: { memoryKib: cost.memoryKib, passes: cost.passes, parallelism: cost.parallelism },
+    verifier: toBase64Url(keys.verifier),
+    sealedSeed: seal(keys.wrapKey, seed, seedSubject(user.id)),
+  } as const;
+  return signer.sign(credential, [unsealedUser(user, seed)]);
 }

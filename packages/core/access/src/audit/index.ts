@@ -1,2 +1,0 @@
-export { AuditLog } from "./audit-log.ts";
-export { earlierAuditMethod } from "./earlier-method.ts";

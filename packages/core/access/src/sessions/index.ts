@@ -1,2 +1,0 @@
-export { defaultSessionOptions, SessionStore } from "./session-store.ts";
-export { Sessions } from "./sessions.ts";

@@ -1,0 +1,107 @@
+import { randomBytes } from "node:crypto";
+import { lstat, open, readdir, readFile, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { decodeTyped, ifThere, writePrivateFile as write } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+
+const MAX_BYTES = 64 * 1024;
+
+/**
+ * Reads a file that nobody else may read.
+ *
+ * @returns undefined when there is none
+ * @throws MeshError FAILED_PRECONDITION when others can read it, when it is no file, or cannot be read
+ */
+export async function readPrivateFile(path: string): Promise<string | undefined> {
+  try {
+    const status = await ifThere(stat(path));
+    if (status === undefined) return undefined;
+    if (!status.isFile() || status.size > MAX_BYTES) throw unusable(path, "is not a file of this program");
+    if ((status.mode & 0o077) !== 0) {
+      const mode = (status.mode & 0o777).toString(8);
+      throw unusable(path, `can be read by other users (mode ${mode}); run: chmod 600 ${path}`);
+    }
+    return await ifThere(readFile(path, "utf8"));
+  } catch (error) {
+    if (error instanceof MeshError) throw error;
+    throw unusable(path, "cannot be read", error);
+  }
+}
+
+/** As `writePrivateFile` of the runtime. @throws MeshError FAILED_PRECONDITION when it cannot be written */
+export async function writePrivateFile(path: string, text: string): Promise<void> {
+  try {
+    await write(path, text);
+  } catch (error) {
+    throw unusable(path, "cannot be written", error);
+  }
+}
+
+function unusable(path: string, why: string, cause?: unknown): MeshError {
+  const because = cause instanceof Error ? `: ${cause.message}` : "";
+  return new MeshError("FAILED_PRECONDITION", `The file ${path} ${why}${because}`, { cause });
+}
+
+/** A code or a token has 120 characters at most; a thousand lock-outs have less than this. */
+const MAX_SMALL_BYTES = 128 * 1024;
+
+/**
+ * A small file, whoever else may read it: a boot partition (FAT) knows no owners.
+ *
+ * @returns undefined when there is none; of one that is too large, its beginning, which then makes no sense
+ * @throws the error of the file system
+ */
+export async function readSmallFile(path: string): Promise<string | undefined> {
+  await using file = await ifThere(open(path, "r"));
+  if (file === undefined) return undefined;
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(MAX_SMALL_BYTES), 0, MAX_SMALL_BYTES, 0);
+  return decodeTyped(buffer.subarray(0, bytesRead));
+}
+
+/** Keys and databases are small; of what is larger the beginning is enough to make it useless. */
+const OVERWRITTEN_BYTES = 16 * 1024 * 1024;
+const CHUNK_BYTES = 64 * 1024;
+
+/**
+ * Overwrites files with chance and removes them; directories with all that is in them. What is not there is no
+ * error. Best effort against whoever holds the card: flash memory keeps old blocks where only its controller finds
+ * them, so that what really makes a lost key worthless is that it was revoked.
+ *
+ * @throws the first error of the file system, after everything was tried
+ */
+export async function wipePaths(paths: readonly string[]): Promise<void> {
+  const errors: unknown[] = [];
+  for (const path of paths) {
+    try {
+      await wipe(path);
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  if (errors.length > 0) throw errors[0];
+}
+
+async function wipe(path: string): Promise<void> {
+  const status = await ifThere(lstat(path));
+  if (status === undefined) return;
+  if (status.isDirectory()) {
+    for (const name of await readdir(path)) await wipe(join(path, name));
+  } else if (status.isFile()) {
+    await overwrite(path, Math.min(status.size, OVERWRITTEN_BYTES));
+  }
+  // A link is removed, not what it leads to.
+  await rm(path, { recursive: true, force: true });
+}
+
+async function overwrite(path: string, length: number): Promise<void> {
+  const file = await open(path, "r+");
+  try {
+    for (let offset = 0; offset < length; offset += CHUNK_BYTES) {
+      const chunk = randomBytes(Math.min(CHUNK_BYTES, length - offset));
+      await file.write(chunk, 0, chunk.byteLength, offset);
+    }
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}

@@ -2,7 +2,7 @@ import { randomInteger, seededRandom } from "@pi-controller/runtime";
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
 import { defineCollection } from "./collection.ts";
-import { Fixture, type Peer, type Thing, things, thingsOf } from "./documents.fixture.ts";
+import { Fixture, type Peer, type Thing, things, thingsOf } from "./testing/documents-fixture.ts";
 
 const put = (peer: Peer, id: string, n: number) => peer.documents.mesh.collection(things).put(id, { id, n });
 const putOwn = (peer: Peer, id: string, n: number) =>

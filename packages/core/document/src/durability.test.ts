@@ -7,9 +7,9 @@ import { decodePage, randomInteger, seededRandom } from "@pi-controller/runtime"
 import { canMountDisks, mountSmallDisk } from "@pi-controller/runtime/testing";
 import { build } from "esbuild";
 import { afterEach, beforeAll, describe, expect, test } from "vitest";
-import { Fixture, type Peer, things, thingsOf } from "./documents.fixture.ts";
-import { levelFile } from "./store/level-files.fixture.ts";
 import { levelStore } from "./store/level-store.ts";
+import { Fixture, type Peer, things, thingsOf } from "./testing/documents-fixture.ts";
+import { levelFile } from "./testing/level-files.ts";
 
 /** Below the package, where its dependencies are found. */
 const CHILD = join(import.meta.dirname, "../node_modules/.cache/durability-child.mjs");

@@ -1,6 +1,6 @@
 import { randomInteger, seededRandom, type UnsyncedPage } from "@pi-controller/runtime";
 import { describe, expect, test } from "vitest";
-import { authorsOf, CLOCKS, Fixture, type Peer, things, thingsOf } from "./documents.fixture.ts";
+import { authorsOf, CLOCKS, Fixture, type Peer, things, thingsOf } from "./testing/documents-fixture.ts";
 import type { DiskSnapshot } from "./testing/simulated-disk.ts";
 import { SimulatedFile } from "./testing/simulated-file.ts";
 

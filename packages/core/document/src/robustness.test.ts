@@ -2,11 +2,11 @@ import { AddressBook } from "@pi-controller/mesh";
 import { silentLogger } from "@pi-controller/runtime";
 import { describe, expect, test } from "vitest";
 import * as Y from "yjs";
-import { authorsOf, Fixture, type Peer, things, thingsOf } from "./documents.fixture.ts";
 import { meshClient } from "./names.ts";
 import type { LogChange } from "./store/store.ts";
 import { encodeFrame } from "./sync/frame.ts";
 import { UPDATE_TOPIC } from "./sync/messages.ts";
+import { authorsOf, Fixture, type Peer, things, thingsOf } from "./testing/documents-fixture.ts";
 import type { SimulatedDisk } from "./testing/simulated-disk.ts";
 import { SimulatedStore } from "./testing/simulated-store.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { Fixture, type Peer, things, thingsOf } from "./documents.fixture.ts";
+import { Fixture, type Peer, things, thingsOf } from "./testing/documents-fixture.ts";
 
 /** Peers whose card was put back to an old copy, and that wrote alone before they met anybody. */
 

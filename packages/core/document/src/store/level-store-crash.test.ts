@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { randomInteger, seededRandom } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { levelFile } from "../testing/level-files.ts";
 import { contentOf } from "../testing/store-contract.ts";
-import { levelFile } from "./level-files.fixture.ts";
 import { levelStore } from "./level-store.ts";
 
 /** What a power cut or a bad card can leave of LevelDB's own log, on which the rules of `SimulatedDisk` stand. */

@@ -3,9 +3,9 @@ import { describe, expect, it } from "vitest";
 import { AddressBook } from "../address-book.ts";
 import { type ConnectionGater, openGater } from "../gating/ports.ts";
 import type { DiscoveredPeer, Discovery } from "../network.ts";
+import { ScriptedGater } from "../testing/scripted-gater.ts";
 import { SimulatedNetwork } from "../testing/simulated/index.ts";
 import { Connector } from "./connector.ts";
-import { ScriptedGater } from "./gater.fixture.ts";
 import { neighbours } from "./neighbours.ts";
 
 const SEED = 7;

@@ -3,10 +3,10 @@ import { Emitter, seededRandom, silentLogger, VirtualClock } from "@pi-controlle
 import type { NodeId } from "@pi-controller/schema";
 import { decode, encode, type Packet } from "dns-packet";
 import { afterEach, describe, expect, it } from "vitest";
+import { freePort, start, startMachine, stopAllStarted } from "../testing/mdns-fixture.ts";
 import { SimulatedMulticast } from "../testing/simulated-multicast.ts";
 import { hostAnnouncer } from "./host-announcer.ts";
 import { answeringMember, givesWay } from "./host-choice.ts";
-import { freePort, start, startMachine, stopAllStarted } from "./mdns.fixture.ts";
 import type { MdnsTopic } from "./mdns-topic.ts";
 
 afterEach(stopAllStarted);

@@ -4,7 +4,6 @@ import { seededRandom } from "@pi-controller/runtime";
 import { decode } from "dns-packet";
 import { afterEach, describe, expect, it } from "vitest";
 import type { DiscoveredPeer } from "../network.ts";
-import { serviceOf } from "./discovery-tag.ts";
 import {
   eavesdrop,
   freePort,
@@ -15,7 +14,8 @@ import {
   startMachine,
   stopAllStarted,
   until,
-} from "./mdns.fixture.ts";
+} from "../testing/mdns-fixture.ts";
+import { serviceOf } from "./discovery-tag.ts";
 import { type MdnsDiscovery, mdnsDiscovery } from "./mdns-discovery.ts";
 
 const TAG = "0123456789";

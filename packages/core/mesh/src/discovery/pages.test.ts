@@ -1,7 +1,14 @@
 import { encode } from "dns-packet";
 import { afterEach, describe, expect, it } from "vitest";
+import {
+  freePort,
+  LOOPBACK,
+  multicast,
+  start,
+  startMachine,
+  stopAllStarted,
+} from "../testing/mdns-fixture.ts";
 import { browsePages } from "./browse-pages.ts";
-import { freePort, LOOPBACK, multicast, start, startMachine, stopAllStarted } from "./mdns.fixture.ts";
 import { records } from "./mdns-records.ts";
 import { pageAnnouncer } from "./page-announcer.ts";
 import { PAGE_SERVICE, type Page, pageTexts } from "./page-records.ts";

@@ -1,7 +1,6 @@
 import { seededRandom } from "@pi-controller/runtime";
 import { decode, encode, type Packet } from "dns-packet";
 import { afterEach, describe, expect, it } from "vitest";
-import { discoveryTag, serviceOf } from "./discovery-tag.ts";
 import {
   eavesdrop,
   freePort,
@@ -11,7 +10,8 @@ import {
   startMachine,
   stopAllStarted,
   until,
-} from "./mdns.fixture.ts";
+} from "../testing/mdns-fixture.ts";
+import { discoveryTag, serviceOf } from "./discovery-tag.ts";
 import { mdnsDiscovery } from "./mdns-discovery.ts";
 import { question, records } from "./mdns-records.ts";
 import type { PendingChange } from "./pending.ts";

@@ -6,10 +6,10 @@ import type { Stream } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { type Logger, seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { createTestPeer, type TestPeer, until } from "../testing/libp2p-peer.ts";
 import { createNode, type Node } from "./create-node.ts";
 import { encodeFrame, FRAME_PAYLOAD_BYTES } from "./request-frames.ts";
 import { untilWritable } from "./request-stream.ts";
-import { createTestPeer, type TestPeer, until } from "./testing.ts";
 
 const PROTOCOL = "/pi-controller/test/request/1";
 const MEGABYTE = 1024 * 1024;

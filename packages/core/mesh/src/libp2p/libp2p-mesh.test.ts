@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { createServer } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import { MAX_REQUEST_BYTES } from "../network.ts";
-import { createTestPeer, type TestPeer, until } from "./testing.ts";
+import { createTestPeer, type TestPeer, until } from "../testing/libp2p-peer.ts";
 
 const started: TestPeer[] = [];
 
@@ -138,7 +138,7 @@ describe("libp2pNetwork", () => {
 
 /** A peer in a process of its own, that dials the address it is given. */
 function memberProgram(): string {
-  const testing = new URL("testing.ts", import.meta.url).href;
+  const testing = new URL("../testing/libp2p-peer.ts", import.meta.url).href;
   return `
     const { createTestPeer } = await import(${JSON.stringify(testing)});
     const { network } = await createTestPeer();

@@ -1,6 +1,6 @@
 import { createServer, type Server, type Socket } from "node:net";
+import { createTestPeer } from "../testing/libp2p-peer.ts";
 import { describeNetworkContract } from "../testing/network-contract.ts";
-import { createTestPeer } from "./testing.ts";
 
 function listen(server: Server): Promise<number> {
   return new Promise((resolve) => {

@@ -9,8 +9,8 @@ import { type Logger, silentLogger, systemClock, type Unsubscribe } from "@pi-co
 import type { NodeId } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import type { ConnectionGater, NetworkKeys } from "../gating/ports.ts";
+import { createTestPeer, createTestRequests, type TestPeer, until } from "../testing/libp2p-peer.ts";
 import { createNode, type Node } from "./create-node.ts";
-import { createTestPeer, createTestRequests, type TestPeer, until } from "./testing.ts";
 
 const MEGABYTE = 1024 * 1024;
 const KEY = new Uint8Array(32).fill(7);
@@ -339,7 +339,7 @@ function strangersProgram(): string {
   return `
     const { workerData } = require("node:worker_threads");
     void (async () => {
-      const { createTestPeer } = await import(${module("testing.ts")});
+      const { createTestPeer } = await import(${module("../testing/libp2p-peer.ts")});
       const callAgain = async () => {
         for (;;) {
           const { network } = await createTestPeer({ listen: [] });

@@ -2,9 +2,9 @@ import { describe, expect, it } from "vitest";
 import { encodeJson } from "../json-payload.ts";
 import { SimulatedMesh, stateOf } from "../testing/simulated-mesh.ts";
 import { simulatedSigner } from "../testing/simulated-signer.ts";
+import { ALL_BUCKETS, about, Driver, reportOf, selfReport } from "../testing/swim-fixture.ts";
 import { type MemberUpdate, VERSION_LIMIT } from "./member.ts";
 import { Self } from "./self.ts";
-import { ALL_BUCKETS, about, Driver, reportOf, selfReport } from "./swim.fixture.ts";
 
 const VICTIM = "member-v";
 /** Signed by somebody, but not by the member that it is about. */

@@ -1,6 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { ScriptedGater } from "../connector/gater.fixture.ts";
+import { ScriptedGater } from "../testing/scripted-gater.ts";
 import { type SimulatedMember, SimulatedMesh, stateOf } from "../testing/simulated-mesh.ts";
 
 const SEEDS = [1, 2, 3];

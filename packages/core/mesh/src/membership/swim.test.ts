@@ -1,6 +1,6 @@
 import type { NodeId } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { about, Driver, reportOf, selfReport } from "./swim.fixture.ts";
+import { about, Driver, reportOf, selfReport } from "../testing/swim-fixture.ts";
 import type { SwimInput } from "./swim-types.ts";
 
 describe("What a member believes", () => {

@@ -4,8 +4,8 @@ import { AddressBook } from "../address-book.ts";
 import { openGater } from "../gating/ports.ts";
 import { decodeJson, encodeJson } from "../json-payload.ts";
 import { SimulatedMesh, stateOf } from "../testing/simulated-mesh.ts";
+import { ALL_BUCKETS, about, reportOf } from "../testing/swim-fixture.ts";
 import type { MemberUpdate } from "./member.ts";
-import { ALL_BUCKETS, about, reportOf } from "./swim.fixture.ts";
 import { ViewDigest } from "./view-digest.ts";
 
 const ASKER = "asker-000";

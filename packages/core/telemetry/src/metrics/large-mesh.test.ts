@@ -1,6 +1,7 @@
 import type { SelfReportSigner } from "@pi-controller/mesh";
 import type { NodeId } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
+import { largeSample } from "../testing/samples.ts";
 import { simulatedMesh } from "../testing/simulated-mesh.ts";
 import {
   BUDGET_OF_LARGE_MESH,
@@ -10,7 +11,6 @@ import {
   staleAfterMs,
 } from "./metrics-budget.ts";
 import { MetricsExchange } from "./metrics-exchange.ts";
-import { largeSample } from "./samples.fixture.ts";
 
 /** Largest error of an age: what carrying took on the way, rounded up at each hop. */
 const CARRYING_MS = 250;

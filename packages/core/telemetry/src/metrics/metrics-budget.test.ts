@@ -1,6 +1,7 @@
 import { type MetricsSample, metricsSampleSchema } from "@pi-controller/schema";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { largeSample } from "../testing/samples.ts";
 import {
   BUDGET_OF_LARGE_MESH,
   bytesPerSecond,
@@ -14,7 +15,6 @@ import {
 } from "./metrics-budget.ts";
 import { decodeMetrics, encodeMetrics, packSample, unpackSample } from "./metrics-codec.ts";
 import { MetricsHistory } from "./metrics-history.ts";
-import { largeSample } from "./samples.fixture.ts";
 
 describe("the budget for metrics", () => {
   it("tells of a node every 2 s in meshes of up to 32, every 10 s at 100, every 60 to 90 s at 1,000", () => {

@@ -1,9 +1,9 @@
 import type { MetricsSample } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
+import { sampleAt } from "../testing/samples.ts";
 import { simulatedMesh } from "../testing/simulated-mesh.ts";
 import { encodeMetrics, packSample } from "./metrics-codec.ts";
 import { MetricsExchange } from "./metrics-exchange.ts";
-import { sampleAt } from "./samples.fixture.ts";
 
 const ids = ["peer-aaaa", "peer-bbbb", "peer-cccc"];
 

@@ -3,6 +3,7 @@ import { simulatedSigner } from "@pi-controller/mesh/simulated";
 import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
+import { sampleAt } from "../testing/samples.ts";
 import { MAX_NODES } from "./metrics-budget.ts";
 import { encodeSample, unpackSample } from "./metrics-codec.ts";
 import {
@@ -17,7 +18,6 @@ import {
   shortIdOf,
 } from "./sample-messages.ts";
 import { EXCHANGE_METHOD, GIFT_METHOD, SampleSpread } from "./sample-spread.ts";
-import { sampleAt } from "./samples.fixture.ts";
 import { signSample, VERSION_LIMIT } from "./signed-sample.ts";
 
 const SELF = "node-self";

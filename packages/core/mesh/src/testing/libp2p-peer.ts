@@ -2,8 +2,8 @@ import { generateKeyPair } from "@libp2p/crypto/keys";
 import { type Logger, silentLogger, systemClock } from "@pi-controller/runtime";
 import { AddressBook } from "../address-book.ts";
 import { type ConnectionGater, type Introduction, type NetworkKeys, openGater } from "../gating/ports.ts";
+import { libp2pNetwork, libp2pRequests } from "../libp2p/libp2p-network.ts";
 import type { Gossip, Network, NetworkInventory } from "../network.ts";
-import { libp2pNetwork, libp2pRequests } from "./libp2p-network.ts";
 
 export interface TestPeer {
   readonly network: Network;

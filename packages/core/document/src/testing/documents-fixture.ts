@@ -3,11 +3,11 @@ import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { type Logger, type Random, seededRandom, VirtualClock } from "@pi-controller/runtime";
 import * as Y from "yjs";
 import * as z from "zod";
-import { defineCollection } from "./collection.ts";
-import { Documents, type DocumentsComponents, type DocumentsOptions } from "./documents.ts";
-import { SimulatedDisk } from "./testing/simulated-disk.ts";
-import { SimulatedFile } from "./testing/simulated-file.ts";
-import { SimulatedStore } from "./testing/simulated-store.ts";
+import { defineCollection } from "../collection.ts";
+import { Documents, type DocumentsComponents, type DocumentsOptions } from "../documents.ts";
+import { SimulatedDisk } from "./simulated-disk.ts";
+import { SimulatedFile } from "./simulated-file.ts";
+import { SimulatedStore } from "./simulated-store.ts";
 
 export const thingSchema = z.object({ id: z.string(), n: z.number(), note: z.string().optional() });
 export const things = defineCollection({ name: "things", schema: thingSchema });

@@ -1,8 +1,8 @@
 import { createSocket } from "node:dgram";
 import type { NetworkInterfaceInfo } from "node:os";
 import { type Logger, type Service, seededRandom, systemClock } from "@pi-controller/runtime";
-import type { ReadInterfaces } from "./interfaces.ts";
-import { type Mdns, mdns } from "./mdns.ts";
+import type { ReadInterfaces } from "../discovery/interfaces.ts";
+import { type Mdns, mdns } from "../discovery/mdns.ts";
 
 export const LOOPBACK: NetworkInterfaceInfo = {
   address: "127.0.0.1",

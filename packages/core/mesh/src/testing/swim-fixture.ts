@@ -1,12 +1,12 @@
 import { seededRandom } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { simulatedSigner } from "../testing/simulated-signer.ts";
-import type { MemberUpdate, Version } from "./member.ts";
-import { type SelfReport, signSelfReport } from "./self-report.ts";
-import { Swim } from "./swim.ts";
-import type { SwimEffect, SwimInput } from "./swim-types.ts";
-import { defaultTiming } from "./timing.ts";
-import { VIEW_BUCKETS } from "./view-digest.ts";
+import type { MemberUpdate, Version } from "../membership/member.ts";
+import { type SelfReport, signSelfReport } from "../membership/self-report.ts";
+import { Swim } from "../membership/swim.ts";
+import type { SwimEffect, SwimInput } from "../membership/swim-types.ts";
+import { defaultTiming } from "../membership/timing.ts";
+import { VIEW_BUCKETS } from "../membership/view-digest.ts";
+import { simulatedSigner } from "./simulated-signer.ts";
 
 const VERSION = { bootEpoch: 1, incarnation: 0 };
 

@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import { levelStore, type StoredLog } from "@pi-controller/document";
 import type { NodeId } from "@pi-controller/schema";
+import { encodeWrites, type Write } from "../../packages/core/document/src/content/draft.ts";
 import { SharedDocument } from "../../packages/core/document/src/content/shared-document.ts";
-import { encodeWrites, type Write } from "../../packages/core/document/src/content/update-encoder.ts";
 import { nodeClient, parseNodeLog } from "../../packages/core/document/src/names.ts";
 
 /** A record that the node never wrote. */

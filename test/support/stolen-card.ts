@@ -1,7 +1,7 @@
 // What somebody who holds the card of a node can do with it, with the project's own packages.
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { Documents, defaultDocumentsOptions, levelStore } from "@pi-controller/document";
+import { Documents, levelStore } from "@pi-controller/document";
 import { discoveryTag } from "@pi-controller/mesh";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import { silentLogger, systemClock, systemRandom, unsyncedPageFile } from "@pi-controller/runtime";
@@ -83,19 +83,16 @@ export class Rogue {
     const introduction = new TrustIntroduction({ trust });
     const stranger = await startStranger(cleanup, { meshSecret, privateKey, introduction });
     const { network, gossip } = stranger;
-    const documents = new Documents(
-      {
-        network,
-        gossip,
-        clock: systemClock(),
-        random: systemRandom(),
-        logger: silentLogger,
-        store: levelStore({ directory: join(card.directory, "documents") }),
-        clockPage: unsyncedPageFile({ path: join(card.directory, "document-clocks") }),
-        reachablePeers: () => network.status().connections.map(({ peer }) => peer),
-      },
-      defaultDocumentsOptions,
-    );
+    const documents = new Documents({
+      network,
+      gossip,
+      clock: systemClock(),
+      random: systemRandom(),
+      logger: silentLogger,
+      store: levelStore({ directory: join(card.directory, "documents") }),
+      clockPage: unsyncedPageFile({ path: join(card.directory, "document-clocks") }),
+      reachablePeers: () => network.status().connections.map(({ peer }) => peer),
+    });
     await documents.start(new AbortController().signal);
     cleanup.add(() => documents.stop());
     const rogue = new Rogue(stranger, documents, victims);

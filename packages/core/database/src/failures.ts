@@ -1,6 +1,6 @@
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import * as z from "zod";
-import type { DatabaseFile } from "./database-file.ts";
+import type { DatabaseFile } from "./files.ts";
 
 /** SQLite's primary result codes (sqlite.org/rescode.html), in the low 8 bits of the extended ones. */
 const BUSY = 5;

@@ -10,6 +10,16 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
+/** A database of this peer, and what it is called before the person who runs the peer. */
+export interface DatabaseFile {
+  /** Path in an existing folder, or `:memory:`. */
+  readonly path: string;
+  /** Such as `event log`. */
+  readonly name: string;
+  /** What a person can do when it is damaged: a sentence without its full stop. */
+  readonly remedy?: string;
+}
+
 const OWNER_ONLY = 0o600;
 /** Of the files that SQLite keeps beside a database (sqlite.org/tempfiles.html). */
 const COMPANIONS = ["-wal", "-shm", "-journal"];

@@ -1,8 +1,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { MeshError } from "@pi-controller/schema";
-import type { DatabaseFile } from "./database-file.ts";
 import { isDamage } from "./failures.ts";
-import { makePrivate } from "./files.ts";
+import { type DatabaseFile, makePrivate } from "./files.ts";
 
 /** SQLite's default. */
 const PAGE_BYTES = 4096;

@@ -1,6 +1,9 @@
 import type { NodeId } from "@pi-controller/schema";
-import { meshClient } from "./names.ts";
-import type { Unchecked } from "./unchecked.ts";
+import * as z from "zod";
+import type { Applied, Local } from "./commit/batch.ts";
+import { clocksIn } from "./content/inspect-update.ts";
+import type { DocumentSet } from "./document-set.ts";
+import { guidSchema, meshClient } from "./names.ts";
 
 /**
  * More written records than this are not remembered: a store that was set back is found at the first
@@ -8,13 +11,27 @@ import type { Unchecked } from "./unchecked.ts";
  */
 const MAX_WRITTEN = 10_000;
 
-export interface WrittenKey {
-  readonly collection: string;
-  readonly id: string;
-}
+const beginningSchema = z.object({ client: z.int().nonnegative(), clock: z.int().nonnegative() });
+/** Where this process has begun to write. */
+export type Beginning = z.infer<typeof beginningSchema>;
+
+const keySchema = z.object({ collection: z.string(), id: z.string() });
+type WrittenKey = z.infer<typeof keySchema>;
+
+/**
+ * What a peer has written before the first exchange that could show whether its disk has lost anything. Kept in the
+ * store until then: a process that starts in between would take it for what others know.
+ */
+export const uncheckedSchema = z.object({
+  mesh: beginningSchema.optional(),
+  own: beginningSchema.extend({ guid: guidSchema }).optional(),
+  meshKeys: z.array(keySchema).default([]),
+  ownKeys: z.array(keySchema).default([]),
+});
+export type Unchecked = z.infer<typeof uncheckedSchema>;
 
 /** What this process has written into one document since it started. */
-export class WrittenKeys {
+class WrittenKeys {
   readonly #keys = new Map<string, WrittenKey>();
 
   /** Which of them were not written before; none any more when there are too many to remember. */
@@ -36,12 +53,6 @@ export class WrittenKeys {
   [Symbol.iterator](): Iterator<WrittenKey> {
     return this.#keys.values();
   }
-}
-
-/** Where this process has begun to write. */
-export interface Beginning {
-  readonly client: number;
-  readonly clock: number;
 }
 
 /** This peer as a writer. */
@@ -85,7 +96,7 @@ export class Author {
     return this.#meshClient;
   }
 
-  /** The how-manieth epoch of this peer that is, as far as it knows. */
+  /** How many epochs this peer has had, this one included, as far as it knows. */
   get ordinal(): number {
     return this.#ordinal;
   }
@@ -93,7 +104,9 @@ export class Author {
   /** Goes on in an epoch that is the store's. */
   begin({ epoch, ordinal }: { readonly epoch: string; readonly ordinal: number }): void {
     this.#ordinal = ordinal;
-    this.#setEpoch(epoch);
+    this.#epoch = epoch;
+    this.#meshEpoch = epoch;
+    this.#meshClient = meshClient(this.self, epoch);
   }
 
   /** What was written and not checked yet; undefined when that is nothing, or all is checked. */
@@ -120,16 +133,65 @@ export class Author {
     this.#epoch = epoch;
     this.#ordinal++;
   }
+}
 
-  /** Starts a new line in the mesh document, too. */
-  renewMesh(epoch: string): void {
-    this.#ordinal++;
-    this.#setEpoch(epoch);
-  }
+/** All that several entries say, the oldest first; undefined when they say nothing. */
+export function joined(parts: readonly (Unchecked | undefined)[]): Unchecked | undefined {
+  const said = parts.filter((part) => part !== undefined);
+  if (said.length === 0) return undefined;
+  return {
+    mesh: said.find(({ mesh }) => mesh !== undefined)?.mesh,
+    own: said.find(({ own }) => own !== undefined)?.own,
+    meshKeys: said.flatMap(({ meshKeys }) => meshKeys),
+    ownKeys: said.flatMap(({ ownKeys }) => ownKeys),
+  };
+}
 
-  #setEpoch(epoch: string): void {
-    this.#epoch = epoch;
-    this.#meshEpoch = epoch;
-    this.#meshClient = meshClient(this.self, epoch);
+/** What the author would have to write about what is about to be written; undefined when that is nothing new. */
+export function newlyUnchecked(
+  author: Author,
+  set: DocumentSet,
+  locals: readonly Local[],
+): Unchecked | undefined {
+  if (author.isChecked) return undefined;
+  const parts = locals.map(({ replica, update, writes }): Unchecked | undefined => {
+    const scope = set.scopeOf(replica);
+    if (scope?.kind === "mesh") {
+      const mesh = author.meshBeginning === undefined ? beginningOf(update, author.meshClient) : undefined;
+      const meshKeys = author.meshWritten.lacking(writes);
+      return mesh === undefined && meshKeys.length === 0 ? undefined : { mesh, meshKeys, ownKeys: [] };
+    }
+    const held = set.nodes.get(author.self);
+    if (scope === undefined || held === undefined) return undefined;
+    const begun = author.ownBeginning === undefined ? beginningOf(update, held.client) : undefined;
+    const ownKeys = author.ownWritten.lacking(writes);
+    if (begun === undefined && ownKeys.length === 0) return undefined;
+    return { own: begun && { guid: held.guid, ...begun }, meshKeys: [], ownKeys };
+  });
+  return joined(parts);
+}
+
+/** Tells the author what was stored. Call before anybody can see it: what is uncertain is for nobody yet. */
+export function noteWritten(author: Author, set: DocumentSet, applied: readonly Applied[]): void {
+  for (const { replica, local } of applied) {
+    const scope = set.scopeOf(replica);
+    if (local === undefined || scope === undefined) continue;
+    const { update, writes } = local;
+    if (scope.kind === "mesh") {
+      author.meshBeginning ??= beginningOf(update, author.meshClient);
+      author.meshWritten.add(writes);
+      continue;
+    }
+    author.ownWritten.add(writes);
+    const held = set.nodes.get(author.self);
+    if (held === undefined) continue;
+    const beginning = beginningOf(update, held.client);
+    author.ownBeginning ??= beginning && { guid: held.guid, ...beginning };
   }
+}
+
+/** Where a client went on writing with an update; undefined when that has nothing of it. */
+function beginningOf(update: Uint8Array, client: number): Beginning | undefined {
+  const clocks = clocksIn(update, client);
+  return clocks && { client, clock: clocks.from };
 }

@@ -35,26 +35,21 @@ export interface ClockWitnessComponents {
  * copy of the card is put back it is as old as that: then it knows nothing, and the first exchange has to find out.
  */
 export class ClockWitness {
-  readonly #page: UnsyncedPage;
-  readonly #author: Author;
-  readonly #set: DocumentSet;
-  readonly #logger: Logger;
+  readonly #components: ClockWitnessComponents;
   #saved = "";
   #isFailing = false;
 
   constructor(components: ClockWitnessComponents) {
-    this.#page = components.page;
-    this.#author = components.author;
-    this.#set = components.set;
-    this.#logger = components.logger;
+    this.#components = components;
   }
 
   /** @returns what was saved last; undefined when that is not there, torn or cannot be read */
   async load(): Promise<OwnClocks | undefined> {
+    const { page, logger } = this.#components;
     try {
-      return ownClocksSchema.safeParse(decodePage(await this.#page.read())).data;
+      return ownClocksSchema.safeParse(decodePage(await page.read())).data;
     } catch (error) {
-      this.#logger.warn({ error }, "Cannot read how far this peer had come as a writer");
+      logger.warn({ error }, "Cannot read how far this peer had come as a writer");
       return undefined;
     } finally {
       await this.close();
@@ -63,10 +58,10 @@ export class ClockWitness {
 
   /** Whether what is held has less of this peer's own writing than there was. */
   hasLost(seen: OwnClocks): boolean {
-    const { self, epoch, ordinal } = this.#author;
+    const { self, epoch, ordinal } = this.#components.author;
     if (seen.ordinal !== ordinal) return seen.ordinal > ordinal;
     if (seen.epoch !== epoch) return true;
-    const { mesh, nodes } = this.#set;
+    const { mesh, nodes } = this.#components.set;
     if (seen.mesh.clock > mesh.document.clockOf(meshClient(self, seen.mesh.epoch))) return true;
     if (seen.own === null) return false;
     const held = nodes.get(self);
@@ -76,31 +71,33 @@ export class ClockWitness {
 
   /** Writes down what is held now, if it is not. Never fails: without it, the first exchange has to find out. */
   async save(): Promise<void> {
+    const { page, logger } = this.#components;
     const now = this.#now();
     const text = JSON.stringify(now);
     if (text === this.#saved) return;
     try {
-      await this.#page.write(encodePage(now));
+      await page.write(encodePage(now));
       this.#saved = text;
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing)
-        this.#logger.warn({ error }, "Cannot write down how far this peer has come as a writer");
+        logger.warn({ error }, "Cannot write down how far this peer has come as a writer");
       this.#isFailing = true;
     }
   }
 
   async close(): Promise<void> {
-    await this.#page.close();
+    await this.#components.page.close();
   }
 
   #now(): OwnClocks {
-    const { self, epoch, ordinal, meshEpoch, meshClient } = this.#author;
-    const held = this.#set.nodes.get(self);
+    const { self, epoch, ordinal, meshEpoch, meshClient } = this.#components.author;
+    const { mesh, nodes } = this.#components.set;
+    const held = nodes.get(self);
     return {
       epoch,
       ordinal,
-      mesh: { epoch: meshEpoch, clock: this.#set.mesh.document.clockOf(meshClient) },
+      mesh: { epoch: meshEpoch, clock: mesh.document.clockOf(meshClient) },
       own: held === undefined ? null : { guid: held.guid, clock: held.replica.document.clockOf(held.client) },
     };
   }

@@ -122,11 +122,7 @@ export class DocumentSet {
     for (const [collection, ids] of touched) emitters?.get(collection)?.emit(ids);
   }
 
-  #notifyDifferences(
-    scope: Scope,
-    before: SharedDocument | undefined,
-    after: SharedDocument | undefined,
-  ): void {
+  #notifyDifferences(scope: Scope, before?: SharedDocument, after?: SharedDocument): void {
     if (this.#listeners.has(keyOf(scope))) this.notify(scope, differences(before, after));
   }
 }

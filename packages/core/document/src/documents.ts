@@ -10,18 +10,23 @@ import {
   type UnsyncedPage,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { Author } from "./author.ts";
+import { Author, newlyUnchecked, noteWritten } from "./author.ts";
 import { ClockWitness, type OwnClocks } from "./clock-witness.ts";
 import type { Transaction } from "./collection.ts";
-import type { Applied, Batch } from "./commit/batch.ts";
+import type { Applied, Local } from "./commit/batch.ts";
 import { Committer } from "./commit/committer.ts";
 import type { Replica } from "./commit/replica.ts";
-import { Compaction } from "./compaction.ts";
 import { DocumentSet, type Scope } from "./document-set.ts";
 import { Intake } from "./intake.ts";
-import { epochChange, type LoadedDocuments, loadDocuments, uncheckedChange } from "./load-documents.ts";
-import { announcedDocuments, generationOf } from "./names.ts";
-import { OwnDocument } from "./own-document.ts";
+import {
+  epochChange,
+  type LoadedDocuments,
+  loadDocuments,
+  takeNodes,
+  uncheckedChange,
+} from "./load-documents.ts";
+import { announcedDocuments } from "./names.ts";
+import { OwnDocument, type ReplacementOptions } from "./own-document.ts";
 import {
   type ReadonlyDocument,
   readonlyDocument,
@@ -35,9 +40,8 @@ import { Broadcaster } from "./sync/broadcaster.ts";
 import { Buckets } from "./sync/buckets.ts";
 import { SYNC_METHOD, UPDATE_TOPIC } from "./sync/messages.ts";
 import { Puller } from "./sync/puller.ts";
-import { SyncResponder } from "./sync/responder.ts";
+import { answerSync } from "./sync/responder.ts";
 import { SyncScheduler } from "./sync/scheduler.ts";
-import { beginningOf, newlyUnchecked } from "./unchecked.ts";
 
 const MESH: Scope = { kind: "mesh" };
 
@@ -47,6 +51,11 @@ const MAX_DOCUMENT_BYTES = 8 * 1024 * 1024;
 const CONNECTED_WITHIN_MS = 250;
 /** For what a broadcast will probably still bring. */
 const SOON_WITHIN_MS = 2000;
+/**
+ * How long a peer that has met others before waits for the first exchange before it writes: others may know
+ * more of its own writing than its disk does.
+ */
+const FIRST_EXCHANGE_MS = 3000;
 
 export interface DocumentsComponents {
   readonly network: Network;
@@ -66,29 +75,15 @@ export interface DocumentsComponents {
   readonly isNeeded?: (peer: NodeId) => boolean;
 }
 
-export interface DocumentsOptions {
+export interface DocumentsOptions extends ReplacementOptions {
   /** Set a damaged store aside and fetch everything again from other peers. */
   readonly recover: boolean;
-  /** Time between exchanges with a random peer. */
-  readonly exchangeIntervalMs: number;
-  readonly requestTimeoutMs: number;
-  /**
-   * How long a peer that has met others before waits for the first exchange before it writes: others may know
-   * more of its own writing than its disk does.
-   */
-  readonly firstExchangeMs: number;
-  /** The same for a peer whose store was just set aside: its own document is to be had from others. */
+  /** As `FIRST_EXCHANGE_MS`, for a peer whose store was just set aside: its own document is to be had from others. */
   readonly recoveryMs: number;
-  /** When this node's own document is replaced: tombstones' part of the content, and bytes in any case. */
-  readonly overheadFraction: number;
-  readonly overheadBytes: number;
 }
 
-export const defaultDocumentsOptions: DocumentsOptions = {
+const defaultOptions: DocumentsOptions = {
   recover: false,
-  exchangeIntervalMs: 10_000,
-  requestTimeoutMs: 5000,
-  firstExchangeMs: 3000,
   recoveryMs: 30_000,
   overheadFraction: 0.2,
   overheadBytes: 1024,
@@ -130,9 +125,10 @@ export class Documents implements Service {
   readonly #author: Author;
   readonly #committer: Committer;
   readonly #witness: ClockWitness;
-  readonly #compaction: Compaction;
+  /** Logs whose snapshot is on its way to the disk. */
+  readonly #compacting = new Set<Replica>();
   readonly #own: OwnDocument;
-  readonly #responder: SyncResponder;
+  readonly #buckets: Buckets;
   readonly #broadcaster: Broadcaster;
   readonly #scheduler: SyncScheduler;
   readonly #firstExchange = Promise.withResolvers<void>();
@@ -146,10 +142,10 @@ export class Documents implements Service {
 
   constructor(components: DocumentsComponents, options: Partial<DocumentsOptions> = {}) {
     this.#components = components;
-    this.#options = { ...defaultDocumentsOptions, ...options };
+    this.#options = { ...defaultOptions, ...options };
     this.#writable.catch(() => undefined);
     this.synced = this.#firstExchange.promise;
-    const { network, gossip, clock, random, logger, reachablePeers, store } = components;
+    const { network, logger, store } = components;
     const set = new DocumentSet({ logger });
     const author = new Author(network.self);
     const witness = new ClockWitness({ page: components.clockPage, author, set, logger });
@@ -161,56 +157,40 @@ export class Documents implements Service {
         return unchecked === undefined ? [] : [uncheckedChange(author, unchecked, changes)];
       },
       onStored: async (applied) => {
-        this.#noteWritten(applied);
+        noteWritten(author, set, applied);
         await witness.save();
       },
       onApplied: (applied) => this.#onApplied(applied),
     });
     const newEpoch = () => this.#newEpoch();
-    const own = new OwnDocument(
-      {
-        set,
-        committer,
-        author,
-        broadcast: (guid, update) => this.#broadcaster.publish({ kind: "node", guid }, update),
-      },
-      this.#options,
-    );
+    const broadcast = (guid: string, update: Uint8Array) =>
+      this.#broadcaster.publish({ kind: "node", guid }, update);
+    const own = new OwnDocument({ set, committer, author, broadcast }, this.#options);
     const intake = new Intake({ committer, set, author });
     const broadcastMesh = (update: Uint8Array) =>
       this.#broadcaster.publish({ kind: "mesh", epoch: author.meshEpoch }, update);
     const recovery = new SetBack({ set, committer, author, own, logger, newEpoch, broadcastMesh });
     const buckets = new Buckets({ set });
-    const puller = new Puller({ network, set, buckets, author, intake, logger, recovery }, this.#options);
+    const puller = new Puller({ network, set, buckets, author, intake, logger, recovery });
     this.#set = set;
     this.#author = author;
     this.#committer = committer;
     this.#witness = witness;
     this.#own = own;
-    this.#compaction = new Compaction({ committer, set, logger });
-    this.#responder = new SyncResponder({ set, author, buckets });
+    this.#buckets = buckets;
     this.#broadcaster = new Broadcaster({
-      gossip,
+      ...components,
       intake,
-      clock,
-      reachablePeers,
-      logger,
       onMissing: (peer, urgency) => this.#scheduler.request(peer, urgency === "gap" ? 0 : SOON_WITHIN_MS),
     });
-    this.#scheduler = new SyncScheduler(
-      {
-        clock,
-        random,
-        logger,
-        reachablePeers,
-        exchange: async (peer, signal) => {
-          await puller.pull(peer, signal);
-          this.#isSynced = true;
-          this.#firstExchange.resolve();
-        },
+    this.#scheduler = new SyncScheduler({
+      ...components,
+      exchange: async (peer, signal) => {
+        await puller.pull(peer, signal);
+        this.#isSynced = true;
+        this.#firstExchange.resolve();
       },
-      { intervalMs: this.#options.exchangeIntervalMs },
-    );
+    });
     this.mesh = writableDocument(set, MESH, (change) => this.#transactMesh(change));
     this.own = writableDocument(set, { kind: "node", node: network.self }, (change) =>
       this.#transactOwn(change),
@@ -269,7 +249,7 @@ export class Documents implements Service {
     this.#author.begin(loaded);
     if (loaded.unchecked !== undefined) this.#author.resume(loaded.unchecked);
     this.#set.setMesh(loaded.mesh);
-    await this.#takeNodes(loaded);
+    await takeNodes({ set: this.#set, store }, network.self, loaded);
     const hasLost = seen !== undefined && this.#witness.hasLost(seen);
     if (hasLost) await this.#beginAnew(seen, loaded);
     this.#wasLost = loaded.origin !== "existing" || hasLost;
@@ -277,9 +257,10 @@ export class Documents implements Service {
     // Whom it has never met has nothing of it.
     this.#author.isChecked = loaded.unchecked === undefined && !this.#hasMetOthers();
     this.#writable = this.#waitBeforeWriting(loaded);
+    const held = { set: this.#set, author: this.#author, buckets: this.#buckets };
     this.#subscriptions.push(
       this.#set.observe(MESH, announcedDocuments.name, (ids) => this.#onAnnounced(ids)),
-      network.handle(SYNC_METHOD, async ({ payload }) => this.#responder.answer(payload)),
+      network.handle(SYNC_METHOD, async ({ payload }) => answerSync(held, payload)),
       gossip.subscribe(UPDATE_TOPIC, (message) => void this.#broadcaster.receive(message)),
       network.observe((event) => {
         if (event.kind !== "connected") return;
@@ -304,42 +285,33 @@ export class Documents implements Service {
 
   async #transactMesh<R>(change: (transaction: Transaction) => R): Promise<R> {
     await this.#writable;
-    return this.#transact(
-      () => this.#set.mesh,
-      () => this.#author.meshClient,
-      change,
-    );
+    return this.#transact(() => ({ replica: this.#set.mesh, client: this.#author.meshClient }), change);
   }
 
   async #transactOwn<R>(change: (transaction: Transaction) => R): Promise<R> {
     await this.#writable;
     await this.#own.ensure();
-    const held = () => {
+    return this.#transact(() => {
       const { held } = this.#own;
       if (held === undefined) throw new MeshError("INTERNAL", "This node has no document to write to");
       return held;
-    };
-    return this.#transact(
-      () => held().replica,
-      () => held().client,
-      change,
-    );
+    }, change);
   }
 
+  /** @param target asked when the transaction's turn has come: the document may be replaced until then */
   async #transact<R>(
-    replica: () => Replica,
-    client: () => number,
+    target: () => { readonly replica: Replica; readonly client: number },
     change: (transaction: Transaction) => R,
   ): Promise<R> {
     const results: R[] = [];
-    await this.#committer.commit((batch: Batch) => {
-      const target = replica();
-      const draft = batch.draft(target, client())?.fork();
+    await this.#committer.commit((batch) => {
+      const { replica, client } = target();
+      const draft = batch.draft(replica, client)?.fork();
       if (draft === undefined) return false;
-      const result = change(transactionOn(draft, target.document, this.#set));
+      const result = change(transactionOn(draft, replica.document, this.#set));
       const adds = draft.changes().some(({ record }) => record !== undefined);
-      if (adds && target.bytes > MAX_DOCUMENT_BYTES) {
-        throw new MeshError("RESOURCE_EXHAUSTED", `The document is full: ${target.bytes} bytes`);
+      if (adds && replica.bytes > MAX_DOCUMENT_BYTES) {
+        throw new MeshError("RESOURCE_EXHAUSTED", `The document is full: ${replica.bytes} bytes`);
       }
       draft.merge();
       results.push(result);
@@ -354,30 +326,31 @@ export class Documents implements Service {
       if (scope === undefined) continue;
       if (local !== undefined) this.#onWritten(scope, local);
       this.#set.notify(scope, touched);
-      void this.#compaction.consider(replica);
+      void this.#compact(replica);
     }
   }
 
-  /** Before anybody can see it: what is uncertain is for nobody yet. */
-  #noteWritten(applied: readonly Applied[]): void {
-    for (const { replica, local } of applied) {
-      const scope = this.#set.scopeOf(replica);
-      if (local === undefined || scope === undefined) continue;
-      const { update, writes } = local;
-      if (scope.kind === "mesh") {
-        this.#author.meshBeginning ??= beginningOf(update, this.#author.meshClient);
-        this.#author.meshWritten.add(writes);
-        continue;
-      }
-      this.#author.ownWritten.add(writes);
-      const { held } = this.#own;
-      if (held === undefined) continue;
-      const beginning = beginningOf(update, held.client);
-      this.#author.ownBeginning ??= beginning && { guid: held.guid, ...beginning };
+  /** Replaces a log that has become long by one snapshot. */
+  async #compact(replica: Replica): Promise<void> {
+    if (!replica.wantsSnapshot || this.#compacting.has(replica)) return;
+    const { log } = replica;
+    this.#compacting.add(replica);
+    try {
+      await this.#committer.commit((batch) => {
+        // The log of a document that was replaced meanwhile must not come back.
+        if (this.#set.scopeOf(replica) === undefined) return true;
+        const entry = replica.document.encode();
+        batch.change([{ kind: "replace", log, entry }], () => replica.noteSnapshot(entry.length));
+        return true;
+      });
+    } catch (error) {
+      this.#components.logger.debug({ error, log }, "Could not compact a log; it will be tried again");
+    } finally {
+      this.#compacting.delete(replica);
     }
   }
 
-  #onWritten(scope: Scope, { update, writes }: NonNullable<Applied["local"]>): void {
+  #onWritten(scope: Scope, { update, writes }: Local): void {
     const { isUncertain, meshEpoch } = this.#author;
     if (scope.kind === "mesh") {
       if (!isUncertain) this.#broadcaster.publish({ kind: "mesh", epoch: meshEpoch }, update);
@@ -414,31 +387,6 @@ export class Documents implements Service {
     });
   }
 
-  /** Takes over what was stored; where a node has two generations, only the announced or newer one. */
-  async #takeNodes({ nodes }: LoadedDocuments): Promise<void> {
-    const ascending = [...nodes].sort((a, b) => generationOf(a.held.guid) - generationOf(b.held.guid));
-    const superfluous: string[] = [];
-    for (const { node, held } of ascending) {
-      const other = this.#set.nodes.get(node);
-      const announced = this.#set.announced(node)?.guid;
-      if (other !== undefined && other.guid === announced) {
-        superfluous.push(held.replica.log);
-        continue;
-      }
-      if (other !== undefined) superfluous.push(other.replica.log);
-      this.#set.setNode(node, held);
-    }
-    // Over a copy: the loop takes nodes out.
-    for (const [node, { replica }] of Array.from(this.#set.nodes)) {
-      if (node === this.#author.self || this.#set.isAnnounced(node)) continue;
-      superfluous.push(replica.log);
-      this.#set.setNode(node, undefined);
-    }
-    if (superfluous.length === 0) return;
-    const changes = superfluous.map((log) => ({ kind: "drop", log }) as const);
-    await this.#components.store.write(changes);
-  }
-
   /** A clock beyond those that are held may be in use, for what was lost: so all that follow are of a new epoch. */
   async #beginAnew(seen: OwnClocks, { unchecked }: LoadedDocuments): Promise<void> {
     const { logger, store } = this.#components;
@@ -456,8 +404,8 @@ export class Documents implements Service {
   }
 
   #waitBeforeWriting({ origin }: LoadedDocuments): Promise<void> {
-    const { firstExchangeMs, recoveryMs } = this.#options;
-    const waitMs = origin === "recovered" ? recoveryMs : this.#hasMetOthers() ? firstExchangeMs : 0;
+    const { recoveryMs } = this.#options;
+    const waitMs = origin === "recovered" ? recoveryMs : this.#hasMetOthers() ? FIRST_EXCHANGE_MS : 0;
     if (waitMs === 0) return Promise.resolve();
     const timeUp = sleep(this.#components.clock, waitMs, this.#stopped.signal);
     const writable = Promise.race([this.synced, timeUp]);

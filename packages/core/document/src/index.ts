@@ -5,7 +5,7 @@ export {
   type Transaction,
 } from "./collection.ts";
 export { canonicalJson } from "./content/canonical-json.ts";
-export { Documents, defaultDocumentsOptions } from "./documents.ts";
+export { Documents } from "./documents.ts";
 export type { ReadonlyDocument, WritableDocument } from "./scope-view.ts";
 export { levelStore } from "./store/level-store.ts";
 export type { Store, StoredLog } from "./store/store.ts";

@@ -1,15 +1,15 @@
 import type { Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
+import { joined, type Unchecked, uncheckedSchema } from "./author.ts";
 import type { Replica } from "./commit/replica.ts";
-import { meshReplica, type NodeReplica, nodeReplica } from "./document-set.ts";
-import { epochSchema, MESH_LOG, parseNodeLog, STORAGE_LOG } from "./names.ts";
+import { type DocumentSet, meshReplica, type NodeReplica, nodeReplica } from "./document-set.ts";
+import { epochSchema, generationOf, MESH_LOG, parseNodeLog, STORAGE_LOG } from "./names.ts";
 import type { LogChange, Store } from "./store/store.ts";
-import { joined, type Unchecked, uncheckedSchema } from "./unchecked.ts";
 
 const storageSchema = z.object({
   epoch: epochSchema,
-  /** The how-manieth epoch of this peer; older versions do not count them. */
+  /** Counts the epochs of this peer; older versions do not count them. */
   ordinal: z.int().nonnegative().default(0),
   /** What of it was said in the entries before stays. */
   unchecked: uncheckedSchema.optional(),
@@ -91,6 +91,33 @@ export async function loadDocuments(
     );
     return { ...(await begin(store, newEpoch("recovered"))), origin: "recovered" };
   }
+}
+
+/** Takes over what was stored; where a node has two generations, only the announced or newer one. */
+export async function takeNodes(
+  { set, store }: { set: DocumentSet; store: Store },
+  self: NodeId,
+  { nodes }: LoadedDocuments,
+): Promise<void> {
+  const ascending = [...nodes].sort((a, b) => generationOf(a.held.guid) - generationOf(b.held.guid));
+  const superfluous: string[] = [];
+  for (const { node, held } of ascending) {
+    const other = set.nodes.get(node);
+    const announced = set.announced(node)?.guid;
+    if (other !== undefined && other.guid === announced) {
+      superfluous.push(held.replica.log);
+      continue;
+    }
+    if (other !== undefined) superfluous.push(other.replica.log);
+    set.setNode(node, held);
+  }
+  // Over a copy: the loop takes nodes out.
+  for (const [node, { replica }] of Array.from(set.nodes)) {
+    if (node === self || set.isAnnounced(node)) continue;
+    superfluous.push(replica.log);
+    set.setNode(node, undefined);
+  }
+  if (superfluous.length > 0) await store.write(superfluous.map((log) => ({ kind: "drop", log })));
 }
 
 async function begin(store: Store, epoch: StoreEpoch): Promise<Omit<LoadedDocuments, "origin">> {

@@ -1,7 +1,7 @@
+import { createHash } from "node:crypto";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { defineCollection } from "./collection.ts";
-import { clientIdOf } from "./content/client-id.ts";
 
 /** Names one run of a store: drawn when it is new or was set back, so that no history is continued twice. */
 export const epochSchema = z.string().regex(/^[0-9a-f]{16}$/, "must be 16 hexadecimal digits");
@@ -12,7 +12,7 @@ export const guidSchema = z
   .regex(/^[0-9a-f]{16}-[1-9][0-9]{0,14}$/, "must be an epoch, a hyphen and a generation");
 
 /** Which generation of its document a node writes: key `documents/<id>` of the mesh document, its own to write. */
-export const announcedDocumentSchema = z.object({
+const announcedDocumentSchema = z.object({
   id: nodeIdSchema,
   guid: guidSchema,
 });
@@ -52,4 +52,19 @@ export function meshClient(node: NodeId, epoch: string): number {
 /** The one author of one generation of a node's document. */
 export function nodeClient(node: NodeId, guid: string): number {
   return clientIdOf("node", node, guid);
+}
+
+/**
+ * The Yjs client id under which one author writes one document. Derived and not drawn: a new id at every
+ * start would grow the state vector for ever, and an id used again without its clock diverges silently.
+ *
+ * 53 bits, the most that Yjs' encoding carries exactly: among 10,000 authors a collision, which would corrupt
+ * both, has a chance of 1 in 10^8; with the 32 bits that Yjs draws itself it would be 1 in 100.
+ *
+ * @param author what identifies the author and its line of writing, as node id and storage epoch
+ */
+export function clientIdOf(...author: readonly string[]): number {
+  const hash = createHash("sha256").update(author.join("\0")).digest();
+  // 0 is what our own Y.Docs call themselves: they never write.
+  return Number(hash.readBigUInt64BE() >> 11n) || 1;
 }

@@ -1,16 +1,34 @@
 import type { NodeId } from "@pi-controller/schema";
-import type { Author } from "./author.ts";
+import type { Author, Unchecked } from "./author.ts";
 import { toRecord } from "./collection.ts";
 import type { Batch } from "./commit/batch.ts";
 import type { Committer } from "./commit/committer.ts";
+import { encodeWrites, type Write } from "./content/draft.ts";
 import { SharedDocument } from "./content/shared-document.ts";
-import { encodeWrites, type Write } from "./content/update-encoder.ts";
 import { type DocumentSet, type NodeReplica, nodeReplica } from "./document-set.ts";
 import { epochChange, uncheckedChange } from "./load-documents.ts";
 import { announcedDocuments, epochOf, generationOf } from "./names.ts";
-import { type ReplacementOptions, wantsReplacement } from "./replacement.ts";
 import type { LogChange } from "./store/store.ts";
-import type { Unchecked } from "./unchecked.ts";
+
+interface DocumentSize {
+  /** Of the document as it is. */
+  readonly encodedBytes: number;
+  /** Of a fresh one with the same content. */
+  readonly freshBytes: number;
+}
+
+export interface ReplacementOptions {
+  /** What tombstones may take, as a part of the content. */
+  readonly overheadFraction: number;
+  /** What tombstones may take in any case: a small document is not worth the exchange. */
+  readonly overheadBytes: number;
+}
+
+/** Whether tombstones outweigh content so far that a document is to be replaced by a fresh one. */
+export function wantsReplacement(size: DocumentSize, options: ReplacementOptions): boolean {
+  const overhead = size.encodedBytes - size.freshBytes;
+  return overhead > Math.max(options.overheadBytes, options.overheadFraction * size.freshBytes);
+}
 
 /** The size is looked at after this many writes, or a part of the number of records when that is more. */
 const MIN_WRITES_TO_CHECK = 16;
@@ -39,20 +57,18 @@ export interface OwnDocumentComponents {
  * one are one write to the disk, so that a crash leaves either the old or the new.
  */
 export class OwnDocument {
+  readonly #components: OwnDocumentComponents;
   readonly #set: DocumentSet;
-  readonly #committer: Committer;
   readonly #author: Author;
-  readonly #broadcast: (guid: string, update: Uint8Array) => void;
   readonly #options: ReplacementOptions;
   #writesSinceCheck = 0;
   /** The generation, of an earlier epoch, that this process has gone on from. */
   #continued: string | undefined;
 
   constructor(components: OwnDocumentComponents, options: ReplacementOptions) {
+    this.#components = components;
     this.#set = components.set;
-    this.#committer = components.committer;
     this.#author = components.author;
-    this.#broadcast = components.broadcast;
     this.#options = options;
   }
 
@@ -78,7 +94,7 @@ export class OwnDocument {
   /** Announces the document again after its entry was taken away: whoever holds it has dropped it. */
   async announce(): Promise<void> {
     const { self } = this.#author;
-    await this.#committer.commit((batch) => {
+    await this.#components.committer.commit((batch) => {
       if (this.held === undefined || this.#set.isAnnounced(self)) return true;
       const draft = batch.draft(this.#set.mesh, this.#author.meshClient);
       draft?.write(announcedDocuments.name, self, announcement(self, this.held.guid));
@@ -153,14 +169,14 @@ export class OwnDocument {
   /** @param isRecovered whether it holds what others have, so that they may have it though this peer is uncertain */
   async #begin(plan: () => NextGeneration | undefined, isRecovered = false): Promise<void> {
     let begun: { readonly guid: string; readonly update: Uint8Array } | undefined;
-    await this.#committer.commit((batch) => {
+    await this.#components.committer.commit((batch) => {
       if (!batch.isEmpty) return false;
       const next = plan();
       if (next !== undefined) begun = this.#stage(batch, next);
       return true;
     });
     const isForNobody = this.#author.isUncertain && !isRecovered;
-    if (begun !== undefined && !isForNobody) this.#broadcast(begun.guid, begun.update);
+    if (begun !== undefined && !isForNobody) this.#components.broadcast(begun.guid, begun.update);
   }
 
   #stage(batch: Batch, next: NextGeneration): { readonly guid: string; readonly update: Uint8Array } {

@@ -62,7 +62,7 @@ export class SetBack implements Recovery {
       const begun = epochChange({ epoch, ordinal, unchecked });
       batch.change([{ kind: "replace", log: MESH_LOG, entry }, begun], () => {
         next.noteSnapshot(entry.length);
-        author.renewMesh(epoch);
+        author.begin({ epoch, ordinal });
         set.setMesh(next);
       });
       batch.close();

@@ -1,6 +1,5 @@
-import { Draft } from "../content/draft.ts";
+import { Draft, type Write } from "../content/draft.ts";
 import type { Touched } from "../content/shared-document.ts";
-import type { Write } from "../content/update-encoder.ts";
 import type { LogChange } from "../store/store.ts";
 import type { Replica } from "./replica.ts";
 
@@ -9,10 +8,10 @@ export interface Applied {
   readonly replica: Replica;
   readonly touched: Touched;
   /** This peer's own part of it. */
-  readonly local: { readonly update: Uint8Array; readonly writes: readonly Write[] } | undefined;
+  readonly local: Local | undefined;
 }
 
-/** What this peer is about to write into one document. */
+/** What this peer writes into one document. */
 export interface Local {
   readonly replica: Replica;
   readonly update: Uint8Array;
@@ -28,7 +27,7 @@ interface Staged {
 interface Encoded {
   readonly replica: Replica;
   readonly updates: readonly Uint8Array[];
-  readonly local: Applied["local"];
+  readonly local: Local | undefined;
 }
 
 /** Changes that go to the disk in one write, and show when that has succeeded. */
@@ -104,7 +103,7 @@ export class Batch {
     this.#encoded = [...this.#staged].map(([replica, { draft, remote }]) => {
       const writes = draft?.changes() ?? [];
       const update = writes.length > 0 ? draft?.encode() : undefined;
-      const local = update === undefined ? undefined : { update, writes };
+      const local = update === undefined ? undefined : { replica, update, writes };
       return { replica, updates: local === undefined ? remote : [local.update, ...remote], local };
     });
     const appends = this.#encoded.flatMap(({ replica, updates }) =>
@@ -115,9 +114,7 @@ export class Batch {
 
   /** This peer's own part of what `encode` has told. */
   locals(): readonly Local[] {
-    return this.#encoded.flatMap(({ replica, local }) =>
-      local === undefined ? [] : [{ replica, ...local }],
-    );
+    return this.#encoded.flatMap(({ local }) => local ?? []);
   }
 
   /** Makes everything visible, after it was written. */

@@ -8,7 +8,7 @@ const MAX_QUEUE = 20_000;
 /** Jobs that go to the disk in one write at most. */
 const MAX_BATCH = 2000;
 
-export interface Job {
+interface Job {
   /**
    * Adds its part to a batch; false when that has to wait for the batch to be committed first. What it
    * throws fails this job alone.
@@ -51,10 +51,10 @@ export class Committer {
 
   /** Resolves when it is on the disk and visible; rejects when it is neither. */
   commit(stage: (batch: Batch) => boolean): Promise<void> {
-    return new Promise((committed, failed) => this.submit({ stage, committed, failed }));
+    return new Promise((committed, failed) => this.#submit({ stage, committed, failed }));
   }
 
-  submit(job: Job): void {
+  #submit(job: Job): void {
     if (this.#isStopped) {
       job.failed(new MeshError("UNAVAILABLE", "This peer is stopping"));
       return;

@@ -1,7 +1,7 @@
 import { pick, randomInteger, seededRandom } from "@pi-controller/runtime";
 import { describe, expect, test } from "vitest";
+import { encodeWrites, type Write } from "./draft.ts";
 import { SharedDocument } from "./shared-document.ts";
-import { encodeWrites, type Write } from "./update-encoder.ts";
 
 const AUTHORS = [11, 22];
 const COLLECTIONS = ["boards", "reservations"];

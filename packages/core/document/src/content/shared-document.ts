@@ -93,7 +93,7 @@ export class SharedDocument {
   }
 
   collections(): readonly string[] {
-    return [...(this.#resting?.cells ?? this.#doc?.share ?? NOTHING).keys()];
+    return [...((this.#resting?.cells ?? this.#doc?.share)?.keys() ?? [])];
   }
 
   /** All records, by collection and id: what a fresh document with the same content is made of. */
@@ -210,8 +210,6 @@ export class SharedDocument {
     return name;
   }
 }
-
-const NOTHING: ReadonlyMap<string, unknown> = new Map();
 
 function pairOf(id: string, cell: Cell | undefined): [string, Cell][] {
   return cell === undefined ? [] : [[id, cell]];

@@ -2,19 +2,19 @@ import { mkdir, readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { MeshError } from "@pi-controller/schema";
 import { ClassicLevel } from "classic-level";
-import { toMeshError } from "./level-errors.ts";
-import { LevelMarker } from "./level-marker.ts";
 import {
   DIGEST_KEY,
   decodeEntry,
   digestWith,
-  type EntryKind,
   encodeDigest,
   encodeEntry,
   entryKey,
+  FORMAT,
   logDigest,
   parseEntryKey,
-} from "./level-records.ts";
+  readMarker,
+  writeMarker,
+} from "./level-format.ts";
 import type { LogChange, Store, StoredLog } from "./store.ts";
 
 type Database = ClassicLevel<string, Buffer>;
@@ -31,6 +31,9 @@ interface Extent {
 }
 
 const NOTHING: Extent = { first: 0, next: 0, digest: 0 };
+
+/** An entry as LevelDB has it, with the parts of its key. */
+type Found = ReturnType<typeof parseEntryKey> & { readonly key: string; readonly value: Buffer };
 
 interface Reading {
   readonly log: string;
@@ -64,9 +67,10 @@ export function levelStore(options: LevelStoreOptions): Store {
 
 class LevelStore implements Store {
   readonly #directory: string;
-  readonly #marker: LevelMarker;
   readonly #extents = new Map<string, Extent>();
   #database: Database | undefined;
+  /** As the marker says. */
+  #format = 0;
   /** Of all logs. */
   #digest = 0;
   /** Keys that no longer count, to be deleted with the next write. */
@@ -76,14 +80,13 @@ class LevelStore implements Store {
 
   constructor(options: LevelStoreOptions) {
     this.#directory = options.directory;
-    this.#marker = new LevelMarker(options.directory);
   }
 
   async open(): Promise<void> {
     try {
       // LevelDB lets everybody read its files; users' sealed keys are among what they hold.
       await mkdir(this.#path, { recursive: true, mode: 0o700 });
-      await this.#marker.read();
+      this.#format = await readMarker(this.#directory);
       await this.#checkFiles();
       this.#database = await this.#openDatabase();
     } catch (error) {
@@ -106,7 +109,7 @@ class LevelStore implements Store {
           yield* this.#finish(reading);
           reading = undefined;
         }
-        reading = this.#readEntry(reading, { log, number, value, ...decodeEntry(key, value) });
+        reading = this.#readEntry(reading, { key, log, number, value });
       }
       if (reading !== undefined) yield* this.#finish(reading);
     } catch (error) {
@@ -130,7 +133,8 @@ class LevelStore implements Store {
         [...deletions, ...additions, digestOperation(digest)],
         { sync: true },
       );
-      await this.#marker.write();
+      if (this.#format !== FORMAT) await writeMarker(this.#directory);
+      this.#format = FORMAT;
     } catch (error) {
       this.#refused = [...new Set([...this.#refused, ...additions.map(({ key }) => key)])];
       throw toMeshError(error, this.#directory);
@@ -185,17 +189,8 @@ class LevelStore implements Store {
     return this.#extents.get(log) ?? NOTHING;
   }
 
-  #readEntry(
-    reading: Reading | undefined,
-    found: {
-      readonly log: string;
-      readonly number: number;
-      readonly value: Buffer;
-      readonly kind: EntryKind;
-      readonly entry: Uint8Array;
-    },
-  ): Reading {
-    const { log, number, value, kind, entry } = found;
+  #readEntry(reading: Reading | undefined, { key, log, number, value }: Found): Reading {
+    const { kind, entry } = decodeEntry(key, value);
     const next = number + 1;
     const digest = logDigest(reading?.extent.digest ?? 0, value);
     if (reading === undefined && kind === "append" && number > 0) {
@@ -204,7 +199,7 @@ class LevelStore implements Store {
     if (reading === undefined || kind !== "append") {
       if (reading !== undefined) this.#obsolete.push(...keysOf(log, reading.extent));
       if (kind !== "drop") return { log, extent: { first: number, next, digest }, entries: [entry] };
-      this.#obsolete.push(entryKey(log, number));
+      this.#obsolete.push(key);
       return { log, extent: { first: next, next, digest }, entries: [] };
     }
     if (number !== reading.extent.next) {
@@ -227,8 +222,7 @@ class LevelStore implements Store {
   #checkDigest(stored: Buffer | undefined): void {
     const isEmpty = this.#extents.size === 0;
     if (stored === undefined) {
-      const { format } = this.#marker;
-      if (isEmpty ? format === 0 : format === 1) return;
+      if (this.#format === (isEmpty ? 0 : 1)) return;
     } else if (stored.equals(encodeDigest(this.#digest))) return;
     const lost = isEmpty ? "everything" : "some of its writes, though not the newest";
     throw new MeshError("DATA_LOSS", `The database in ${this.#directory} has lost ${lost}`);
@@ -282,4 +276,38 @@ function digestOperation(digest: number): Operation {
 
 function keysOf(log: string, { first, next }: Extent): string[] {
   return Array.from({ length: next - first }, (_, index) => entryKey(log, first + index));
+}
+
+/** Turns what LevelDB and the file system report into what the port promises. */
+function toMeshError(error: unknown, directory: string): MeshError {
+  if (error instanceof MeshError) return error;
+  const texts = causes(error);
+  const has = (...parts: readonly string[]) =>
+    parts.some((part) => texts.some((text) => text.includes(part)));
+  const options = { cause: error };
+  if (has("LEVEL_LOCKED")) {
+    return new MeshError(
+      "FAILED_PRECONDITION",
+      `Another peer is using ${directory}: stop it, or choose another data directory`,
+      options,
+    );
+  }
+  if (has("No space left on device", "ENOSPC", "Disk quota exceeded", "EDQUOT", "File too large")) {
+    return new MeshError("RESOURCE_EXHAUSTED", `The disk with ${directory} is full`, options);
+  }
+  // A file that LevelDB counts on is gone.
+  if (has("LEVEL_CORRUPTION", "Corruption", "checksum mismatch", "CURRENT", "No such file or directory")) {
+    return new MeshError("DATA_LOSS", `The database in ${directory} is damaged`, options);
+  }
+  const reason = texts.at(-1) ?? "unknown";
+  return new MeshError("UNAVAILABLE", `The database in ${directory} does not work: ${reason}`, options);
+}
+
+function causes(error: unknown): readonly string[] {
+  const texts: string[] = [];
+  for (let current = error; current instanceof Error; current = current.cause) {
+    if ("code" in current && typeof current.code === "string") texts.push(current.code);
+    texts.push(current.message);
+  }
+  return texts;
 }

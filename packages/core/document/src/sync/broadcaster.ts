@@ -3,8 +3,7 @@ import type { Clock, Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Intake, RemoteUpdate } from "../intake.ts";
 import { meshClient } from "../names.ts";
-import { decodeFrame, encodeFrame } from "./frame.ts";
-import { UPDATE_TOPIC, type UpdateHeader, updateHeaderSchema } from "./messages.ts";
+import { decodeFrame, encodeFrame, UPDATE_TOPIC, type UpdateHeader, updateHeaderSchema } from "./messages.ts";
 
 /** Larger updates are announced only: gossip sends everything to everybody several times. */
 const MAX_BROADCAST_BYTES = 64 * 1024;

@@ -1,6 +1,6 @@
 import { pick, randomInteger, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { describe, expect, test } from "vitest";
-import { encodeWrites } from "../content/update-encoder.ts";
+import { encodeWrites } from "../content/draft.ts";
 import { DocumentSet, nodeReplica } from "../document-set.ts";
 import { nodeClient } from "../names.ts";
 import { Buckets } from "./buckets.ts";

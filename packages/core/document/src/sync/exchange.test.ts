@@ -2,17 +2,16 @@ import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime
 import { describe, expect, test } from "vitest";
 import { Author } from "../author.ts";
 import { Committer } from "../commit/committer.ts";
-import { encodeWrites } from "../content/update-encoder.ts";
+import { encodeWrites } from "../content/draft.ts";
 import { DocumentSet, nodeReplica } from "../document-set.ts";
 import { Intake } from "../intake.ts";
 import { announcedDocuments, meshClient, nodeClient } from "../names.ts";
 import { SimulatedDisk } from "../testing/simulated-disk.ts";
 import { SimulatedStore } from "../testing/simulated-store.ts";
 import { Buckets } from "./buckets.ts";
-import { encodeFrame } from "./frame.ts";
-import type { DocumentName } from "./messages.ts";
+import { type DocumentName, encodeFrame } from "./messages.ts";
 import { Puller, type Recovery } from "./puller.ts";
-import { SyncResponder } from "./responder.ts";
+import { answerSync } from "./responder.ts";
 
 const EPOCH = "0123456789abcdef";
 const GUID = `${EPOCH}-1`;
@@ -46,16 +45,16 @@ function setOf(nodes: readonly string[], padding = ""): DocumentSet {
 
 /** Lets one set pull from another one, and says what went over the wire. */
 async function pull(here: DocumentSet, there: DocumentSet): Promise<{ requests: number; bytes: number }> {
-  const responder = new SyncResponder({
+  const responder = {
     set: there,
     buckets: new Buckets({ set: there }),
     author: new Author("node-other"),
-  });
+  };
   const traffic = { requests: 0, bytes: 0 };
   const network = {
     self: "node-puller",
     request: async (_peer: string, _method: string, payload: Uint8Array) => {
-      const answer = responder.answer(payload);
+      const answer = answerSync(responder, payload);
       traffic.requests++;
       traffic.bytes += payload.length + answer.length;
       return answer;
@@ -77,7 +76,7 @@ async function pull(here: DocumentSet, there: DocumentSet): Promise<{ requests: 
   const buckets = new Buckets({ set: here });
   const logger = silentLogger;
   const components = { network, set: here, buckets, author, intake, logger, recovery: noRecovery };
-  await new Puller(components, { requestTimeoutMs: 1000 }).pull("node-other", new AbortController().signal);
+  await new Puller(components).pull("node-other", new AbortController().signal);
   return traffic;
 }
 
@@ -121,9 +120,9 @@ describe("an exchange", () => {
 test("a peer that is uncertain of what it has written is looked at, and nothing of its writing is taken", () => {
   const set = setOf(["node-other"]);
   const author = new Author("node-other");
-  const responder = new SyncResponder({ set, buckets: new Buckets({ set }), author });
+  const responder = { set, buckets: new Buckets({ set }), author };
   const fetch = (name: DocumentName, stateVector: Uint8Array) =>
-    responder.answer(encodeFrame({ kind: "fetch", documents: [name] }, [stateVector]));
+    answerSync(responder, encodeFrame({ kind: "fetch", documents: [name] }, [stateVector]));
   const everything = new Uint8Array();
   const asker = new DocumentSet({ logger: silentLogger }).mesh.document.stateVector();
   const takings = [

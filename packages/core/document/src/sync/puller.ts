@@ -1,23 +1,26 @@
 import type { Network } from "@pi-controller/mesh";
 import type { Logger } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import type { Author, Beginning } from "../author.ts";
 import { clocksIn } from "../content/inspect-update.ts";
 import type { DocumentSet } from "../document-set.ts";
-import type { Intake, Outcome, RemoteUpdate } from "../intake.ts";
+import type { Intake, Outcome } from "../intake.ts";
 import { generationOf } from "../names.ts";
 import type { Buckets } from "./buckets.ts";
-import { decodeFrame, encodeFrame } from "./frame.ts";
 import {
   compareAnswerSchema,
   type DocumentName,
+  decodeFrame,
+  encodeFrame,
   fetchAnswerSchema,
   type Holding,
+  invalidMessage,
   MAX_FETCH,
   SYNC_METHOD,
 } from "./messages.ts";
 
 const EVERYTHING = new Uint8Array();
+const REQUEST_TIMEOUT_MS = 5000;
 
 export interface PullerComponents {
   readonly network: Pick<Network, "self" | "request">;
@@ -43,24 +46,10 @@ export interface Recovery {
 
 /** Fetches from one peer what this one lacks. It never sends: the other one fetches for itself. */
 export class Puller {
-  readonly #network: Pick<Network, "self" | "request">;
-  readonly #set: DocumentSet;
-  readonly #buckets: Buckets;
-  readonly #author: Author;
-  readonly #intake: Intake;
-  readonly #logger: Logger;
-  readonly #recovery: Recovery;
-  readonly #requestTimeoutMs: number;
+  readonly #components: PullerComponents;
 
-  constructor(components: PullerComponents, options: { readonly requestTimeoutMs: number }) {
-    this.#network = components.network;
-    this.#set = components.set;
-    this.#author = components.author;
-    this.#buckets = components.buckets;
-    this.#intake = components.intake;
-    this.#logger = components.logger;
-    this.#recovery = components.recovery;
-    this.#requestTimeoutMs = options.requestTimeoutMs;
+  constructor(components: PullerComponents) {
+    this.#components = components;
   }
 
   /**
@@ -69,10 +58,10 @@ export class Puller {
    * @throws MeshError what the network or the store throws; what was taken in until then stays
    */
   async pull(peer: NodeId, signal: AbortSignal): Promise<void> {
-    this.#set.rest();
+    const { set, buckets, author, recovery } = this.#components;
+    set.rest();
     await this.#checkWhatWasWritten(peer, signal);
-    const buckets = this.#buckets.digests();
-    const question = { kind: "compare", mesh: this.#set.mesh.document.digest(), buckets };
+    const question = { kind: "compare", mesh: set.mesh.document.digest(), buckets: buckets.digests() };
     const answer = await this.#request(peer, encodeFrame(question, []), signal);
     const { meshDiffers, holdings } = decodeFrame(compareAnswerSchema, answer).header;
     // First, because it says which generations of node documents count.
@@ -80,7 +69,7 @@ export class Puller {
     let wanted: readonly DocumentName[] = holdings.filter((holding) => this.#wants(holding)).map(nameOf);
     while (wanted.length > 0) wanted = await this.#pullNodes(peer, wanted, signal);
     await this.#reconcileOwn(peer, signal);
-    if (!this.#author.isChecked) await this.#recovery.noteChecked();
+    if (!author.isChecked) await recovery.noteChecked();
   }
 
   /**
@@ -88,33 +77,33 @@ export class Puller {
    * him, and the same clocks stand for different things. Whoever has more than he had when he began has what was lost.
    */
   async #checkWhatWasWritten(peer: NodeId, signal: AbortSignal): Promise<void> {
-    const { isUncertain, meshBeginning, ownBeginning } = this.#author;
+    const { network, author, recovery } = this.#components;
+    const { isUncertain, meshBeginning, ownBeginning } = author;
     if (!isUncertain) return;
-    const { self } = this.#network;
     const names: DocumentName[] = [{ kind: "mesh" }];
-    if (ownBeginning !== undefined) names.push({ kind: "node", node: self, guid: ownBeginning.guid });
+    if (ownBeginning !== undefined) names.push({ kind: "node", node: network.self, guid: ownBeginning.guid });
     // Both before anything is done about one of them, which would have the other side drop what is old.
     const [mesh, node] = await this.#fetchAll(peer, names, signal);
     const later = mesh && ownBeginning && this.#generationAfter(ownBeginning.guid, mesh);
     const [laterNode] = later === undefined ? [] : await this.#fetchAll(peer, [later], signal);
-    if (mesh !== undefined && isBeyond(mesh, meshBeginning)) await this.#recovery.recoverMesh(mesh);
+    if (mesh !== undefined && isBeyond(mesh, meshBeginning)) await recovery.recoverMesh(mesh);
     if (later !== undefined && laterNode !== undefined) {
-      await this.#recovery.recoverOwn(later.guid, laterNode);
+      await recovery.recoverOwn(later.guid, laterNode);
     } else if (node !== undefined && ownBeginning !== undefined && isBeyond(node, ownBeginning)) {
-      await this.#recovery.recoverOwn(ownBeginning.guid, node);
+      await recovery.recoverOwn(ownBeginning.guid, node);
     }
     // Before anything else is asked for: two that are uncertain must not wait for each other.
-    await this.#recovery.noteChecked();
+    await recovery.noteChecked();
   }
 
   /** The generation of the own document that others know of and this peer has lost; undefined when there is none. */
   #generationAfter(guid: string, mesh: Uint8Array): (DocumentName & { kind: "node" }) | undefined {
-    const { self } = this.#network;
-    const announced = this.#recovery.announcedIn(mesh);
+    const { network, recovery } = this.#components;
+    const announced = recovery.announcedIn(mesh);
     if (announced === undefined || announced === guid) return undefined;
     // One before that is what somebody holds who has not heard of this one.
     if (generationOf(announced) < generationOf(guid)) return undefined;
-    return { kind: "node", node: self, guid: announced };
+    return { kind: "node", node: network.self, guid: announced };
   }
 
   async #pullMesh(peer: NodeId, signal: AbortSignal): Promise<void> {
@@ -122,7 +111,7 @@ export class Puller {
     const [update] = await this.#fetch(peer, [name], signal);
     if (update === undefined || (await this.#take(peer, name, update)).kind !== "set-back") return;
     const [everything] = await this.#fetch(peer, [name], signal, EVERYTHING);
-    if (everything !== undefined) await this.#recovery.recoverMesh(everything);
+    if (everything !== undefined) await this.#components.recovery.recoverMesh(everything);
   }
 
   /** @returns what did not fit into one answer */
@@ -146,31 +135,29 @@ export class Puller {
 
   /** After its disk was lost, a peer finds in the mesh document that it once wrote another generation. */
   async #reconcileOwn(peer: NodeId, signal: AbortSignal): Promise<void> {
-    const { self } = this.#network;
-    const announced = this.#set.announced(self);
-    if (announced === undefined || announced.guid === this.#set.nodes.get(self)?.guid) return;
-    await this.#recoverOwn(peer, { kind: "node", node: self, guid: announced.guid }, signal);
+    const { network, set } = this.#components;
+    const announced = set.announced(network.self);
+    if (announced === undefined || announced.guid === set.nodes.get(network.self)?.guid) return;
+    await this.#recoverOwn(peer, { kind: "node", node: network.self, guid: announced.guid }, signal);
   }
 
   async #recoverOwn(peer: NodeId, name: DocumentName & { kind: "node" }, signal: AbortSignal): Promise<void> {
     const [everything] = await this.#fetch(peer, [name], signal, EVERYTHING);
-    await this.#recovery.recoverOwn(name.guid, everything);
+    await this.#components.recovery.recoverOwn(name.guid, everything);
   }
 
   #wants({ node, guid, digest }: Holding): boolean {
-    const held = this.#set.nodes.get(node);
+    const { network, set } = this.#components;
+    const held = set.nodes.get(node);
     if (held?.guid === guid) return held.replica.document.digest() !== digest;
-    return node !== this.#network.self && this.#set.announced(node)?.guid === guid;
+    return node !== network.self && set.announced(node)?.guid === guid;
   }
 
   async #take(peer: NodeId, name: DocumentName, update: Uint8Array): Promise<Outcome> {
-    const remote: RemoteUpdate = { ...name, update };
-    const outcome = await this.#intake.receive(remote);
+    const { intake, logger } = this.#components;
+    const outcome = await intake.receive({ ...name, update });
     if (outcome.kind === "malformed") {
-      this.#logger.warn(
-        { peer, document: name, reason: outcome.reason },
-        "Refused a document of another peer",
-      );
+      logger.warn({ peer, document: name, reason: outcome.reason }, "Refused a document of another peer");
     }
     return outcome;
   }
@@ -184,7 +171,7 @@ export class Puller {
     const found: (Uint8Array | undefined)[] = [];
     while (found.length < names.length) {
       const some = await this.#fetch(peer, names.slice(found.length), signal, EVERYTHING);
-      if (some.length === 0) throw new MeshError("INVALID_ARGUMENT", "Invalid document message: no answer");
+      if (some.length === 0) throw invalidMessage("no answer");
       found.push(...some);
     }
     return found;
@@ -197,19 +184,19 @@ export class Puller {
     signal: AbortSignal,
     stateVector?: Uint8Array,
   ): Promise<readonly (Uint8Array | undefined)[]> {
-    const vectors = names.map((name) => stateVector ?? this.#set.find(name)?.stateVector() ?? EVERYTHING);
+    const { set } = this.#components;
+    const vectors = names.map((name) => stateVector ?? set.find(name)?.stateVector() ?? EVERYTHING);
     const question = encodeFrame({ kind: "fetch", documents: names }, vectors);
     const { header, parts } = decodeFrame(fetchAnswerSchema, await this.#request(peer, question, signal));
     const held = header.held.slice(0, names.length);
-    if (held.filter(Boolean).length !== parts.length) {
-      throw new MeshError("INVALID_ARGUMENT", "Invalid document message: expected one update a document");
-    }
+    if (held.filter(Boolean).length !== parts.length) throw invalidMessage("expected one update a document");
     let next = 0;
     return held.map((isHeld) => (isHeld ? parts[next++] : undefined));
   }
 
   #request(peer: NodeId, payload: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
-    return this.#network.request(peer, SYNC_METHOD, payload, { timeoutMs: this.#requestTimeoutMs, signal });
+    const { network } = this.#components;
+    return network.request(peer, SYNC_METHOD, payload, { timeoutMs: REQUEST_TIMEOUT_MS, signal });
   }
 }
 

@@ -9,6 +9,8 @@ import {
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 
+/** Time between exchanges with a random peer. */
+const INTERVAL_MS = 10_000;
 /** How far the interval varies, so that peers do not act in step. */
 const SPREAD = 0.3;
 
@@ -23,16 +25,14 @@ export interface SchedulerComponents {
 /** Decides when to exchange with whom: now and then with anybody, and soon where something is missing. */
 export class SyncScheduler {
   readonly #components: SchedulerComponents;
-  readonly #intervalMs: number;
   readonly #waiting = new Map<NodeId, Timer>();
   readonly #due = new Set<NodeId>();
   #abort = new AbortController();
   #running: Promise<void> | undefined;
   #timer: Timer | undefined;
 
-  constructor(components: SchedulerComponents, options: { readonly intervalMs: number }) {
+  constructor(components: SchedulerComponents) {
     this.#components = components;
-    this.#intervalMs = options.intervalMs;
   }
 
   start(): void {
@@ -40,7 +40,7 @@ export class SyncScheduler {
     this.#abort = new AbortController();
     this.#timer = repeat(
       clock,
-      () => jitter(random, this.#intervalMs, SPREAD),
+      () => jitter(random, INTERVAL_MS, SPREAD),
       () => this.requestAny(0),
       (error) => logger.error({ error }, "Could not plan an exchange of documents"),
     );

@@ -1,8 +1,12 @@
+import { existsSync } from "node:fs";
+import { readFile, rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { MeshError } from "@pi-controller/schema";
+import * as z from "zod";
 
 /** `append` adds to the log; what came before a `replace` or a `drop` no longer counts. */
-export type EntryKind = "append" | "replace" | "drop";
+type EntryKind = "append" | "replace" | "drop";
 const KINDS: readonly EntryKind[] = ["append", "replace", "drop"];
 
 /** Checksum, then one byte for the kind. */
@@ -74,4 +78,40 @@ export function encodeDigest(digest: number): Buffer {
 
 function checksum(key: string, bytes: Buffer): number {
   return crc32(bytes.subarray(CHECKSUM_BYTES), crc32(key));
+}
+
+/** Since 2 there is a digest of everything. */
+export const FORMAT = 2;
+const MARKER = "format.json";
+const markerSchema = z.object({ format: z.int().positive() });
+
+/**
+ * Reads the marker beside the database, which says that there was one, so that an emptied one is not taken for a new one.
+ *
+ * @param directory the one that holds the database's own
+ * @returns in which format the database is; 0 before the first write
+ * @throws MeshError DATA_LOSS when it is damaged, FAILED_PRECONDITION when a newer program wrote it
+ */
+export async function readMarker(directory: string): Promise<number> {
+  const path = join(directory, MARKER);
+  if (!existsSync(path)) return 0;
+  const text = await readFile(path, "utf8");
+  let format: number;
+  try {
+    ({ format } = markerSchema.parse(JSON.parse(text)));
+  } catch (error) {
+    throw new MeshError("DATA_LOSS", `${path} is damaged`, { cause: error });
+  }
+  if (format <= FORMAT) return format;
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    `The data in ${directory} was written by a newer version of Pi-Controller: upgrade this peer`,
+  );
+}
+
+/** Says that there is a database in today's format. */
+export async function writeMarker(directory: string): Promise<void> {
+  const path = join(directory, MARKER);
+  await writeFile(`${path}.new`, JSON.stringify({ format: FORMAT }), { flush: true });
+  await rename(`${path}.new`, path);
 }

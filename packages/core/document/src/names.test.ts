@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { clientIdOf } from "./client-id.ts";
+import { clientIdOf } from "./names.ts";
 
 test("a client id is the same for the same author, another one for another, and fits into 53 bits", () => {
   expect(clientIdOf("mesh", "node-a", "1")).toBe(clientIdOf("mesh", "node-a", "1"));

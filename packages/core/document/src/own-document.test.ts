@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { wantsReplacement } from "./replacement.ts";
+import { wantsReplacement } from "./own-document.ts";
 
 const options = { overheadFraction: 0.2, overheadBytes: 1000 };
 

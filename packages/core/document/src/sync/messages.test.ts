@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
-import { decodeFrame, encodeFrame } from "./frame.ts";
+import { decodeFrame, encodeFrame } from "./messages.ts";
 
 const schema = z.object({ name: z.string() });
 const bytes = (...values: number[]) => Uint8Array.from(values);

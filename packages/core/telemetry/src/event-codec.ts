@@ -3,7 +3,7 @@ import * as z from "zod";
 
 export const MAX_EVENTS = 200;
 /** Events are small: what is larger is no event of ours. */
-export const MAX_EVENT_BYTES = 8 * 1024;
+const MAX_EVENT_BYTES = 8 * 1024;
 /** A batch ends before this, well under what gossip takes. */
 const MAX_BATCH_BYTES = 64 * 1024;
 

@@ -62,15 +62,13 @@ export function filterConditions(filter: EventFilter): Conditions {
     parameters.push(...values);
   };
   if (filter.types !== undefined) {
-    const types = filter.types.map((type) => {
-      const prefix = type.endsWith("*") ? type.slice(0, -1) : undefined;
-      return prefix === undefined
-        ? { sql: "type = ?", value: type }
-        : { sql: "substr(type, 1, length(?)) = ?", value: prefix };
-    });
-    add(`(${["FALSE", ...types.map(({ sql }) => sql)].join(" OR ")})`);
-    for (const { sql, value } of types)
-      parameters.push(...(sql.startsWith("substr") ? [value, value] : [value]));
+    const tests = filter.types.map((type) =>
+      type.endsWith("*") ? "substr(type, 1, length(?)) = ?" : "type = ?",
+    );
+    const values = filter.types.flatMap((type) =>
+      type.endsWith("*") ? [type.slice(0, -1), type.slice(0, -1)] : type,
+    );
+    add(`(${["FALSE", ...tests].join(" OR ")})`, ...values);
   }
   if (filter.node !== undefined) add("node = ?", filter.node);
   if (filter.correlationId !== undefined) add("correlation_id = ?", filter.correlationId);

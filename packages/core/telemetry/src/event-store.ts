@@ -122,8 +122,7 @@ export class EventStore {
 
 function parseEvent(body: string): MeshEvent | undefined {
   try {
-    const result = eventSchema.safeParse(JSON.parse(body));
-    return result.success ? result.data : undefined;
+    return eventSchema.safeParse(JSON.parse(body)).data;
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;

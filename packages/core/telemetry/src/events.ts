@@ -44,7 +44,7 @@ export interface EventInput<Type extends EventType> {
   readonly correlationId?: string | undefined;
 }
 
-export const EVENTS_TOPIC = "events";
+const EVENTS_TOPIC = "events";
 /** Events of one moment travel together. Short against the 250 ms in which all peers should have them. */
 const BATCH_DELAY_MS = 10;
 /** After the first connection, until gossip knows what the other peer wants to hear. */
@@ -62,7 +62,7 @@ export class Events implements Service {
   readonly #self: NodeId;
   readonly #nextId: () => string;
   readonly #limitedLogger: Logger;
-  readonly #senders: RateLimiter;
+  readonly #senders = new RateLimiter(SENDER_LIMIT);
   #queue: MeshEvent[] = [];
   #sendTimer: Timer | undefined;
   /** Since when events wait for somebody to hear them. */
@@ -74,7 +74,6 @@ export class Events implements Service {
     this.#self = options.self;
     this.#nextId = ulidFactory(components);
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
-    this.#senders = new RateLimiter(SENDER_LIMIT);
   }
 
   async start(): Promise<void> {

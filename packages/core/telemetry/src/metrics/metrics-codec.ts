@@ -1,4 +1,4 @@
-import { decodeJson } from "@pi-controller/mesh";
+import { decodeJson, encodeJson } from "@pi-controller/mesh";
 import { type MetricsSample, networkCountersSchema, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -27,7 +27,7 @@ const timeMs = z
  * A sample as it travels, and as it is kept in memory: numbers by position, rounded to what people can
  * use. A third of the size of the named form. PROTOCOL: topic `metrics`, version 1.
  */
-export const packedSampleSchema = z.tuple([
+const packedSampleSchema = z.tuple([
   /** Sender's wall clock, ms since 1970. */
   timeMs,
   /** Uptime in seconds. */
@@ -138,7 +138,7 @@ export function unpackSample(packed: PackedSample): MetricsSample {
 
 /** One message for the topic `metrics`, oldest sample first. */
 export function encodeMetrics(samples: readonly PackedSample[]): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ version: 1, samples }));
+  return encodeJson({ version: 1, samples });
 }
 
 /**
@@ -155,7 +155,7 @@ export function decodeMetrics(payload: Uint8Array): PackedSample[] {
 export function encodeSample(sample: MetricsSample): Uint8Array {
   const packed = packSample(sample);
   for (;;) {
-    const bytes = new TextEncoder().encode(JSON.stringify(packed));
+    const bytes = encodeJson(packed);
     if (bytes.byteLength <= MAX_SAMPLE_BYTES || packed[13].pop() === undefined) return bytes;
   }
 }

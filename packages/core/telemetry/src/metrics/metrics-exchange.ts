@@ -24,7 +24,7 @@ export interface MetricsExchangeComponents extends Omit<SampleSpreadComponents, 
   readonly gossip: Gossip;
 }
 
-export const METRICS_TOPIC = "metrics";
+const METRICS_TOPIC = "metrics";
 const JITTER_FRACTION = 0.1;
 /** Samples do not come to the millisecond: one that is this little early is sent rather than held. */
 const EARLY_MS = MIN_INTERVAL_MS / 4;
@@ -42,7 +42,7 @@ export class MetricsExchange implements Service {
   readonly #components: MetricsExchangeComponents;
   readonly #self: NodeId;
   readonly #history = new MetricsHistory();
-  readonly #senders: RateLimiter;
+  readonly #senders = new RateLimiter(SENDER_LIMIT);
   readonly #limitedLogger: Logger;
   readonly #spread: SampleSpread;
   #unsent: MetricsSample[] = [];
@@ -54,7 +54,6 @@ export class MetricsExchange implements Service {
     this.#components = components;
     this.#self = components.network.self;
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
-    this.#senders = new RateLimiter(SENDER_LIMIT);
     this.#spread = new SampleSpread(
       {
         ...components,

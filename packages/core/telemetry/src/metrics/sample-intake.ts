@@ -3,9 +3,8 @@ import { type Clock, type Logger, limitedLogger, RecentMap, type Timer } from "@
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { MAX_NODES } from "./metrics-budget.ts";
 import { decodeSample, type PackedSample } from "./metrics-codec.ts";
-import type { CarriedSample } from "./sample-messages.ts";
+import { type CarriedSample, isGenuine, isNewer, type SampleVersion } from "./sample-messages.ts";
 import type { SampleTable } from "./sample-table.ts";
-import { isGenuine, isNewer, type SampleVersion } from "./signed-sample.ts";
 
 export interface SampleIntakeComponents {
   readonly table: SampleTable;

@@ -16,9 +16,10 @@ import {
   encodeGift,
   MAX_ANSWER_BYTES,
   shortIdOf,
+  signSample,
+  VERSION_LIMIT,
 } from "./sample-messages.ts";
 import { EXCHANGE_METHOD, GIFT_METHOD, SampleSpread } from "./sample-spread.ts";
-import { signSample, VERSION_LIMIT } from "./signed-sample.ts";
 
 const SELF = "node-self";
 const HOSTILE = "node-hostile";

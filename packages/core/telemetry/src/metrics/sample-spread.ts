@@ -23,9 +23,11 @@ import {
   encodeAnswer,
   encodeComparison,
   encodeGift,
+  type SampleVersion,
+  signSample,
+  VERSION_LIMIT,
 } from "./sample-messages.ts";
 import { type HeldSample, SampleTable } from "./sample-table.ts";
-import { type SampleVersion, signSample, VERSION_LIMIT } from "./signed-sample.ts";
 
 export interface SampleSpreadComponents {
   /** To one connected peer: for a mesh of more than 32. */
@@ -172,10 +174,7 @@ export class SampleSpread {
     const question = encodeComparison(this.#table.all());
     const payload = await unlessItFails(network.request(partner, EXCHANGE_METHOD, question, options));
     if (payload === undefined || signal.aborted) return;
-    const { samples, wanted } = this.#read(partner, () => decodeAnswer(payload)) ?? {
-      samples: [],
-      wanted: [],
-    };
+    const { samples = [], wanted = [] } = this.#read(partner, () => decodeAnswer(payload)) ?? {};
     this.#hasExchanged = true;
     const gift = this.#carried(partner, this.#table.of(wanted));
     this.#intake.add(partner, samples, askedAtMs);

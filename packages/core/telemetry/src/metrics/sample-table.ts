@@ -1,7 +1,14 @@
+import { RecentMap } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { MAX_NODES } from "./metrics-budget.ts";
-import { type HeldVersion, type ShortId, shortIdOf } from "./sample-messages.ts";
-import { isNewer, type SampleVersion, type SignedSample } from "./signed-sample.ts";
+import {
+  type HeldVersion,
+  isNewer,
+  type SampleVersion,
+  type ShortId,
+  type SignedSample,
+  shortIdOf,
+} from "./sample-messages.ts";
 
 export interface SampleTableComponents {
   /** Whose samples are kept and passed on at all. */
@@ -25,7 +32,7 @@ export interface Difference {
 export class SampleTable {
   readonly #components: SampleTableComponents;
   /** In the order in which they came, the longest silent node first. */
-  readonly #held = new Map<NodeId, HeldSample>();
+  readonly #held = new RecentMap<NodeId, HeldSample>(MAX_NODES);
 
   constructor(components: SampleTableComponents) {
     this.#components = components;
@@ -41,11 +48,7 @@ export class SampleTable {
   put(sample: SignedSample, measuredAtMs: number): void {
     const { node, version, body, signature } = sample;
     const short = this.#held.get(node)?.short ?? shortIdOf(node);
-    this.#held.delete(node);
     this.#held.set(node, { node, version, body, signature, short, measuredAtMs });
-    if (this.#held.size <= MAX_NODES) return;
-    const [silent] = this.#held.keys();
-    if (silent !== undefined) this.#held.delete(silent);
   }
 
   get(node: NodeId): HeldSample | undefined {

@@ -1,7 +1,7 @@
+import type { MembershipChange, MemberView } from "@pi-controller/mesh";
 import { silentLogger, VirtualClock } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
-import { MeshWatch } from "./mesh-watch.ts";
-import type { MembershipChange, MemberView } from "./ports.ts";
+import { detectPartition, type MemberState, MeshWatch } from "./mesh-watch.ts";
 import { Fixture, type FixturePeer } from "./testing/nodes.fixture.ts";
 
 const IDS = ["peer-aaaa1", "peer-bbbb2", "peer-cccc3", "peer-dddd4"] as const;
@@ -89,3 +89,34 @@ describe("a peer of a large mesh", () => {
 });
 
 const NEVER_HEARD = { incarnation: 0, bootEpoch: 1, lastHeardMs: null, lastHeardMonotonicMs: null };
+
+const dead = (id: string, sinceMs: number): MemberState => ({ id, state: "dead", sinceMs });
+const alive = (id: string): MemberState => ({ id, state: "alive", sinceMs: 0 });
+
+describe("detectPartition", () => {
+  it("sees none while members die one by one", () => {
+    expect(detectPartition([alive("a"), dead("b", 1_000), dead("c", 60_000)], undefined)).toBeUndefined();
+  });
+
+  it("sees one when several are lost together", () => {
+    const members = [dead("c", 3_000), alive("a"), dead("b", 1_000), dead("old", -100_000)];
+    expect(detectPartition(members, undefined)).toEqual({ sinceMs: 1_000, unreachable: ["b", "c"] });
+  });
+
+  it("stands until the last of them is back", () => {
+    const partition = detectPartition([dead("b", 1_000), dead("c", 1_000)], undefined);
+    const half = detectPartition([alive("b"), dead("c", 1_000)], partition);
+    expect(half).toEqual({ sinceMs: 1_000, unreachable: ["c"] });
+    expect(detectPartition([alive("b"), alive("c")], half)).toBeUndefined();
+  });
+
+  it("ends when those that were lost have been removed", () => {
+    const partition = detectPartition([dead("b", 1_000), dead("c", 1_000)], undefined);
+    expect(detectPartition([alive("a")], partition)).toBeUndefined();
+  });
+
+  it("does not count those that left", () => {
+    const left: MemberState = { id: "b", state: "left", sinceMs: 1_000 };
+    expect(detectPartition([left, dead("c", 1_000)], undefined)).toBeUndefined();
+  });
+});

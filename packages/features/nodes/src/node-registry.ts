@@ -12,14 +12,10 @@ import {
   type NodeUpdate,
   toNodeName,
 } from "@pi-controller/schema";
-import { partLabels, putCalled } from "./called.ts";
 import { announcementsCollection, displayNamesCollection, nodesCollection } from "./collections.ts";
+import { handOver, partLabels, putCalled, registeredAt, revisionOf, uniqueNodeName } from "./entries.ts";
 import { hostOf } from "./host-address.ts";
-import { uniqueNodeName } from "./node-names.ts";
 import { type EventsPort, isListed, type MembersPort } from "./ports.ts";
-import { handOver, registeredAt } from "./registered-machine.ts";
-import { revisionOf } from "./revision.ts";
-import type { RequestContext } from "./use-cases.ts";
 
 const DIAL_TIMEOUT_MS = 3_000;
 /** A peer that was dialled has joined when it stands in the roster; syncing takes a moment. */
@@ -35,6 +31,11 @@ export interface NodeRegistryComponents {
   readonly clock: Clock;
   /** Makes multiaddrs to dial from what a person typed. */
   readonly toMultiaddrs: (address: string) => Promise<readonly string[]>;
+}
+
+/** Who asks, as far as a use case cares. */
+export interface RequestContext {
+  readonly correlationId: string;
 }
 
 /** What somebody who admits a node wants it to be. */
@@ -241,9 +242,9 @@ export class NodeRegistry {
   async #adopt(id: NodeId, registration: NodeRegistration, context: RequestContext) {
     const created = this.#nodes.get(id) === undefined;
     const record = await this.#joined(id);
-    const update = { ...pickDefined(registration) };
-    if (Object.keys(update).length === 0) return { record, created };
-    return { record: await this.update(id, update, undefined, context), created };
+    const { name, labels } = registration;
+    if (name === undefined && labels === undefined) return { record, created };
+    return { record: await this.update(id, { name, labels }, undefined, context), created };
   }
 
   async #joined(id: NodeId): Promise<NodeRecord> {
@@ -315,10 +316,6 @@ function requireFreeName(all: readonly NodeRecord[], name: string, except: NodeI
   throw new MeshError("ALREADY_EXISTS", `The name ${name} is already taken`, {
     fields: [{ field: "name", message: "this name is already taken" }],
   });
-}
-
-function pickDefined({ name, labels }: NodeRegistration): NodeUpdate {
-  return { ...(name === undefined ? {} : { name }), ...(labels === undefined ? {} : { labels }) };
 }
 
 function requireRevision(record: NodeRecord, ifMatch: readonly string[] | undefined): void {

@@ -1,5 +1,5 @@
 import type { Documents } from "@pi-controller/document";
-import type { Network } from "@pi-controller/mesh";
+import type { MemberView, Network } from "@pi-controller/mesh";
 import type { Clock } from "@pi-controller/runtime";
 import {
   type Heard,
@@ -18,13 +18,7 @@ import {
   displayNamesCollection,
   nodesCollection,
 } from "./collections.ts";
-import {
-  isListed,
-  type MembershipPort,
-  type MembersPort,
-  type MemberView,
-  type MetricsPort,
-} from "./ports.ts";
+import { isListed, type MembershipPort, type MembersPort, type MetricsPort } from "./ports.ts";
 
 export interface NodeViewsComponents {
   readonly network: Pick<Network, "self">;

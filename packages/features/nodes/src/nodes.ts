@@ -1,22 +1,24 @@
 import type { Documents } from "@pi-controller/document";
 import type { Discovery, Network } from "@pi-controller/mesh";
-import type { Clock } from "@pi-controller/runtime";
 import {
   type MembershipState,
   type MeshView,
   membershipStateSchema,
   type NodeId,
   type NodeMetrics,
+  type NodePage,
+  type NodeQuery,
   type NodeRecord,
+  type NodeRegistration,
+  type NodeUpdate,
   type NodeView,
 } from "@pi-controller/schema";
+import { revisionOf } from "./entries.ts";
+import type { Partition } from "./mesh-watch.ts";
 import { listNodes } from "./node-list.ts";
-import { NodeRegistry, type NodeRegistryComponents } from "./node-registry.ts";
+import { NodeRegistry, type NodeRegistryComponents, type RequestContext } from "./node-registry.ts";
 import { NodeViews, type NodeViewsComponents } from "./node-views.ts";
-import type { Partition } from "./partition.ts";
 import type { MembershipPort, MetricsPort } from "./ports.ts";
-import { revisionOf } from "./revision.ts";
-import type { NodeUseCases, Revised } from "./use-cases.ts";
 
 export interface NodesComponents extends NodeRegistryComponents, NodeViewsComponents {
   readonly network: Pick<Network, "self" | "dial" | "status">;
@@ -27,7 +29,6 @@ export interface NodesComponents extends NodeRegistryComponents, NodeViewsCompon
   readonly partition: () => Partition | undefined;
   /** Members that do not know this node. */
   readonly unknownTo?: (() => readonly string[]) | undefined;
-  readonly clock: Clock;
 }
 
 export interface NodesOptions {
@@ -37,6 +38,41 @@ export interface NodesOptions {
   readonly startedAtMs: number;
   /** Shown while this node is not in the roster yet. */
   readonly name: string;
+}
+
+/** A record with its revision: changes with every write, and is what `ETag` and `If-Match` carry. */
+export interface Revised<T> {
+  readonly value: T;
+  readonly revision: string;
+}
+
+/** What any edge (REST, gRPC, CLI, ...) can do with nodes. All rules are behind this, none in the edges. */
+export interface NodeUseCases extends Pick<NodeRegistry, "remove" | "admit" | "merge" | "forget"> {
+  list(query: NodeQuery): NodePage;
+  /** @throws MeshError NOT_FOUND */
+  get(id: NodeId): Revised<NodeView>;
+  /**
+   * @throws MeshError ALREADY_EXISTS when another node has the name, FAILED_PRECONDITION when a peer answers at the
+   *   address that has to be approved, UNAVAILABLE when a member does that is not in the roster yet
+   */
+  register(
+    registration: NodeRegistration,
+    context: RequestContext,
+  ): Promise<Revised<NodeView> & { readonly created: boolean }>;
+  /**
+   * @param ifMatch revisions that the caller will change; without it, whatever is there is overwritten
+   * @throws MeshError NOT_FOUND, FAILED_PRECONDITION when the revision is another one, ALREADY_EXISTS when
+   *   another node has the name
+   */
+  update(
+    id: NodeId,
+    update: NodeUpdate,
+    ifMatch: readonly string[] | undefined,
+    context: RequestContext,
+  ): Promise<Revised<NodeView>>;
+  /** @throws MeshError NOT_FOUND */
+  metrics(id: NodeId, query: { readonly since?: string | undefined; readonly limit: number }): NodeMetrics;
+  mesh(): MeshView;
 }
 
 /** What can be asked of, and done with, the nodes of the mesh: see `NodeUseCases`. */
@@ -83,6 +119,7 @@ function meshView(components: NodesComponents, options: NodesOptions, views: Nod
     number
   >;
   for (const node of nodes) counts[node.membership.state]++;
+  const partition = components.partition();
   const unknownTo = components.unknownTo?.() ?? [];
   return {
     node: network.self,
@@ -93,7 +130,10 @@ function meshView(components: NodesComponents, options: NodesOptions, views: Nod
     asOf: new Date(clock.now()).toISOString(),
     addresses: [...status.addresses],
     counts,
-    partition: partitionView(components.partition()),
+    partition:
+      partition === undefined
+        ? null
+        : { since: new Date(partition.sinceMs).toISOString(), unreachable: [...partition.unreachable] },
     ...(unknownTo.length === 0 ? {} : { unknownTo: [...unknownTo] }),
     connections: status.connections.map(({ peer, openedAtMs, ...connection }) => ({
       node: peer,
@@ -104,9 +144,4 @@ function meshView(components: NodesComponents, options: NodesOptions, views: Nod
     document: documents.status(),
     localHealth: membership.localHealth(),
   };
-}
-
-function partitionView(partition: Partition | undefined): { since: string; unreachable: NodeId[] } | null {
-  if (partition === undefined) return null;
-  return { since: new Date(partition.sinceMs).toISOString(), unreachable: [...partition.unreachable] };
 }

@@ -1,9 +1,7 @@
-import type { Membership, MembershipChange, MemberView } from "@pi-controller/mesh";
+import type { Membership } from "@pi-controller/mesh";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId, NodeRecord } from "@pi-controller/schema";
 import type { Events, MetricsExchange } from "@pi-controller/telemetry";
-
-export type { MembershipChange, MemberView };
 
 /** Who belongs to the mesh, as whoever provides this has verified it; what the documents say is no proof. */
 export interface MembersPort {

@@ -14,7 +14,7 @@ import {
   removeNode,
   updateNode,
 } from "./contract/index.ts";
-import type { NodeUseCases, Revised } from "./use-cases.ts";
+import type { NodeUseCases, Revised } from "./nodes.ts";
 
 /** Admission and revocation are asked for elsewhere, and reach the roster through the use cases of enrolment. */
 export type ServedNodes = Omit<NodeUseCases, "admit" | "forget" | "merge">;

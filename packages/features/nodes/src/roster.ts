@@ -5,10 +5,6 @@ import type { Announcement, NodeId, NodeRecord } from "@pi-controller/schema";
 import { announcementsCollection, nodesCollection } from "./collections.ts";
 import { isListed, type MembershipPort, type MembersPort, type MetricsPort } from "./ports.ts";
 
-export interface RosterOptions {
-  readonly self: NodeId;
-}
-
 export interface RosterComponents {
   readonly documents: Pick<Documents, "mesh" | "forgetNode">;
   readonly members: MembersPort;
@@ -29,7 +25,7 @@ export class Roster implements Service {
   #known: ReadonlySet<NodeId> = new Set();
   readonly #unsubscribe: Unsubscribe[] = [];
 
-  constructor(components: RosterComponents, options: RosterOptions) {
+  constructor(components: RosterComponents, options: { readonly self: NodeId }) {
     this.#components = components;
     this.#self = options.self;
   }

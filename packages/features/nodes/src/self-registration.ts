@@ -1,14 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Documents, Transaction } from "@pi-controller/document";
 import type { Network } from "@pi-controller/mesh";
-import type { Clock, Logger, Service, Unsubscribe } from "@pi-controller/runtime";
-import { sleep } from "@pi-controller/runtime";
+import { type Clock, type Logger, type Service, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import type { Announcement, Board, NodeRecord } from "@pi-controller/schema";
 import { announcementsCollection, boardsCollection, nodesCollection } from "./collections.ts";
+import { handOver, registeredAt, uniqueNodeName } from "./entries.ts";
 import { addressesForOthers, MAX_ADDRESSES } from "./host-address.ts";
-import { uniqueNodeName } from "./node-names.ts";
 import type { EventsPort } from "./ports.ts";
-import { handOver, registeredAt } from "./registered-machine.ts";
 
 /**
  * How long a peer that is new waits for the roster of others before it adds itself, so that it does not
@@ -217,15 +215,11 @@ export class SelfRegistration implements Service {
   }
 
   async #publishBoard(): Promise<void> {
-    const { documents, network, clock } = this.#components;
+    const { documents, network } = this.#components;
     const board = await this.#components.board();
     const boards = documents.own.collection(boardsCollection);
     if (isDeepStrictEqual(boards.get(network.self)?.board, board)) return;
-    await boards.put(network.self, {
-      id: network.self,
-      board,
-      detectedAt: new Date(clock.now()).toISOString(),
-    });
+    await boards.put(network.self, { id: network.self, board, detectedAt: this.#time() });
   }
 }
 

@@ -1,6 +1,6 @@
 import { nodeNameSchema } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { uniqueNodeName } from "./node-names.ts";
+import { revisionOf, uniqueNodeName } from "./entries.ts";
 
 describe("uniqueNodeName", () => {
   it("adds the end of the id only when the name is taken", () => {
@@ -15,5 +15,15 @@ describe("uniqueNodeName", () => {
     expect(
       nodeNameSchema.safeParse(uniqueNodeName(longest, "12D3KooWabcDEF12", new Set([longest]))).success,
     ).toBe(true);
+  });
+});
+
+describe("revisionOf", () => {
+  it("does not depend on the order of keys, at any depth", () => {
+    expect(revisionOf({ a: 1, b: { c: 2, d: 3 } })).toBe(revisionOf({ b: { d: 3, c: 2 }, a: 1 }));
+  });
+
+  it("changes with the content", () => {
+    expect(revisionOf({ name: "pi-a" })).not.toBe(revisionOf({ name: "pi-b" }));
   });
 });

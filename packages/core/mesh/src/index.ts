@@ -1,7 +1,12 @@
 export { AddressBook } from "./address-book.ts";
 export { Connector } from "./connector/connector.ts";
-export { type LookUpHost, lookUpHost } from "./connector/join-loop.ts";
-export { addressesOf, type JoinTarget, parseJoinTarget } from "./connector/join-target.ts";
+export {
+  addressesOf,
+  type JoinTarget,
+  type LookUpHost,
+  lookUpHost,
+  parseJoinTarget,
+} from "./connector/join.ts";
 export { neighbours } from "./connector/neighbours.ts";
 export { DirectGossip } from "./direct-gossip.ts";
 export { discoveryTag } from "./discovery/discovery-tag.ts";

@@ -3,14 +3,10 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import { MAX_REQUEST_BYTES, type RequestOptions } from "./network.ts";
 import { type Answer, failed } from "./request-handlers.ts";
 
-interface Outstanding {
-  settle(answer: Answer): void;
-}
-
 /** The requests that this peer has under way over one connection. Each settles exactly once. */
 export class RequestCalls {
   readonly #clock: Clock;
-  readonly #outstanding = new Map<number, Outstanding>();
+  readonly #outstanding = new Map<number, (answer: Answer) => void>();
   #lastId = 0;
 
   constructor(components: { clock: Clock }) {
@@ -54,7 +50,7 @@ export class RequestCalls {
         settle(failed(tooLate(method, options.timeoutMs)));
         wire.abandon(id);
       }, options.timeoutMs);
-      this.#outstanding.set(id, { settle });
+      this.#outstanding.set(id, settle);
       options.signal?.addEventListener("abort", onAbort, { once: true });
       wire.send(id);
     });
@@ -62,12 +58,12 @@ export class RequestCalls {
 
   /** An answer that nobody waits for any more is dropped. */
   settle(id: number, answer: Answer): void {
-    this.#outstanding.get(id)?.settle(answer);
+    this.#outstanding.get(id)?.(answer);
   }
 
   /** Ends all of them, as when the connection is lost. */
   failAll(error: MeshError): void {
-    for (const outstanding of this.#outstanding.values()) outstanding.settle(failed(error));
+    for (const settle of this.#outstanding.values()) settle(failed(error));
   }
 
   /** Wraps at 32 bits, past ids still under way. */

@@ -1,7 +1,6 @@
-import type { Clock, Logger, Unsubscribe } from "@pi-controller/runtime";
-import { type ErrorCode, type ErrorDetails, MeshError } from "@pi-controller/schema";
-import { type Call, IncomingCall } from "./incoming-call.ts";
-import { MAX_REQUEST_BYTES, type RequestHandler } from "./network.ts";
+import type { Clock, Logger, Timer, Unsubscribe } from "@pi-controller/runtime";
+import { type ErrorCode, type ErrorDetails, MeshError, type NodeId } from "@pi-controller/schema";
+import { type IncomingRequest, MAX_REQUEST_BYTES, type RequestHandler } from "./network.ts";
 
 /** How a request ended, in the form that crosses the wire. */
 export type Answer =
@@ -13,7 +12,58 @@ export type Answer =
       readonly details: ErrorDetails;
     };
 
-export type { Call };
+/** A request as it came in. Its deadline travels as the time that was left when it was sent. */
+export interface Call {
+  readonly from: NodeId;
+  readonly method: string;
+  readonly payload: Uint8Array;
+  readonly timeoutMs: number;
+  /** Aborts when the caller cancels or the connection is lost. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * A call as its handler sees it. Most handlers answer at once and never ask for the signal, so that it, and the
+ * timer behind it, come to be only when one does: together they cost more than the rest of a probe.
+ */
+class IncomingCall implements IncomingRequest {
+  readonly from: NodeId;
+  readonly payload: Uint8Array;
+  readonly #clock: Clock;
+  readonly #call: Call;
+  readonly #arrivedMs: number;
+  #signal: AbortSignal | undefined;
+  #timer: Timer | undefined;
+
+  constructor(clock: Clock, call: Call) {
+    this.from = call.from;
+    this.payload = call.payload;
+    this.#clock = clock;
+    this.#call = call;
+    this.#arrivedMs = clock.monotonic();
+  }
+
+  get signal(): AbortSignal {
+    this.#signal ??= this.#watch();
+    return this.#signal;
+  }
+
+  /** To be called when the handler is done: nothing waits for the deadline any more. */
+  end(): void {
+    this.#timer?.cancel();
+  }
+
+  #watch(): AbortSignal {
+    const { method, timeoutMs, signal } = this.#call;
+    const deadline = new AbortController();
+    const leftMs = timeoutMs - (this.#clock.monotonic() - this.#arrivedMs);
+    const abort = () =>
+      deadline.abort(new MeshError("DEADLINE_EXCEEDED", `The deadline of ${method} has passed`));
+    if (leftMs > 0) this.#timer = this.#clock.setTimer(abort, leftMs);
+    else abort();
+    return AbortSignal.any([signal, deadline.signal]);
+  }
+}
 
 /** The methods that this peer answers, and the one place where what a handler throws becomes an answer. */
 export class RequestHandlers {
@@ -47,7 +97,7 @@ export class RequestHandlers {
     if (handler === undefined) {
       return failed(new MeshError("UNIMPLEMENTED", `This peer does not answer ${call.method}`));
     }
-    const request = new IncomingCall({ clock: this.#clock }, call);
+    const request = new IncomingCall(this.#clock, call);
     try {
       const payload = await handler(request);
       if (payload.byteLength > MAX_REQUEST_BYTES) {

@@ -1,13 +1,19 @@
-import type { Clock, Logger, Random, Service, Timer, Unsubscribe } from "@pi-controller/runtime";
-import { pick } from "@pi-controller/runtime";
+import {
+  backoffMs,
+  type Clock,
+  type Logger,
+  pick,
+  type Random,
+  type Service,
+  type Timer,
+  type Unsubscribe,
+} from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../address-book.ts";
 import type { ConnectionGater } from "../gating/ports.ts";
 import type { DiscoveredPeer, Discovery, Network, NetworkEvent } from "../network.ts";
-import { firstRedial, nextRedial, type Redial } from "./dial-schedule.ts";
-import { JoinLoop, type LookUpHost, lookUpHost } from "./join-loop.ts";
-import { neighbours } from "./neighbours.ts";
-import { connectionsToTrim } from "./trim.ts";
+import { JoinLoop, type LookUpHost, lookUpHost } from "./join.ts";
+import { connectionsToTrim, neighbours } from "./neighbours.ts";
 
 interface Components {
   readonly network: Network;
@@ -27,8 +33,6 @@ interface Components {
 interface Options {
   /** Where to find the mesh: multiaddrs, or hosts with or without port. */
   readonly join?: readonly string[];
-  /** Connections to others than neighbours are closed beyond this many; 64 when left out. */
-  readonly maxConnections?: number;
 }
 
 const DIAL_TIMEOUT_MS = 3_000;
@@ -38,7 +42,8 @@ const DISCOVERED_LIFETIME_MS = 60_000;
 const MAX_DISCOVERED = 1_000;
 /** A peer that announces itself is dialled anew at most this often. */
 const REDISCOVERY_INTERVAL_MS = 2_000;
-const SPARE_LIFETIME_MS = 60_000;
+/** Of connections to others than neighbours. */
+const TRIM_LIMITS = { maxConnections: 64, spareLifetimeMs: 60_000 };
 /** A connection that lasted so long was a good one. */
 const STABLE_MS = 10_000;
 const NEVER_FAILED: Redial = { failures: 0, dueMs: 0 };
@@ -46,6 +51,21 @@ const NEVER_FAILED: Redial = { failures: 0, dueMs: 0 };
 const MAX_STAND_INS = 4;
 const MIN_PASS_DELAY_MS = 20;
 const MAX_PASS_DELAY_MS = 2_000;
+
+/** How the dials of one peer, which should be connected and is not, stand. */
+interface Redial {
+  /** Attempts that have failed in a row. */
+  readonly failures: number;
+  /** When to dial next, monotonic ms. */
+  readonly dueMs: number;
+}
+
+/** The higher id waits so long for the lower one's dial, so that two rarely dial each other at once. */
+const TAKEOVER_DELAY_MS = 3_000;
+/** Spreads the dials of many that lost the same peer. */
+const FIRST_DELAY_SPREAD_MS = 200;
+/** Short at most: a cut that has healed should be found soon, and a dial on a LAN costs next to nothing. */
+const BACKOFF = { initialMs: 1_000, maximumMs: 10_000, jitterFraction: 0.2 } as const;
 
 /**
  * Keeps this peer connected: to its neighbours in the roster, again and again; to those that discovery finds;
@@ -56,7 +76,6 @@ export class Connector implements Service {
   readonly #components: Components;
   readonly #self: NodeId;
   readonly #joins: readonly JoinLoop[];
-  readonly #maxConnections: number;
   readonly #connected = new Map<NodeId, number>();
   readonly #redials = new Map<NodeId, Redial>();
   readonly #dialling = new Set<NodeId>();
@@ -76,7 +95,6 @@ export class Connector implements Service {
   constructor(components: Components, options: Options = {}) {
     this.#components = components;
     this.#self = components.network.self;
-    this.#maxConnections = options.maxConnections ?? 64;
     const isMember = (peer: NodeId) => components.gater.allows(peer) && components.members().includes(peer);
     this.#joins = (options.join ?? []).map(
       (target) => new JoinLoop({ lookUpHost, ...components }, target, isMember),
@@ -267,8 +285,7 @@ export class Connector implements Service {
   #trim(nowMs: number): void {
     const { logger, network } = this.#components;
     const connections = [...this.#connected].map(([peer, connectedMs]) => ({ peer, connectedMs }));
-    const limits = { maxConnections: this.#maxConnections, spareLifetimeMs: SPARE_LIFETIME_MS };
-    for (const peer of connectionsToTrim(connections, this.#neighbours, limits, nowMs)) {
+    for (const peer of connectionsToTrim(connections, this.#neighbours, TRIM_LIMITS, nowMs)) {
       logger.debug({ peer }, "Closing a connection that is not needed");
       // Counts as closed from now on, so that the next pass does not close it again.
       this.#connected.delete(peer);
@@ -278,4 +295,16 @@ export class Connector implements Service {
         .catch((error: unknown) => logger.debug({ peer, error }, "A connection could not be closed"));
     }
   }
+}
+
+/** The first dial of a peer: at once by the lower id, a little later by the higher. */
+function firstRedial(self: NodeId, peer: NodeId, nowMs: number, random: Random): Redial {
+  const delayMs = self < peer ? 0 : TAKEOVER_DELAY_MS;
+  return { failures: 0, dueMs: nowMs + delayMs + random.next() * FIRST_DELAY_SPREAD_MS };
+}
+
+/** After one more failure. */
+function nextRedial(redial: Redial, nowMs: number, random: Random): Redial {
+  const failures = redial.failures + 1;
+  return { failures, dueMs: nowMs + backoffMs(failures, BACKOFF, random) };
 }

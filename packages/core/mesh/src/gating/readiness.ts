@@ -1,11 +1,12 @@
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type Answer, type Call, failed, type RequestHandlers } from "../request-handlers.ts";
 import type { ConnectionGater, Introduction } from "./ports.ts";
 
 /** The request method over which two peers introduce themselves. */
 export const INTRODUCTION_METHOD = "trust.introduction";
 /** A peer that has not introduced itself by then is not waited for. */
-export const INTRODUCTION_TIMEOUT_MS = 5_000;
+const INTRODUCTION_TIMEOUT_MS = 5_000;
 /** Most requests of one connection that wait for its introduction. */
 const MAX_WAITING = 64;
 
@@ -16,7 +17,7 @@ interface Components {
 }
 
 /** Sends one request of the introduction, which must end within the time given. */
-export type AskPeer = (payload: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
+type AskPeer = (payload: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
 
 /**
  * Whether one connection may be used: not before this side's introduction has ended, and then until it closes.
@@ -106,6 +107,43 @@ export class Readiness {
         .then(resolve, reject)
         .finally(() => timer.cancel());
     });
+  }
+}
+
+/**
+ * The one way to the request handlers: asks the gater at each request, and keeps all but the introduction waiting
+ * until the connection has been introduced.
+ */
+export class GatedRequests {
+  readonly #components: Components & { readonly handlers: RequestHandlers };
+
+  constructor(components: Components & { readonly handlers: RequestHandlers }) {
+    this.#components = components;
+    const { handlers, introduction } = components;
+    if (introduction === undefined) return;
+    handlers.add(INTRODUCTION_METHOD, ({ from, payload }) => introduction.answer(from, payload));
+  }
+
+  /** Never rejects: whatever happens becomes an answer. */
+  answer(call: Call, readiness: Readiness): Promise<Answer> {
+    const { gater, handlers } = this.#components;
+    if (!gater.allows(call.from)) return Promise.resolve(failed(notAllowed(call.from)));
+    if (readiness.isReady || call.method === INTRODUCTION_METHOD) return handlers.answer(call);
+    return this.#answerOnceOpen(call, readiness);
+  }
+
+  async #answerOnceOpen(call: Call, readiness: Readiness): Promise<Answer> {
+    const { clock, gater, handlers } = this.#components;
+    const arrivedMs = clock.monotonic();
+    try {
+      await readiness.whenReady(call.signal);
+    } catch (error) {
+      if (error instanceof MeshError) return failed(error);
+      throw error;
+    }
+    if (!gater.allows(call.from)) return failed(notAllowed(call.from));
+    const waitedMs = clock.monotonic() - arrivedMs;
+    return handlers.answer({ ...call, timeoutMs: Math.max(0, call.timeoutMs - waitedMs) });
   }
 }
 

@@ -11,9 +11,8 @@ import {
 } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../address-book.ts";
-import { GatedRequests } from "../gating/gated-requests.ts";
 import type { ConnectionGater, Introduction, NetworkKeys } from "../gating/ports.ts";
-import { notAllowed } from "../gating/readiness.ts";
+import { GatedRequests, notAllowed } from "../gating/readiness.ts";
 import type {
   ConnectionStatus,
   DialResult,

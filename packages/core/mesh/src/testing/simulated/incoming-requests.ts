@@ -1,4 +1,4 @@
-import type { GatedRequests } from "../../gating/gated-requests.ts";
+import type { GatedRequests } from "../../gating/readiness.ts";
 import { cancelled } from "../../request-calls.ts";
 import type { Answer } from "../../request-handlers.ts";
 import { Parcel, REQUEST_OVERHEAD_BYTES } from "./parcel.ts";

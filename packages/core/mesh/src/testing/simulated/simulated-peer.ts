@@ -1,9 +1,8 @@
 import { Emitter, type Logger, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../../address-book.ts";
-import { GatedRequests } from "../../gating/gated-requests.ts";
 import { type ConnectionGater, type Introduction, type NetworkKeys, openGater } from "../../gating/ports.ts";
-import { INTRODUCTION_METHOD, notAllowed } from "../../gating/readiness.ts";
+import { GatedRequests, INTRODUCTION_METHOD, notAllowed } from "../../gating/readiness.ts";
 import {
   type DialResult,
   type DialTarget,

@@ -1,6 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { addressesOf, parseJoinTarget } from "./join-target.ts";
+import { addressesOf, parseJoinTarget } from "./join.ts";
 
 describe("parseJoinTarget", () => {
   it.each([

@@ -9,13 +9,13 @@ export {
 } from "./connector/join.ts";
 export { neighbours } from "./connector/neighbours.ts";
 export { DirectGossip } from "./direct-gossip.ts";
-export { discoveryTag } from "./discovery/discovery-tag.ts";
 export { type HostMesh, hostAnnouncer } from "./discovery/host-announcer.ts";
 export { type Mdns, mdns } from "./discovery/mdns.ts";
 export { mdnsDiscovery } from "./discovery/mdns-discovery.ts";
-export { pageAnnouncer } from "./discovery/page-announcer.ts";
+export { pageAnnouncer } from "./discovery/pages.ts";
+export { discoveryTag } from "./discovery/peer-records.ts";
 export type { PendingAnnouncer, PendingChange, PendingDiscovery, PendingPeer } from "./discovery/pending.ts";
-export { pendingAnnouncer } from "./discovery/pending-announcer.ts";
+export { pendingAnnouncer } from "./discovery/pending.ts";
 export { pendingDiscovery } from "./discovery/pending-discovery.ts";
 export { type ConnectionGater, type Introduction, type NetworkKeys, openGater } from "./gating/ports.ts";
 export { decodeJson, encodeJson } from "./json-payload.ts";

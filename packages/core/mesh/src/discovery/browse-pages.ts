@@ -2,7 +2,7 @@ import { type Clock, type Random, silentLogger, sleep } from "@pi-controller/run
 import { type LocalInterface, originsOn, type ReadInterfaces } from "./interfaces.ts";
 import { mdns } from "./mdns.ts";
 import type { MdnsTopic, Telling } from "./mdns-topic.ts";
-import { PAGE_SERVICE, type Page, pageOf } from "./page-records.ts";
+import { PAGE_SERVICE, type Page, pageOf } from "./pages.ts";
 
 interface Components {
   readonly clock: Clock;
@@ -29,7 +29,7 @@ const MAX_PAGES = 1_000;
 
 /** Looks for pages of peers on the local networks. Nothing of what is found is proven. */
 export async function browsePages(
-  { clock, interfaces, random }: Components,
+  components: Components,
   { forMs, ...options }: Options,
 ): Promise<FoundPages> {
   const pages = new Map<string, Page>();
@@ -44,14 +44,11 @@ export async function browsePages(
       else pages.set(key, { ...page, urls: [...new Set([...(pages.get(key)?.urls ?? []), ...page.urls])] });
     },
   };
-  const spoken = mdns(
-    { clock, random, logger: silentLogger, ...(interfaces === undefined ? {} : { interfaces }) },
-    options,
-  );
+  const spoken = mdns({ ...components, logger: silentLogger }, options);
   const talk = spoken.speak(topic);
   await spoken.start(new AbortController().signal);
   try {
-    await sleep(clock, forMs);
+    await sleep(components.clock, forMs);
     const failed = spoken.status().filter(({ status }) => status === "failed");
     return {
       pages: [...pages.values()],

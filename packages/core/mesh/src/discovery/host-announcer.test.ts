@@ -5,8 +5,7 @@ import { decode, encode, type Packet } from "dns-packet";
 import { afterEach, describe, expect, it } from "vitest";
 import { freePort, start, startMachine, stopAllStarted } from "../testing/mdns-fixture.ts";
 import { SimulatedMulticast } from "../testing/simulated-multicast.ts";
-import { hostAnnouncer } from "./host-announcer.ts";
-import { answeringMember, givesWay } from "./host-choice.ts";
+import { answeringMember, givesWay, hostAnnouncer } from "./host-announcer.ts";
 import type { MdnsTopic } from "./mdns-topic.ts";
 
 afterEach(stopAllStarted);

@@ -15,8 +15,8 @@ import {
   stopAllStarted,
   until,
 } from "../testing/mdns-fixture.ts";
-import { serviceOf } from "./discovery-tag.ts";
 import { type MdnsDiscovery, mdnsDiscovery } from "./mdns-discovery.ts";
+import { serviceOf } from "./peer-records.ts";
 
 const TAG = "0123456789";
 const OLD_TAG = "aaaaaaaaaa";

@@ -9,11 +9,10 @@ import {
 } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { DiscoveredPeer, Discovery, DiscoveryStatus } from "../network.ts";
-import { serviceOf } from "./discovery-tag.ts";
 import { dialableOn, type LocalInterface, originsOn } from "./interfaces.ts";
 import type { Mdns } from "./mdns.ts";
 import type { Announcement, MdnsTalk, MdnsTopic, Telling } from "./mdns-topic.ts";
-import { peerOf, peerTexts, runOf, runTexts, urlsAt } from "./peer-records.ts";
+import { peerOf, peerTexts, runOf, runTexts, serviceOf, urlsAt } from "./peer-records.ts";
 
 interface Components {
   readonly clock: Clock;

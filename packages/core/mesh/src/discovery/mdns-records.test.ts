@@ -1,9 +1,8 @@
 import { decode, encode, type Packet } from "dns-packet";
 import { describe, expect, it } from "vitest";
-import { serviceOf } from "./discovery-tag.ts";
 import { isQuestionFor, question, records, tellingsIn } from "./mdns-records.ts";
 import type { Announcement } from "./mdns-topic.ts";
-import { peerOf, peerTexts } from "./peer-records.ts";
+import { peerOf, peerTexts, serviceOf } from "./peer-records.ts";
 
 const SERVICE = serviceOf("0123456789");
 const OTHER_SERVICE = serviceOf("9876543210");

@@ -10,8 +10,7 @@ import {
 } from "../testing/mdns-fixture.ts";
 import { browsePages } from "./browse-pages.ts";
 import { records } from "./mdns-records.ts";
-import { pageAnnouncer } from "./page-announcer.ts";
-import { PAGE_SERVICE, type Page, pageTexts } from "./page-records.ts";
+import { PAGE_SERVICE, type Page, pageAnnouncer, pageTexts } from "./pages.ts";
 
 afterEach(stopAllStarted);
 

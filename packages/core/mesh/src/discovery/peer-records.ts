@@ -1,8 +1,35 @@
-import { multiaddrTextSchema, type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import { hkdfSync } from "node:crypto";
+import { MeshError, multiaddrTextSchema, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DiscoveredPeer } from "../network.ts";
 import { valueOf, valuesOf } from "./mdns-records.ts";
 import type { Telling } from "./mdns-topic.ts";
+
+/** Keeps the tag apart from all else that is derived from the same secret. */
+const DOMAIN = "pi-controller/discovery-tag/1";
+const TAG_BYTES = 5;
+const TAG = /^[0-9a-f]{10}$/;
+
+/**
+ * The tag under which the peers that share a secret find each other: 10 hexadecimal digits. Everybody on the LAN
+ * sees it, and learns nothing about the secret from it (HKDF with SHA-256, RFC 5869).
+ */
+export function discoveryTag(secret: Uint8Array): string {
+  return Buffer.from(hkdfSync("sha256", secret, new Uint8Array(), DOMAIN, TAG_BYTES)).toString("hex");
+}
+
+/**
+ * The DNS-SD service of those who share a tag, as `_pic-1a2b3c4d5e._tcp.local`. RFC 6763 section 7 allows 15
+ * characters.
+ *
+ * @throws MeshError INVALID_ARGUMENT for what is no tag
+ */
+export function serviceOf(tag: string): string {
+  if (!TAG.test(tag)) {
+    throw new MeshError("INVALID_ARGUMENT", "A discovery tag must be 10 hexadecimal digits in lower case");
+  }
+  return `_pic-${tag}._tcp.local`;
+}
 
 /** A machine has a few; one packet holds so many. */
 export const MAX_ADDRESSES = 16;
@@ -19,8 +46,7 @@ export function peerTexts(peer: NodeId, addresses: readonly string[]): string[] 
 
 /** Reads that. @returns undefined for what makes no sense */
 export function peerOf({ texts }: Telling): DiscoveredPeer | undefined {
-  const parsed = peerSchema.safeParse({ peer: valueOf("id", texts), addresses: valuesOf("a", texts) });
-  return parsed.success ? parsed.data : undefined;
+  return peerSchema.safeParse({ peer: valueOf("id", texts), addresses: valuesOf("a", texts) }).data;
 }
 
 /** More than one is there for machines with several addresses on one network. */

@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { PendingPeer } from "./pending.ts";
-import { pendingPeerOf, pendingTexts } from "./pending-records.ts";
+import { type PendingPeer, pendingPeerOf, pendingTexts } from "./pending.ts";
 
 const PEER: PendingPeer = {
   peer: "12D3KooWRVwGW9e5JY42xFAUWrD5iUqCzmwMjtq5HrDYJEC2w2mz",

@@ -11,13 +11,11 @@ import {
   stopAllStarted,
   until,
 } from "../testing/mdns-fixture.ts";
-import { discoveryTag, serviceOf } from "./discovery-tag.ts";
 import { mdnsDiscovery } from "./mdns-discovery.ts";
 import { question, records } from "./mdns-records.ts";
-import type { PendingChange } from "./pending.ts";
-import { pendingAnnouncer } from "./pending-announcer.ts";
+import { discoveryTag, serviceOf } from "./peer-records.ts";
+import { PENDING_SERVICE, type PendingChange, pendingAnnouncer, pendingTexts } from "./pending.ts";
 import { pendingDiscovery } from "./pending-discovery.ts";
-import { PENDING_SERVICE, pendingTexts } from "./pending-records.ts";
 
 const TAG = discoveryTag(new Uint8Array(32));
 const ADDRESS = "/ip4/127.0.0.1/tcp/4101";

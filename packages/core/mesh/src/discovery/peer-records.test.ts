@@ -1,6 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { discoveryTag, serviceOf } from "./discovery-tag.ts";
+import { discoveryTag, serviceOf } from "./peer-records.ts";
 
 const secret = (fill: number) => new Uint8Array(32).fill(fill);
 

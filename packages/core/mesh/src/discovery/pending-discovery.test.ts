@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { PendingPeer } from "./pending.ts";
-import { MAX_PENDING, PendingTable } from "./pending-table.ts";
+import { MAX_PENDING, PendingTable } from "./pending-discovery.ts";
 
 const peer = (more: Partial<PendingPeer> = {}): PendingPeer => ({
   peer: "peer-0001",

@@ -1,6 +1,14 @@
 import { type GossipSub, gossipsub } from "@libp2p/gossipsub";
 import { type Identify, identify } from "@libp2p/identify";
-import type { Connection, ConnectionGater, Libp2p, PrivateKey } from "@libp2p/interface";
+import type {
+  ComponentLogger,
+  Connection,
+  ConnectionGater,
+  Libp2p,
+  Logger as Libp2pLogger,
+  PrivateKey,
+  StreamHandler,
+} from "@libp2p/interface";
 import { noise } from "@libp2p/noise";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { tcp } from "@libp2p/tcp";
@@ -11,9 +19,7 @@ import { createLibp2p } from "libp2p";
 import type { NetworkKeys } from "../gating/ports.ts";
 import { machineOf } from "./dial-plan.ts";
 import { gossipOptions } from "./gossip-options.ts";
-import { holdStreams } from "./held-streams.ts";
-import { NetworkProtector } from "./network-cipher/network-protector.ts";
-import { silentLibp2pLogger } from "./silent-libp2p-logger.ts";
+import { NetworkProtector } from "./network-protector.ts";
 import { frameLimitedYamux } from "./yamux-frame-limit.ts";
 
 export interface NodeOptions {
@@ -44,7 +50,7 @@ interface Listeners {
 }
 
 /** Where a node listens, and what it speaks beside requests: nothing, or gossip and what that needs to know of others. */
-export type Services = {
+type Services = {
   listeners: Listeners;
   identify?: Identify;
   gossipsub?: GossipSub;
@@ -61,6 +67,19 @@ const MAX_PENDING_INBOUND = 256;
 const MAX_STREAMS_PER_CONNECTION = 32;
 const STREAM_WINDOW_BYTES = 256 * 1024;
 const STREAM_BUFFER_BYTES = 1024 * 1024;
+
+const log: Libp2pLogger = Object.assign(() => undefined, {
+  error: () => undefined,
+  trace: () => undefined,
+  enabled: false,
+  newScope: () => log,
+});
+
+/**
+ * Keeps libp2p quiet: it logs every failed dial as an error, several times. What matters is logged by the
+ * adapter in one sentence.
+ */
+const silentLibp2pLogger: ComponentLogger = { forComponent: () => log };
 
 /** A libp2p node that has not started. It speaks what is handled on it later, and gossip when that is asked for. */
 export function createNode(
@@ -185,4 +204,50 @@ function explainListenError(message: string, listen: readonly string[]): string 
   const missing = /EADDRNOTAVAIL[^\n]*?(\S+):(\d+)/.exec(message);
   if (missing !== null) return `Cannot listen on ${missing[1]}: it is not an address of this machine`;
   return `Cannot listen on ${listen.join(", ")}: ${message}`;
+}
+
+/** The part of libp2p's registrar that a service uses to say which protocols it answers. */
+interface Registrar {
+  handle(protocol: string, handler: StreamHandler, ...options: never[]): Promise<void>;
+}
+
+/**
+ * The components that a libp2p service is made with, changed so that streams which others open to it wait.
+ *
+ * libp2p's own means for that, `use`, cannot be taken: it appends the handler to the list of what runs before the
+ * handler at each stream, so that the second stream is handled twice (libp2p 3.3.11, connection.ts).
+ *
+ * @param whenReady resolves when the connection may carry streams; when it rejects, the stream is aborted
+ */
+function holdStreams<Components extends { registrar: object }>(
+  components: Components,
+  whenReady: (connection: Connection) => Promise<void>,
+): Components {
+  const registrar = replaced(components.registrar, "handle", (protocol, handler, ...options) =>
+    (components.registrar as Registrar).handle(
+      protocol,
+      async (stream, connection) => {
+        await whenReady(connection);
+        await handler(stream, connection);
+      },
+      ...options,
+    ),
+  );
+  return new Proxy(components, {
+    get: (target, name) => (name === "registrar" ? registrar : Reflect.get(target, name, target)),
+  });
+}
+
+function replaced<Target extends object>(
+  target: Target,
+  method: keyof Registrar,
+  replacement: Registrar["handle"],
+): Target {
+  return new Proxy(target, {
+    get(_, name) {
+      if (name === method) return replacement;
+      const value: unknown = Reflect.get(target, name, target);
+      return typeof value === "function" ? value.bind(target) : value;
+    },
+  });
 }

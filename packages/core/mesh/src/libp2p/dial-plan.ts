@@ -79,3 +79,56 @@ export function withoutPeerId(address: string): string {
 export function isLoopback(address: string): boolean {
   return address.startsWith("/ip4/127.") || address.startsWith("/ip6/::1/");
 }
+
+const REASONS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: "connection refused",
+  EHOSTUNREACH: "no route to the machine",
+  ENETUNREACH: "no route to the network",
+  ENETDOWN: "the network is down",
+  ETIMEDOUT: "no answer",
+  ECONNRESET: "the connection was reset",
+};
+
+/** How libp2p calls it when the other side speaks another protocol, such as HTTP. */
+const NO_PEER_THERE = [
+  "EncryptionFailedError",
+  "InvalidMessageError",
+  "InvalidDataLengthError",
+  "InvalidDataLengthLengthError",
+  "UnexpectedEOFError",
+];
+
+/** How libp2p calls it when this side's gater does not let it connect. */
+const DENIED = ["ConnectionInterceptedError", "DialDeniedError"];
+
+/**
+ * What a failed dial of one address means.
+ *
+ * libp2p passes Node's error on as it is when one address was tried, and wraps several in an AggregateError.
+ */
+export function explainDialError(error: unknown): { failure: DialFailure; reason: string } {
+  const errors = flatten(error);
+  const codes = errors.map(codeOf).filter((code) => code !== undefined);
+  if (codes.includes("ECONNREFUSED")) return { failure: "refused", reason: "connection refused" };
+  const known = codes.map((code) => REASONS[code]).find((reason) => reason !== undefined);
+  return { failure: "unreachable", reason: known ?? libp2pReason(errors) ?? String(error) };
+}
+
+function libp2pReason(errors: readonly Error[]): string | undefined {
+  const has = (...names: readonly string[]) => errors.some(({ name }) => names.includes(name));
+  if (has("AbortError", "TimeoutError")) return "no answer in time";
+  if (has("UnsupportedProtocolError")) return "the peer there is in another mesh";
+  if (has(...DENIED)) return "the peer there is not allowed in this mesh";
+  if (errors.some(({ message }) => message === "Can not dial self")) return "this is the peer itself";
+  if (has(...NO_PEER_THERE)) return "the program there is not a peer, or does not accept this one";
+  return errors[0]?.message;
+}
+
+function flatten(error: unknown): Error[] {
+  if (error instanceof AggregateError) return error.errors.flatMap(flatten);
+  return error instanceof Error ? [error] : [];
+}
+
+function codeOf(error: Error): string | undefined {
+  return "code" in error && typeof error.code === "string" ? error.code : undefined;
+}

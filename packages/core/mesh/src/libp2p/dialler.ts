@@ -6,8 +6,7 @@ import type { ConnectionGater } from "../gating/ports.ts";
 import { notAllowed } from "../gating/readiness.ts";
 import type { DialResult, DialTarget } from "../network.ts";
 import type { Node } from "./create-node.ts";
-import { explainDialError } from "./dial-error.ts";
-import { type DialCandidate, failedDial, planDial, withoutPeerId } from "./dial-plan.ts";
+import { type DialCandidate, explainDialError, failedDial, planDial, withoutPeerId } from "./dial-plan.ts";
 import type { PeerLinks } from "./peer-links.ts";
 
 /** Each address gets its share of the time that is left, but no less than this. */

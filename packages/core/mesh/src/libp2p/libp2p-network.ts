@@ -27,17 +27,14 @@ import type {
 } from "../network.ts";
 import { type Call, RequestHandlers } from "../request-handlers.ts";
 import { createNode, type Node, type NodeOptions, protocolPrefix, startNode } from "./create-node.ts";
-import { explainDialError } from "./dial-error.ts";
-import { isLoopback, machineOf } from "./dial-plan.ts";
+import { explainDialError, isLoopback, machineOf } from "./dial-plan.ts";
 import { Dialler } from "./dialler.ts";
-import { GossipOverlay } from "./gossip-overlay.ts";
-import { KEEP_ALIVE_INTERVAL_MS } from "./keep-alive.ts";
 import { libp2pGater } from "./libp2p-gater.ts";
-import { Libp2pGossip } from "./libp2p-gossip.ts";
-import { closeConnection, type PeerLink } from "./peer-link.ts";
+import { GossipOverlay, Libp2pGossip } from "./libp2p-gossip.ts";
+import { closeConnection, KEEP_ALIVE_INTERVAL_MS, type PeerLink } from "./peer-link.ts";
 import { PeerLinks } from "./peer-links.ts";
 import { RequestAnswerer } from "./request-answerer.ts";
-import { RequestSender } from "./request-sender.ts";
+import { type Route, sendRequest } from "./request-sender.ts";
 
 export interface Libp2pNetworkComponents {
   readonly privateKey: PrivateKey;
@@ -76,7 +73,7 @@ class Libp2pNetwork implements Network {
   readonly #protocol: string;
   readonly #handlers: RequestHandlers;
   readonly #requests: GatedRequests;
-  readonly #sender: RequestSender;
+  readonly #route: Route;
   readonly #events: Emitter<NetworkEvent>;
   readonly #offenders = new Set<NodeId>();
   #running: Running | undefined;
@@ -95,11 +92,11 @@ class Libp2pNetwork implements Network {
     this.#protocol = `/${protocolPrefix(options.meshName)}/request/1`;
     this.#handlers = new RequestHandlers(components);
     this.#requests = new GatedRequests({ ...components, handlers: this.#handlers });
-    this.#sender = new RequestSender({
+    this.#route = {
       clock: components.clock,
       linkTo: (peer) => this.#running?.links.of(peer),
       dial: (peer, timeoutMs) => this.dial({ peer }, timeoutMs),
-    });
+    };
     this.#events = new Emitter((error) =>
       components.logger.error({ error }, "A listener of the network failed"),
     );
@@ -178,7 +175,7 @@ class Libp2pNetwork implements Network {
   }
 
   request(peer: NodeId, method: string, payload: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    return this.#sender.request(peer, method, payload, options);
+    return sendRequest(this.#route, peer, method, payload, options);
   }
 
   handle(method: string, handler: RequestHandler): Unsubscribe {
@@ -231,12 +228,8 @@ class Libp2pNetwork implements Network {
     const peer = connection.remotePeer.toString();
     const readiness = links.readinessOf(connection);
     const handle = (call: Call) => this.#requests.answer(call, readiness);
-    const answerer = new RequestAnswerer(
-      { handle, budget: links.budgetOf(connection), stream },
-      peer,
-      (error) => this.#onMalformed(peer, error.message),
-    );
-    answerer.start();
+    const answerer = new RequestAnswerer({ handle, budget: links.budgetOf(connection), stream }, peer);
+    answerer.start((error) => this.#onMalformed(peer, error.message));
   }
 
   #onMalformed(peer: NodeId, reason: string): void {

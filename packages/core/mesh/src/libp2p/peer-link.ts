@@ -1,8 +1,8 @@
 import type { Connection } from "@libp2p/interface";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import type { ByteBudget } from "./byte-budget.ts";
-import { isDead, silentIntervals } from "./keep-alive.ts";
+import { withoutPeerId } from "./dial-plan.ts";
+import type { ByteBudget } from "./request-assembly.ts";
 import { RequestCaller } from "./request-caller.ts";
 
 /** How long the other side may take to agree on the request protocol. */
@@ -39,7 +39,7 @@ export class PeerLink {
 
   /** Without the peer's id. */
   get address(): string {
-    return this.connection.remoteAddr.toString().replace(/\/p2p\/[^/]+$/, "");
+    return withoutPeerId(this.connection.remoteAddr.toString());
   }
 
   get open(): boolean {
@@ -80,10 +80,10 @@ export class PeerLink {
     const stream = await connection.newStream(this.#protocol, {
       signal: AbortSignal.timeout(OPEN_TIMEOUT_MS),
     });
-    const caller = new RequestCaller({ budget, clock, stream }, (error) =>
+    const caller = new RequestCaller({ budget, clock, stream });
+    caller.start((error) =>
       logger.warn({ peer: this.peer, reason: error.message }, "A peer answered with what is no answer"),
     );
-    caller.start();
     this.#caller = caller;
     caller.ping();
     return caller;
@@ -113,4 +113,43 @@ export async function closeConnection(connection: Connection): Promise<void> {
   } catch (error) {
     connection.abort(error instanceof Error ? error : new Error(String(error)));
   }
+}
+
+/** How often a connection is asked for a sign of life. */
+export const KEEP_ALIVE_INTERVAL_MS = 5_000;
+/** After so many intervals without one the connection is given up. */
+const MAX_SILENT_INTERVALS = 3;
+
+/**
+ * How many intervals in a row a connection has been silent, counted at the end of each one. Intervals are
+ * counted, not time: a process that was stopped for a minute counts one, and finds its answers waiting.
+ *
+ * @param heardMs when something was last heard, and `previousTickMs` when the interval began, both monotonic
+ */
+export function silentIntervals(silentSoFar: number, heardMs: number, previousTickMs: number): number {
+  return heardMs >= previousTickMs ? 0 : silentSoFar + 1;
+}
+
+/** Without this a cut link leaves a connection open for as long as TCP repeats itself: a quarter of an hour. */
+export function isDead(silentIntervals: number): boolean {
+  return silentIntervals >= MAX_SILENT_INTERVALS;
+}
+
+interface LinkEnds {
+  readonly dialler: NodeId;
+  /** Wall clock, ms. */
+  readonly openedAtMs: number;
+}
+
+/**
+ * Which of several connections to one peer both sides keep: the one that the lower peer id dialled, of those
+ * the newest. Both sides come to the same answer, so that they don't each close the other's choice.
+ */
+export function preferredLink<Link extends LinkEnds>(links: readonly Link[]): Link | undefined {
+  return links.toSorted((a, b) => compareText(a.dialler, b.dialler) || b.openedAtMs - a.openedAtMs)[0];
+}
+
+function compareText(one: string, other: string): number {
+  if (one === other) return 0;
+  return one < other ? -1 : 1;
 }

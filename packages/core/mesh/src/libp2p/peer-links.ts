@@ -3,9 +3,8 @@ import { type Clock, type Logger, sleep } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { ConnectionGater, Introduction } from "../gating/ports.ts";
 import { INTRODUCTION_METHOD, notAllowed, Readiness } from "../gating/readiness.ts";
-import { ByteBudget } from "./byte-budget.ts";
-import { preferredLink } from "./duplicate-links.ts";
-import { closeConnection, PeerLink } from "./peer-link.ts";
+import { closeConnection, PeerLink, preferredLink } from "./peer-link.ts";
+import { ByteBudget } from "./request-assembly.ts";
 
 /** Bytes of requests and answers being received: from one peer, and from all of them. */
 const PEER_BUDGET_BYTES = 32 * 1024 * 1024;
@@ -35,8 +34,6 @@ interface Listeners {
 /** The connections that this peer has, by peer. One is what a peer should have; for a moment it may be more. */
 export class PeerLinks {
   readonly #components: Components;
-  readonly #clock: Clock;
-  readonly #logger: Logger;
   readonly #listeners: Listeners;
   readonly #self: NodeId;
   readonly #protocol: string;
@@ -49,8 +46,6 @@ export class PeerLinks {
 
   constructor(components: Components, self: NodeId, protocol: string, listeners: Listeners) {
     this.#components = components;
-    this.#clock = components.clock;
-    this.#logger = components.logger;
     this.#self = self;
     this.#protocol = protocol;
     this.#listeners = listeners;
@@ -101,10 +96,8 @@ export class PeerLinks {
   }
 
   async #open(connection: Connection): Promise<PeerLink> {
-    const link = new PeerLink(
-      { connection, budget: this.budgetOf(connection), clock: this.#clock, logger: this.#logger },
-      this.#protocol,
-    );
+    const budget = this.budgetOf(connection);
+    const link = new PeerLink({ ...this.#components, connection, budget }, this.#protocol);
     connection.addEventListener("close", () => this.#onClose(link), { once: true });
     try {
       await this.#introduce(link);
@@ -137,7 +130,7 @@ export class PeerLinks {
     for (const link of this.all()) {
       if (link.tick() === "alive") this.#reopen(link);
       else {
-        this.#logger.info(
+        this.#components.logger.info(
           { peer: link.peer, address: link.address },
           "A connection is silent and is given up",
         );
@@ -152,7 +145,7 @@ export class PeerLinks {
 
   #reopen(link: PeerLink): void {
     link.caller().catch((error: unknown) => {
-      this.#logger.debug(
+      this.#components.logger.debug(
         { peer: link.peer, error },
         "A peer no longer takes requests; its connection is closed",
       );
@@ -191,12 +184,12 @@ export class PeerLinks {
         for (const { link } of links) if (link !== kept) await this.#retire(link, kept);
       } else kept.abort("a newer connection works and this one does not");
     } catch (error) {
-      this.#logger.debug({ peer, error }, "The second connection to a peer was not closed");
+      this.#components.logger.debug({ peer, error }, "The second connection to a peer was not closed");
     }
   }
 
   async #works(link: PeerLink): Promise<boolean> {
-    const askedMs = this.#clock.monotonic();
+    const askedMs = this.#components.clock.monotonic();
     link.ping();
     return this.#poll(PROOF_TIMEOUT_MS, () => link.heardMs > askedMs);
   }
@@ -214,9 +207,9 @@ export class PeerLinks {
   }
 
   async #poll(timeoutMs: number, condition: () => boolean): Promise<boolean> {
-    const endMs = this.#clock.monotonic() + timeoutMs;
-    while (!condition() && this.#clock.monotonic() < endMs) {
-      await sleep(this.#clock, PROOF_POLL_MS, this.#stopped.signal);
+    const endMs = this.#components.clock.monotonic() + timeoutMs;
+    while (!condition() && this.#components.clock.monotonic() < endMs) {
+      await sleep(this.#components.clock, PROOF_POLL_MS, this.#stopped.signal);
     }
     return condition();
   }

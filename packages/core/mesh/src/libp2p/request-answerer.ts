@@ -1,11 +1,9 @@
 import type { Stream } from "@libp2p/interface";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Answer, Call } from "../request-handlers.ts";
-import type { ByteBudget } from "./byte-budget.ts";
-import { RequestAssembly } from "./request-assembly.ts";
+import { type ByteBudget, RequestAssembly } from "./request-assembly.ts";
 import type { Frame } from "./request-frames.ts";
-import { RequestOutbox } from "./request-outbox.ts";
-import { readFrames } from "./request-stream.ts";
+import { RequestOutbox, readFrames } from "./request-stream.ts";
 
 interface Incoming {
   readonly request: Frame & { kind: "request" };
@@ -17,37 +15,31 @@ interface Incoming {
 /** Most requests of one peer that are read or answered at a time. */
 const MAX_REQUESTS = 256;
 
+interface Components {
+  /** Never rejects. */
+  readonly handle: (call: Call) => Promise<Answer>;
+  readonly budget: ByteBudget;
+  readonly stream: Stream;
+}
+
 /** Answers what arrives on one stream that another peer opened. */
 export class RequestAnswerer {
-  readonly #handle: (call: Call) => Promise<Answer>;
-  readonly #budget: ByteBudget;
+  readonly #components: Components;
   readonly #outbox: RequestOutbox;
-  readonly #stream: Stream;
-  readonly #onMalformed: (error: MeshError) => void;
   readonly #from: NodeId;
   readonly #incoming = new Map<number, Incoming>();
 
-  /**
-   * @param components.handle never rejects
-   * @param onMalformed told once, when the peer sends what is no frame; the stream is closed then
-   */
-  constructor(
-    components: { handle: (call: Call) => Promise<Answer>; budget: ByteBudget; stream: Stream },
-    from: NodeId,
-    onMalformed: (error: MeshError) => void,
-  ) {
-    this.#handle = components.handle;
-    this.#budget = components.budget;
+  constructor(components: Components, from: NodeId) {
+    this.#components = components;
     this.#outbox = new RequestOutbox(components.stream);
-    this.#stream = components.stream;
     this.#from = from;
-    this.#onMalformed = onMalformed;
   }
 
-  start(): void {
-    readFrames(this.#stream, {
+  /** @param onMalformed told once, when the peer sends what is no frame; the stream is closed then */
+  start(onMalformed: (error: MeshError) => void): void {
+    readFrames(this.#components.stream, {
       onFrame: (frame) => this.#onFrame(frame),
-      onMalformed: this.#onMalformed,
+      onMalformed,
       onClose: () => this.#onClose(),
     });
   }
@@ -81,7 +73,7 @@ export class RequestAnswerer {
       this.#send(request.id, overloaded("too many requests at a time"));
       return;
     }
-    const assembly = new RequestAssembly(this.#budget, request.totalBytes);
+    const assembly = new RequestAssembly(this.#components.budget, request.totalBytes);
     this.#incoming.set(request.id, { request, assembly, cancel: new AbortController(), answering: false });
     this.#add(request.id, request.part);
   }
@@ -101,7 +93,7 @@ export class RequestAnswerer {
   }
 
   async #answer(id: number, { request, assembly, cancel }: Incoming): Promise<void> {
-    const answer = await this.#handle({
+    const answer = await this.#components.handle({
       from: this.#from,
       method: request.method,
       payload: assembly.payload(),

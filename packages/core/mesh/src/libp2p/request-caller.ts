@@ -4,11 +4,9 @@ import { MeshError } from "@pi-controller/schema";
 import type { RequestOptions } from "../network.ts";
 import { RequestCalls } from "../request-calls.ts";
 import type { Answer } from "../request-handlers.ts";
-import type { ByteBudget } from "./byte-budget.ts";
-import { RequestAssembly } from "./request-assembly.ts";
+import { type ByteBudget, RequestAssembly } from "./request-assembly.ts";
 import type { Frame } from "./request-frames.ts";
-import { RequestOutbox } from "./request-outbox.ts";
-import { readFrames } from "./request-stream.ts";
+import { RequestOutbox, readFrames } from "./request-stream.ts";
 
 /** Most requests to one peer that are under way at a time: as many as it answers. */
 const MAX_REQUESTS = 256;
@@ -18,7 +16,6 @@ export class RequestCaller {
   readonly #clock: Clock;
   readonly #budget: ByteBudget;
   readonly #stream: Stream;
-  readonly #onMalformed: (error: MeshError) => void;
   readonly #outbox: RequestOutbox;
   readonly #calls: RequestCalls;
   readonly #answers = new Map<number, RequestAssembly>();
@@ -28,24 +25,20 @@ export class RequestCaller {
   #heardMs: number;
   #open = true;
 
-  /** @param onMalformed told once, when the peer sends what is no frame; the stream is closed then */
-  constructor(
-    components: { clock: Clock; budget: ByteBudget; stream: Stream },
-    onMalformed: (error: MeshError) => void,
-  ) {
+  constructor(components: { clock: Clock; budget: ByteBudget; stream: Stream }) {
+    this.#stream = components.stream;
     this.#clock = components.clock;
     this.#budget = components.budget;
     this.#outbox = new RequestOutbox(components.stream);
     this.#calls = new RequestCalls(components);
     this.#heardMs = components.clock.monotonic();
-    this.#stream = components.stream;
-    this.#onMalformed = onMalformed;
   }
 
-  start(): void {
+  /** @param onMalformed told once, when the peer sends what is no frame; the stream is closed then */
+  start(onMalformed: (error: MeshError) => void): void {
     readFrames(this.#stream, {
       onFrame: (frame) => this.#onFrame(frame),
-      onMalformed: this.#onMalformed,
+      onMalformed,
       onClose: () => this.#onClose(),
     });
   }

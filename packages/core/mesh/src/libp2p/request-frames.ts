@@ -1,6 +1,7 @@
-import { type ErrorDetails, errorCodeSchema, fieldProblemSchema, MeshError } from "@pi-controller/schema";
+import { errorCodeSchema, fieldProblemSchema, MeshError } from "@pi-controller/schema";
 import { Uint8ArrayList } from "uint8arraylist";
 import * as z from "zod";
+import { encodeJson } from "../json-payload.ts";
 import { MAX_REQUEST_BYTES } from "../network.ts";
 import type { Answer } from "../request-handlers.ts";
 
@@ -99,14 +100,9 @@ function bodyOf(frame: Frame): Uint8Array {
 }
 
 function encodeError({ code, message, details }: Answer & { ok: false }): Uint8Array {
-  const body = encoder.encode(JSON.stringify({ code, message, details }));
+  const body = encodeJson({ code, message, details });
   if (body.byteLength <= FRAME_PAYLOAD_BYTES) return body;
-  const short: { code: string; message: string; details: ErrorDetails } = {
-    code,
-    message: message.slice(0, 1024),
-    details: {},
-  };
-  return encoder.encode(JSON.stringify(short));
+  return encodeJson({ code, message: message.slice(0, 1024), details: {} });
 }
 
 /** @throws MeshError INVALID_ARGUMENT for what is no frame; never anything else */

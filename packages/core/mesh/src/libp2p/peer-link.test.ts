@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { preferredLink } from "./duplicate-links.ts";
-import { isDead, KEEP_ALIVE_INTERVAL_MS, silentIntervals } from "./keep-alive.ts";
+import { isDead, KEEP_ALIVE_INTERVAL_MS, preferredLink, silentIntervals } from "./peer-link.ts";
 
 describe("silentIntervals", () => {
   it("gives a connection up after three intervals without a sign of life", () => {

@@ -1,4 +1,4 @@
-import { type Cipheriv, createCipheriv, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto";
+import { createCipheriv, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto";
 
 /** Chance that makes the keystreams of a connection its own; sent in the clear by each side. */
 export const SALT_BYTES = 32;
@@ -10,17 +10,9 @@ const KEY_BYTES = 32;
 const FIRST_BLOCK = Buffer.alloc(16);
 
 /** One direction of a connection. XOR with a keystream: the same for both sides of it. */
-export class NetworkCipher {
-  readonly #cipher: Cipheriv;
-
-  constructor(key: Uint8Array) {
-    this.#cipher = createCipheriv("chacha20", key, FIRST_BLOCK);
-  }
-
+export interface NetworkCipher {
   /** The bytes that follow the last ones, enciphered or deciphered. */
-  update(bytes: Uint8Array): Uint8Array {
-    return this.#cipher.update(bytes);
-  }
+  update(bytes: Uint8Array): Uint8Array;
 }
 
 /** How a dialler begins: what it sends first, and the cipher for all that it sends after that. */
@@ -30,7 +22,7 @@ export function beginCipher(networkKey: Uint8Array): {
 } {
   const salt = randomBytes(SALT_BYTES);
   const { key, mark } = diallerSecrets(networkKey, salt);
-  return { hello: Buffer.concat([salt, mark]), cipher: new NetworkCipher(key) };
+  return { hello: Buffer.concat([salt, mark]), cipher: cipherOf(key) };
 }
 
 /**
@@ -47,8 +39,7 @@ export function recogniseKey(
   const salt = hello.subarray(0, SALT_BYTES);
   for (const networkKey of accepted) {
     const { key, mark } = diallerSecrets(networkKey, salt);
-    if (timingSafeEqual(mark, hello.subarray(SALT_BYTES)))
-      return { networkKey, cipher: new NetworkCipher(key) };
+    if (timingSafeEqual(mark, hello.subarray(SALT_BYTES))) return { networkKey, cipher: cipherOf(key) };
   }
   return undefined;
 }
@@ -64,7 +55,7 @@ export function answerCipher(
   listenerSalt: Uint8Array,
 ): NetworkCipher {
   const salt = Buffer.concat([diallerSalt, listenerSalt]);
-  return new NetworkCipher(derive(networkKey, salt, "pi-controller fence, listener to dialler", KEY_BYTES));
+  return cipherOf(derive(networkKey, salt, "pi-controller fence, listener to dialler", KEY_BYTES));
 }
 
 export function newSalt(): Uint8Array {
@@ -77,6 +68,10 @@ function diallerSecrets(
 ): { readonly key: Uint8Array; readonly mark: Uint8Array } {
   const bytes = derive(networkKey, salt, "pi-controller fence, dialler to listener", KEY_BYTES + MARK_BYTES);
   return { key: bytes.subarray(0, KEY_BYTES), mark: bytes.subarray(KEY_BYTES) };
+}
+
+function cipherOf(key: Uint8Array): NetworkCipher {
+  return createCipheriv("chacha20", key, FIRST_BLOCK);
 }
 
 /** HKDF-SHA256, RFC 5869. */

@@ -2,7 +2,7 @@ import type { MessageStream } from "@libp2p/interface";
 import { byteStream, multiaddrConnectionPair } from "@libp2p/utils";
 import { type Random, seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
-import type { NetworkKeys } from "../../gating/ports.ts";
+import type { NetworkKeys } from "../gating/ports.ts";
 import { beginCipher, HELLO_BYTES, recogniseKey, SALT_BYTES } from "./network-cipher.ts";
 import { NetworkProtector } from "./network-protector.ts";
 

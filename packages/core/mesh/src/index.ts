@@ -14,18 +14,18 @@ export { type Mdns, mdns } from "./discovery/mdns.ts";
 export { mdnsDiscovery } from "./discovery/mdns-discovery.ts";
 export { pageAnnouncer } from "./discovery/pages.ts";
 export { discoveryTag } from "./discovery/peer-records.ts";
-export type { PendingAnnouncer, PendingChange, PendingDiscovery, PendingPeer } from "./discovery/pending.ts";
-export { pendingAnnouncer } from "./discovery/pending.ts";
+export {
+  type PendingAnnouncer,
+  type PendingChange,
+  type PendingDiscovery,
+  type PendingPeer,
+  pendingAnnouncer,
+} from "./discovery/pending.ts";
 export { pendingDiscovery } from "./discovery/pending-discovery.ts";
 export { type ConnectionGater, type Introduction, type NetworkKeys, openGater } from "./gating/ports.ts";
 export { decodeJson, encodeJson } from "./json-payload.ts";
-export {
-  Membership,
-  type MembershipChange,
-  type MemberView,
-  type SelfReportSigner,
-  SIGNATURE_BYTES,
-} from "./membership/index.ts";
+export { Membership, type MembershipChange, type MemberView } from "./membership/membership.ts";
+export { type SelfReportSigner, SIGNATURE_BYTES } from "./membership/self.ts";
 export {
   type ConnectionStatus,
   type Discovery,

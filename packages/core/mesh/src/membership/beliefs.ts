@@ -1,15 +1,22 @@
 import type { Random } from "@pi-controller/runtime";
 import type { MembershipState, NodeId } from "@pi-controller/schema";
-import { claim, contradicted, reasonToLive, withKnownSignature } from "./claims.ts";
 import { Dissemination } from "./dissemination.ts";
-import { compareVersions, type Member, type MemberUpdate, supersedes, type Version } from "./member.ts";
+import {
+  claim,
+  compareVersions,
+  contradicted,
+  type Member,
+  type MemberUpdate,
+  reasonToLive,
+  supersedes,
+  type Version,
+  withKnownSignature,
+} from "./member.ts";
 import { isPresent, MemberTable } from "./member-table.ts";
-import { Self } from "./self.ts";
-import { isVouchedFor, type SelfReport } from "./self-report.ts";
-import type { SelfReportSigner } from "./self-report-signer.ts";
+import { isVouchedFor, Self, type SelfReport, type SelfReportSigner } from "./self.ts";
 import { confirmationsWanted, Suspicion } from "./suspicion.ts";
 import type { SwimEffect } from "./swim-types.ts";
-import { type MembershipTiming, minimumSilenceMs } from "./timing.ts";
+import { minimumSilenceMs, TIMING } from "./timing.ts";
 
 /** News that ride on one message. */
 const UPDATES_PER_MESSAGE = 16;
@@ -44,12 +51,6 @@ interface Components {
   readonly inquiry: Inquiry;
 }
 
-interface Options {
-  readonly self: NodeId;
-  readonly bootEpoch: number;
-  readonly timing: MembershipTiming;
-}
-
 /**
  * What this peer believes of each member, and how evidence and others' word change it.
  *
@@ -64,15 +65,15 @@ export class Beliefs {
   readonly table = new MemberTable();
   readonly self: Self;
   readonly #components: Components;
-  readonly #options: Options;
+  readonly #id: NodeId;
   readonly #suspicions = new Map<NodeId, Suspicion>();
   readonly #news = new Dissemination();
   /** No suspicion is due before then. */
   #nextDueAtMs = Infinity;
 
-  constructor(components: Components, options: Options) {
+  constructor(components: Components, options: { readonly self: NodeId; readonly bootEpoch: number }) {
     this.#components = components;
-    this.#options = options;
+    this.#id = options.self;
     this.self = new Self(components.signer, options.self, options.bootEpoch);
   }
 
@@ -110,7 +111,7 @@ export class Beliefs {
    * @returns false when it did not sign what it says, so that it counts as silent
    */
   hear(id: NodeId, report: SelfReport, nowMs: number): boolean {
-    if (id === this.#options.self || !this.table.wouldAdmit(id, null)) return true;
+    if (id === this.#id || !this.table.wouldAdmit(id, null)) return true;
     const known = this.table.get(id);
     if (known?.state === "alive" && report.state === "alive" && compareVersions(report, known) === 0) {
       // As nearly always.
@@ -150,7 +151,7 @@ export class Beliefs {
    * @returns false when the member never said what this presupposes: who passes that on does not check
    */
   learn(update: MemberUpdate, kind: "news" | "view", nowMs: number): boolean {
-    if (update.id === this.#options.self) return this.#learnOfSelf(update);
+    if (update.id === this.#id) return this.#learnOfSelf(update);
     if (!this.#components.isAllowed(update.id) || !this.table.wouldAdmit(update.id, update)) return true;
     const known = this.table.get(update.id);
     if (known !== undefined && !supersedes(update, known)) {
@@ -183,7 +184,7 @@ export class Beliefs {
     const suspicion = this.#suspicions.get(id) ?? this.#suspect(member, silentSinceMs, reason, nowMs);
     if (suspicion.witnessed) return;
     suspicion.witnessed = true;
-    suspicion.addWitness(this.#options.self);
+    suspicion.addWitness(this.#id);
     this.#plan(suspicion);
     if (suspicion.confirmations <= confirmationsWanted(this.table.present)) {
       this.#accuse(member, "suspect", nowMs - suspicion.silentSinceMs);
@@ -217,7 +218,7 @@ export class Beliefs {
 
   #judge(nowMs: number): void {
     for (const [id, suspicion] of this.#suspicions) {
-      const due = suspicion.due(nowMs, this.#options.timing.lastChanceMs);
+      const due = suspicion.due(nowMs, TIMING.lastChanceMs);
       const member = this.table.get(id);
       if (due === undefined || member === undefined) continue;
       if (due === "last-chance") {
@@ -238,7 +239,7 @@ export class Beliefs {
   excuse(lostMs: number, nowMs: number): void {
     if (this.table.present > 0) {
       this.self.renew();
-      this.#broadcast({ id: this.#options.self, ...this.self.report });
+      this.#broadcast({ id: this.#id, ...this.self.report });
     }
     for (const suspicion of this.#suspicions.values()) {
       suspicion.excuse(lostMs, nowMs + GRACE_AFTER_STALL_MS);
@@ -261,7 +262,7 @@ export class Beliefs {
 
   leave(): void {
     this.self.leave();
-    this.#broadcast({ id: this.#options.self, ...this.self.report });
+    this.#broadcast({ id: this.#id, ...this.self.report });
   }
 
   #learnOfSelf(update: MemberUpdate): boolean {
@@ -269,7 +270,7 @@ export class Beliefs {
     if (verdict === "unproven") return false;
     if (verdict === "agreed") return true;
     if (verdict === "outdated") this.#components.emit({ kind: "outdated", claim: update });
-    this.#broadcast({ id: this.#options.self, ...this.self.report });
+    this.#broadcast({ id: this.#id, ...this.self.report });
     return true;
   }
 
@@ -329,15 +330,14 @@ export class Beliefs {
   }
 
   #plan(suspicion: Suspicion): void {
-    const { timing } = this.#options;
-    const minimumMs = minimumSilenceMs(timing, this.#components.inquiry.roundTripBoundMs());
-    const maximumMs = minimumMs * timing.unconfirmedFactor;
+    const minimumMs = minimumSilenceMs(this.#components.inquiry.roundTripBoundMs());
+    const maximumMs = minimumMs * TIMING.unconfirmedFactor;
     suspicion.plan(confirmationsWanted(this.table.present), { minimumMs, maximumMs });
     this.#await(suspicion);
   }
 
   #await(suspicion: Suspicion): void {
-    this.#nextDueAtMs = Math.min(this.#nextDueAtMs, suspicion.dueAtMs(this.#options.timing.lastChanceMs));
+    this.#nextDueAtMs = Math.min(this.#nextDueAtMs, suspicion.dueAtMs(TIMING.lastChanceMs));
   }
 
   #change(
@@ -356,7 +356,7 @@ export class Beliefs {
   #accuse(member: Member, state: "suspect" | "dead", silentForMs: number): void {
     const update = claim(member, state);
     if (update === undefined) return;
-    this.#broadcast({ ...update, by: this.#options.self, silentForMs: Math.round(silentForMs) });
+    this.#broadcast({ ...update, by: this.#id, silentForMs: Math.round(silentForMs) });
   }
 
   #broadcast(update: MemberUpdate): void {

@@ -10,11 +10,12 @@ import {
   helpAnswerSchema,
   helpRequestSchema,
   MAX_VIEW_BYTES,
+  ProbeCodec,
+  type ProbeMessage,
   syncSchema,
   viewSchema,
 } from "./messages.ts";
-import { ProbeCodec, type ProbeMessage } from "./probe-codec.ts";
-import type { SelfReport } from "./self-report.ts";
+import type { SelfReport } from "./self.ts";
 
 const PROBE = "membership.probe";
 const INDIRECT_PROBE = "membership.indirect-probe";
@@ -34,12 +35,12 @@ const LOG_PERIOD_MS = 10_000;
 const MAX_HELPING = 32;
 
 /** Half of an exchange of views: which groups of members differ, and what is believed of those. */
-export type SyncMessage = z.infer<typeof syncSchema>;
+type SyncMessage = z.infer<typeof syncSchema>;
 export type Comparison = z.infer<typeof compareSchema>;
 export type ComparisonAnswer = z.infer<typeof compareAnswerSchema>;
 
 /** Answers to what others ask. */
-export interface Respondent {
+interface Respondent {
   probed(from: NodeId, message: ProbeMessage): ProbeMessage;
   compared(from: NodeId, message: Comparison): ComparisonAnswer;
   synced(from: NodeId, message: SyncMessage): ProbeMessage;

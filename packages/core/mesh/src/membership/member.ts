@@ -1,7 +1,7 @@
 import type { MembershipState, NodeId } from "@pi-controller/schema";
 
 /** What can be said of a member to others; `unknown` is only ever a peer's own lack of news. */
-export type ReportedState = Exclude<MembershipState, "unknown">;
+type ReportedState = Exclude<MembershipState, "unknown">;
 
 /** Versions end below this, so that no arithmetic on them leaves the safe integers. */
 export const VERSION_LIMIT = 2 ** 48;
@@ -83,4 +83,31 @@ export function supersedes(update: MemberUpdate, belief: Version & { state: Memb
   if (belief.state === "unknown") return true;
   const order = compareVersions(update, belief);
   return order > 0 || (order === 0 && gravity[update.state] > gravity[belief.state]);
+}
+
+/** Clocks, relays and busy machines blur by so much when two peers' signs of life are compared. */
+const EVIDENCE_BLUR_MS = 300;
+
+/** @returns undefined while the member is unknown: then there is nothing that others could check */
+export function claim(member: Member, state: MemberUpdate["state"]): MemberUpdate | undefined {
+  const { id, bootEpoch, incarnation, signature } = member;
+  return signature === undefined ? undefined : { id, state, bootEpoch, incarnation, signature };
+}
+
+/** An accusation of a version that is known was not verified again: what is passed on must be what was. */
+export function withKnownSignature(update: MemberUpdate, member: Member): MemberUpdate {
+  const isKnown = member.signature !== undefined && compareVersions(update, member) === 0;
+  return isKnown ? { ...update, signature: member.signature } : update;
+}
+
+/** Whether this peer heard of the accused after the silence began that it is accused of. */
+export function contradicted(update: MemberUpdate, member: Member, nowMs: number): boolean {
+  if (update.silentForMs === undefined || member.lastHeardMs === null) return false;
+  return member.lastHeardMs > nowMs - update.silentForMs + EVIDENCE_BLUR_MS;
+}
+
+/** Why a member is alive again, or for the first time, for logs and people. */
+export function reasonToLive(update: MemberUpdate, member: Member): string {
+  if (member.state === "unknown") return "it was heard of for the first time";
+  return update.bootEpoch > member.bootEpoch ? "it has started again" : "it denied what was said of it";
 }

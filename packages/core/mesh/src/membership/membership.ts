@@ -8,19 +8,16 @@ import {
   type Timer,
   type Unsubscribe,
 } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type MembershipState, MeshError, type NodeId } from "@pi-controller/schema";
 import type { ConnectionGater } from "../gating/ports.ts";
 import { encodeJson } from "../json-payload.ts";
 import type { Gossip, GossipMessage, Network, NetworkEvent } from "../network.ts";
 import { Correspondence } from "./correspondence.ts";
 import { type Member, type MemberChange, VERSION_LIMIT } from "./member.ts";
-import type { MembershipChange, MemberView } from "./member-view.ts";
-import { decode, newsSchema } from "./messages.ts";
-import type { ProbeMessage } from "./probe-codec.ts";
-import type { SelfReportSigner } from "./self-report-signer.ts";
+import { decode, newsSchema, type ProbeMessage } from "./messages.ts";
+import type { SelfReportSigner } from "./self.ts";
 import { Swim } from "./swim.ts";
 import type { SwimEffect, SwimInput } from "./swim-types.ts";
-import { defaultTiming, type MembershipTiming } from "./timing.ts";
 
 const TOPIC = "membership";
 /** To connect, or to learn that nobody is there. */
@@ -31,6 +28,28 @@ const FAREWELL_TIMEOUT_MS = 500;
 const LOG_PERIOD_MS = 10_000;
 /** So many neighbours are told of the departure in person; the rest hear it from them. */
 const FAREWELLS = 64;
+
+/** What this peer believes of one member. */
+export interface MemberView {
+  readonly id: NodeId;
+  readonly state: MembershipState;
+  /** When it came to believe so: wall clock, ms since 1970. */
+  readonly sinceMs: number;
+  readonly incarnation: number;
+  readonly bootEpoch: number;
+  /** Last sign of life: wall clock, ms since 1970; null when there was none since this peer started. */
+  readonly lastHeardMs: number | null;
+  /** The same on the monotonic clock, for ages. */
+  readonly lastHeardMonotonicMs: number | null;
+}
+
+export interface MembershipChange {
+  readonly id: NodeId;
+  readonly previous: MembershipState;
+  readonly member: MemberView;
+  /** Why, as a phrase for logs and people. */
+  readonly reason: string;
+}
 
 interface Components {
   readonly network: Network;
@@ -48,7 +67,6 @@ interface Components {
 interface Options {
   /** Grows with every start of this peer. */
   readonly bootEpoch: number;
-  readonly timing?: Partial<MembershipTiming>;
 }
 
 /**
@@ -83,11 +101,7 @@ export class Membership implements Service {
     this.#startedMs = clock.monotonic();
     this.#swim = new Swim(
       { ...components, isAllowed: (id) => gater.allows(id) },
-      {
-        self: network.self,
-        bootEpoch: options.bootEpoch,
-        timing: { ...defaultTiming, ...options.timing },
-      },
+      { self: network.self, bootEpoch: options.bootEpoch },
       this.#startedMs,
     );
     this.#correspondence = new Correspondence(components);

@@ -1,11 +1,13 @@
-import { MeshError, nodeIdSchema, parseInput } from "@pi-controller/schema";
+import { RecentMap } from "@pi-controller/runtime";
+import { MeshError, type NodeId, nodeIdSchema, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import { decodeJson } from "../json-payload.ts";
-import { VERSION_LIMIT } from "./member.ts";
+import { decodeJson, encodeJson } from "../json-payload.ts";
+import { type MemberUpdate, VERSION_LIMIT } from "./member.ts";
+import type { SelfReport } from "./self.ts";
 import { VIEW_BUCKETS } from "./view-digest.ts";
 
 /** A probe with all the news it may carry is far smaller. */
-export const MAX_MESSAGE_BYTES = 64 * 1024;
+const MAX_MESSAGE_BYTES = 64 * 1024;
 /** A view of the largest mesh. */
 export const MAX_VIEW_BYTES = 2 * 1024 * 1024;
 const MAX_UPDATES = 64;
@@ -37,7 +39,7 @@ const updateSchema = z.object({
 const reportSchema = z.object({ state: z.enum(["alive", "left"]), ...version });
 
 /** Probes and their answers: what the sender is, and news. */
-export const probeSchema = z.object({
+const probeSchema = z.object({
   report: reportSchema,
   updates: z.array(updateSchema).max(MAX_UPDATES),
 });
@@ -105,4 +107,50 @@ export function decode<Schema extends z.ZodType>(
     throw new MeshError("INVALID_ARGUMENT", "A membership message is not JSON in UTF-8");
   }
   return parseInput(schema, message, "membership message");
+}
+
+export interface ProbeMessage {
+  readonly report: SelfReport;
+  readonly updates: readonly MemberUpdate[];
+}
+
+/** So many peers' last messages are kept; more than a peer has connections. */
+const MAX_KEPT = 256;
+/** A message without news is smaller. */
+const MAX_KEPT_BYTES = 512;
+
+/**
+ * Probes and their answers as bytes. Ten times a second each peer says to another one, mostly, what it said
+ * before; so one's own last message without news is kept, and each other peer's.
+ */
+export class ProbeCodec {
+  #own: { readonly report: SelfReport; readonly bytes: Uint8Array } | undefined;
+  readonly #last = new RecentMap<NodeId, { readonly bytes: Uint8Array; readonly message: ProbeMessage }>(
+    MAX_KEPT,
+  );
+
+  /** @returns bytes that nobody may change */
+  encode(message: ProbeMessage): Uint8Array {
+    if (message.updates.length > 0) return encodeJson(message);
+    if (this.#own?.report !== message.report) {
+      this.#own = { report: message.report, bytes: encodeJson(message) };
+    }
+    return this.#own.bytes;
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT as `decode` */
+  decode(from: NodeId, payload: Uint8Array): ProbeMessage {
+    const last = this.#last.get(from);
+    if (last !== undefined && isSame(last.bytes, payload)) return last.message;
+    const message = decode(probeSchema, payload);
+    if (message.updates.length === 0 && payload.byteLength <= MAX_KEPT_BYTES) {
+      // A copy: what arrives may be a part of a much larger buffer.
+      this.#last.set(from, { bytes: new Uint8Array(payload), message });
+    }
+    return message;
+  }
+}
+
+function isSame(one: Uint8Array, other: Uint8Array): boolean {
+  return one.byteLength === other.byteLength && Buffer.compare(one, other) === 0;
 }

@@ -1,13 +1,10 @@
 import { jitter, type Random } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { LocalHealth } from "./local-health.ts";
 import { type MemberUpdate, supersedes } from "./member.ts";
 import { isPresent, type MemberTable } from "./member-table.ts";
 import { ProbeOrder } from "./probe-order.ts";
-import { type Probe, type ProbePurpose, Probes } from "./probes.ts";
-import { RoundTrip } from "./round-trip.ts";
 import type { SwimEffect } from "./swim-types.ts";
-import { directTimeoutMs, type MembershipTiming, probeIntervalMs } from "./timing.ts";
+import { directTimeoutMs, LocalHealth, probeIntervalMs, RoundTrip, TIMING } from "./timing.ts";
 
 /** How many helpers are asked (SWIM's k). */
 const HELPERS = 3;
@@ -28,6 +25,20 @@ const CHALLENGES_PER_TURN = 10;
 /** The same member is challenged at most this often. */
 const CHALLENGE_INTERVAL_MS = 300;
 
+/** `turn`: the regular one. `check`: of someone under suspicion, to confirm it or let them deny it. */
+type ProbePurpose = "turn" | "check";
+
+interface Probe {
+  readonly number: number;
+  readonly target: NodeId;
+  readonly purpose: ProbePurpose;
+  readonly sentAtMs: number;
+  /** Set once there was no direct answer: how many helpers were asked, and who has not answered yet. */
+  helpers?: { readonly asked: number; readonly waiting: Set<NodeId> } | undefined;
+  /** When to go on to the next stage without an answer. */
+  dueAtMs: number;
+}
+
 interface Components {
   readonly random: Random;
   readonly table: MemberTable;
@@ -40,30 +51,26 @@ interface Components {
 /** Whom to probe when, how long to wait, and whether to believe the outcome. */
 export class Prober {
   readonly #components: Components;
-  readonly #timing: MembershipTiming;
-  readonly #probes = new Probes();
+  /** Those that wait for an answer, by number: few at any time, since each ends within a second or so. */
+  readonly #probes = new Map<number, Probe>();
   readonly #neighbours: ProbeOrder;
   readonly #strangers: ProbeOrder;
-  readonly #health = new LocalHealth();
+  readonly health = new LocalHealth();
   readonly #roundTrip = new RoundTrip();
   /** Members to be challenged, with what is to be put to them. */
   readonly #accused = new Map<NodeId, MemberUpdate | undefined>();
   readonly #challengedAtMs = new Map<NodeId, number>();
+  #lastNumber = 0;
   #turns = 0;
   #alarmEndsMs = -Infinity;
   #turnAtMs: number;
 
-  constructor(components: Components, timing: MembershipTiming, nowMs: number) {
+  constructor(components: Components, nowMs: number) {
     this.#components = components;
-    this.#timing = timing;
     this.#neighbours = new ProbeOrder(components.random);
     this.#strangers = new ProbeOrder(components.random);
     // Peers that started together must not probe in step.
-    this.#turnAtMs = nowMs + timing.probeIntervalMs * components.random.next();
-  }
-
-  get health(): LocalHealth {
-    return this.#health;
+    this.#turnAtMs = nowMs + TIMING.probeIntervalMs * components.random.next();
   }
 
   get roundTripBoundMs(): number {
@@ -71,14 +78,19 @@ export class Prober {
   }
 
   get nextDueAtMs(): number {
-    return Math.min(this.#turnAtMs, this.#probes.nextDueAtMs);
+    let next = this.#turnAtMs;
+    for (const { dueAtMs } of this.#probes.values()) next = Math.min(next, dueAtMs);
+    return next;
   }
 
   doWhatIsDue(nowMs: number): void {
-    for (const probe of this.#probes.due(nowMs)) this.#overdue(probe, nowMs);
+    // Collected first: what is done about one may send others.
+    const due: Probe[] = [];
+    for (const probe of this.#probes.values()) if (probe.dueAtMs <= nowMs) due.push(probe);
+    for (const probe of due) this.#overdue(probe, nowMs);
     if (nowMs < this.#turnAtMs) return;
     const { smoothedMs } = this.#roundTrip;
-    const intervalMs = probeIntervalMs(this.#timing, smoothedMs, this.#health.multiplier);
+    const intervalMs = probeIntervalMs(smoothedMs, this.health.multiplier);
     this.#turnAtMs = nowMs + jitter(this.#components.random, intervalMs, 0.1);
     const target = this.#nextTarget(nowMs);
     if (target !== undefined) this.send(target, "turn", nowMs);
@@ -86,13 +98,15 @@ export class Prober {
   }
 
   send(target: NodeId, purpose: ProbePurpose, nowMs: number): void {
-    const connectMs = this.#components.table.connected.has(target) ? 0 : this.#timing.dialTimeoutMs;
-    const answerMs = directTimeoutMs(this.#timing, this.#roundTrip.boundMs, this.#health.multiplier);
-    const probe = this.#probes.send(target, purpose, nowMs, nowMs + connectMs + answerMs);
+    const connectMs = this.#components.table.connected.has(target) ? 0 : TIMING.dialTimeoutMs;
+    const answerMs = directTimeoutMs(this.#roundTrip.boundMs, this.health.multiplier);
+    const number = ++this.#lastNumber;
+    const dueAtMs = nowMs + connectMs + answerMs;
+    this.#probes.set(number, { number, target, purpose, sentAtMs: nowMs, dueAtMs });
     const news = this.#components.updatesFor(target);
     const updates = withAccusation(news, this.#accused.get(target));
     this.#accused.delete(target);
-    this.#components.emit({ kind: "probe", probe: probe.number, target, updates });
+    this.#components.emit({ kind: "probe", probe: number, target, updates });
   }
 
   /** Puts to a member, soon, what is said of it or believed of it here. */
@@ -117,8 +131,10 @@ export class Prober {
 
   /** Any sign of life answers every question about being alive. */
   heard(id: NodeId): void {
-    for (const probe of this.#probes.endAllOf(id)) {
-      if (probe.purpose === "turn" && probe.helpers === undefined) this.#health.adjust(-1);
+    for (const probe of this.#probes.values()) {
+      if (probe.target !== id) continue;
+      this.#probes.delete(probe.number);
+      if (probe.purpose === "turn" && probe.helpers === undefined) this.health.adjust(-1);
     }
   }
 
@@ -146,17 +162,17 @@ export class Prober {
   /** This process stood still: whether answers came in time cannot be said. */
   excuse(nowMs: number): void {
     this.#probes.clear();
-    this.#health.adjust(1);
-    this.#turnAtMs = nowMs + this.#timing.probeIntervalMs * this.#components.random.next();
+    this.health.adjust(1);
+    this.#turnAtMs = nowMs + TIMING.probeIntervalMs * this.#components.random.next();
   }
 
   /** No probe counts as unanswered before then. */
   adjourn(untilMs: number): void {
-    this.#probes.extend(untilMs);
+    for (const probe of this.#probes.values()) probe.dueAtMs = Math.max(probe.dueAtMs, untilMs);
   }
 
   drop(id: NodeId): void {
-    this.#probes.endAllOf(id);
+    for (const { number, target } of this.#probes.values()) if (target === id) this.#probes.delete(number);
     this.#accused.delete(id);
     this.#challengedAtMs.delete(id);
   }
@@ -213,17 +229,17 @@ export class Prober {
       this.#askHelpers(probe, nowMs);
       return;
     }
-    this.#probes.end(probe);
+    this.#probes.delete(probe.number);
     if (probe.helpers !== undefined) {
       // Helpers that are silent as well say more of this peer than of the target (Lifeguard's missing nacks).
       const { asked, waiting } = probe.helpers;
-      this.#health.adjust(asked === 0 ? 1 : waiting.size);
+      this.health.adjust(asked === 0 ? 1 : waiting.size);
     }
     this.#components.onSilence(probe.target, probe.sentAtMs, nowMs);
   }
 
   #askHelpers(probe: Probe, nowMs: number): void {
-    const timeoutMs = this.#timing.indirectTimeoutMs * this.#health.multiplier;
+    const timeoutMs = TIMING.indirectTimeoutMs * this.health.multiplier;
     const { table } = this.#components;
     const helpers = this.#neighbours.sample(
       HELPERS,

@@ -1,7 +1,7 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { DialOutcome } from "../network.ts";
 import type { MemberChange, MemberUpdate } from "./member.ts";
-import type { SelfReport } from "./self-report.ts";
+import type { SelfReport } from "./self.ts";
 
 /** What happened. */
 export type SwimInput =

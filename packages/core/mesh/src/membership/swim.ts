@@ -4,10 +4,9 @@ import { Beliefs } from "./beliefs.ts";
 import type { Member, MemberUpdate } from "./member.ts";
 import { isPresent } from "./member-table.ts";
 import { Prober } from "./prober.ts";
-import type { SelfReport } from "./self-report.ts";
-import type { SelfReportSigner } from "./self-report-signer.ts";
+import type { SelfReport, SelfReportSigner } from "./self.ts";
 import type { SwimEffect, SwimInput } from "./swim-types.ts";
-import { type MembershipTiming, syncIntervalMs } from "./timing.ts";
+import { syncIntervalMs, TIMING } from "./timing.ts";
 
 interface Components {
   readonly random: Random;
@@ -19,7 +18,8 @@ interface Components {
 interface Options {
   readonly self: NodeId;
   readonly bootEpoch: number;
-  readonly timing: MembershipTiming;
+  /** That of `TIMING` when left out. */
+  readonly syncIntervalMs?: number;
 }
 
 interface Message {
@@ -74,10 +74,9 @@ export class Swim {
         onSilence: (target, sinceMs, atMs) =>
           this.#beliefs.noAnswer(target, sinceMs, "it did not respond", atMs),
       },
-      options.timing,
       nowMs,
     );
-    this.#syncAtMs = nowMs + options.timing.syncIntervalMs * random.next();
+    this.#syncAtMs = nowMs + (options.syncIntervalMs ?? TIMING.syncIntervalMs) * random.next();
   }
 
   /** Everyone known but this peer itself. */
@@ -123,7 +122,7 @@ export class Swim {
   handle(input: SwimInput, nowMs: number): readonly SwimEffect[] {
     this.#effects = [];
     const lateMs = nowMs - this.#wakeAtMs;
-    const { ownDelayMs, ownStallMs } = this.#options.timing;
+    const { ownDelayMs, ownStallMs } = TIMING;
     if (lateMs > ownStallMs) this.#recoverFromStall(lateMs, nowMs);
     else if (lateMs > ownDelayMs) this.#adjourn(nowMs + 2 * lateMs);
     this.#take(input, nowMs);
@@ -259,7 +258,7 @@ export class Swim {
     if (nowMs < this.#syncAtMs) return;
     const peer = this.#prober.pickNeighbour();
     if (peer !== undefined) this.#effects.push({ kind: "sync", peer });
-    const intervalMs = syncIntervalMs(this.#options.timing, this.#beliefs.table.present + 1);
+    const intervalMs = syncIntervalMs(this.#beliefs.table.present + 1, this.#options.syncIntervalMs);
     this.#syncAtMs = nowMs + jitter(this.#random, intervalMs, 0.2);
   }
 

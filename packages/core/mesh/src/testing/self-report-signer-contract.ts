@@ -1,6 +1,6 @@
 import type { NodeId } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { type SelfReportSigner, SIGNATURE_BYTES } from "../membership/self-report-signer.ts";
+import { type SelfReportSigner, SIGNATURE_BYTES } from "../membership/self.ts";
 
 export interface SignerUnderTest {
   readonly node: NodeId;

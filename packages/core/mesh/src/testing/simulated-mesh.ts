@@ -9,8 +9,7 @@ import {
 import type { MembershipState, NodeId } from "@pi-controller/schema";
 import { AddressBook } from "../address-book.ts";
 import { type ConnectionGater, openGater } from "../gating/ports.ts";
-import type { MembershipChange } from "../membership/member-view.ts";
-import { Membership } from "../membership/membership.ts";
+import { Membership, type MembershipChange } from "../membership/membership.ts";
 import type { Gossip, Network } from "../network.ts";
 import { type LinkConditions, SimulatedNetwork } from "./simulated/index.ts";
 import { simulatedSigner } from "./simulated-signer.ts";

@@ -1,6 +1,6 @@
 import { hash, timingSafeEqual } from "node:crypto";
 import type { NodeId } from "@pi-controller/schema";
-import type { SelfReportSigner } from "../membership/self-report-signer.ts";
+import type { SelfReportSigner } from "../membership/self.ts";
 
 /**
  * Stands in for real keys in simulations and tests, where ids are names: cheap, the same in every run, and wrong

@@ -1,10 +1,9 @@
 import { seededRandom } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { MemberUpdate, Version } from "../membership/member.ts";
-import { type SelfReport, signSelfReport } from "../membership/self-report.ts";
+import { type SelfReport, signSelfReport } from "../membership/self.ts";
 import { Swim } from "../membership/swim.ts";
 import type { SwimEffect, SwimInput } from "../membership/swim-types.ts";
-import { defaultTiming } from "../membership/timing.ts";
 import { VIEW_BUCKETS } from "../membership/view-digest.ts";
 import { simulatedSigner } from "./simulated-signer.ts";
 
@@ -34,7 +33,7 @@ export class Driver {
   readonly swim: Swim;
 
   constructor(seed = 1) {
-    const options = { self: "self-0000", bootEpoch: 1, timing: { ...defaultTiming, syncIntervalMs: 1e9 } };
+    const options = { self: "self-0000", bootEpoch: 1, syncIntervalMs: 1e9 };
     const signer = simulatedSigner("self-0000");
     const components = {
       random: seededRandom(seed),

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decodeJson, encodeJson } from "../json-payload.ts";
 import { about, reportOf } from "../testing/swim-fixture.ts";
-import { ProbeCodec } from "./probe-codec.ts";
+import { ProbeCodec } from "./messages.ts";
 
 const message = (incarnation = 0) => ({
   report: reportOf("member-a", "alive", { bootEpoch: 1, incarnation }),

@@ -21,7 +21,7 @@ export const regressions: readonly Regression[] = [
     minutes: 1,
     faultsPerPeerMinute: 3,
     weights: { "disk-stall": 1 },
-    what: "Who reserved or stopped pins was not answered in his time while the disk of the peer that he asked stalled",
+    what: "A user who reserved or stopped pins got no answer in time while the disk of the peer that they asked stalled",
   },
   {
     seed: 201,

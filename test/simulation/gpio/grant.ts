@@ -16,7 +16,7 @@ export interface GrantTerms {
   readonly keep: boolean;
 }
 
-/** Between what somebody asked and what he was told, ms of the world's monotonic clock. */
+/** Between what somebody asked and what they were told, ms of the world's monotonic clock. */
 export interface Told {
   readonly sentMs: number;
   readonly answeredMs: number;

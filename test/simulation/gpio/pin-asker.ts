@@ -13,11 +13,11 @@ import { Life } from "./life.ts";
 /** A request that has no end yet. */
 export interface OpenRequest {
   readonly what: string;
-  /** Whom it was asked of. */
+  /** The machine that was asked. */
   readonly machine: SimulatedMachine;
   readonly peer: RunningPeer;
   readonly timeoutMs: number;
-  /** For how long that process has been able to answer since; counted by whoever looks. */
+  /** For how long that process has been able to answer since; counted by the invariant that checks it. */
   ableMs: number;
 }
 
@@ -40,7 +40,7 @@ export interface PinRequest {
 }
 
 const TIMEOUT_MS = 5_000;
-/** Whoever asks waits for so long after all should be over: what he asked may have died. */
+/** A caller waits this long after all should be over: the process that they asked may have died. */
 const GIVES_UP_AFTER_MS = 3_000;
 const REFUSALS: readonly ErrorCode[] = [
   "NOT_FOUND",

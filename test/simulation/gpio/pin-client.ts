@@ -31,11 +31,11 @@ export interface PinClientComponents {
 
 export interface PinClientOptions {
   readonly user: string;
-  /** Whom it talks to, as long as that runs. */
+  /** The peer that it talks to, as long as that runs. */
   readonly home: SimulatedMachine;
   /** Where pins are. */
   readonly owners: readonly SimulatedMachine[];
-  /** Gives what was transferred to whoever has it now. */
+  /** Gives what was transferred to its new holder. */
   readonly onTransferred: (user: string, holding: Holding) => void;
 }
 

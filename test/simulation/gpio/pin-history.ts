@@ -42,7 +42,7 @@ export interface PinWatcher {
   /** Somebody was told of a grant for the first time. */
   onGranted?(grant: Grant, story: PinStory, told: Told): void;
   onWritten?(write: Write): void;
-  /** Somebody was told what he must not be. */
+  /** Somebody was told what they must not be. */
   onWrong?(what: string): void;
 }
 

@@ -16,7 +16,7 @@ interface Death {
   readonly witnesses: ReadonlyMap<SimulatedMachine, RunningPeer>;
 }
 
-/** Whoever is well, and reaches all others, knows of a process that has ended soon. */
+/** A healthy peer that reaches all others soon learns that a process has ended. */
 export class DeathsAreNoticed implements Invariant {
   readonly name = "deaths";
   /** The process that ran on each machine at the last look. */
@@ -30,7 +30,7 @@ export class DeathsAreNoticed implements Invariant {
     for (const machine of world.machines) {
       if (machine.isRunning && machine.peer !== undefined) this.#ran.set(machine, machine.peer);
     }
-    // Who reaches whom is looked up for each two of them: only when it matters.
+    // Reachability is looked up for each pair: only when it matters.
     if (died.length === 0 && this.#deaths.length === 0) return;
     const well = wellOf(world);
     const deaths = died.map(

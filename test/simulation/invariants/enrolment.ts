@@ -30,7 +30,7 @@ export class EnrolmentsEnd implements Invariant {
   }
 }
 
-/** Whether nobody has heard that it was admitted, as whoever admitted it is gone, or has lost what he knew. */
+/** Whether nobody has heard that it was admitted, as the member that admitted it is gone, or has lost what it knew. */
 function isOrphan(world: World, machine: SimulatedMachine): boolean {
   const others = world.machines.filter((other) => other !== machine && other.gone === undefined);
   if (others.some(({ trustDisk }) => trustDisk.content?.envelopes.has(`member/${machine.id}`))) return false;

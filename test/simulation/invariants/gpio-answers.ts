@@ -6,7 +6,7 @@ import type { Invariant } from "./invariant.ts";
 /** Answers are on their way for so long, and it is looked once a second. */
 const MARGIN_MS = 3_000;
 
-/** Whoever asks is told something in his time, as long as the process lives that he asked. */
+/** Every caller gets an answer within their deadline, as long as the process that they asked lives. */
 export class PinRequestsEnd implements Invariant {
   readonly name = "answers of pins";
   readonly #clients: GpioClients;

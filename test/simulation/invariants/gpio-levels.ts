@@ -104,7 +104,7 @@ export class PinsDoAsToldByHolders implements Invariant {
         `${pin} is driven as ${grant.name} left for it until ${Math.round(signal.untilMs)}`,
       );
     }
-    // What is kept is driven again after a restart by whoever it was given to.
+    // What is kept is driven again after a restart by the holder that it was transferred to.
     const isGiven = grants.some(({ terms }) => terms.id === id && terms.token !== token);
     if (later !== undefined) {
       world.violation(this.name, `${pin} is driven as ${grant.name} wrote, after ${later.name} was granted`);

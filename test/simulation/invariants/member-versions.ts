@@ -38,7 +38,7 @@ export class MemberVersionsRise implements Invariant {
 
   #see(world: World, name: string, known: Map<NodeId, MemberView>, member: MemberView): void {
     const { id, state, bootEpoch, incarnation } = member;
-    // Of whom nothing was heard since it was forgotten, there is no version.
+    // A member that was not heard of since it was forgotten has no version.
     if (state === "unknown") return;
     const before = known.get(id);
     known.set(id, member);

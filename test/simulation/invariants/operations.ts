@@ -16,7 +16,7 @@ export class OperationsEnd implements Invariant {
   }
 
   *#open(world: World, { by, id, things }: StartedOperation): Iterable<string> {
-    // Who took it may have lost it before anybody else had it.
+    // The peer that took it may have lost it before anybody else had it.
     if (by.gone !== undefined || world.forgetful.size > 0) return;
     const states = new Set<string>();
     for (const { gone, name, peer } of world.machines) {

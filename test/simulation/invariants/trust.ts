@@ -12,14 +12,14 @@ const CUT_OFF_WITHIN_MS = 2_000;
 const IN_FLIGHT_MS = 3_000;
 
 /**
- * Whoever was revoked is out: he is connected to nobody who knows, nothing that he writes when all know reaches
- * anybody, and in the end all know, and nobody lists him. All members hold the same statements and the same secret.
+ * A revoked node is out: it is connected to no peer that knows, nothing that it writes once all know reaches
+ * anybody, and in the end all know, and nobody lists it. All members hold the same statements and the same secret.
  */
 export class TrustHolds implements Invariant {
   readonly name = "trust";
-  /** Since when a member is connected to somebody whom it does not take for a member, by the two. */
+  /** Since when a member is connected to a peer that it does not take for a member, by the two. */
   readonly #connected = new Map<string, number>();
-  /** Whom a process knows to be revoked. */
+  /** The nodes that a process knows to be revoked. */
   readonly #known = new Map<object, Set<NodeId>>();
   /** When somebody who is a member, and runs, did not know last that a node was revoked. */
   readonly #lastUnawareMs = new Map<NodeId, number>();
@@ -103,7 +103,7 @@ export class TrustHolds implements Invariant {
       const roster = documents.mesh.collection(nodesCollection);
       for (const other of world.machines) {
         if (other.gone === undefined) continue;
-        // Whom nobody has heard leave is a member that is away.
+        // A node that left unheard is a member that is away.
         const isUnheard = members.every((member) => member.peer.core.trust.view.members.has(other.id));
         if (isUnheard && other.gone === "left") continue;
         const problem = trust.view.members.has(other.id)

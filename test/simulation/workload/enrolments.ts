@@ -129,7 +129,7 @@ export class Enrolments implements Workload {
     if (member === undefined || this.#approving.has(machine)) return;
     const { enrolment } = member.peer;
     this.#approving.add(machine);
-    // Whoever does not see an answer tries again.
+    // A user who sees no answer tries again.
     world.clock.setTimer(() => void this.#approving.delete(machine), 4 * CARE_INTERVAL_MS);
     const acting = admin(world);
     try {

@@ -79,7 +79,7 @@ export class Intruders implements Workload {
   }
 }
 
-/** @param keys of the network cipher that he knows */
+/** @param keys of the network cipher that the intruder knows */
 function intrude(world: World, name: string, keys: readonly Uint8Array[]): Intruder {
   const { node: id } = testNode(name);
   const addressBook = new AddressBook();

@@ -4,7 +4,7 @@ import type { AuthorityKey, Keyring } from "@pi-controller/trust";
 export function authorityKeyring(authority: AuthorityKey): Keyring {
   return {
     unlockUser: async () => authority.user,
-    // Whoever unseals it wipes it in the end.
+    // The caller that unseals it wipes it in the end.
     unlockAuthority: async () => ({
       ...authority,
       sign: (bytes) => authority.sign(bytes),

@@ -17,7 +17,7 @@ export interface UnclaimedContext {
 /** What a peer that belongs to no mesh has on its card. */
 export interface EnrolmentCard {
   readonly setupCode: string;
-  /** Put there by whoever has the machine in his hands. */
+  /** Put there by somebody with physical access to the machine. */
   joinToken: JoinTokenSecret | undefined;
   /** Where it was told to knock. */
   knockAt: readonly string[];

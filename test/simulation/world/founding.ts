@@ -74,7 +74,7 @@ export async function found(members: number, nowMs: number): Promise<Founding> {
   };
 }
 
-/** Somebody whom the mesh knows, and who never logs in: he has no password. */
+/** A user that the mesh knows, and who never logs in: they have no password. */
 function userStatement(
   signer: StatementSigner,
   name: string,

@@ -12,7 +12,7 @@ import type { NodeId } from "@pi-controller/schema";
 
 /** Between two times that a machine says on the local network that it waits. */
 const INTERVAL_MS = 10_000;
-/** Who was not heard of for so long is taken for gone. */
+/** A peer that was not heard of for this long counts as gone. */
 const HOLDS_MS = 35_000;
 
 export interface LocalNetworkComponents {

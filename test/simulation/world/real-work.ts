@@ -1,7 +1,7 @@
 /** What was handed to threads of this process, as ciphers are, and has not been taken back. */
 interface Handed {
   isDone: boolean;
-  /** Lets whoever waits for it go on. */
+  /** Lets the caller that waits for it go on. */
   release: () => void;
 }
 

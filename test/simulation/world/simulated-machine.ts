@@ -62,7 +62,7 @@ export class SimulatedMachine {
   /**
    * Why it belongs to the mesh no more: as soon as that is on anybody's disk, whether it has heard of it or not.
    * Nothing is expected of it then. An orphan was admitted on the word of somebody who was revoked, or by one who was
-   * gone before he could tell anybody.
+   * gone before they could tell anybody.
    */
   gone: "left" | "revoked" | "orphaned" | undefined;
   /** It was taken over: whatever it hears, it forgets nothing, and goes on. */

@@ -69,14 +69,14 @@ export class World {
   readonly forgetful = new Set<SimulatedMachine>();
   /** Told of what drivers of pins are told to do, in that moment. */
   readonly pinWatchers = new Set<(machine: SimulatedMachine, call: PinCall) => void>();
-  /** By node: all entries that anybody ever had on his disk, the one who had it first, and when. */
+  /** By node: all entries that any machine ever had on its disk, the one that had it first, and when. */
   readonly entries = new Map<NodeId, readonly Entered[]>();
   readonly seed: number;
   readonly #machines: SimulatedMachine[] = [];
   readonly #byId = new Map<NodeId, SimulatedMachine>();
   readonly #context: SimulatedPeerContext;
   readonly #contacts: PendingContacts;
-  /** By node: up to which version of its entry it was revoked or has left, as far as anybody has it on his disk. */
+  /** By node: up to which version of its entry it was revoked or has left, as far as any machine has it on its disk. */
   readonly #revoked = new Map<NodeId, { readonly version: number; readonly why: "left" | "revoked" }>();
 
   private constructor(options: WorldOptions, founding: Founding, determinism: Determinism) {
@@ -166,7 +166,7 @@ export class World {
     for (const machine of this.machines) this.#judge(machine);
   }
 
-  /** Finds out whether a machine belongs to the mesh, by all that anybody has on his disk. */
+  /** Finds out whether a machine belongs to the mesh, by all that any machine has on its disk. */
   #judge(machine: SimulatedMachine): void {
     const revoked = this.#revoked.get(machine.id);
     const entries = this.entries.get(machine.id) ?? [];

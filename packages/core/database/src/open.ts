@@ -21,7 +21,7 @@ export interface Tables {
   readonly maxBytes: number;
   /** Of memory, and of the write-ahead log before it is written back. */
   readonly cacheBytes: number;
-  /** What was deleted is overwritten with zeros: who takes the card finds none of it. */
+  /** What was deleted is overwritten with zeros: somebody who takes the card finds none of it. */
   readonly overwriteDeleted?: boolean;
 }
 

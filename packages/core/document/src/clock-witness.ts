@@ -26,7 +26,7 @@ export interface ClockWitnessComponents {
 /**
  * Knows, outside of the store, how far this peer has come as a writer, so that it finds out by itself when its store
  * has lost what was acknowledged, as LevelDB does when the newest of its own log is damaged. Nobody else can be relied
- * on for that: whom it meets first may lack the same writes, and a clock that is used twice by then stands for two
+ * on for that: the first peer that it meets may lack the same writes, and a clock that is used twice by then stands for two
  * different things for ever.
  *
  * The page is written after the store has acknowledged a batch, and before that is acknowledged or broadcast from here.

@@ -32,7 +32,7 @@ export interface ReadonlyCollection<T> {
   get(id: string): T | undefined;
   /** All records, ordered by id. */
   all(): readonly T[];
-  /** Calls back after each change, one call for all changes of one update, whoever made it. */
+  /** Calls back after each change, one call for all changes of one update, from any peer. */
   observe(listener: (changes: readonly CollectionChange<T>[]) => void): Unsubscribe;
 }
 

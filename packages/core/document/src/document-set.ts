@@ -18,7 +18,7 @@ export interface NodeReplica {
 export type Scope = { readonly kind: "mesh" } | { readonly kind: "node"; readonly node: NodeId };
 
 export function meshReplica(): Replica {
-  // Who may write what in it can be told once records are signed; until then, whoever is in the mesh.
+  // Who may write what in it can be told once records are signed; until then, any member may.
   return new Replica(MESH_LOG, () => true);
 }
 

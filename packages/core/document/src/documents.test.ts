@@ -46,7 +46,7 @@ describe("a collection", () => {
     expect(collection.all()).toEqual([]);
   });
 
-  test("tells of changes, whoever made them, and not of writes that change nothing", async () => {
+  test("tells of changes by any peer, and not of writes that change nothing", async () => {
     const fixture = new Fixture();
     const [one, other] = [await fixture.add("a"), await fixture.add("b")];
     await fixture.connectAll();
@@ -146,7 +146,7 @@ describe("peers", () => {
     expect(other.documents.status()).toMatchObject({ synced: true, documents: 2, refusal: null });
   });
 
-  test("let an exchange wait with whom they are not to stay connected, once they are in step with anybody", async () => {
+  test("put off an exchange with a peer that they need not stay connected to, once they are in step with anybody", async () => {
     const fixture = new Fixture();
     const [one, other, passing] = [await fixture.add("a"), await fixture.add("b"), await fixture.add("c")];
     await fixture.end(one);

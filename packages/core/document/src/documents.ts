@@ -66,10 +66,10 @@ export interface DocumentsComponents {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Whom an exchange can be had with, at this moment. */
+  /** The peers that can be reached for an exchange at this moment. */
   readonly reachablePeers: () => readonly NodeId[];
   /**
-   * Whether somebody should be connected with this peer for long; everybody, when left out. With whom it is not, as with a
+   * Whether somebody should be connected with this peer for long; everybody, when left out. With any other, such as a
    * member of a large mesh that is only asked whether it lives, an exchange can wait for its turn.
    */
   readonly isNeeded?: (peer: NodeId) => boolean;
@@ -254,7 +254,7 @@ export class Documents implements Service {
     if (hasLost) await this.#beginAnew(seen, loaded);
     this.#wasLost = loaded.origin !== "existing" || hasLost;
     await this.#witness.save();
-    // Whom it has never met has nothing of it.
+    // If it has never met another peer, none has anything that it wrote.
     this.#author.isChecked = loaded.unchecked === undefined && !this.#hasMetOthers();
     this.#writable = this.#waitBeforeWriting(loaded);
     const held = { set: this.#set, author: this.#author, buckets: this.#buckets };
@@ -409,7 +409,7 @@ export class Documents implements Service {
     if (waitMs === 0) return Promise.resolve();
     const timeUp = sleep(this.#components.clock, waitMs, this.#stopped.signal);
     const writable = Promise.race([this.synced, timeUp]);
-    // Only who wants to write cares that the peer stops first.
+    // Only a writer cares that the peer stops first.
     writable.catch(() => undefined);
     return writable;
   }

@@ -63,7 +63,7 @@ export async function loadDocuments(
 ): Promise<LoadedDocuments> {
   const { store, logger } = components;
   const { ordinal } = options;
-  // Whoever had an epoch before may have written what others still have.
+  // A peer that had an epoch before may have written what others still have.
   const isFirst = (origin: "new" | "recovered") => origin === "new" && ordinal <= 1;
   const newEpoch = (origin: "new" | "recovered") => ({
     epoch: options.newEpoch(),

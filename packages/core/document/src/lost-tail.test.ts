@@ -96,7 +96,7 @@ describe("a peer whose store has lost acknowledged writes", () => {
     expect(newOf(other, one)).toHaveLength(1);
   });
 
-  test("has them back from whoever has them, those of its own document too", async () => {
+  test("has them back from any peer that has them, those of its own document too", async () => {
     const { fixture, peers, one, copy } = await threePeers({ overwrites: true });
     loseSince(one, copy);
     await fixture.begin(one);

@@ -91,7 +91,7 @@ export class OwnDocument {
     });
   }
 
-  /** Announces the document again after its entry was taken away: whoever holds it has dropped it. */
+  /** Announces the document again after its entry was taken away: the peers that held it have dropped it. */
   async announce(): Promise<void> {
     const { self } = this.#author;
     await this.#components.committer.commit((batch) => {
@@ -220,7 +220,7 @@ export class OwnDocument {
   }
 }
 
-/** Whoever has more of what was gone on from than there was here has what was lost. */
+/** Where a continued generation ends here: a peer that has more of it has what was lost. */
 function endOf({ guid, client, replica }: NodeReplica): NonNullable<Unchecked["own"]> {
   return { guid, client, clock: replica.document.clockOf(client) };
 }

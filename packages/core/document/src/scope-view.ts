@@ -62,7 +62,7 @@ function readonlyCollection<T extends object>(
   };
 }
 
-/** Parses the record only for who looks at it: many listeners want to know of a few ids, or only that something changed. */
+/** Parses the record only when a listener looks at it: many listeners want to know of a few ids, or only that something changed. */
 function changeOf<T>(id: string, get: (id: string) => T | undefined): CollectionChange<T> {
   return {
     id,

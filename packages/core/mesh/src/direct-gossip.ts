@@ -39,7 +39,7 @@ export class DirectGossip implements Gossip {
     if (audience === undefined) return gossip.publish(topic, payload);
     for (const peer of audience) {
       network.request(peer, methodOf(topic), payload, { timeoutMs: TIMEOUT_MS }).catch(() => {
-        // Gossip promises no delivery either, and membership finds out about whoever does not answer.
+        // Gossip promises no delivery either, and membership notices a peer that does not answer.
       });
     }
     return [...audience];

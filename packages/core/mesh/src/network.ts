@@ -99,7 +99,7 @@ export interface Gossip {
   /**
    * Resolves once handed to the network; having nobody to send to is no error.
    *
-   * @returns whom it was sent to directly. A connected peer that is missing, as one with which gossip has not been taken
+   * @returns the peers it was sent to directly. A connected peer that is missing, as one with which gossip has not been taken
    *   up yet, may never hear of it
    * @throws MeshError RESOURCE_EXHAUSTED when the payload is larger than `MAX_GOSSIP_BYTES`
    */

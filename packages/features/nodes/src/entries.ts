@@ -55,7 +55,7 @@ export function putCalled(transaction: Transaction, id: NodeId, { text, labels =
  * Takes labels apart into values in Kubernetes' form and the texts that these stand for.
  *
  * @param typed values as people write them
- * @param before the texts that there are: who sends back the value that he read does not mean to change the text
+ * @param before the texts that there are: a user who sends back the value that they read does not mean to change the text
  */
 export function partLabels(typed: Labels, before: Labels = {}) {
   const labels: Record<string, string> = {};

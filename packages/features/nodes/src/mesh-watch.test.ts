@@ -24,7 +24,7 @@ describe("a peer that starts again", () => {
     expect(again.nodes.mesh()).toMatchObject({ counts: { alive: 2, dead: 2 }, partition: null });
     expect(again.told("mesh.partition.suspected")).toEqual([]);
     expect(again.told("cluster.node.failed").filter(({ source }) => source === again.id)).toEqual([]);
-    // Of whom it sees die itself it tells.
+    // It does report a death that it sees itself.
     fixture.hub.kill(IDS[1]);
     await fixture.run(10_000);
     const told = again.told("cluster.node.failed").filter(({ source }) => source === again.id);

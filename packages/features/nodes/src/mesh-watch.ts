@@ -28,7 +28,7 @@ export interface MemberState {
  * Whether the mesh looks split from here: several members were found dead at about the same time. Nobody can
  * tell a cut from machines that all died together; the answer says what is out of reach, not why.
  *
- * @param previous what was believed before: a partition stands, with whoever is still lost, until none is
+ * @param previous what was believed before: a partition stands, with the members that are still lost, until none is
  */
 export function detectPartition(
   members: readonly MemberState[],
@@ -67,7 +67,7 @@ export class MeshWatch implements Service {
   readonly #self: NodeId;
   /** Its time is monotonic: the wall clock may be set meanwhile. */
   #partition: Partition | undefined;
-  /** Who died while this peer knew of them: those it finds dead when it starts it has not lost. */
+  /** Members that died while this peer knew of them; those that were dead when it started do not count. */
   readonly #lost = new Set<NodeId>();
   readonly #unsubscribe: Unsubscribe[] = [];
 
@@ -80,7 +80,7 @@ export class MeshWatch implements Service {
     const { membership, documents } = this.#components;
     this.#unsubscribe.push(
       membership.observe((change) => this.#onChange(change)),
-      // Whoever is lost may be removed instead of coming back, of which membership says nothing.
+      // A lost node may be removed instead of coming back, of which membership says nothing.
       documents.mesh.collection(nodesCollection).observe(() => this.#updatePartition()),
     );
   }
@@ -109,7 +109,7 @@ export class MeshWatch implements Service {
       `${nameOf?.(id) ?? id} is ${member.state}`,
     );
     const { bootEpoch, incarnation } = member;
-    // Of whom nothing was heard before was found so, and has not gone now.
+    // A member that was unknown until now was found in this state; it has not just gone.
     const isNews = previous !== "unknown";
     const tell: Record<MembershipState, () => unknown> = {
       alive: () =>

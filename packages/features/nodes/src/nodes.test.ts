@@ -292,7 +292,7 @@ describe("changing a node", () => {
 });
 
 describe("an entry of a peer that was not admitted", () => {
-  it("is not shown, whoever wrote it, until it is", async () => {
+  it("is not shown, no matter who wrote it, until it is", async () => {
     const { fixture, one, two } = await mesh(2);
     const record = { ...one.nodes.get(IDS[1]).value, id: "stranger-1", name: "stranger" };
     const { kind, labels, createdAt, updatedAt } = record;

@@ -3,7 +3,7 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId, NodeRecord } from "@pi-controller/schema";
 import type { Events, MetricsExchange } from "@pi-controller/telemetry";
 
-/** Who belongs to the mesh, as whoever provides this has verified it; what the documents say is no proof. */
+/** Who belongs to the mesh, as verified by the provider of this port; what the documents say is no proof. */
 export interface MembersPort {
   has(id: NodeId): boolean;
   all(): readonly NodeId[];

@@ -15,7 +15,7 @@ export interface RosterComponents {
 }
 
 /**
- * Carries the roster to those who act on it: membership learns whom to watch, the address book where they are, and
+ * Carries the roster to those who act on it: membership learns which nodes to watch, the address book where they are, and
  * all forget a node that was removed, was revoked or left.
  */
 export class Roster implements Service {
@@ -88,7 +88,7 @@ export class Roster implements Service {
         logger.error({ node: id, error }, "Could not delete the data of a removed node");
       });
     }
-    // Whoever was admitted just now may have told where he is before.
+    // A node that was admitted just now may have announced its addresses before.
     for (const id of known) {
       if (!this.#known.has(id)) this.#learnAddresses(this.#announcements().get(id));
     }

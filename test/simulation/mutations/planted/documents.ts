@@ -86,7 +86,7 @@ export const documentMutations: readonly Mutation[] = [
     file: `${folder}/content/shared-document.ts`,
     find: ".update(Y.encodeSnapshot(Y.snapshot(this.#opened())))",
     replace: ".update(Y.encodeStateVector(this.#opened()))",
-    why: "A deletion moves no clock: who compares clocks alone never finds out that he missed one.",
+    why: "A deletion moves no clock: a peer that compares clocks alone never finds out that it missed one.",
     invariant: "documents",
     hunt: { peers: 2, minutes: 1, seed: 7, faultsPerPeerMinute: 3, weights: { "bad-link": 1 } },
   },

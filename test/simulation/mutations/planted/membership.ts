@@ -66,7 +66,7 @@ export const membershipMutations: readonly Mutation[] = [
     file: `${folder}/beliefs.ts`,
     find: 'member.state === "alive" || member.state === "unknown") return news;',
     replace: "!isPresent(member.state)) return news;",
-    why: "Nobody denies a death that nobody tells him of.",
+    why: "A member cannot deny a death that nobody tells it of.",
     invariant: "membership",
     hunt: {
       peers: 4,

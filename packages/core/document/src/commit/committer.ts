@@ -74,7 +74,7 @@ export class Committer {
   }
 
   async #run(): Promise<void> {
-    // Whoever submits several in a row gets them into one batch.
+    // Jobs that are submitted in a row go into one batch.
     await Promise.resolve();
     while (this.#queue.length > 0) await this.#commitBatch();
     this.#running = undefined;

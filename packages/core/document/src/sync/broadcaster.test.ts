@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Intake } from "../intake.ts";
 import { Broadcaster } from "./broadcaster.ts";
 
-test("tells again whom gossip did not reach yet, and stops when all were told or it takes too long", async () => {
+test("repeats an update for peers that gossip did not reach yet, and stops when all were told or it takes too long", async () => {
   const clock = new VirtualClock();
   const reached: string[] = ["node-b"];
   let published = 0;

@@ -43,7 +43,7 @@ export class Broadcaster {
     });
   }
 
-  /** Whoever has it takes no notice of hearing it again. */
+  /** Peers that have the frame already ignore the repetition. */
   async #tell(frame: Uint8Array, attempt: number): Promise<void> {
     const { gossip, clock, logger, reachablePeers } = this.#components;
     const told = await gossip.publish(UPDATE_TOPIC, frame);
@@ -77,7 +77,7 @@ export class Broadcaster {
     }
   }
 
-  /** Each peer once: who sends garbage once may send a lot of it. */
+  /** Each peer once: one that sends garbage once may send a lot of it. */
   #report(peer: NodeId, problem: unknown): void {
     if (this.#reported.has(peer) || this.#reported.size >= MAX_REPORTED) return;
     this.#reported.add(peer);

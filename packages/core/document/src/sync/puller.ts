@@ -73,8 +73,8 @@ export class Puller {
   }
 
   /**
-   * Who wrote before he met anybody may have written as much as his disk had lost, or more: then nobody is ahead of
-   * him, and the same clocks stand for different things. Whoever has more than he had when he began has what was lost.
+   * A peer that wrote before it met another may have written as much as its disk had lost, or more: then none is ahead
+   * of it, and the same clocks stand for different things. A peer that has more than it had when it began has what was lost.
    */
   async #checkWhatWasWritten(peer: NodeId, signal: AbortSignal): Promise<void> {
     const { network, author, recovery } = this.#components;

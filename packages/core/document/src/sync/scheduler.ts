@@ -22,7 +22,7 @@ export interface SchedulerComponents {
   readonly exchange: (peer: NodeId, signal: AbortSignal) => Promise<void>;
 }
 
-/** Decides when to exchange with whom: now and then with anybody, and soon where something is missing. */
+/** Decides when to exchange with which peer: now and then with any, and soon where something is missing. */
 export class SyncScheduler {
   readonly #components: SchedulerComponents;
   readonly #waiting = new Map<NodeId, Timer>();
@@ -68,7 +68,7 @@ export class SyncScheduler {
     else this.#waiting.set(peer, clock.setTimer(begin, withinMs * random.next()));
   }
 
-  /** Exchanges with whoever can be reached. */
+  /** Exchanges with any peer that can be reached. */
   requestAny(withinMs: number): void {
     const { random, reachablePeers } = this.#components;
     const peer = pick(random, reachablePeers());

@@ -49,7 +49,7 @@ export class SimulatedDisk {
   /** Changes with every end of a process that had no time to close anything. */
   #life = {};
   #inFlight: WriteInFlight | undefined;
-  /** A refused write that LevelDB's own log may hold: who opens next finds it, if it does. */
+  /** A refused write that LevelDB's own log may hold: the next process to open the store finds it, if it does. */
   #refused: { readonly by: object; readonly changes: readonly LogChange[] } | undefined;
   #stalledUntilMs = 0;
   #writes = 0;
@@ -150,7 +150,7 @@ export class SimulatedDisk {
   }
 
   /**
-   * Turns one bit over somewhere in what is stored. Who reads that next sees it by the checksum. (So it is in
+   * Turns one bit over somewhere in what is stored. The next reader sees it by the checksum. (So it is in
    * LevelDB's tables. In its log, which has the writes since it was last opened, some of them vanish, and nobody is told
    * of those that were the newest of all: that is `lastWritesAtRisk` and a power cut.)
    *
@@ -296,7 +296,7 @@ export class SimulatedDisk {
   }
 }
 
-/** What a call is that nobody lives to see the end of. Not a constant: it would collect whoever waits for it. */
+/** The result of a call that its process does not outlive. Not a constant, which would keep all its waiters in memory. */
 export function never(): Promise<never> {
   return new Promise(() => undefined);
 }

@@ -17,7 +17,7 @@ import { connectionsToTrim, neighbours } from "./neighbours.ts";
 
 interface Components {
   readonly network: Network;
-  /** Whom to dial at all, whoever announces himself or stands in the roster. */
+  /** Which peers may be dialled at all, even if they announce themselves or are in the roster. */
   readonly gater: ConnectionGater;
   readonly discovery?: Discovery;
   readonly addressBook: AddressBook;
@@ -183,7 +183,7 @@ export class Connector implements Service {
     this.#passIn(0);
   }
 
-  /** Whoever was let pass and no longer is, is forgotten. */
+  /** Forgets the peers that the gater no longer allows. */
   #onGaterChanged(): void {
     const { addressBook, gater } = this.#components;
     for (const peer of [...this.#members, ...this.#discovered.keys(), ...this.#connected.keys()]) {

@@ -38,11 +38,11 @@ interface Options {
 
 /** Where those that answer for the name tell each other so. */
 const HOST_SERVICE = "_pic-host._tcp.local";
-/** Who answers already is heard within this time: two questions, and an answer to each. */
+/** A peer that answers already is heard within this time: two questions, and an answer to each. */
 const LISTEN_MS = 2_500;
 /** Addresses change without a word, and others fall silent. */
 const LOOK_INTERVAL_MS = 10_000;
-/** Half as long as records live, so that who answers is never forgotten while it does. */
+/** Half as long as records live, so that a peer that answers is never forgotten while it does. */
 const LONGEST_QUESTION_INTERVAL_MS = (TTL_SECONDS * 1_000) / 2;
 /** After a goodbye: the name goes to another one of the same mesh first, or back to a peer that was only restarted. */
 const SUCCESSION_MS = 5_000;
@@ -96,7 +96,7 @@ export function answeringMember(
 
 /**
  * Pure: whether a peer leaves the name to one that it has not agreed with, as of another mesh: members go before those
- * of no mesh, who answers before who would like to. Of two that began at the same time one gives way.
+ * of no mesh, and one that answers before one that would like to. Of two that began at the same time one gives way.
  */
 export function givesWay(self: Claim & { readonly isAnswering: boolean }, other: Claim): boolean {
   if (self.isMember !== other.isMember) return other.isMember;

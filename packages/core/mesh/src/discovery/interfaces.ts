@@ -13,7 +13,7 @@ export interface LocalInterface {
   readonly loopback: boolean;
   /** As `192.168.1.7/24`; over IPv6 there may be several. */
   readonly networks: readonly string[];
-  /** Whether this is IPv6 where there is IPv4 as well: whoever has both is met there, so that little is said here. */
+  /** Whether this is IPv6 where there is IPv4 as well: peers that have both are met over IPv4, so that little is said here. */
   readonly isSecond: boolean;
 }
 

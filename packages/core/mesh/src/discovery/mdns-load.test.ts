@@ -112,7 +112,7 @@ describe("mDNS over IPv4 and IPv6", () => {
     expect(known.map(({ size }) => size)).toEqual([4, 4, 4, 4, 4]);
   });
 
-  it("lets one with both and one without IPv4 find each other, whoever is there first", async () => {
+  it("lets one with both and one without IPv4 find each other, whichever is there first", async () => {
     const { clock, known } = switchOnBoth(1, 1);
     await clock.advance(5_000);
     expect(known.map(({ size }) => size)).toEqual([1, 1]);

@@ -40,7 +40,7 @@ export class MdnsSpeaker {
   #browsed: readonly string[] = [];
   #asking: Timer | undefined;
   #answering: Timer | undefined;
-  /** How often the question was asked, by whomever. */
+  /** How often the question was asked, by any peer. */
   #asked = 0;
   #askedMs = Number.NEGATIVE_INFINITY;
   #answeredMs = Number.NEGATIVE_INFINITY;
@@ -63,7 +63,7 @@ export class MdnsSpeaker {
     this.#browse([]);
   }
 
-  /** @param reply to whoever sent it, where that one does not hear what is multicast */
+  /** @param reply to the sender, if it does not hear what is multicast */
   onPacket(packet: Packet, reply?: (packet: Packet) => void): void {
     if (packet.type === "query") {
       const answer = reply && this.#announced && directAnswer(this.#announced, packet);

@@ -8,7 +8,7 @@ export interface Announcement {
   readonly instance: string;
   /** Strings of the TXT record, as `id=...`; longer ones than 255 bytes are left out. */
   readonly texts: readonly string[];
-  /** A host name that whoever announces this answers for, too, with all addresses that it has on the interface. */
+  /** A host name that the announcing peer answers for, too, with all addresses that it has on the interface. */
   readonly host?: { readonly name: string; readonly addresses: readonly string[] };
 }
 

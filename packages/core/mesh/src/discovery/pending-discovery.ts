@@ -21,7 +21,7 @@ import {
   pendingPeerOf,
 } from "./pending.ts";
 
-/** Whoever comes when there are so many is not taken in, so that a flood does not drive out those that are there. */
+/** Beyond this many, new peers are not taken in, so that a flood does not drive out those that are there. */
 export const MAX_PENDING = 256;
 /** A goodbye counts after this, unless it is contradicted (RFC 6762 section 10.1). */
 const GOODBYE_MS = 1_000;

@@ -4,7 +4,7 @@ import type { NodeId } from "@pi-controller/schema";
 /** Port: who may be connected to, ask, and be heard. */
 export interface ConnectionGater {
   allows(peer: NodeId): boolean;
-  /** Calls back when somebody may no longer be what he was: his connections are cut then. */
+  /** Calls back when a peer may no longer be allowed: its connections are cut then. */
   observe(listener: () => void): Unsubscribe;
 }
 

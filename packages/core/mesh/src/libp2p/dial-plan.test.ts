@@ -35,7 +35,7 @@ describe("planDial", () => {
     expect(plan({ addresses: [LOOPBACK] })).toEqual([`${LOOPBACK} decides`]);
   });
 
-  it("leaves out this peer's own addresses: who answers there is not the other", () => {
+  it("leaves out this peer's own addresses: what answers there is not the other peer", () => {
     expect(plan({ addresses: [LOOPBACK, OTHER], own: [LOOPBACK, OTHER] })).toEqual([]);
   });
 

@@ -60,7 +60,7 @@ export class Dialler {
         return { outcome: "connected", peer };
       } catch (error) {
         failures.push({ candidate, ...explainDialError(error) });
-        // Not libp2p's: the peer was reached, and what came of it is the same at each of his addresses.
+        // Not libp2p's: the peer was reached, and what came of it is the same at each of its addresses.
         hopeless = error instanceof MeshError;
       }
       // The peer may have dialled us meanwhile: then libp2p ends the second connection.

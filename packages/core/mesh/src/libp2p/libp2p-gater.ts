@@ -14,7 +14,7 @@ interface Components {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly connectionsOf: (peer: PeerId) => number;
-  /** Whether whoever dials from that address has as many connections as one machine may have. */
+  /** Whether the machine at that address has as many connections as one machine may have. */
   readonly isCrowded: (address: string) => boolean;
 }
 

@@ -74,7 +74,7 @@ export class Libp2pGossip implements Gossip {
   }
 
   /**
-   * What is not accepted is neither delivered nor passed on. It is ignored, not rejected: who passed it on may
+   * What is not accepted is neither delivered nor passed on. It is ignored, not rejected: the relaying peer may
    * only not know yet that its author is no longer allowed, and must not be punished for that.
    */
   #judge(source: PeerId, message: Message): TopicValidatorResult {
@@ -105,7 +105,7 @@ interface Components {
 
 /**
  * Brings gossipsub to peers that have been introduced: it takes a peer up when libp2p's identify has found that
- * he speaks it, so identify is run here, when his connection is ready. Does nothing on a node without gossip.
+ * the peer speaks it, so identify is run here, when its connection is ready. Does nothing on a node without gossip.
  */
 export class GossipOverlay {
   readonly #components: Components;

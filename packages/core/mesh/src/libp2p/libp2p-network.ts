@@ -254,7 +254,7 @@ class Libp2pNetwork implements Network {
       .length;
   }
 
-  /** At once and without a word: whoever may no longer be here has no say in how his connection ends. */
+  /** At once and without a word: a peer that is no longer allowed has no say in how its connection ends. */
   #cutDisallowed(): void {
     for (const connection of this.#running?.node.getConnections() ?? []) {
       const peer = connection.remotePeer.toString();

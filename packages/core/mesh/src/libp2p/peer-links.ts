@@ -90,7 +90,7 @@ export class PeerLinks {
     if (known !== undefined) return known;
     const opening = this.#open(connection);
     this.#openings.set(connection, opening);
-    // Who waits for it hears of the failure; nobody has to.
+    // A caller that waits for it hears of the failure; none has to wait.
     opening.catch(() => undefined);
     return opening;
   }

@@ -62,7 +62,7 @@ export class RequestAssembly {
     if (only !== undefined && this.#parts.length === 1) return only;
     const payload = Buffer.concat(this.#parts);
     this.#parts = [];
-    // A plain view: who gets it may look at the class or at `slice`, where Buffer differs.
+    // A plain view: the receiver may look at the class or at `slice`, where Buffer differs.
     return new Uint8Array(payload.buffer, payload.byteOffset, payload.byteLength);
   }
 

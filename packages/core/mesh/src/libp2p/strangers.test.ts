@@ -56,7 +56,7 @@ interface Home {
   readonly lines: readonly string[];
 }
 
-/** Two members, of whom one listens. */
+/** Two members, one of which listens. */
 async function startHome(options: { networkKeys?: NetworkKeys } = {}): Promise<Home> {
   const roster = new Roster();
   const lines: string[] = [];
@@ -147,7 +147,7 @@ describe("libp2pNetwork among strangers", () => {
       expect(await speak(stranger, addressOf(home.victim), protocol), protocol).toBe("refused");
     }
     await until(() => stranger.getConnections().length === 0);
-    // Once, however often he came; and no connection of his was ever ready.
+    // Once, however often the stranger came; and none of its connections was ever ready.
     expect(home.lines).toEqual(["A peer that is not allowed in this mesh was turned away"]);
     expect(home.victim.network.status().connections.map(({ peer }) => peer)).toEqual([
       home.friend.network.self,
@@ -164,7 +164,7 @@ describe("libp2pNetwork among strangers", () => {
     await expectFriendServed(home);
   }, 20_000);
 
-  it("cuts a member within a second of his removal, though nothing was under way", async () => {
+  it("cuts a member within a second of its removal, though nothing was under way", async () => {
     const home = await startHome({ networkKeys });
     await expectFriendServed(home);
     home.roster.remove(home.friend.network.self);
@@ -175,7 +175,7 @@ describe("libp2pNetwork among strangers", () => {
     expect(outcome).toBe("unreachable");
   });
 
-  it("answers not one byte to whoever does not have the key, and closes", async () => {
+  it("answers not one byte to a dialler without the key, and closes", async () => {
     const home = await startHome({ networkKeys });
     const wrong = await openSocket(home.victim);
     wrong.socket.write(randomBytes(100));
@@ -216,7 +216,7 @@ describe("libp2pNetwork among strangers", () => {
     await expectFriendServed(home);
   }, 15_000);
 
-  it("shows whoever listens on the wire nothing that he could tell from chance", async () => {
+  it("shows a listener on the wire nothing that can be told from chance", async () => {
     const home = await startHome({ networkKeys });
     const seen: Buffer[] = [];
     const tap = createServer((socket) => {
@@ -249,7 +249,7 @@ describe("libp2pNetwork among strangers", () => {
   });
 
   // What is garbage already says nothing about what is kept.
-  it("keeps nothing of 2,000 strangers whom it turned away", async () => {
+  it("keeps nothing of 2,000 strangers that it turned away", async () => {
     setFlagsFromString("--expose-gc");
     const collectGarbage = runInNewContext("gc") as () => void;
     const heldBytes = () => {

@@ -148,7 +148,7 @@ export class Beliefs {
    * Takes in what somebody says of a member.
    *
    * @param kind a `view` may be older than what this peer knows, so its accusations are only a reason to ask
-   * @returns false when the member never said what this presupposes: who passes that on does not check
+   * @returns false when the member never said what this presupposes: the peer that passed it on does not check
    */
   learn(update: MemberUpdate, kind: "news" | "view", nowMs: number): boolean {
     if (update.id === this.#id) return this.#learnOfSelf(update);
@@ -283,7 +283,7 @@ export class Beliefs {
 
   #adopt(update: MemberUpdate, member: Member, kind: "news" | "view", nowMs: number): void {
     const teller = update.by === undefined ? "reported by another node" : `reported by ${update.by}`;
-    // Who has just started learns of all members at once, of whom all others know: it would repeat them for minutes.
+    // A peer that has just started learns of all members at once, which is no news to others: it would repeat that for minutes.
     const isCommon = kind === "view" && member.state === "unknown" && update.state === "alive";
     if (isCommon) this.#news.addCommon(update, this.table.all.size);
     else this.#news.add(update);

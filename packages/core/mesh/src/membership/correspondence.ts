@@ -29,7 +29,7 @@ const SYNC_TIMEOUT_MS = 5_000;
 const HELPER_PATIENCE_MS = 1_000;
 /** At most so many requests wait at once; more means that nobody answers any, and then more do not help. */
 const MAX_WAITING = 512;
-/** Whoever sends garbage sends a lot of it. */
+/** A peer that sends garbage sends a lot of it. */
 const LOG_PERIOD_MS = 10_000;
 /** At most so many probes are made for others at once. */
 const MAX_HELPING = 32;
@@ -136,7 +136,7 @@ export class Correspondence {
     }
   }
 
-  /** Without a signal, which costs more than it saves: who has stopped takes no notice of an answer. */
+  /** Without a signal, which costs more than it saves: a peer that has stopped takes no notice of an answer. */
   async #ask<T>(
     peer: NodeId,
     method: string,

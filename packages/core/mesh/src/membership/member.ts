@@ -21,7 +21,7 @@ export interface MemberUpdate extends Version {
   readonly state: ReportedState;
   /**
    * The member's own word for this version, in base64url: that it left when the state says so, else that it is
-   * alive. Accusations carry it too: whoever made up a version could silence the member for good.
+   * alive. Accusations carry it too: anyone who made up a version could silence the member for good.
    */
   readonly signature: string;
   /** Who says so by its own observation. Only on `suspect` and `dead`. */

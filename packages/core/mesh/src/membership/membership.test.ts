@@ -5,7 +5,7 @@ import { type SimulatedMember, SimulatedMesh, stateOf } from "../testing/simulat
 
 const SEEDS = [1, 2, 3];
 
-/** Who was ever declared dead, and by whom. */
+/** Who was ever declared dead, and by which peer. */
 function deaths(observers: readonly SimulatedMember[]) {
   return observers.flatMap(({ id: by, changes }) =>
     changes

@@ -24,7 +24,7 @@ const TOPIC = "membership";
 const DIAL_TIMEOUT_MS = 1_000;
 /** How long `leave` waits to be heard. */
 const FAREWELL_TIMEOUT_MS = 500;
-/** Whoever sends garbage sends a lot of it. */
+/** A peer that sends garbage sends a lot of it. */
 const LOG_PERIOD_MS = 10_000;
 /** So many neighbours are told of the departure in person; the rest hear it from them. */
 const FAREWELLS = 64;

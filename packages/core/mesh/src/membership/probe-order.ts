@@ -23,7 +23,7 @@ export class ProbeOrder {
   }
 
   /**
-   * @param all whom a new round consists of
+   * @param all the members of a new round
    * @param eligible whether someone may have their turn now; those who left since the round began may not
    * @returns undefined when nobody is eligible
    */

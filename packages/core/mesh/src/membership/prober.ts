@@ -12,7 +12,7 @@ const HELPERS = 3;
 const HELPER_SHARE = 0.7;
 /**
  * One probe in so many goes to a member without a connection. That costs a handshake, and all that two peers tell each
- * other at the beginning; and whoever falls silent is missed by those connected to it. So it is rare in quiet times:
+ * other at the beginning; and a member that falls silent is missed by those connected to it. So it is rare in quiet times:
  * each member is asked so once in 5 s on average, by somebody. While members fall silent it is not: those that were
  * connected to one may have gone with it; and after a short cut both sides have open connections to members that they
  * believe dead. So the alarm lasts longer than a connection does that carries nothing.
@@ -48,7 +48,7 @@ interface Components {
   readonly onSilence: (target: NodeId, sinceMs: number, nowMs: number) => void;
 }
 
-/** Whom to probe when, how long to wait, and whether to believe the outcome. */
+/** Which member to probe when, how long to wait, and whether to believe the outcome. */
 export class Prober {
   readonly #components: Components;
   /** Those that wait for an answer, by number: few at any time, since each ends within a second or so. */
@@ -152,7 +152,7 @@ export class Prober {
     if (probe !== undefined && probe.helpers === undefined) this.#overdue(probe, nowMs);
   }
 
-  /** @returns whom a helper has answered about, while that is still asked */
+  /** @returns the member that a helper has answered about, while that is still asked */
   helped(number: number, helper: NodeId): NodeId | undefined {
     const probe = this.#probes.get(number);
     probe?.helpers?.waiting.delete(helper);

@@ -224,7 +224,7 @@ describe("What a member does about a lost connection", () => {
     return driver;
   };
 
-  it("does not ask why of whom it does not need: he closes what he does not need himself", () => {
+  it("does not ask why a connection was closed that neither side needs", () => {
     const driver = new Driver().with("member-a", "member-b");
     driver.pass(1_000);
     expect(driver.do({ kind: "disconnected", peer: "member-a", isMissed: false })).toEqual([]);

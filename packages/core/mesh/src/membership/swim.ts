@@ -189,7 +189,7 @@ export class Swim {
 
   /**
    * Bounds what a message can cost: the first word about each member counts, so that nobody has this peer verify
-   * thousands of its own reports; and whoever checks what it passes on passes on nothing unproven, so the rest of a
+   * thousands of its own reports; and an honest peer passes on nothing unproven, so the rest of a
    * message that has such is left out.
    */
   #learn(message: Message, kind: "news" | "view", nowMs: number): void {
@@ -219,7 +219,7 @@ export class Swim {
     else if (member !== undefined && member.state !== "alive") this.#prober.send(peer, "check", nowMs);
   }
 
-  /** Who closes a connection that neither of the two needs is not asked why: he would close the next one, too. */
+  /** A peer that closes a connection which neither side needs is not asked why: it would close the next one, too. */
   #disconnected({ peer, isMissed }: SwimInput & { kind: "disconnected" }, nowMs: number): void {
     this.#beliefs.table.setConnected(peer, false);
     if (isMissed && this.#beliefs.table.isPresent(peer)) this.#dial(peer, nowMs);

@@ -17,7 +17,7 @@ interface Fingerprint {
  * the order in which they came about.
  *
  * A group is the exclusive or of its members' fingerprints. That guards against chance, not against somebody who
- * searches for members that cancel out: he would need their signatures, and gain that news reach others by the
+ * searches for members that cancel out: they would need the members' signatures, and gain that news reach others by the
  * other ways only.
  */
 export class ViewDigest {
@@ -50,7 +50,7 @@ export class ViewDigest {
   /**
    * Of everything, in 16 hexadecimal digits.
    *
-   * @param partner whom it is for: each of two knows best of itself, so neither counts
+   * @param partner the peer that it is for: each of two knows best of itself, so neither counts
    */
   total(partner: NodeId): string {
     const words = this.#without(partner);

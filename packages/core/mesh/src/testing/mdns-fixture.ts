@@ -78,7 +78,7 @@ export async function multicast(port: number, packets: readonly Uint8Array[]): P
   socket.setMulticastInterface("127.0.0.1");
   for (const packet of packets) {
     await new Promise<void>((resolve) => socket.send(packet, port, "224.0.0.251", () => resolve()));
-    // Whoever listens in this process reads it before the next one, else its buffer is soon full.
+    // A listener in this process reads it before the next one, else its buffer is soon full.
     await new Promise((resolve) => setImmediate(resolve));
   }
   await new Promise<void>((resolve) => socket.close(resolve));

@@ -9,7 +9,7 @@ export interface ContractPeer {
   readonly addressBook: AddressBook;
 }
 
-/** Whom a peer lets in, and how. */
+/** Which others a peer lets in, and how. */
 export interface ContractTrust {
   readonly gater?: ConnectionGater;
   readonly introduction?: Introduction;
@@ -86,7 +86,7 @@ export async function settle<T>(mesh: ContractMesh, promise: Promise<T>): Promis
   const watched = promise.finally(() => {
     state.settled = true;
   });
-  // Whoever awaits what this returns sees the error; this only keeps it from counting as unhandled before.
+  // The caller sees the error; this only keeps it from counting as unhandled before.
   watched.catch(() => undefined);
   for (let step = 0; !state.settled && step < 20_000; step++) await mesh.passTime(STEP_MS);
   if (!state.settled) throw new Error("a promise did not settle");

@@ -19,7 +19,7 @@ import {
   until,
 } from "./network-contract-tools.ts";
 
-/** Allows all but those whom it was told to refuse. */
+/** Allows all but those that it was told to refuse. */
 class ListedGater implements ConnectionGater {
   readonly #refused = new Set<NodeId>();
   readonly #listeners = new Set<() => void>();
@@ -98,7 +98,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
   }
 
   describe("gate", () => {
-    it("keeps a peer from dialling whom it does not allow, and says why", async () => {
+    it("keeps a peer from dialling one that it does not allow, and says why", async () => {
       const gater = new ListedGater();
       const { mesh, one, other, heard } = await startPair({ gater }, {});
       gater.refuse(other.network.self);
@@ -124,7 +124,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(heard).toEqual([]);
     });
 
-    it("lets nobody in whom it does not allow, whose dial does not count as refused", async () => {
+    it("keeps out a peer that it does not allow, whose dial does not count as refused", async () => {
       const gater = new ListedGater();
       const { mesh, one, other, heard, asked } = await startPair({}, { gater });
       gater.refuse(one.network.self);
@@ -136,7 +136,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(asked.count).toBe(0);
     });
 
-    it("has a peer cut at once, on both sides, when it no longer allows him", async () => {
+    it("has a peer cut at once, on both sides, when it no longer allows that peer", async () => {
       const gater = new ListedGater();
       const { mesh, one, other, heard } = await startPair({}, { gater });
       const aborted = handleForEver(other, "test.slow");
@@ -151,7 +151,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect((await settle(mesh, dial(one, other))).outcome).toBe("unreachable");
     });
 
-    it("is asked at each request and each message, whoever is still connected", async () => {
+    it("is asked at each request and each message, even of a peer that is still connected", async () => {
       const gater = new ListedGater();
       const { mesh, one, other, asked } = await startPair({}, { gater });
       await settle(mesh, ask(one, other, "test.echo"));
@@ -166,7 +166,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(heard).toEqual([]);
     });
 
-    it("has gossip of an author whom it does not allow neither heard nor passed on", async () => {
+    it("has gossip of an author that it does not allow neither heard nor passed on", async () => {
       const gater = new ListedGater();
       const { mesh, peers } = await startPeers({}, {}, { gater }, {});
       const [author, friend, careful, last] = peers as [

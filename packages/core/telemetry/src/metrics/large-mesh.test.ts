@@ -93,7 +93,7 @@ describe("metrics of a large mesh", () => {
   it.each([
     { count: 33, measuring: 33, seed: 5 },
     { count: 100, measuring: 100, seed: 6 },
-    // All pass on what some of them have: as many rounds, in less time of whoever waits for this test.
+    // All pass on what some of them have: as many rounds, and a faster test.
     { count: 500, measuring: 100, seed: 8 },
   ])(
     "of $count peers that all start at once are known everywhere in the time that the budget says (seed $seed)",

@@ -86,8 +86,8 @@ function comparisonBytes(memberCount: number): number {
 }
 
 /**
- * In how long a new sample is everywhere. Who has it doubles, at least, with each round of exchanges until half have
- * it, and who has not squares down after that (Demers and others, Epidemic Algorithms for Replicated Database
+ * In how long a new sample is everywhere. The peers that have it double, at least, with each round of exchanges until half have
+ * it, and after that the share of those without it is squared each round (Demers and others, Epidemic Algorithms for Replicated Database
  * Maintenance, 1987; Karp and others, Randomized Rumor Spreading, 2000). Connections are few, which costs some rounds more.
  */
 export function spreadTimeMs(memberCount: number): number {

@@ -25,7 +25,7 @@ interface Waiting {
   readonly measuredAtMs: number;
 }
 
-/** 200 a second at most: who joins a large mesh verifies for some seconds, at a fifth of a Pi Zero's core. */
+/** 200 a second at most: a peer that joins a large mesh verifies for some seconds, at a fifth of a Pi Zero's core. */
 const BATCH = 10;
 const PAUSE_MS = 50;
 const MAX_WAITING = 2 * MAX_NODES;
@@ -113,7 +113,7 @@ export class SampleIntake {
       }
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      // Whoever passes it on has judged it before, or should have.
+      // The peer that passed it on has checked it before, or should have.
       this.distrust(from, error.message);
     }
     return true;

@@ -92,7 +92,7 @@ export const MAX_ANSWER_BYTES = 16 + MAX_NODES * 6 + MAX_SAMPLES_BYTES;
 
 /**
  * 48 bits in place of 52 characters. Two nodes that have the same are told apart nowhere but in the samples: what
- * either has newer is then sent once too often, so that whoever makes such an id on purpose gains nothing.
+ * either has newer is then sent once too often, so that making such an id on purpose gains nothing.
  */
 export function shortIdOf(node: NodeId): ShortId {
   return hash("sha256", node, "buffer").readUIntBE(0, 6);
@@ -180,7 +180,7 @@ function writeSamples(writer: ByteWriter, samples: readonly CarriedSample[]): vo
   writer.number(0);
 }
 
-/** Of each node one at most, so that nobody has others verify thousands that he signed himself. */
+/** Of each node one at most, so that no peer can make others verify thousands of its own. */
 function readSamples(reader: ByteReader): CarriedSample[] {
   const samples = new Map<NodeId, CarriedSample>();
   while (reader.number("more", 1) === 1) {

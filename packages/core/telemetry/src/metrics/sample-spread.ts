@@ -159,7 +159,7 @@ export class SampleSpread {
     const { memberCount, random } = this.#components;
     const members = memberCount();
     if (!spreadsByExchange(members)) return MIN_INTERVAL_MS;
-    // Who has just started asks as soon as somebody is connected.
+    // A peer that has just started asks as soon as somebody is connected.
     const intervalMs = this.#hasExchanged ? exchangeIntervalMs(members) : MIN_INTERVAL_MS;
     return jitter(random, intervalMs, JITTER_FRACTION);
   }

@@ -66,7 +66,7 @@ export class SampleTable {
   /** All of them, what came last at the end. */
   all(): HeldSample[] {
     const { isMember } = this.#components;
-    // Whoever is no member any more is dropped on the way.
+    // Nodes that are no longer members are dropped on the way.
     for (const node of this.#held.keys()) if (!isMember(node)) this.#held.delete(node);
     return [...this.#held.values()];
   }

@@ -200,7 +200,7 @@ export class Fixture {
       finished = true;
     });
     done.catch(() => {
-      // Whoever called sees it.
+      // The caller sees it.
     });
     for (let step = 0; !finished && step < 2_000; step++) await this.run(10);
     return done;

@@ -150,7 +150,7 @@ describe.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])("a simulated network in turmoil (
     expect(turmoil.wrongAnswers).toBe(0);
     for (const { by, deadlineMs, settledMs } of asked) {
       if (running.get(by.id) !== by) continue;
-      // Who stood still hears of it when it goes on; clocks differ by 100 ppm.
+      // A process that was paused hears of it when it goes on; clocks differ by 100 ppm.
       const latestMs = Math.max(deadlineMs, resumedMs.get(by.id) ?? 0) + 1;
       expect(settledMs, `asked by ${by.id}, to be settled by ${deadlineMs}`).toBeLessThanOrEqual(latestMs);
     }

@@ -44,7 +44,7 @@ export class SilenceWatch {
     for (const connection of peer.connections.all()) this.watch(connection);
   }
 
-  /** Who stands still gives up nothing: he counts how often he has asked in vain, and asks nobody. */
+  /** A paused process gives up no connection: it counts unanswered pings, and sends none. */
   #giveUp(connection: SimulatedConnection): void {
     const { local, remote, serials } = connection;
     if (!local.host.runs(local)) return;

@@ -204,7 +204,7 @@ describe("connections of a simulated network", () => {
     expect(wire.hub.countersOf(OTHER).connectionsOpen).toBe(0);
   });
 
-  it("tell an onlooker what is sent, delivered and dropped, until he stops", async () => {
+  it("tell an onlooker what is sent, delivered and dropped, until they stop looking", async () => {
     const { wire, one } = await pair();
     const seen: string[] = [];
     const stop = wire.hub.observe((event) => seen.push(event.event));

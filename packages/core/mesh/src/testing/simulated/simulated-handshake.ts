@@ -58,7 +58,7 @@ export function shakeHands(
         remote,
         Parcel.control("accept", back, () => finish(remote), shake),
       );
-      // After what tells the dialler, so that he has the connection when the first request on it arrives.
+      // After what tells the dialler, so that it has the connection when the first request on it arrives.
       remote.openConnection(from, from.self, serial);
     };
     const finish = (remote: SimulatedPeer) => {

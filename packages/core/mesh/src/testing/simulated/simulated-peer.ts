@@ -263,7 +263,7 @@ export class SimulatedPeer implements Network, Gossip {
         if (this.connections.of(peer) === connection) void this.disconnect(peer);
         throw this.trust.gater.allows(peer) ? error : notAllowed(peer);
       });
-    // Who dialled hears of the failure; nobody has to.
+    // The dialler hears of the failure; nobody else has to.
     connection.introduced.catch(() => undefined);
   }
 

@@ -67,7 +67,7 @@ interface Place {
 }
 
 /** A member that is alive. */
-export interface PageServer {
+interface PageServer {
   readonly id: NodeId;
   /** Where its page answers. */
   readonly urls: readonly string[];

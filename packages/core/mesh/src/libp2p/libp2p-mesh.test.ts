@@ -72,7 +72,7 @@ describe("libp2pNetwork", () => {
     await until(() => disconnectedMs !== undefined);
     expect((disconnectedMs as number) - killedMs).toBeLessThan(500);
     const result = await peer.network.dial({ peer: other }, 1_000);
-    expect(result.outcome).toBe("refused");
+    expect(result.outcome, result.reason).toBe("refused");
   }, 20_000);
 
   it("does not let a large request delay a small one", async () => {

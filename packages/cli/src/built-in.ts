@@ -85,7 +85,7 @@ const builtIns: Readonly<Record<string, BuiltIn>> = {
     const { pages, problems } = await findPages();
     for (const problem of problems) terminal.note(`${plainText(problem)}\n`);
     if (pages.length === 0) throw new MeshError("UNAVAILABLE", "No node answers on this network");
-    terminal.print(pageTable(pages, terminal.columns));
+    terminal.print(await pageTable(pages, terminal.columns));
   },
   async restore(args, environment) {
     const { positionals, values } = parsed(
@@ -137,7 +137,7 @@ const builtIns: Readonly<Record<string, BuiltIn>> = {
         },
         { title: "Address", of: ([, { urls }]: (typeof rows)[number]) => urls[0] },
       ];
-      return terminal.print(tableText(rows, columns, terminal.columns));
+      return terminal.print(await tableText(rows, columns, terminal.columns));
     }
     if (settings.contexts[wanted] === undefined) throw new UsageError(`You are not logged in to ${wanted}`);
     await writeSettings(file, { ...settings, current: wanted });

@@ -3,7 +3,7 @@
 import { VERSION } from "./version.ts";
 
 const argv = process.argv.slice(2);
-// Whoever reads has seen enough, as in `pictl events list | head`: no reason to go on, nor to complain.
+// The reader has seen enough, as in `pictl events list | head`: no reason to go on, nor to complain.
 for (const output of [process.stdout, process.stderr]) {
   output.on("error", (error: NodeJS.ErrnoException) => {
     if (error.code === "EPIPE") process.exit();
@@ -16,8 +16,8 @@ if (argv.length === 1 && argv[0] === "--version") {
   process.stdout.write(`pictl ${VERSION}\n`);
 } else {
   const { XDG_CACHE_HOME: cache = `${process.env["HOME"] ?? ""}/.cache` } = process.env;
-  const { keepCompiled } = await import("./keep-compiled.ts");
-  keepCompiled(`${cache}/pictl`);
+  const { startQuickly } = await import("./quick-start.ts");
+  startQuickly(`${cache}/pictl`);
   const { run } = await import("./run.ts");
   process.exitCode = await run(argv);
 }

@@ -1,7 +1,6 @@
 import { type OperationView, operationViewSchema } from "@pi-controller/operations/contract";
 import { type ProcedureDefinition, pathFields } from "@pi-controller/procedures/contract";
 import { MeshError } from "@pi-controller/schema";
-import * as z from "zod";
 import { callWhole } from "./all-pages.ts";
 import { builtIn } from "./built-in.ts";
 import { type CommandLine, parseCommandLine, wordsOf } from "./command-line.ts";
@@ -23,9 +22,6 @@ import { type Environment, processTerminal, type Terminal } from "./terminal.ts"
 import { uploadFile } from "./upload-file.ts";
 import { ArgumentsError, UsageError } from "./usage-error.ts";
 import { watch } from "./watch.ts";
-
-// Each schema is used once: made into code for speed, it would take longer.
-z.config({ jitless: true });
 
 /** Does what a command line says. @returns the exit code; errors have been told */
 export async function run(

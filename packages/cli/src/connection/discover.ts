@@ -30,7 +30,7 @@ export async function findPages(): Promise<FoundPages> {
   return { pages: pages.toSorted((one, other) => (place(one) < place(other) ? -1 : 1)), problems };
 }
 
-export function pageTable(pages: readonly Page[], width?: number): string {
+export function pageTable(pages: readonly Page[], width?: number): Promise<string> {
   return tableText(pages, columns, width);
 }
 
@@ -59,10 +59,10 @@ export async function chooseAddress(
     throw new MeshError("UNAVAILABLE", `No node answers on this network.\n${advice}`);
   }
   if (!terminal.isInteractive) {
-    throw new UsageError(`Name one of these nodes: pictl login ADDRESS\n${pageTable(meshes)}`);
+    throw new UsageError(`Name one of these nodes: pictl login ADDRESS\n${await pageTable(meshes)}`);
   }
   const numbered = [{ title: "", of: (page: Page) => meshes.indexOf(page) + 1 }, ...columns];
-  terminal.note(tableText(meshes, numbered, terminal.columns));
+  terminal.note(await tableText(meshes, numbered, terminal.columns));
   const answer = (await terminal.ask("Which one? [1] ")).trim() || "1";
   const chosen = /^\d+$/.test(answer) ? meshes[Number(answer) - 1] : undefined;
   if (chosen?.urls[0] === undefined)

@@ -4,16 +4,16 @@ import { plainText } from "./plain-text.ts";
 import { tableText } from "./table.ts";
 
 /** What a change of a cluster would do, for a person to decide. */
-export function planText(
+export async function planText(
   { canStart, nodes, operation }: Pick<ClusterChange, "canStart" | "nodes" | "operation">,
   width?: number,
-): string {
+): Promise<string> {
   const findings = nodes.flatMap((node) => node.findings.map((finding) => ({ ...finding, node: node.name })));
   const parts = [
     `${plainText(operation.title)}\n`,
     nodes.length === 0
       ? ""
-      : tableText(
+      : await tableText(
           nodes,
           [
             { title: "Node", of: ({ name }) => name },

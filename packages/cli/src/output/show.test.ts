@@ -19,6 +19,13 @@ describe("an output", () => {
     );
   });
 
+  it("keeps its columns straight where characters are wide, or take no room", async () => {
+    const items = ["台所", "cafe\u0301", "🍓", "50 °C"].map((name) => ({ name, size: 1 }));
+    expect(await outputText(list, { items }, { format: undefined, columns: 11 })).toBe(
+      "NAME   SIZE\n台所   1\ncafe\u0301   1\n🍓     1\n50 °C  1\n",
+    );
+  });
+
   it("has names alone, or all of it, for programs", async () => {
     expect(await outputText(list, output, { format: "json", columns: 10 })).toBe(
       `${JSON.stringify(output, null, 2)}\n`,

@@ -43,14 +43,13 @@ export async function outputText(
     { rows, columns },
     ...(next === undefined ? [] : [{ rows: next.rows(output), columns: next.columns }]),
   ].filter((part) => part.rows.length > 0);
-  return parts
-    .map((part) => {
-      const shown = (part.columns ?? ownColumns(part.rows)).filter(
-        ({ isWide }) => format === "wide" || isWide === undefined,
-      );
-      return tableText(part.rows as readonly never[], shown, format === "wide" ? undefined : width);
-    })
-    .join("\n");
+  const texts = parts.map((part) => {
+    const shown = (part.columns ?? ownColumns(part.rows)).filter(
+      ({ isWide }) => format === "wide" || isWide === undefined,
+    );
+    return tableText(part.rows as readonly never[], shown, format === "wide" ? undefined : width);
+  });
+  return (await Promise.all(texts)).join("\n");
 }
 
 function rowsOf(name: string, output: unknown): readonly unknown[] | undefined {

@@ -1,5 +1,3 @@
-import cliTruncate from "cli-truncate";
-import stringWidth from "string-width";
 import { plainText } from "./plain-text.ts";
 
 export interface Column<Row> {
@@ -10,24 +8,34 @@ export interface Column<Row> {
 }
 
 const GAP = "  ";
+/** Printable Latin-1 without the soft hyphen: each of these takes one column. */
+const NARROW = /^[\x20-\x7e\xa0-\xac\xae-\xff]*$/;
 
-/** @param width characters in a line; the last column gives way */
-export function tableText<Row>(
+/**
+ * The libraries that know the width of every character take a quarter of a command's time to load, so only a table that needs them does.
+ *
+ * @param width characters in a line; the last column gives way
+ */
+export async function tableText<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],
   width?: number,
-): string {
+): Promise<string> {
   const cells = [
     columns.map(({ title }) => title.toUpperCase()),
     ...rows.map((row) => columns.map((column) => plainText(String(column.of(row) ?? "")) || "-")),
   ];
+  const isNarrow = cells.every((line) => line.every((cell) => NARROW.test(cell)));
+  const stringWidth = isNarrow ? (text: string) => text.length : (await import("string-width")).default;
   const widths = columns.map((_column, index) =>
-    Math.max(...cells.map((line) => stringWidth(line[index] ?? ""))),
+    cells.reduce((most, line) => Math.max(most, stringWidth(line[index] ?? "")), 0),
   );
   const lines = cells.map((line) => {
     const padded = line.map((cell, index) => cell + " ".repeat((widths[index] ?? 0) - stringWidth(cell)));
-    const text = padded.join(GAP).trimEnd();
-    return width === undefined ? text : cliTruncate(text, width);
+    return padded.join(GAP).trimEnd();
   });
-  return `${lines.join("\n")}\n`;
+  if (width === undefined || lines.every((line) => stringWidth(line) <= width))
+    return `${lines.join("\n")}\n`;
+  const { default: truncate } = await import("cli-truncate");
+  return `${lines.map((line) => truncate(line, width)).join("\n")}\n`;
 }

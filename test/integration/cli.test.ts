@@ -222,7 +222,7 @@ describe("pictl", () => {
   });
 
   it("follows events as they happen", async () => {
-    const watching = spawn(join(bundleDirectory, "pictl"), ["events", "list", "--watch"], { env });
+    const watching = spawn(join(bundleDirectory, "pictl"), ["events", "--watch"], { env });
     onTestFinished(() => void watching.kill("SIGKILL"));
     let shown = "";
     watching.stdout.on("data", (chunk: Buffer) => {

@@ -99,6 +99,11 @@ export function findCommand([first = "", second, ...rest]: readonly string[]): F
   throw new UsageError(`${problem} Choose one of: ${having.join(", ")}`);
 }
 
+/** Whether a word is a verb of that noun, or stands for one. */
+export function hasVerb(noun: string, word = ""): boolean {
+  return proceduresOf(noun).some(({ name }) => isSame(word, verbOf(name)));
+}
+
 function found(noun: string, verb: string | undefined, words: readonly string[]): FoundCommand {
   const all = proceduresOf(noun);
   if (verb === undefined) throw new UsageError(`What about ${noun}? ${verbsOf(all)}`);

@@ -23,6 +23,7 @@ export function generalHelp(): string {
 
 Usage: pictl NOUN VERB [ARGUMENT ...] [--FLAG VALUE ...]
        pictl get NOUN [NAME]
+       pictl NOUN --FLAG ...   the same as get, as in: pictl events --watch
        pictl NOUN VERB --help
 
   discover          list the nodes on your network

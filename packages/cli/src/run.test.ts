@@ -62,6 +62,31 @@ async function node(status: number, body: unknown) {
   );
 }
 
+describe("what is asked of the mesh", () => {
+  const id = `manual-${"0".repeat(36)}`;
+  it.each([
+    ["get nodes --search pi", /^\/api\/v1\/nodes\?.*search=pi/],
+    ["nodes get --search pi -o json", /^\/api\/v1\/nodes\?.*search=pi/],
+    ["nodes --search pi", /^\/api\/v1\/nodes\?.*search=pi/],
+    ["nodes -o json", /^\/api\/v1\/nodes(\?|$)/],
+    ["-o json nodes", /^\/api\/v1\/nodes(\?|$)/],
+    ["events --limit 2", /^\/api\/v1\/events\?.*limit=2/],
+    [`get node ${id}`, new RegExp(`^/api/v1/nodes/${id}$`)],
+    [`get node --id ${id}`, new RegExp(`^/api/v1/nodes/${id}$`)],
+    [`nodes -o json get ${id}`, new RegExp(`^/api/v1/nodes/${id}$`)],
+  ])("by %s", async (typed, path) => {
+    const asked: string[] = [];
+    const { url } = await listening(
+      createServer((request, answer) => {
+        asked.push(request.url ?? "");
+        answer.writeHead(404).end();
+      }),
+    );
+    await run(typed.split(" "), { terminal: testTerminal().terminal, env: { PICTL_CONFIG: loggedIn(url) } });
+    expect(asked).toEqual([expect.stringMatching(path)]);
+  });
+});
+
 async function listening(server: Server) {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const stop = () => new Promise((resolve) => server.close(resolve));

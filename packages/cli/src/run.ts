@@ -4,7 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 import { callWhole } from "./all-pages.ts";
 import { builtIn } from "./built-in.ts";
 import { type CommandLine, parseCommandLine, wordsOf } from "./command-line.ts";
-import { type Command, findCommand, findNoun, nounOf, verbOf } from "./commands.ts";
+import { type Command, findCommand, findNoun, hasVerb, nounOf, verbOf } from "./commands.ts";
 import { isOfConnection, withAdvice } from "./connection/advice.ts";
 import { connectTo } from "./connection/connect.ts";
 import { type Connection, connectionOf } from "./connection/contexts.ts";
@@ -40,7 +40,7 @@ export async function run(
 
 async function runProcedure(argv: readonly string[], { env, terminal }: Environment): Promise<number> {
   const words = wordsOf(argv);
-  const [first, ...more] = words;
+  const [first, second] = words;
   if (first === undefined) {
     if (parseCommandLine(argv, []).common.help !== true && argv.length > 0) {
       throw new UsageError("There is no command: pictl --help lists them");
@@ -49,16 +49,37 @@ async function runProcedure(argv: readonly string[], { env, terminal }: Environm
     return exitCodes.done;
   }
   const noun = findNoun(first);
-  if (noun !== undefined && more.length === 0) {
+  const wantsHelp = argv.length === 1 || argv.includes("--help") || argv.includes("-h");
+  if (noun !== undefined && second === undefined && wantsHelp) {
     terminal.print(nounHelp(noun));
     return exitCodes.done;
   }
-  const { procedure } = findCommand(words);
+  const next = argv[argv.indexOf(first) + 1] ?? "-";
+  // A noun with flags and no verb is read: pictl events --watch.
+  if (noun !== undefined && next.startsWith("-") && !hasVerb(noun, second)) {
+    return runProcedure(argv.toSpliced(argv.indexOf(first) + 1, 0, "get"), { env, terminal });
+  }
+  const procedure = commandOf(argv);
   try {
     return await runCommand(procedure, argv, { env, terminal });
   } catch (error) {
     if (!(error instanceof ArgumentsError)) throw error;
     throw new UsageError(`${error.message}\n${usageOf(procedure)}`, { cause: error });
+  }
+}
+
+/** `get` shows one thing when a name follows, and else lists: only the list's flags tell their values from a name. */
+function commandOf(argv: readonly string[]): Command {
+  const words = wordsOf(argv);
+  const { procedure } = findCommand(words);
+  const { procedure: list } = findCommand(words.slice(0, 2));
+  if (list === procedure) return procedure;
+  const { flags, positional } = fieldsOf(list);
+  try {
+    return parseCommandLine(argv, [...positional, ...flags]).words.length === 2 ? list : procedure;
+  } catch (error) {
+    if (error instanceof ArgumentsError) return procedure;
+    throw error;
   }
 }
 
@@ -82,7 +103,7 @@ async function runCommand(
   }
 }
 
-interface Asking extends Environment {
+interface Invocation extends Environment {
   /** The login that is used. @throws UsageError when there is none */
   readonly context: () => Promise<Connection>;
   readonly fields: InputFields;
@@ -92,7 +113,7 @@ interface Asking extends Environment {
 
 async function ask(
   procedure: Command,
-  { context, env, fields, format, line, terminal }: Asking,
+  { context, env, fields, format, line, terminal }: Invocation,
 ): Promise<number> {
   const connected = once(async () => {
     const chosen = await context();

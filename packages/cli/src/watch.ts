@@ -107,7 +107,7 @@ async function printer(
   const { items } = await allPages((page) => client.nodes.list(page));
   const names = new Map(items.map(({ id, name }) => [id, name]));
   return (happening, data) => {
-    const isText = format === undefined || format === "table";
+    const isText = format === undefined || format === "table" || format === "wide";
     const line = isText ? eventLine({ ...happening, data }, names) : JSON.stringify(happening);
     terminal.print(`${line}\n`);
   };

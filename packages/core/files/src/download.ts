@@ -44,8 +44,8 @@ const LOOK_AGAIN_MS = 50;
 const DEFAULT_RETRY_MS = 100;
 
 /**
- * Gets one file from other nodes. Whose word the hashes of the pieces are is not known until the file is whole: only then
- * does its own hash say whether they were right. If not, another node is asked for them, and what fits is kept.
+ * Gets one file from other nodes. The hashes of its pieces are only another node's word until the file is whole: then
+ * its own hash says whether they were right. If not, another node is asked for them, and what fits is kept.
  */
 export class Download {
   readonly #components: DownloadComponents;

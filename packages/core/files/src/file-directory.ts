@@ -5,6 +5,7 @@ import type { Clock, Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { diskError, isMissing } from "./disk-error.ts";
 import {
+  type ExpectedFile,
   type FileRoom,
   MAX_FILE_BYTES,
   progressOf,
@@ -99,7 +100,7 @@ export class FileDirectory {
   /** See `FileStore.add`. */
   async add(
     content: AsyncIterable<Uint8Array>,
-    expected: { readonly sha256?: string; readonly bytes?: number; readonly maxBytes: number },
+    expected: ExpectedFile,
     { signal, onProgress }: TransferOptions,
   ): Promise<StoredFile> {
     const maxBytes = Math.min(expected.maxBytes, MAX_FILE_BYTES);
@@ -163,7 +164,8 @@ export class FileDirectory {
 
   /** @throws MeshError NOT_FOUND */
   async pieces(sha256: string): Promise<PieceList> {
-    const entry = this.#entry(sha256);
+    const entry = this.#entries.get(sha256);
+    if (entry === undefined) throw missing(sha256);
     const known = this.#pieceLists.get(sha256);
     if (known !== undefined) return known;
     const loaded = this.#loadPieces(entry);
@@ -231,32 +233,25 @@ export class FileDirectory {
       // Blocks, since what is still coming has holes.
       usedBytes += (status?.blocks ?? 0) * 512;
     }
-    try {
-      const { bavail, bsize } = await statfs(this.#path);
-      return { freeBytes: Math.max(0, bavail * bsize - this.#reservedBytes), usedBytes };
-    } catch (error) {
-      throw diskError(error);
-    }
+    return { freeBytes: Math.max(0, await this.#freeBytes()), usedBytes };
   }
 
   /** @throws MeshError RESOURCE_EXHAUSTED */
   async checkRoom(bytes: number): Promise<void> {
-    let freeBytes: number;
-    try {
-      const { bavail, bsize } = await statfs(this.#path);
-      freeBytes = bavail * bsize - this.#reservedBytes;
-    } catch (error) {
-      throw diskError(error);
-    }
+    const freeBytes = await this.#freeBytes();
     if (bytes <= freeBytes) return;
     const message = `Not enough disk space: ${inMegabytes(bytes)} needed, ${inMegabytes(Math.max(0, freeBytes))} free`;
     throw new MeshError("RESOURCE_EXHAUSTED", message);
   }
 
-  #entry(sha256: string): Entry {
-    const entry = this.#entries.get(sha256);
-    if (entry === undefined) throw missing(sha256);
-    return entry;
+  /** Negative when less than the reserve is left. */
+  async #freeBytes(): Promise<number> {
+    try {
+      const { bavail, bsize } = await statfs(this.#path);
+      return bavail * bsize - this.#reservedBytes;
+    } catch (error) {
+      throw diskError(error);
+    }
   }
 
   async #names(): Promise<readonly string[]> {
@@ -338,7 +333,7 @@ function wrongSize(bytes: number): MeshError {
   return new MeshError("INVALID_ARGUMENT", `The file does not have the ${bytes} bytes that were expected`);
 }
 
-function missing(sha256: string): MeshError {
+export function missing(sha256: string): MeshError {
   return new MeshError("NOT_FOUND", `File ${sha256} not found on this node`);
 }
 

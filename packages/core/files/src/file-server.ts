@@ -1,7 +1,7 @@
 import type { IncomingRequest, Network } from "@pi-controller/mesh";
 import type { Clock, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { FileDirectory } from "./file-directory.ts";
+import { type FileDirectory, missing } from "./file-directory.ts";
 import {
   encodePieces,
   encodeReadAnswer,
@@ -41,8 +41,8 @@ export interface FileServerComponents {
 }
 
 /**
- * Gives files to other members, piece by piece. Each piece goes to two nodes; whoever asks after that is told to take it
- * from them. So a file spreads in a tree, and the one node that had it sends two copies however many want it.
+ * Gives files to other members, piece by piece. Each piece goes to two nodes; nodes that ask after that are told to take it
+ * from these. So a file spreads in a tree, and the one node that had it sends two copies however many want it.
  */
 export class FileServer {
   readonly #components: FileServerComponents;
@@ -80,7 +80,7 @@ export class FileServer {
       throw new MeshError("RESOURCE_EXHAUSTED", "The node gives files to others", { retryAfterMs: 100 });
     }
     this.#reads += 1;
-    // Before it is read: whoever asks meanwhile is told of this one.
+    // Before it is read: a node that asks meanwhile is sent to this one.
     takers.add(from);
     try {
       return encodeReadAnswer({ content: await this.#content(question) });
@@ -108,7 +108,7 @@ export class FileServer {
     }
     const { coming, directory } = this.#components;
     const bytes = coming(sha256)?.pieces.bytes ?? directory.get(sha256)?.bytes;
-    if (bytes === undefined) throw new MeshError("NOT_FOUND", `File ${sha256} not found on this node`);
+    if (bytes === undefined) throw missing(sha256);
     if (piece >= pieceCount(bytes)) throw new MeshError("OUT_OF_RANGE", "The file ends before this piece");
     const taken = this.#taken.get(sha256) ?? { byPiece: new Map<number, Set<NodeId>>(), usedAtMs: nowMs };
     taken.usedAtMs = nowMs;

@@ -14,6 +14,14 @@ export interface TransferOptions {
   readonly onProgress?: (doneBytes: number) => void;
 }
 
+/** What a file that is added has to be. */
+export interface ExpectedFile {
+  readonly sha256?: string | undefined;
+  /** Of the whole file, where that is known: then room is checked before anything is written. */
+  readonly bytes?: number | undefined;
+  readonly maxBytes: number;
+}
+
 /** The disk that the files are on. */
 export interface FileRoom {
   /** How much more can be stored; some of the disk is always left to others. */
@@ -37,13 +45,12 @@ export interface FileStore {
   /**
    * Stores what comes, hashed on the way; nothing of it is kept when it fails or is not what was expected.
    *
-   * @param expected.bytes of the whole file, where that is known: then room is checked before anything is written
    * @throws MeshError INVALID_ARGUMENT (another hash or size, too long), RESOURCE_EXHAUSTED (disk full),
    *   FAILED_PRECONDITION (disk cannot be written), CANCELLED; what `content` throws
    */
   add(
     content: AsyncIterable<Uint8Array>,
-    expected: { readonly sha256?: string; readonly bytes?: number; readonly maxBytes: number },
+    expected: ExpectedFile,
     options: TransferOptions,
   ): Promise<StoredFile>;
   /**
@@ -65,7 +72,7 @@ export interface FileStore {
   /** Takes a file off this node's disk; no error when it is not there. */
   remove(sha256: string): Promise<void>;
   room(): Promise<FileRoom>;
-  /** Has `trim` leave alone what a feature needs, whoever asks for it. */
+  /** Has `trim` leave alone what a feature needs, no matter who calls it. */
   keep(isNeeded: (file: StoredFile) => boolean): Unsubscribe;
   /**
    * Removes the oldest of the files that nobody needs, until these take at most `maxBytes`.

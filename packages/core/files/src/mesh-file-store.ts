@@ -10,9 +10,10 @@ import {
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { diskError } from "./disk-error.ts";
 import { Download } from "./download.ts";
-import { FileDirectory } from "./file-directory.ts";
+import { FileDirectory, missing } from "./file-directory.ts";
 import { FileServer } from "./file-server.ts";
 import {
+  type ExpectedFile,
   type FileRoom,
   type FileStore,
   progressOf,
@@ -92,7 +93,7 @@ export class MeshFileStore implements FileStore, Service {
   }
 
   pathOf(sha256: string): string {
-    if (!this.has(sha256)) throw new MeshError("NOT_FOUND", `File ${sha256} not found on this node`);
+    if (!this.has(sha256)) throw missing(sha256);
     return this.#directory.pathOf(sha256);
   }
 
@@ -107,7 +108,7 @@ export class MeshFileStore implements FileStore, Service {
 
   async add(
     content: AsyncIterable<Uint8Array>,
-    expected: { readonly sha256?: string; readonly bytes?: number; readonly maxBytes: number },
+    expected: ExpectedFile,
     options: TransferOptions,
   ): Promise<StoredFile> {
     const file = await this.#directory.add(content, expected, options);

@@ -29,7 +29,7 @@ const MAX_WAITS = 10;
 const FIRST_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 30_000;
 
-/** Decides which piece to ask for next, and whom. Does nothing itself; times are monotonic. */
+/** Decides which piece to ask for next, and of which node. Does nothing itself; times are monotonic. */
 export class PieceSources {
   readonly #random: Random;
   /** Nodes that say they have the whole file. */

@@ -1,5 +1,6 @@
 import { createHash, webcrypto } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
+import { setImmediate } from "node:timers/promises";
 import { throwIfCancelled } from "./file-store.ts";
 
 /**
@@ -59,7 +60,7 @@ export class SlowHash {
 
   async update(content: Uint8Array): Promise<void> {
     for (let start = 0; start < content.byteLength; start += SLICE_BYTES) {
-      if (start > 0) await nextTurn();
+      if (start > 0) await setImmediate();
       this.#hash.update(content.subarray(start, start + SLICE_BYTES));
     }
   }
@@ -84,10 +85,6 @@ export async function hashFile(
     hashes.push(hash);
   }
   return { sha256: whole.digest(), pieces: { bytes, hashes: Buffer.concat(hashes) } };
-}
-
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => void setImmediate(resolve));
 }
 
 export async function writeAll(file: FileHandle, content: Uint8Array, position: number): Promise<void> {

@@ -13,13 +13,13 @@ import type {
   clusterNodeRemovalSchema,
   clusterUpgradeSchema,
   PlannedNode,
+  ReleaseArchitecture,
 } from "./contract/index.ts";
 import type { Directory } from "./directory.ts";
 import { readHostFacts } from "./node-procedures.ts";
 import { planAddition } from "./plans/add-nodes.ts";
-import { planCreation } from "./plans/create-cluster.ts";
+import { planCreation, planRestore } from "./plans/create-cluster.ts";
 import { planDeletion, planRemoval } from "./plans/remove-nodes.ts";
-import { planRestore } from "./plans/restore-cluster.ts";
 import { planUpgrade } from "./plans/upgrade-cluster.ts";
 import type { ClusterBackups, K3sReleases, MeshNodesPort } from "./ports.ts";
 import { type ClusterRecord, clusterRecordSchema } from "./records.ts";
@@ -49,6 +49,7 @@ interface Planned {
 
 interface Surveyed {
   readonly candidates: readonly Candidate[];
+  readonly architectures: ReadonlySet<ReleaseArchitecture>;
   readonly nowMs: number;
   /** Nodes whose clocks are right. */
   readonly timeFrom: readonly NodeId[];
@@ -66,24 +67,19 @@ export class ChangeClusters {
     { dryRun, nodes: requests, version: wanted, ...asked }: ClusterCreation,
     context: CallContext,
   ): Promise<ClusterChange> {
-    const { clock, directory, newId } = this.#components;
+    const { clock, directory, newId, releases } = this.#components;
     const leftOver = directory.find(asked.id);
     if (leftOver !== undefined && !directory.isLeftOver(leftOver)) {
       throw new MeshError("ALREADY_EXISTS", `The name ${asked.id} is already taken`);
     }
     const survey = await this.#survey(requests, context);
-    const architectures = new Set(survey.candidates.map(({ facts }) => facts.architecture));
-    const version = await this.#versionFor(wanted, [...architectures]);
+    const version = wanted ?? (await releases.newest([...survey.architectures]));
+    if (wanted !== undefined) await releases.check(wanted, [...survey.architectures]);
     const { roles, datastore } = chooseRoles(survey.candidates);
     if (![...roles.values()].some(({ role }) => role === "server")) {
       throw invalidNodes("must include a server, or a node without a role");
     }
-    const planned = planNodes(survey.candidates, roles, {
-      ...survey,
-      version,
-      datastore,
-      takenKubeNames: new Set(),
-    });
+    const planned = planNodes(survey.candidates, roles, { ...survey, version, datastore });
     const record: ClusterRecord = {
       ...asked,
       uid: newId(),
@@ -92,8 +88,7 @@ export class ChangeClusters {
       createdAt: new Date(clock.now()).toISOString(),
       createdBy: context.requester.userName,
     };
-    const { timeFrom } = survey;
-    const plan = planCreation({ record, leftOver, nodes: planned, architectures, timeFrom });
+    const plan = planCreation({ ...survey, record, leftOver, nodes: planned });
     return this.#carryOut({ record, nodes: planned, plan }, dryRun, context);
   }
 
@@ -116,22 +111,15 @@ export class ChangeClusters {
     if (members.length > 0) demand(context.requester, { verb: "delete", resource: "clusters", name: id });
     const survey = await this.#survey(requests, context, former);
     const { version } = described;
-    const architectures = new Set(survey.candidates.map(({ facts }) => facts.architecture));
-    await releases.check(version, [...architectures]);
+    await releases.check(version, [...survey.architectures]);
     const { datastore: chosen, roles } = chooseRoles(survey.candidates);
     // K3s knows no way from etcd back to SQLite.
     const datastore = (saved.datastore ?? described.datastore) === "etcd" ? "etcd" : chosen;
-    const planned = planNodes(survey.candidates, roles, {
-      ...survey,
-      version,
-      datastore,
-      takenKubeNames: new Set(),
-    });
+    const planned = planNodes(survey.candidates, roles, { ...survey, version, datastore });
     const first = planned.find(({ role }) => role === "server");
     if (first === undefined) throw invalidNodes("must include a server, or a node without a role");
     const record: ClusterRecord = { ...described, id, uid: newId(), datastore };
-    const { timeFrom } = survey;
-    const plan = planRestore({ record, former, members, nodes: planned, first, saved, timeFrom });
+    const plan = planRestore({ ...survey, record, former, members, nodes: planned, first, saved });
     if (!dryRun) await backups.give(saved.id, key, first.node, context);
     return this.#carryOut({ record, nodes: planned, plan }, dryRun, context);
   }
@@ -144,9 +132,7 @@ export class ChangeClusters {
     const record = directory.get(id);
     const members = directory.membersOf(record);
     const survey = await this.#survey(requests, context);
-    await releases.check(record.version, [
-      ...new Set(survey.candidates.map(({ facts }) => facts.architecture)),
-    ]);
+    await releases.check(record.version, [...survey.architectures]);
     const roles = new Map(
       survey.candidates.map(({ node, role }): [NodeId, ChosenRole] => [
         node,
@@ -162,14 +148,8 @@ export class ChangeClusters {
       datastore: "etcd",
       takenKubeNames: new Set(members.map(({ kubeName }) => kubeName)),
     });
-    const { timeFrom } = survey;
-    const plan = planAddition({
-      record,
-      members,
-      nodes,
-      timeFrom,
-      snapshot: this.#snapshotName("before-etcd"),
-    });
+    const snapshot = this.#snapshotName("before-etcd");
+    const plan = planAddition({ ...survey, record, members, nodes, snapshot });
     return this.#carryOut({ record, nodes, plan }, dryRun, context);
   }
 
@@ -279,17 +259,8 @@ export class ChangeClusters {
     const timeFrom = candidates
       .filter(({ facts }) => Math.abs(facts.nowMs - nowMs) <= CLOCK_TOLERANCE_MS)
       .map(({ node }) => node);
-    return { candidates, nowMs, timeFrom };
-  }
-
-  async #versionFor(
-    wanted: string | undefined,
-    architectures: readonly Candidate["facts"]["architecture"][],
-  ) {
-    const { releases } = this.#components;
-    if (wanted === undefined) return releases.newest(architectures);
-    await releases.check(wanted, architectures);
-    return wanted;
+    const architectures = new Set(candidates.map(({ facts }) => facts.architecture));
+    return { candidates, architectures, nowMs, timeFrom };
   }
 
   #snapshotName(why: string): string {

@@ -22,6 +22,9 @@ export const clusterRecordSchema = z.object({
 });
 export type ClusterRecord = z.infer<typeof clusterRecordSchema>;
 
+/** What all servers of a cluster have to agree on. */
+export const clusterSettingsSchema = clusterRecordSchema.pick({ network: true, disable: true });
+
 export const clustersCollection = defineCollection({ name: "clusters", schema: clusterRecordSchema });
 
 /**

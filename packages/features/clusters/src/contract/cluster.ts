@@ -33,12 +33,13 @@ export const clusterNetworkSchema = z.strictObject({
 
 const descriptionSchema = z.string().trim().max(500);
 
+const nodes = z.array(clusterNodeRequestSchema).min(1, "must have at least one node").max(200);
 const dryRun = z.boolean().default(false).describe("Only return the plan");
 
 export const clusterCreationSchema = z.strictObject({
   id: clusterIdSchema,
   description: descriptionSchema.default(""),
-  nodes: z.array(clusterNodeRequestSchema).min(1, "must have at least one node").max(200),
+  nodes,
   /** The newest that this mesh has files for, or can download, when left out. */
   version: k3sVersionSchema.optional(),
   network: clusterNetworkSchema.prefault({}),
@@ -129,18 +130,14 @@ export const clusterIdInputSchema = z.strictObject({ id });
 export const clusterDeletionSchema = z.strictObject({ id, dryRun });
 export const clusterRestoreSchema = z.strictObject({
   id,
-  nodes: z.array(clusterNodeRequestSchema).min(1, "must have at least one node").max(200),
+  nodes,
   backup: ulidSchema.optional().describe("Of the cluster; the newest when left out"),
   kitKey: z.string().min(1, "enter the key").max(20_000).describe("Of the emergency kit"),
   dryRun,
 });
 export type ClusterRestore = z.infer<typeof clusterRestoreSchema>;
 export const clusterUpgradeSchema = z.strictObject({ id, version: k3sVersionSchema, dryRun });
-export const clusterNodeAdditionSchema = z.strictObject({
-  id,
-  nodes: z.array(clusterNodeRequestSchema).min(1, "must have at least one node").max(200),
-  dryRun,
-});
+export const clusterNodeAdditionSchema = z.strictObject({ id, nodes, dryRun });
 export const clusterNodeRemovalSchema = z.strictObject({
   id,
   node: nodeIdSchema,

@@ -53,7 +53,7 @@ export function isCordoned({ spec }: KubeNode): boolean {
   return spec?.unschedulable === true;
 }
 
-/** Keeps new pods off a node. One that is cordoned already stays as it is, and whoever did it is not forgotten. */
+/** Keeps new pods off a node. One that is cordoned already stays as it is, with the name of the operation that did it. */
 export async function cordon(kube: KubeClient, node: KubeNode, operation: string): Promise<void> {
   if (isCordoned(node)) return;
   await kube.merge(pathOf(node.metadata.name), {

@@ -3,7 +3,7 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { PlannedNode } from "../contract/index.ts";
 import type { ClusterRecord } from "../records.ts";
 import { type ClusterMember, quorumOf, remarksOnServers, serversOf } from "./members.ts";
-import { entrySteps, joinSteps } from "./shared-steps.ts";
+import { entrySteps, joinSteps, snapshotStep } from "./shared-steps.ts";
 
 export interface AdditionPlanOptions {
   readonly record: ClusterRecord;
@@ -39,14 +39,7 @@ export function planAddition(options: AdditionPlanOptions): OperationPlan {
     // Not before the others are ready to join: there is no way back.
     const after = nodes.map((it) => `fetch.${it.kubeName}`);
     growth.push(
-      {
-        id: "snapshot",
-        node,
-        action: "clusters.snapshot",
-        input: { name: snapshot },
-        title: `Back up the data of ${id} on ${name}`,
-        after,
-      },
+      snapshotStep(id, first, snapshot, after),
       {
         id: `etcd.${kubeName}`,
         node,

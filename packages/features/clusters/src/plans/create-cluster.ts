@@ -1,57 +1,38 @@
-import type { OperationPlan } from "@pi-controller/operations";
-import type { NodeId } from "@pi-controller/schema";
+import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
+import { MeshError } from "@pi-controller/schema";
 import type { PlannedNode } from "../contract/index.ts";
+import type { SavedCluster } from "../ports.ts";
 import type { ClusterRecord } from "../records.ts";
 import { ENTER, enteringSchema } from "../steps/change-record.ts";
 import type { Candidate } from "../survey/choose-roles.ts";
-import { remarksOnServers } from "./members.ts";
-import { entrySteps, joinSteps } from "./shared-steps.ts";
+import { type ClusterMember, remarksOnServers, serversOf } from "./members.ts";
+import { enterStep, type Founding, foundingSteps, removalSteps } from "./shared-steps.ts";
 
 export const CREATE = "clusters.create";
 
-export interface CreationPlanOptions {
-  readonly record: ClusterRecord;
+export interface CreationPlanOptions extends Founding {
   /** What a failed creation has left under this name. */
   readonly leftOver?: ClusterRecord | undefined;
-  /** With the servers in the order in which they start. */
-  readonly nodes: readonly PlannedNode[];
   readonly architectures: ReadonlySet<Candidate["facts"]["architecture"]>;
-  readonly timeFrom: readonly NodeId[];
 }
 
-/** All nodes are prepared before the first one starts K3s: what cannot be, shows while nothing has to be taken back. */
 export function planCreation(options: CreationPlanOptions): OperationPlan {
-  const { record, leftOver, nodes, architectures, timeFrom } = options;
-  const { id, uid, version, network, disable, datastore } = record;
-  const cluster = { id, uid };
+  const { record, leftOver, nodes, architectures } = options;
+  const { id, network } = record;
   const first = nodes.find(({ role }) => role === "server") as PlannedNode;
-  const others = nodes.filter((node) => node !== first);
-  const start = `start.${first.kubeName}`;
-  const steps = [
-    {
-      id: "enter",
-      node: first.node,
-      action: ENTER,
-      input: { record, ...(leftOver === undefined ? {} : { replaces: leftOver.uid }) },
-      title: `Add ${id} to the list of clusters`,
-      after: [],
-    },
-    ...entrySteps(nodes, { cluster, version, timeFrom, after: ["enter"] }),
-    {
-      id: start,
-      node: first.node,
-      action: "clusters.start",
-      input: { cluster, version, settings: { network, disable }, etcd: datastore === "etcd" },
-      title: `Start Kubernetes on ${first.name}`,
-      after: [`fetch.${first.kubeName}`, ...others.map(({ kubeName }) => `prepare.${kubeName}`)],
-    },
-    ...joinSteps(others, { cluster, version, servers: [first.node], clusterStays: false, after: [start] }),
-  ];
   return {
     kind: CREATE,
     title: `Create cluster ${id}`,
     subject: { type: "cluster", id },
-    steps,
+    steps: [
+      enterStep(first, { record, ...(leftOver === undefined ? {} : { replaces: leftOver.uid }) }, []),
+      ...foundingSteps(options, first, {
+        id: `start.${first.kubeName}`,
+        action: "clusters.start",
+        input: {},
+        title: `Start Kubernetes on ${first.name}`,
+      }),
+    ],
     remarks: [
       ...remarksOnServers(nodes.filter(({ role }) => role === "server").length, nodes.length),
       ...(architectures.size > 1 ? [MIXED_ARCHITECTURES] : []),
@@ -71,3 +52,73 @@ export function createdBy({ steps }: Pick<OperationPlan, "steps">): ClusterRecor
 const MIXED_ARCHITECTURES =
   "The nodes have different processors: use images for both arm64 and amd64, or select nodes by the label kubernetes.io/arch.";
 const NO_NETWORK = "The nodes are not ready, and pods do not start, until you install your own network.";
+
+/** The `record` is the cluster as it will be. */
+export interface RestorePlanOptions extends Founding {
+  /** As the mesh knows it; undefined when it was deleted. */
+  readonly former: ClusterRecord | undefined;
+  /** Nodes that it still has. */
+  readonly members: readonly ClusterMember[];
+  /** The server that gets the data. */
+  readonly first: PlannedNode;
+  readonly saved: Pick<SavedCluster, "id" | "madeAt">;
+}
+
+/**
+ * Looks at the backup before anything is removed, and removes what is left of the cluster before anything is started: there
+ * are never two clusters from one.
+ *
+ * @throws MeshError FAILED_PRECONDITION while a server of the cluster is away, and may be running
+ */
+export function planRestore(options: RestorePlanOptions): OperationPlan {
+  const { first, former, members, nodes, record, saved } = options;
+  const { id, uid } = record;
+  const away = serversOf(members).filter(({ isAlive }) => !isAlive);
+  if (away.length > 0) {
+    const names = away.map(({ name }) => name).join(", ");
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `${names} cannot be reached, and may still run cluster ${id}: turn it on, or remove it from the mesh if it is gone for good`,
+    );
+  }
+  const check: PlannedStep = {
+    id: "check",
+    node: first.node,
+    action: "clusters.check-backup",
+    input: { cluster: id, backup: saved.id },
+    title: `Check the backup of ${id} on ${first.name}`,
+    after: [],
+  };
+  const present = members.filter(({ isAlive }) => isAlive);
+  const removals = removalSteps(present, { id, uid: former?.uid ?? uid }, ["check"]);
+  const entering = { record, ...(former === undefined ? {} : { replaces: former.uid, former }) };
+  return {
+    kind: "clusters.restore",
+    title: `Restore cluster ${id}`,
+    subject: { type: "cluster", id },
+    steps: [
+      check,
+      ...removals,
+      enterStep(first, entering, ["check", ...removals.map((step) => step.id)]),
+      ...foundingSteps(options, first, {
+        id: `restore.${first.kubeName}`,
+        action: "clusters.restore",
+        input: { backup: saved.id },
+        title: `Restore the data of ${id} on ${first.name}`,
+      }),
+    ],
+    remarks: [
+      `The cluster will be as it was on ${saved.madeAt.slice(0, 16).replace("T", " at ")} (UTC).`,
+      ...(present.length === 0
+        ? []
+        : [`All that was changed in it since is lost. It is removed from ${present.length} nodes first.`]),
+      "Data in volumes of pods is not in a backup.",
+      ...remarksOnServers(nodes.filter(({ role }) => role === "server").length, nodes.length),
+    ],
+    access:
+      present.length === 0
+        ? { verb: "create", resource: "clusters" }
+        : { verb: "delete", resource: "clusters", name: id },
+    onFailure: "undo",
+  };
+}

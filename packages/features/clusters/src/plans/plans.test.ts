@@ -2,10 +2,9 @@ import { describe, expect, it } from "vitest";
 import { type PlannedNode, plannedNodeSchema } from "../contract/index.ts";
 import { clusterMembers, clusterRecord, VERSION, waves } from "../testing/members.fixture.ts";
 import { planAddition } from "./add-nodes.ts";
-import { planCreation } from "./create-cluster.ts";
+import { planCreation, planRestore } from "./create-cluster.ts";
 import type { ClusterMember } from "./members.ts";
 import { planDeletion, planRemoval } from "./remove-nodes.ts";
-import { planRestore } from "./restore-cluster.ts";
 import { planUpgrade } from "./upgrade-cluster.ts";
 
 const record = clusterRecord();

@@ -2,6 +2,7 @@ import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { ClusterRecord } from "../records.ts";
 import { type ClusterMember, quorumOf, remarksOnServers, serversOf } from "./members.ts";
+import { drainStep, removalSteps } from "./shared-steps.ts";
 
 export interface RemovalPlanOptions {
   readonly record: ClusterRecord;
@@ -17,42 +18,23 @@ export interface RemovalPlanOptions {
  */
 export function planRemoval({ record, members, leaving, drainTimeoutMs }: RemovalPlanOptions): OperationPlan {
   const { id, uid } = record;
-  const { node, name, kubeName, role, isAlive } = leaving;
+  const { name, kubeName, role, isAlive } = leaving;
   const server = serverThatStays(id, members, leaving);
-  const steps: PlannedStep[] = [];
-  const add = (step: Omit<PlannedStep, "after">) =>
-    steps.push({ ...step, after: steps.slice(-1).map((previous) => previous.id) });
-  if (isAlive) {
-    add({
-      id: `drain.${kubeName}`,
-      node: server.node,
-      action: "clusters.drain",
-      input: { kubeName, timeoutMs: drainTimeoutMs, loneMayStay: false },
-      title: `Move the pods of ${name} to other nodes`,
-    });
-  }
-  add({
+  const drain = drainStep(leaving, server, { timeoutMs: drainTimeoutMs, loneMayStay: false }, []);
+  const forget: PlannedStep = {
     id: `forget.${kubeName}`,
     node: server.node,
     action: "clusters.forget-node",
     input: { kubeName, role },
     title: `Remove ${name} from Kubernetes`,
-  });
-  if (isAlive) {
-    add({
-      id: `remove.${kubeName}`,
-      node,
-      action: "clusters.remove",
-      input: { cluster: { id, uid } },
-      title: `Remove K3s from ${name}`,
-    });
-  }
+    after: isAlive ? [drain.id] : [],
+  };
   const servers = serversOf(members).length;
   return {
     kind: "clusters.remove-node",
     title: `Remove ${name} from cluster ${id}`,
     subject: { type: "cluster", id },
-    steps,
+    steps: isAlive ? [drain, forget, ...removalSteps([leaving], { id, uid }, [forget.id])] : [forget],
     remarks: [
       ...(isAlive
         ? []
@@ -99,36 +81,27 @@ export interface DeletionPlanOptions {
   readonly selfName: string;
 }
 
-/** Removes K3s everywhere: from agents first, so that no server sees them fail one by one. */
+/** Removes K3s from all nodes that are there, and then the cluster from the list. */
 export function planDeletion({ record, members, self, selfName }: DeletionPlanOptions): OperationPlan {
   const { id, uid } = record;
   const cluster = { id, uid };
   const alive = members.filter(({ isAlive }) => isAlive);
   const present = [...alive.filter(({ role }) => role === "agent"), ...serversOf(alive)];
   const away = members.filter(({ isAlive }) => !isAlive).map(({ name }) => name);
-  const idsOf = (role: ClusterMember["role"]) =>
-    present.filter((it) => it.role === role).map(({ kubeName }) => `remove.${kubeName}`);
-  const remove = ({ node, name, kubeName, role }: ClusterMember): PlannedStep => ({
-    id: `remove.${kubeName}`,
-    node,
-    action: "clusters.remove",
-    input: { cluster },
-    title: `Remove K3s from ${name}`,
-    after: role === "server" ? idsOf("agent") : [],
-  });
+  const removals = removalSteps(present, cluster, []);
   const forget: PlannedStep = {
     id: "forget",
     node: self,
     action: "clusters.forget",
     input: { cluster },
     title: `Remove ${id} from the list of clusters on ${selfName}`,
-    after: present.map(({ kubeName }) => `remove.${kubeName}`),
+    after: removals.map((step) => step.id),
   };
   return {
     kind: "clusters.delete",
     title: `Delete cluster ${id}`,
     subject: { type: "cluster", id },
-    steps: [...present.map(remove), forget],
+    steps: [...removals, forget],
     remarks: [
       "All workloads of the cluster are stopped, and its data is deleted.",
       ...(away.length === 0

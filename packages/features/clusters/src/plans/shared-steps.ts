@@ -1,7 +1,10 @@
 import type { PlannedStep } from "@pi-controller/operations";
 import type { NodeId } from "@pi-controller/schema";
+import type * as z from "zod";
 import type { PlannedNode } from "../contract/index.ts";
-import type { ClusterKey } from "../records.ts";
+import type { ClusterKey, ClusterRecord } from "../records.ts";
+import { ENTER, type enteringSchema } from "../steps/change-record.ts";
+import type { ClusterMember } from "./members.ts";
 
 export interface EntryOptions {
   readonly cluster: ClusterKey;
@@ -31,7 +34,7 @@ export function entrySteps(
   });
   const fetch = planned.map((it) => {
     const step = fetchStep(it, version, [`prepare.${it.kubeName}`]);
-    // Copying to a slow card is over, then, when the first server is ready.
+    // Installs them as well, so that copying to a slow card is over when the first server is ready.
     return { ...step, input: { version, install: cluster } };
   });
   return [...prepare, ...fetch];
@@ -83,4 +86,92 @@ export function joinSteps(planned: readonly PlannedNode[], options: JoinOptions)
       return step;
     });
   return [...joined, ...planned.filter(({ role }) => role === "agent").map(join)];
+}
+
+/** Enters a cluster in the mesh's list, at its first server. */
+export function enterStep(
+  first: PlannedNode,
+  input: z.input<typeof enteringSchema>,
+  after: readonly string[],
+): PlannedStep {
+  const title = `Add ${input.record.id} to the list of clusters`;
+  return { id: "enter", node: first.node, action: ENTER, input, title, after };
+}
+
+export interface Founding {
+  readonly record: ClusterRecord;
+  /** With the servers in the order in which they start. */
+  readonly nodes: readonly PlannedNode[];
+  readonly timeFrom: readonly NodeId[];
+}
+
+/**
+ * What follows `enterStep`. All nodes are prepared before the first one starts K3s: what cannot be done shows while nothing
+ * has to be taken back.
+ *
+ * @param start the step of the first server; it gets the cluster's settings beside its own input
+ */
+export function foundingSteps(
+  { record, nodes, timeFrom }: Founding,
+  first: PlannedNode,
+  start: Omit<PlannedStep, "node" | "after">,
+): readonly PlannedStep[] {
+  const { id, uid, version, network, disable, datastore } = record;
+  const cluster = { id, uid };
+  const others = nodes.filter((node) => node !== first);
+  return [
+    ...entrySteps(nodes, { cluster, version, timeFrom, after: ["enter"] }),
+    {
+      ...start,
+      node: first.node,
+      input: { cluster, version, settings: { network, disable }, etcd: datastore === "etcd", ...start.input },
+      after: [`fetch.${first.kubeName}`, ...others.map(({ kubeName }) => `prepare.${kubeName}`)],
+    },
+    ...joinSteps(others, { cluster, version, servers: [first.node], clusterStays: false, after: [start.id] }),
+  ];
+}
+
+/** Saves the data of a cluster at one of its servers. */
+export function snapshotStep(
+  cluster: string,
+  server: ClusterMember,
+  name: string,
+  after: readonly string[],
+): PlannedStep {
+  const title = `Back up the data of ${cluster} on ${server.name}`;
+  return { id: "snapshot", node: server.node, action: "clusters.snapshot", input: { name }, title, after };
+}
+
+/** Has a server move the pods of a member elsewhere. */
+export function drainStep(
+  { name, kubeName }: ClusterMember,
+  server: ClusterMember,
+  limits: { readonly timeoutMs: number; readonly loneMayStay: boolean },
+  after: readonly string[],
+): PlannedStep {
+  return {
+    id: `drain.${kubeName}`,
+    node: server.node,
+    action: "clusters.drain",
+    input: { kubeName, ...limits },
+    title: `Move the pods of ${name} to other nodes`,
+    after,
+  };
+}
+
+/** Removes K3s from members: from agents first, so that no server sees them fail one by one. */
+export function removalSteps(
+  members: readonly ClusterMember[],
+  cluster: ClusterKey,
+  after: readonly string[],
+): readonly PlannedStep[] {
+  const agents = members.filter(({ role }) => role === "agent").map(({ kubeName }) => `remove.${kubeName}`);
+  return members.map(({ node, name, kubeName, role }) => ({
+    id: `remove.${kubeName}`,
+    node,
+    action: "clusters.remove",
+    input: { cluster },
+    title: `Remove K3s from ${name}`,
+    after: role === "server" ? [...after, ...agents] : after,
+  }));
 }

@@ -3,7 +3,7 @@ import { MeshError } from "@pi-controller/schema";
 import type { ClusterRecord } from "../records.ts";
 import { checkUpgrade, isSameMinor } from "../survey/k3s-version.ts";
 import { type ClusterMember, serversOf } from "./members.ts";
-import { fetchStep } from "./shared-steps.ts";
+import { drainStep, fetchStep, snapshotStep } from "./shared-steps.ts";
 
 export interface UpgradePlanOptions {
   readonly record: ClusterRecord;
@@ -40,17 +40,9 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
     throw new MeshError("FAILED_PRECONDITION", `All online nodes of cluster ${id} already run ${to}`);
   }
   const away = members.filter(({ isAlive }) => !isAlive).map(({ name }) => name);
-  const steps: PlannedStep[] = [
-    ...behind.map((member) => fetchStep(member, to, [])),
-    {
-      id: "snapshot",
-      node: first.node,
-      action: "clusters.snapshot",
-      input: { name: snapshot },
-      title: `Back up the data of ${id} on ${first.name}`,
-      after: behind.map(({ kubeName }) => `fetch.${kubeName}`),
-    },
-  ];
+  const fetches = behind.map((member) => fetchStep(member, to, []));
+  const fetched = fetches.map((step) => step.id);
+  const steps = [...fetches, snapshotStep(id, first, snapshot, fetched)];
   /** @returns the id of the last one */
   const upgrade = (member: ClusterMember, after: string): string => {
     const others = servers.filter(({ node }) => node !== member.node);
@@ -116,14 +108,7 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
     // Between patches pods may stay while K3s restarts; and a single node has nowhere to move them to.
     if (present.length === 1 || isSameMinor(input.from, to)) return [change];
     return [
-      {
-        id: `drain.${kubeName}`,
-        node: helper.node,
-        action: "clusters.drain",
-        input: { kubeName, timeoutMs: DRAIN_WITHIN_MS, loneMayStay: true },
-        title: `Move the pods of ${name} to other nodes`,
-        after: [after],
-      },
+      drainStep(member, helper, { timeoutMs: DRAIN_WITHIN_MS, loneMayStay: true }, [after]),
       { ...change, after: [`drain.${kubeName}`] },
       {
         id: `undrain.${kubeName}`,

@@ -6,15 +6,13 @@ import type { UploadedFile } from "@pi-controller/procedures/upload";
 import { decodeTyped } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import {
-  MAX_RELEASE_FILE_BYTES,
   type ReleaseArchitecture,
   type ReleaseFile,
-  type ReleaseTransfer,
   releaseFileNameSchema,
 } from "../contract/k3s-release.ts";
-import { checkEnd, checkedBeginning } from "./check-content.ts";
+import { checkEnd, type IncomingFile, storeChecked } from "./check-content.ts";
 import type { ReleaseAuthor, ReleaseCatalogue } from "./release-catalogue.ts";
-import type { ReleaseTransfers } from "./release-transfers.ts";
+import type { ReleaseTransfers, RunningTransfer } from "./release-transfers.ts";
 import { fileNamesOf, parseChecksums, type ReleaseWebsite } from "./release-website.ts";
 
 export interface AddReleasesComponents {
@@ -27,12 +25,6 @@ export interface AddReleasesComponents {
 interface Named {
   readonly version: string;
   readonly fileName: string;
-}
-
-interface Incoming extends Named {
-  readonly content: AsyncIterable<Uint8Array>;
-  readonly bytes: number | undefined;
-  readonly sha256: string | undefined;
 }
 
 /** An expected time for the checksums of a release, which are small. */
@@ -77,8 +69,8 @@ export class AddReleases {
     transfers.begin(
       wanted.map(({ fileName, sha256, signature }) => ({
         transfer: { version, fileName, source: "download", totalBytes: null },
-        work: async (update, signal) => {
-          const file = await this.#downloadFile({ version, fileName, sha256 }, update, signal);
+        work: async (running) => {
+          const file = await this.#downloadFile({ version, fileName, sha256 }, running);
           await catalogue.put({ version, fileName, ...file, source: "download" }, author, signature);
         },
       })),
@@ -91,11 +83,11 @@ export class AddReleases {
     { bytes, content }: UploadedFile,
     author: ReleaseAuthor,
   ): Promise<ReleaseFile> {
-    // Whoever cannot sign hears it before they have sent it all.
+    // A user who cannot sign hears so before they have sent it all.
     await this.#components.catalogue.sign({ version, fileName, sha256: sha256 ?? "" }, author);
     const transfer = { version, fileName, source: "upload", totalBytes: bytes ?? null } as const;
-    return this.#components.transfers.run(transfer, (update, signal) =>
-      this.#take({ version, fileName, content, bytes, sha256 }, author, update, signal),
+    return this.#components.transfers.run(transfer, (running) =>
+      this.#take({ version, fileName, content, bytes, sha256 }, author, running),
     );
   }
 
@@ -106,28 +98,23 @@ export class AddReleases {
     this.#components.transfers.begin(
       found.map(({ bytes, fileName, path, sha256 }) => ({
         transfer: { version, fileName, source: "import", totalBytes: bytes },
-        work: (update, signal) =>
-          this.#take({ version, fileName, content: contentOf(path), bytes, sha256 }, author, update, signal),
+        work: (running) =>
+          this.#take({ version, fileName, content: contentOf(path), bytes, sha256 }, author, running),
       })),
     );
   }
 
   async #downloadFile(
     { version, fileName, sha256 }: Named & { readonly sha256: string },
-    update: (change: Partial<ReleaseTransfer>) => void,
-    signal: AbortSignal,
+    transfer: RunningTransfer,
   ): Promise<StoredFile> {
     const { files, website } = this.#components;
     const known = files.list().find((file) => file.sha256 === sha256);
     if (known !== undefined) return known;
-    const { bytes, close, content } = await website.file(version, fileName, signal);
-    update({ totalBytes: bytes });
+    const { bytes, close, content } = await website.file(version, fileName, transfer.signal);
+    transfer.onSize(bytes);
     try {
-      return await this.#store(
-        { version, fileName, content, bytes: bytes ?? undefined, sha256 },
-        update,
-        signal,
-      );
+      return await storeChecked(files, { fileName, content, bytes: bytes ?? undefined, sha256 }, transfer);
     } finally {
       close();
     }
@@ -135,18 +122,17 @@ export class AddReleases {
 
   /** Stores a file as a user gave it, and enters it in the catalogue. */
   async #take(
-    incoming: Incoming,
+    incoming: Named & IncomingFile,
     author: ReleaseAuthor,
-    update: (change: Partial<ReleaseTransfer>) => void,
-    signal: AbortSignal,
+    transfer: RunningTransfer,
   ): Promise<ReleaseFile> {
     const { catalogue, files } = this.#components;
     const { version, fileName } = incoming;
     const before = new Set(files.list().map(({ sha256 }) => sha256));
-    const file = await this.#store(incoming, update, signal);
+    const file = await storeChecked(files, incoming, transfer);
     try {
       if (incoming.sha256 === undefined) {
-        await checkEnd(files.pathOf(file.sha256), file.bytes, fileName, signal);
+        await checkEnd(files.pathOf(file.sha256), file.bytes, fileName, transfer.signal);
       }
       const signature = await catalogue.sign({ version, fileName, sha256: file.sha256 }, author);
       return await catalogue.put({ version, fileName, ...file, source: "upload" }, author, signature);
@@ -154,21 +140,6 @@ export class AddReleases {
       if (!before.has(file.sha256)) await files.remove(file.sha256);
       throw error;
     }
-  }
-
-  #store(
-    { bytes, content, fileName, sha256 }: Incoming,
-    update: (change: Partial<ReleaseTransfer>) => void,
-    signal: AbortSignal,
-  ): Promise<StoredFile> {
-    const expected = {
-      maxBytes: MAX_RELEASE_FILE_BYTES,
-      ...(sha256 === undefined ? {} : { sha256 }),
-      ...(bytes === undefined ? {} : { bytes }),
-    };
-    const onProgress = (doneBytes: number) => update({ doneBytes });
-    const checked = checkedBeginning(content, fileName, sha256 !== undefined);
-    return this.#components.files.add(checked, expected, { signal, onProgress });
   }
 }
 

@@ -2,8 +2,13 @@ import { createReadStream } from "node:fs";
 import { Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createZstdDecompress } from "node:zlib";
+import type { FileStore, StoredFile, TransferOptions } from "@pi-controller/files";
 import { MeshError } from "@pi-controller/schema";
-import { describeFileName, type ReleaseArchitecture } from "../contract/k3s-release.ts";
+import {
+  describeFileName,
+  MAX_RELEASE_FILE_BYTES,
+  type ReleaseArchitecture,
+} from "../contract/k3s-release.ts";
 
 /** ELF, `e_machine` (System V ABI, "ELF Header"). */
 const machines: Readonly<Record<number, string>> = {
@@ -16,6 +21,23 @@ const machines: Readonly<Record<number, string>> = {
 const HEADER_BYTES = 64;
 const MAGIC = { ".zst": "28b52ffd", ".gz": "1f8b" } as const;
 
+export interface IncomingFile {
+  readonly fileName: string;
+  readonly content: AsyncIterable<Uint8Array>;
+  readonly bytes: number | undefined;
+  readonly sha256: string | undefined;
+}
+
+/** Stores a file of a release, unless its beginning shows that it is something else. @throws MeshError as `FileStore.add` */
+export function storeChecked(
+  files: Pick<FileStore, "add">,
+  { bytes, content, fileName, sha256 }: IncomingFile,
+  options: TransferOptions,
+): Promise<StoredFile> {
+  const expected = { sha256, bytes, maxBytes: MAX_RELEASE_FILE_BYTES };
+  return files.add(checkedBeginning(content, fileName, sha256 !== undefined), expected, options);
+}
+
 /**
  * Looks at the beginning of a file before the rest is stored: somebody may have saved a login page, or taken the file for
  * another machine.
@@ -23,7 +45,7 @@ const MAGIC = { ".zst": "28b52ffd", ".gz": "1f8b" } as const;
  * @param isHashKnown the hash then decides whether it is the right program, which says more than its header
  * @returns the same bytes. They throw MeshError INVALID_ARGUMENT when they cannot be the file that the name says
  */
-export async function* checkedBeginning(
+async function* checkedBeginning(
   content: AsyncIterable<Uint8Array>,
   fileName: string,
   isHashKnown: boolean,

@@ -9,8 +9,9 @@ import { decodeJson, encodeJson, type Network } from "@pi-controller/mesh";
 import { abortable, type Clock, rendezvousOrder, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
-import { describeFileName, MAX_RELEASE_FILE_BYTES, releaseFileNameSchema } from "../contract/k3s-release.ts";
-import { checkedBeginning } from "./check-content.ts";
+import { describeFileName, releaseFileNameSchema } from "../contract/k3s-release.ts";
+import { storeChecked } from "./check-content.ts";
+import { releaseKey } from "./release-catalogue.ts";
 import type { ReleaseWebsite } from "./release-website.ts";
 
 export interface OfficialFilesComponents {
@@ -129,8 +130,8 @@ export class OfficialFiles {
   /** For another node, which decides nothing but the name: the hash is what K3s publishes. */
   async #obtain({ version, fileName }: Omit<OfficialFile, "sha256">): Promise<Progress> {
     const { files, website } = this.#components;
-    const running = [...this.#downloads].find(([key]) => key === `${version}/${fileName}`);
-    if (running !== undefined) return { ...running[1].progress, isHere: false };
+    const running = this.#downloads.get(releaseKey({ version, fileName }));
+    if (running !== undefined) return { ...running.progress, isHere: false };
     const within = AbortSignal.timeout(CHECKSUMS_WITHIN_MS);
     const hashes = await website.checksums(version, describeFileName(fileName).architecture, within);
     const sha256 = hashes.get(fileName);
@@ -142,13 +143,13 @@ export class OfficialFiles {
   }
 
   #download(file: OfficialFile, { onProgress }: Partial<TransferOptions>): Download {
-    const key = `${file.version}/${file.fileName}`;
+    const key = releaseKey(file);
     const running = this.#downloads.get(key);
     if (running !== undefined) return running;
     const progress = { bytes: null as number | null, doneBytes: 0 };
     const done = this.#store(file, progress, onProgress).finally(() => this.#downloads.delete(key));
     done.catch(() => {
-      // Whoever waits for it hears of it; other nodes ask again.
+      // Callers that wait for it get the error; other nodes ask again.
     });
     const download = { done, progress };
     this.#downloads.set(key, download);
@@ -164,18 +165,15 @@ export class OfficialFiles {
     const { signal } = this.#stopping;
     const { bytes, close, content } = await website.file(version, fileName, signal);
     progress.bytes = bytes;
+    const options = {
+      signal,
+      onProgress(doneBytes: number) {
+        progress.doneBytes = doneBytes;
+        onProgress?.(doneBytes);
+      },
+    };
     try {
-      return await files.add(
-        checkedBeginning(content, fileName, true),
-        { sha256, maxBytes: MAX_RELEASE_FILE_BYTES, ...(bytes === null ? {} : { bytes }) },
-        {
-          signal,
-          onProgress: (doneBytes) => {
-            progress.doneBytes = doneBytes;
-            onProgress?.(doneBytes);
-          },
-        },
-      );
+      return await storeChecked(files, { fileName, content, bytes: bytes ?? undefined, sha256 }, options);
     } finally {
       close();
     }

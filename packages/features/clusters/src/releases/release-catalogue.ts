@@ -24,12 +24,10 @@ export function releaseKey({ version, fileName }: Pick<ReleaseFile, "version" | 
   return `${version}/${fileName}`;
 }
 
+type SignedFile = Pick<ReleaseFile, "version" | "fileName" | "sha256">;
+
 /** What a user signs who adds a file: that it is this one, and nothing else. @returns SHA-256, hexadecimal */
-function releaseDigest({
-  version,
-  fileName,
-  sha256,
-}: Pick<ReleaseFile, "version" | "fileName" | "sha256">): string {
+function releaseDigest({ version, fileName, sha256 }: SignedFile): string {
   const signed = canonicalJson({ kind: "k3s-release", version, fileName, sha256 });
   return createHash("sha256").update(signed).digest("hex");
 }
@@ -82,7 +80,7 @@ export class ReleaseCatalogue {
   }
 
   /** @throws MeshError PERMISSION_DENIED for somebody who cannot sign, such as a login by OpenID */
-  sign(file: Pick<ReleaseFile, "version" | "fileName" | "sha256">, author: ReleaseAuthor): Promise<string> {
+  sign(file: SignedFile, author: ReleaseAuthor): Promise<string> {
     return author.signIntent(releaseDigest(file), SIGNED_FOR_MS);
   }
 
@@ -104,8 +102,7 @@ export class ReleaseCatalogue {
 
   /** Signs the files of a release anew. @param hashes that the user has seen */
   async confirm(version: string, hashes: readonly string[], author: ReleaseAuthor): Promise<void> {
-    const records = this.all().filter((record) => record.version === version);
-    if (records.length === 0) throw missing(version);
+    const records = this.#filesOf(version);
     if (records.some(({ sha256 }) => !hashes.includes(sha256))) {
       throw new MeshError(
         "ABORTED",
@@ -116,11 +113,15 @@ export class ReleaseCatalogue {
   }
 
   /** @throws MeshError NOT_FOUND */
-  async delete(version: string): Promise<readonly ReleaseRecord[]> {
+  async delete(version: string): Promise<void> {
+    for (const record of this.#filesOf(version)) await this.#records.delete(releaseKey(record));
+  }
+
+  /** @throws MeshError NOT_FOUND */
+  #filesOf(version: string): readonly ReleaseRecord[] {
     const records = this.all().filter((record) => record.version === version);
-    if (records.length === 0) throw missing(version);
-    for (const record of records) await this.#records.delete(releaseKey(record));
-    return records;
+    if (records.length > 0) return records;
+    throw new MeshError("NOT_FOUND", `This mesh has no files of K3s ${version}`);
   }
 
   get #records() {
@@ -132,10 +133,6 @@ function isOf(fileName: string, architecture: ReleaseArchitecture, kind: Release
   // By its name, which is signed.
   const described = describeFileName(fileName);
   return described.architecture === architecture && described.kind === kind;
-}
-
-function missing(version: string): MeshError {
-  return new MeshError("NOT_FOUND", `This mesh has no files of K3s ${version}`);
 }
 
 /** Of what clusters have downloaded by themselves: about four versions of K3s. */

@@ -1,3 +1,4 @@
+import type { TransferOptions } from "@pi-controller/files";
 import type { Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { ReleaseTransfer } from "../contract/k3s-release.ts";
@@ -11,10 +12,12 @@ const MAX_SHOWN = 20;
 
 export type NewTransfer = Pick<ReleaseTransfer, "version" | "fileName" | "source" | "totalBytes">;
 
-export type TransferWork<T = unknown> = (
-  update: (change: Partial<ReleaseTransfer>) => void,
-  signal: AbortSignal,
-) => Promise<T>;
+/** How the work of a transfer says how far it is, and hears that the peer stops. */
+export interface RunningTransfer extends Required<TransferOptions> {
+  readonly onSize: (totalBytes: number | null) => void;
+}
+
+type TransferWork<T = unknown> = (running: RunningTransfer) => Promise<T>;
 
 interface Waiting {
   readonly transfer: NewTransfer;
@@ -92,7 +95,11 @@ export class ReleaseTransfers {
         isSameFile(each, transfer) ? { ...each, ...change } : each,
       );
     };
-    const done = work(update, this.#stopping.signal);
+    const done = work({
+      signal: this.#stopping.signal,
+      onSize: (totalBytes) => update({ totalBytes }),
+      onProgress: (doneBytes) => update({ doneBytes }),
+    });
     this.#running.add(done);
     try {
       const result = await done;

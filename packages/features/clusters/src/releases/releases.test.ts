@@ -104,7 +104,7 @@ describe("releases of K3s", () => {
     ]);
   });
 
-  it("are no longer waited for when whoever wants them is told to stop", async () => {
+  it("are no longer waited for when the caller that wants them is told to stop", async () => {
     const [a] = (await mesh.start(1)) as [ReleaseNode];
     mesh.website.isStalled = true;
     const stop = new AbortController();

@@ -8,7 +8,7 @@ import { type ClusterKey, type ClusterRecord, clustersCollection, type KubeNodeR
 import { NODE_LABEL } from "../survey/node-labels.ts";
 import { OwnKubeNode, type StepComponents } from "./components.ts";
 import { PREPARE } from "./prepare-node.ts";
-import { questions } from "./questions.ts";
+import { type Question, questions } from "./questions.ts";
 
 /** Between two looks at a node that somebody waits for. */
 const LOOK_MS = 250;
@@ -24,7 +24,7 @@ export function answerQuestions(
     answer(questions.time, async () => ({ nowMs: clock.now() })),
     answer(questions.join, async (asked, from) => {
       demandPlanned(asked, from);
-      // Of an operation that failed long ago, too: who has left a cluster gets no new token that way.
+      // Of an operation that failed long ago, too: a node that has left a cluster gets no new token that way.
       if (from.isUndoing) throw new MeshError("PERMISSION_DENIED", "A node that is leaving cannot join");
       const { cluster, kubeName, role } = asked;
       const { address } = ownServer(cluster);
@@ -38,7 +38,7 @@ export function answerQuestions(
         ) {
           throw new MeshError("ALREADY_EXISTS", `The cluster already has a node called ${kubeName}`);
         }
-        // Whoever enters anew has a new password, for which K3s would refuse it under its old name.
+        // A node that joins anew has a new password, for which K3s would refuse it under its old name.
         await deleteKubeNode(kube, kubeName);
       });
       const token = role === "server" ? await host.serverToken() : await agentTokens.get(cluster);
@@ -96,7 +96,7 @@ export function answerQuestions(
   }
 
   function answer<Payload extends z.ZodType, Answer extends z.ZodType>(
-    question: { readonly name: string; readonly payload: Payload; readonly answer: Answer },
+    question: Question<Payload, Answer>,
     reply: (asked: z.output<Payload>, from: AskingNode) => Promise<z.input<Answer>>,
   ): Unsubscribe {
     return operations.handle(question.name, (payload, from) =>
@@ -106,7 +106,7 @@ export function answerQuestions(
 }
 
 /**
- * A node enters only the cluster, and only as what, a user has planned it for: the token of a server opens all data.
+ * A node joins only the cluster, and only in the role, that a user has planned for it: the token of a server opens all data.
  *
  * @throws MeshError PERMISSION_DENIED
  */

@@ -3,7 +3,7 @@ import { StepFailure, stepAction } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { identityOf } from "../kube/kube-nodes.ts";
-import { clusterKeySchema, clusterRecordSchema } from "../records.ts";
+import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
 import type { StepComponents } from "./components.ts";
 import { K3sOfNode } from "./run-k3s.ts";
 import { withSteadyKube } from "./waiting.ts";
@@ -25,7 +25,7 @@ export function saveSnapshot({ host }: StepComponents) {
 const moveInput = z.object({
   cluster: clusterKeySchema,
   version: k3sVersionSchema,
-  settings: clusterRecordSchema.pick({ network: true, disable: true }),
+  settings: clusterSettingsSchema,
   /** Of the data as it was before. */
   snapshot: z.string(),
 });
@@ -41,7 +41,7 @@ export function moveToEtcd(components: StepComponents) {
       const record = k3s.recordOf(cluster);
       context.report("Restarting K3s, which copies its data to etcd");
       await host.stopK3s();
-      await k3s.configure(cluster, { version, settings, joining: null, clusterInit: true });
+      await k3s.configure(cluster, { settings, joining: null, clusterInit: true });
       await host.startK3s();
       await k3s.untilReady(context, () => k3s.lookAtOwnServer(record, version));
       // A copy that broke off leaves K3s with an empty database, and it says nothing (k3s-io/k3s issue 3231).

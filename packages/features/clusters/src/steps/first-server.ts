@@ -6,14 +6,14 @@ import * as z from "zod";
 import { clusterIdSchema } from "../contract/index.ts";
 import { takeOverNodes } from "../kube/kube-nodes.ts";
 import type { OpenedCluster } from "../ports.ts";
-import { clusterKeySchema, clusterRecordSchema } from "../records.ts";
+import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
 import type { StepComponents } from "./components.ts";
 import { K3sOfNode } from "./run-k3s.ts";
 
 const firstServerSchema = z.object({
   cluster: clusterKeySchema,
   version: k3sVersionSchema,
-  settings: clusterRecordSchema.pick({ network: true, disable: true }),
+  settings: clusterSettingsSchema,
   /** Whether it keeps its data in etcd, as other servers will join. */
   etcd: z.boolean(),
 });
@@ -30,7 +30,7 @@ export function startCluster(components: StepComponents) {
       const record = k3s.recordOf(cluster);
       if (!(await k3s.isStarted(version))) {
         await k3s.install(version, context);
-        await k3s.configure(cluster, { version, settings, joining: null, clusterInit: etcd });
+        await k3s.configure(cluster, { settings, joining: null, clusterInit: etcd });
         await host.startK3s();
       }
       await k3s.untilReady(context, () => k3s.lookAtOwnServer(record, version));
@@ -73,7 +73,7 @@ export function restoreCluster(components: StepComponents) {
         const data = await open(backups, { backup, cluster: cluster.id }, context);
         try {
           const { datastore, file, token } = data;
-          await k3s.configure(cluster, { version, settings, joining: null, token, clusterInit: etcd });
+          await k3s.configure(cluster, { settings, joining: null, token, clusterInit: etcd });
           await host.restoreK3s({ datastore, file });
         } finally {
           await data.release();

@@ -18,8 +18,6 @@ const inputSchema = z.object({
 });
 
 const FORGET_WITHIN_MS = 60_000;
-/** A server that looks for this node costs less than each question. */
-const SERVER_WAITS_MS = 5_000;
 
 /** Has this node join a cluster as what it was prepared for. Its token comes from a server, for this alone. */
 export function joinCluster(components: StepComponents) {
@@ -43,14 +41,10 @@ export function joinCluster(components: StepComponents) {
           });
         }
         const { settings, ...joining } = answer;
-        await k3s.configure(cluster, { version, settings, joining, clusterInit: false });
+        await k3s.configure(cluster, { settings, joining, clusterInit: false });
         await host.startK3s();
       }
-      await k3s.untilReady(context, () =>
-        role === "server"
-          ? k3s.lookAtOwnServer(record, version)
-          : lookFromServer(record, servers, version, context),
-      );
+      await k3s.untilReady(context, () => k3s.lookAtNode(record, version, servers, context));
       await k3s.becomeMember(cluster, context);
     },
     async undo({ cluster, servers, clusterStays }, context) {
@@ -73,19 +67,4 @@ export function joinCluster(components: StepComponents) {
       "Make sure that its servers are on and ready, then remove the node.",
     );
   }
-}
-
-/** What a server says of an agent. @returns what is missing */
-export async function lookFromServer(
-  { cluster, kubeName }: Pick<KubeNodeRecord, "cluster" | "kubeName">,
-  servers: readonly NodeId[],
-  version: string,
-  context: StepContext,
-): Promise<string | undefined> {
-  const asked = { cluster, kubeName, waitMs: SERVER_WAITS_MS };
-  const state = await askFirst(context, servers, questions.nodeState, asked);
-  if (state === undefined) return "No server reports whether this node is ready";
-  if (state === null) return "Kubernetes does not know this node yet";
-  if (!state.isReady) return "Kubernetes does not report this node as ready";
-  return state.version === version ? undefined : "Kubernetes still sees another version on this node";
 }

@@ -2,9 +2,9 @@ import type { StepContext } from "@pi-controller/operations";
 import { MeshError, type NodeId, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterRoleSchema } from "../contract/index.ts";
-import { clusterKeySchema, clusterRecordSchema } from "../records.ts";
+import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
 
-interface Question<Payload extends z.ZodType = z.ZodType, Answer extends z.ZodType = z.ZodType> {
+export interface Question<Payload extends z.ZodType = z.ZodType, Answer extends z.ZodType = z.ZodType> {
   readonly name: string;
   readonly payload: Payload;
   readonly answer: Answer;
@@ -30,8 +30,7 @@ export const questions = {
     z.object({
       url: z.url(),
       token: z.string(),
-      /** What all servers of a cluster have to agree on. */
-      settings: clusterRecordSchema.pick({ network: true, disable: true }),
+      settings: clusterSettingsSchema,
     }),
   ),
   /** Answered by a server, as soon as the node is ready or `waitMs` are over; null when Kubernetes does not know it. */

@@ -1,28 +1,25 @@
-import type { HostFacts, K3sConfiguration } from "@pi-controller/hosts";
+import type { HostFacts } from "@pi-controller/hosts";
 import { type StepContext, StepFailure } from "@pi-controller/operations";
-import { type ErrorCode, MeshError } from "@pi-controller/schema";
+import { type ErrorCode, MeshError, type NodeId } from "@pi-controller/schema";
 import { identityOf, serverProblem } from "../kube/kube-nodes.ts";
 import { type ClusterKey, type ClusterRecord, clustersCollection, type KubeNodeRecord } from "../records.ts";
 import { addressOf } from "../survey/find-obstacles.ts";
 import { nodeLabels } from "../survey/node-labels.ts";
 import { OwnKubeNode, type StepComponents } from "./components.ts";
+import { askFirst, questions } from "./questions.ts";
 import { waitUntil, withSteadyKube } from "./waiting.ts";
 
 /** Loading images from a slow card takes minutes. */
 export const READY_WITHIN_MS = 15 * 60_000;
 /** A joining K3s ends and is started again by systemd while its server is busy; this long it is no failure. */
 const FAILING_FOR_MS = 45_000;
-
-export interface Joining {
-  readonly url: string;
-  readonly token: string;
-}
+/** A server that looks for this node costs less than each question. */
+const SERVER_WAITS_MS = 5_000;
 
 interface Configuring {
-  readonly version: string;
   readonly settings: Pick<ClusterRecord, "network" | "disable">;
   /** Null for the first server. */
-  readonly joining: Joining | null;
+  readonly joining: { readonly url: string; readonly token: string } | null;
   /** With which the first server opens data that it already has. */
   readonly token?: string;
   /** Whether it keeps its data in etcd from the start. */
@@ -69,7 +66,9 @@ export class K3sOfNode {
 
   /** Writes K3s' configuration, and what others need to know of it. */
   async configure(cluster: ClusterKey, configuring: Configuring): Promise<void> {
-    const { host } = this.#components;
+    const { host, nodes } = this.#components;
+    const { clusterInit, joining, settings, token } = configuring;
+    const { network, disable } = settings;
     const record = this.recordOf(cluster);
     const facts = await host.facts();
     const address = addressOf(facts);
@@ -79,25 +78,9 @@ export class K3sOfNode {
       });
     }
     const tlsNames = record.role === "server" ? this.#tlsNames(facts) : [];
-    await host.configureK3s(this.#configuration(record, { address, tlsNames, ...configuring }));
-    await this.own.put({ ...record, address, tlsNames });
-  }
-
-  #configuration(
-    { role, kubeName }: KubeNodeRecord,
-    {
-      address,
-      tlsNames,
-      settings: { network, disable },
-      joining,
-      token,
-      clusterInit,
-    }: Configuring & { readonly address: string; readonly tlsNames: string[] },
-  ): K3sConfiguration {
-    const { nodes } = this.#components;
-    return {
-      role,
-      nodeName: kubeName,
+    await host.configureK3s({
+      role: record.role,
+      nodeName: record.kubeName,
       nodeIp: address,
       nodeLabels: nodeLabels(nodes.self, nodes.boardOf(nodes.self)),
       joinUrl: joining?.url ?? null,
@@ -108,7 +91,8 @@ export class K3sOfNode {
       serviceCidr: network.serviceCidr,
       flannelBackend: network.flannelBackend,
       disable: [...disable],
-    };
+    });
+    await this.own.put({ ...record, address, tlsNames });
   }
 
   /** All names and addresses by which people may want to reach the API: its certificate has to have them. */
@@ -160,6 +144,22 @@ export class K3sOfNode {
     const settings = documents.mesh.collection(clustersCollection).get(cluster.id);
     if (settings?.uid !== cluster.uid) return `This node has not heard of the cluster ${cluster.id} yet`;
     return (await serverProblem(host, { kubeName, network: settings.network, version })) ?? undefined;
+  }
+
+  /** What keeps this node from being ready with a version. A server looks itself; an agent asks one of `servers`. */
+  async lookAtNode(
+    record: KubeNodeRecord,
+    version: string,
+    servers: readonly NodeId[],
+    context: StepContext,
+  ): Promise<string | undefined> {
+    if (record.role === "server") return this.lookAtOwnServer(record, version);
+    const asked = { cluster: record.cluster, kubeName: record.kubeName, waitMs: SERVER_WAITS_MS };
+    const state = await askFirst(context, servers, questions.nodeState, asked);
+    if (state === undefined) return "No server reports whether this node is ready";
+    if (state === null) return "Kubernetes does not know this node yet";
+    if (!state.isReady) return "Kubernetes does not report this node as ready";
+    return state.version === version ? undefined : "Kubernetes still sees another version on this node";
   }
 
   /** Others may count on this node from now on. */

@@ -2,9 +2,8 @@ import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { clusterKeySchema, type KubeNodeRecord } from "../records.ts";
+import { type ClusterKey, clusterKeySchema } from "../records.ts";
 import type { StepComponents } from "./components.ts";
-import { lookFromServer } from "./join-cluster.ts";
 import { ask, questions } from "./questions.ts";
 import { K3sOfNode } from "./run-k3s.ts";
 import { waitUntil } from "./waiting.ts";
@@ -30,17 +29,18 @@ export function upgradeNode(components: StepComponents) {
     input: inputSchema,
     async run({ cluster, from, to, servers }, context) {
       const record = k3s.recordOf(cluster);
+      const missing = (version: string) => k3s.lookAtNode(record, version, servers, context);
       // Interrupted between installing and restarting, the version before runs on.
-      const isOn = (await k3s.isStarted(to)) && (await missing(record, to, servers, context)) === undefined;
+      const isOn = (await k3s.isStarted(to)) && (await missing(to)) === undefined;
       if (!isOn) {
         if (record.role === "server") await passGate(cluster, servers, context);
         await change(to, context);
       }
       try {
-        await untilReady(record, to, servers, context);
+        await k3s.untilReady(context, () => missing(to));
       } catch (error) {
         if (!(error instanceof StepFailure) || from === to) throw error;
-        await goBack(record, { from, servers }, error, context);
+        await goBack(from, () => missing(from), error, context);
       }
     },
   });
@@ -52,33 +52,8 @@ export function upgradeNode(components: StepComponents) {
     await host.startK3s();
   }
 
-  function untilReady(
-    record: KubeNodeRecord,
-    version: string,
-    servers: readonly NodeId[],
-    context: StepContext,
-  ) {
-    return k3s.untilReady(context, () => missing(record, version, servers, context));
-  }
-
-  /** What keeps this node from being ready with a version; undefined when nothing does. */
-  function missing(
-    record: KubeNodeRecord,
-    version: string,
-    servers: readonly NodeId[],
-    context: StepContext,
-  ): Promise<string | undefined> {
-    return record.role === "server"
-      ? k3s.lookAtOwnServer(record, version)
-      : lookFromServer(record, servers, version, context);
-  }
-
   /** Two servers of three that are down together would stop the cluster. */
-  async function passGate(
-    cluster: KubeNodeRecord["cluster"],
-    servers: readonly NodeId[],
-    context: StepContext,
-  ) {
+  async function passGate(cluster: ClusterKey, servers: readonly NodeId[], context: StepContext) {
     if (servers.length === 0) return;
     context.report("Waiting for the other servers to be ready");
     const look = async () => {
@@ -96,15 +71,15 @@ export function upgradeNode(components: StepComponents) {
   }
 
   async function goBack(
-    record: KubeNodeRecord,
-    { from, servers }: { readonly from: string; readonly servers: readonly NodeId[] },
+    from: string,
+    missing: () => Promise<string | undefined>,
     problem: StepFailure,
     context: StepContext,
   ): Promise<never> {
     context.report(`Going back to ${from}`);
     try {
       await change(from, context);
-      await untilReady(record, from, servers, context);
+      await k3s.untilReady(context, missing);
     } catch (error) {
       context.signal.throwIfAborted();
       context.logger.warn({ error }, "A node did not go back to the version that it had");

@@ -9,7 +9,7 @@ export interface PlanNodesOptions {
   readonly nowMs: number;
   readonly datastore: "sqlite" | "etcd";
   /** Of kube nodes that the cluster has already. */
-  readonly takenKubeNames: ReadonlySet<string>;
+  readonly takenKubeNames?: ReadonlySet<string>;
 }
 
 /** What each node is to become, with what stands in its way. */

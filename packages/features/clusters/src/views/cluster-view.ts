@@ -1,14 +1,11 @@
 import type { OperationView } from "@pi-controller/operations";
+import type * as z from "zod";
 import type { ClusterNodeView, ClusterView } from "../contract/index.ts";
+import type { readKubeNodes } from "../node-procedures.ts";
 import type { ClusterRecord, KubeHealthRecord, KubeNodeRecord } from "../records.ts";
 import { apiUrls } from "./api-urls.ts";
 
-export interface SeenNode {
-  readonly kubeName: string;
-  readonly isReady: boolean;
-  readonly isCordoned: boolean;
-  readonly version: string | null;
-}
+type SeenNode = z.infer<typeof readKubeNodes.output>[number];
 
 export interface SeenCluster {
   /** Undefined when none has answered. */
@@ -46,11 +43,12 @@ export function clusterView({ record, nodes, seen, operation }: ViewedCluster): 
 }
 
 function nodeView(
-  { record, name, isAlive, health }: ViewedNode,
+  node: ViewedNode,
   seenNodes: readonly SeenNode[] | undefined,
   operation: OperationView | undefined,
   cluster: ClusterRecord,
 ): ClusterNodeView {
+  const { record, name, health } = node;
   const seen = seenNodes?.find(({ kubeName }) => kubeName === record.kubeName);
   const version = seen?.version ?? health?.version ?? null;
   const drift = [...(health?.drift ?? [])];
@@ -66,7 +64,7 @@ function nodeView(
     kubeName: record.kubeName,
     role: record.role,
     reason: record.reason,
-    state: nodeState({ record, isAlive, seen, operation }),
+    state: nodeState(node, seen, operation),
     version,
     certificateExpiresAt: health?.certificateExpiresAt ?? null,
     drift,
@@ -74,15 +72,11 @@ function nodeView(
   };
 }
 
-function nodeState({
-  record,
-  isAlive,
-  seen,
-  operation,
-}: Pick<ViewedNode, "record" | "isAlive"> & {
-  readonly seen: SeenNode | undefined;
-  readonly operation: OperationView | undefined;
-}): ClusterNodeView["state"] {
+function nodeState(
+  { record, isAlive }: ViewedNode,
+  seen: SeenNode | undefined,
+  operation: OperationView | undefined,
+): ClusterNodeView["state"] {
   if (operation?.steps.some(({ id }) => id === `remove.${record.kubeName}`)) return "leaving";
   if (record.state === "joining") return "joining";
   if (seen === undefined) return isAlive ? "unknown" : "not-ready";

@@ -1,6 +1,6 @@
 import { plannedNodeSchema } from "@pi-controller/clusters";
 import { clusterRecord, planCreation } from "@pi-controller/clusters/testing";
-import { asking, OperationsWorld } from "@pi-controller/operations/testing";
+import { contextOf, OperationsWorld } from "@pi-controller/operations/testing";
 
 /**
  * How long a mesh takes to carry out the plan of a cluster with one server, on a virtual clock: real peers' operations and
@@ -28,7 +28,7 @@ export async function secondsWithAgents(agents: number): Promise<number> {
   });
   const steps = plan.steps.map((step) => ({ ...step, action: "things.make", input: { name: step.id } }));
   const startedMs = world.clock.monotonic();
-  const { id } = await world.finish(world.of(0).start({ ...plan, steps }, asking()));
+  const { id } = await world.finish(world.of(0).start({ ...plan, steps }, contextOf()));
   await world.until("all is done", () => world.of(0).get(id).state === "done", 600_000);
   return (world.clock.monotonic() - startedMs) / 1_000;
 }

@@ -11,6 +11,7 @@ import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
 import { type NodeId, parseInput } from "@pi-controller/schema";
 import { ulidFactory } from "@pi-controller/telemetry";
 import { Coordinators } from "./coordinator/coordinators.ts";
+import type { OperationsOptions } from "./coordinator/drive.ts";
 import { MeshOperations, type OperationEvents } from "./mesh-operations.ts";
 import { OperationStore } from "./operation-store.ts";
 import { ProgressNews } from "./progress-news.ts";
@@ -43,14 +44,6 @@ export interface OperationsComponents {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-}
-
-export interface OperationsOptions {
-  /** A node that does not answer for so long ends its step. */
-  readonly awayMs: number;
-  /** The same, where the operation can go on without that node. */
-  readonly leaveOutMs: number;
-  readonly refusedMs: number;
 }
 
 export const defaultOperationsOptions: OperationsOptions = {

@@ -57,11 +57,12 @@ export class MeshOperations implements Operations {
   preview(plan: OperationPlan, { requester }: CallContext): OperationView {
     const draft = { ...this.#draft(plan), by: requester.userName };
     const view = operationView(draft, {
-      ...this.#names(),
+      nameOf: (node) => this.#components.nodes.nameOf(node),
       isAway: () => false,
       run: undefined,
       cancellation: undefined,
       outcomes: new Map(),
+      progressOf: () => undefined,
     });
     return { ...view, state: "planned", cancellable: false };
   }
@@ -188,20 +189,13 @@ export class MeshOperations implements Operations {
     const { nodes, progress, store } = this.#components;
     const { id } = operation;
     return operationView(operation, {
-      ...this.#names(),
+      nameOf: (node) => nodes.nameOf(node),
       isAway: (node) => !["alive", "suspect"].includes(nodes.stateOf(node)),
       run: store.run(id),
       cancellation: store.cancellation(id),
       outcomes: store.outcomes(operation),
       progressOf: (step) => progress.get(id, step),
     });
-  }
-
-  #names() {
-    return {
-      nameOf: (node: NodeId) => this.#components.nodes.nameOf(node),
-      progressOf: () => undefined,
-    };
   }
 }
 
@@ -211,16 +205,7 @@ export class MeshOperations implements Operations {
  * @returns the plan as it is stored
  * @throws MeshError INVALID_ARGUMENT that names the step
  */
-function checkPlan(
-  plan: OperationPlan,
-  {
-    action,
-    isMember,
-  }: {
-    readonly action: (name: string) => StepAction | undefined;
-    readonly isMember: (node: NodeId) => boolean;
-  },
-) {
+function checkPlan(plan: OperationPlan, { action, isMember }: MeshOperationsComponents) {
   const checked = parseInput(planSchema, plan, "plan");
   const fail = (step: string, problem: string): never => {
     throw new MeshError("INVALID_ARGUMENT", `Invalid plan: step ${step}: ${problem}`);

@@ -113,13 +113,13 @@ export class OperationStore {
   /** Calls back with the ids of operations of which something in the mesh's document has changed. */
   observe(listener: (ids: readonly string[]) => void): () => void {
     const { mesh } = this.#documents;
-    const idsOf = (changes: readonly { readonly id: string }[]) =>
-      changes.map(({ id }) => id.split("/")[0] ?? id);
+    const tell = (changes: readonly { readonly id: string }[]) =>
+      listener(changes.map(({ id }) => id.split("/")[0] ?? id));
     const subscriptions = [
-      mesh.collection(operationsCollection).observe((changes) => listener(idsOf(changes))),
-      mesh.collection(planPartsCollection).observe((changes) => listener(idsOf(changes))),
-      mesh.collection(cancellationsCollection).observe((changes) => listener(idsOf(changes))),
-      mesh.collection(runsCollection).observe((changes) => listener(idsOf(changes))),
+      mesh.collection(operationsCollection).observe(tell),
+      mesh.collection(planPartsCollection).observe(tell),
+      mesh.collection(cancellationsCollection).observe(tell),
+      mesh.collection(runsCollection).observe(tell),
     ];
     return () => {
       for (const unsubscribe of subscriptions) unsubscribe();

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { electCoordinator } from "./coordinator/decisions.ts";
 import { operationView } from "./operation-view.ts";
 import { outcomesCollection, partKey, runsCollection, type StepOutcome } from "./records.ts";
-import { asking, OperationsWorld, planOf } from "./testing/operations.fixture.ts";
+import { contextOf, OperationsWorld, planOf } from "./testing/operations.fixture.ts";
 import type { OperationPlan } from "./use-cases.ts";
 import { STEP_METHOD } from "./wire.ts";
 
@@ -16,8 +16,8 @@ describe("an operation", () => {
     const world = await new OperationsWorld(3).start();
     const [a, b, c] = world.machines.map(({ id }) => id) as [string, string, string];
     const plan = planOf([{ id: a }, { id: b, after: [0] }, { id: c, after: [0] }]);
-    expect(world.of(0).preview(plan, asking())).toMatchObject({ state: "planned", progress: 0 });
-    const { id } = await world.finish(world.of(0).start(plan, asking()));
+    expect(world.of(0).preview(plan, contextOf())).toMatchObject({ state: "planned", progress: 0 });
+    const { id } = await world.finish(world.of(0).start(plan, contextOf()));
     await world.until("the first step runs", () => world.of(2).get(id).steps[0]?.message === "Making it");
     expect(
       world
@@ -44,27 +44,27 @@ describe("an operation", () => {
     const world = await new OperationsWorld(3).start();
     const nodes = world.machines.map(({ id }, index) => ({ id, after: index === 2 ? [0, 1] : [] }));
     world.broken.add("thing-2");
-    const { id } = await world.finish(world.of(0).start(planOf(nodes), asking()));
-    await expect(world.finish(world.of(1).start(planOf(nodes), asking()))).rejects.toMatchObject({
+    const { id } = await world.finish(world.of(0).start(planOf(nodes), contextOf()));
+    await expect(world.finish(world.of(1).start(planOf(nodes), contextOf()))).rejects.toMatchObject({
       code: "ABORTED",
     });
     await world.until("it has failed", () => world.of(1).get(id).state === "failed");
     expect(world.machines.flatMap(({ things }) => [...things])).toEqual([]);
     expect(world.of(1).get(id).problem).toMatchObject({ step: "make-2", message: "It broke" });
     world.broken.clear();
-    const next = await world.finish(world.of(1).start(planOf(nodes), asking()));
+    const next = await world.finish(world.of(1).start(planOf(nodes), contextOf()));
     await world.until("the next is done", () => world.of(0).get(next.id).state === "done");
   });
 
   it("is taken back when somebody cancels it", async () => {
     const world = await new OperationsWorld(2).start();
     const nodes = world.machines.map(({ id }, index) => ({ id, after: index === 1 ? [0] : [] }));
-    const { id } = await world.finish(world.of(0).start(planOf(nodes), asking()));
+    const { id } = await world.finish(world.of(0).start(planOf(nodes), contextOf()));
     await world.until("the second step runs", () => world.of(0).get(id).steps[1]?.state === "running");
-    expect(await world.finish(world.of(1).cancel(id, asking()))).toMatchObject({ state: "undoing" });
+    expect(await world.finish(world.of(1).cancel(id, contextOf()))).toMatchObject({ state: "undoing" });
     await world.until("it is cancelled", () => world.of(0).get(id).state === "cancelled");
     expect(world.machines.flatMap(({ things }) => [...things])).toEqual([]);
-    await expect(world.finish(world.of(1).cancel(id, asking()))).rejects.toMatchObject({
+    await expect(world.finish(world.of(1).cancel(id, contextOf()))).rejects.toMatchObject({
       code: "FAILED_PRECONDITION",
     });
   });
@@ -73,7 +73,7 @@ describe("an operation", () => {
     const world = await new OperationsWorld(4).start();
     const [a, b] = world.machines;
     const plan = planOf([{ id: a?.id ?? "" }, { id: b?.id ?? "", after: [0] }]);
-    const { id } = await world.finish(world.of(0).start(plan, asking()));
+    const { id } = await world.finish(world.of(0).start(plan, contextOf()));
     await world.until("it runs", () => world.of(0).get(id).steps[0]?.state === "running");
     const coordinator = world.machines.find((machine) => machine.id === world.of(0).get(id).coordinator);
     if (coordinator === undefined) throw new Error("Nobody coordinates it");
@@ -92,7 +92,7 @@ describe("an operation", () => {
   it("names the node that stays away, and ends", async () => {
     const world = await new OperationsWorld(3).start();
     const nodes = world.machines.map(({ id }) => ({ id }));
-    const { id } = await world.finish(world.of(0).start(planOf(nodes), asking()));
+    const { id } = await world.finish(world.of(0).start(planOf(nodes), contextOf()));
     await world.until("all run", () =>
       world
         .of(0)
@@ -121,11 +121,11 @@ describe("an operation", () => {
       const world = await new OperationsWorld(4).start();
       const [, , gone] = world.machines;
       if (gone === undefined) throw new Error("There are four");
-      const { id } = await world.finish(world.of(0).start(chain(world), asking()));
+      const { id } = await world.finish(world.of(0).start(chain(world), contextOf()));
       await world.until("the first step runs", () => world.of(0).get(id).steps[0]?.state === "running");
       world.kill(gone);
       await world.until(
-        "it says whom it waits for",
+        "it says which node it waits for",
         () => world.of(0).get(id).steps[2]?.message === "node-c is offline: waiting for it",
       );
       expect(world.of(0).get(id).steps[3]?.message).toBeNull();
@@ -139,7 +139,7 @@ describe("an operation", () => {
       await world.finish(world.begin(gone));
       await world.clock.advance(60_000);
       expect(wholes(world)).toEqual([1, 1, 0, 1]);
-      const next = await world.finish(world.of(2).start(chain(world), asking()));
+      const next = await world.finish(world.of(2).start(chain(world), contextOf()));
       await world.until("all have it", () => world.of(0).get(next.id).state === "done");
       expect(wholes(world)).toEqual([1, 1, 1, 1]);
     });
@@ -158,7 +158,7 @@ describe("an operation", () => {
         after: index === 0 ? prepared.map(({ id }) => id) : step.after,
       }));
       const plan = { ...chain(world), steps: [...prepared, ...changed] };
-      const { id } = await world.finish(world.of(0).start(plan, asking()));
+      const { id } = await world.finish(world.of(0).start(plan, contextOf()));
       await world.until("the first changes", () => world.of(0).get(id).steps[4]?.state === "running");
       world.kill(gone);
       await world.until("it is done", () => world.of(0).get(id).state === "done", 60_000);
@@ -171,7 +171,7 @@ describe("an operation", () => {
       if (gone === undefined) throw new Error("There are four");
       world.broken.add("thing-3");
       world.kill(gone);
-      const { id } = await world.finish(world.of(0).start(chain(world), asking()));
+      const { id } = await world.finish(world.of(0).start(chain(world), contextOf()));
       await world.until("it has failed", () => world.of(0).get(id).state === "failed", 100_000);
       expect(world.of(0).get(id).problem).toMatchObject({
         message: "It broke",
@@ -184,7 +184,7 @@ describe("an operation", () => {
       const world = await new OperationsWorld(4).start();
       const [, gone] = world.machines;
       if (gone === undefined) throw new Error("There are four");
-      const { id } = await world.finish(world.of(0).start(chain(world), asking()));
+      const { id } = await world.finish(world.of(0).start(chain(world), contextOf()));
       await world.until("it runs there", () => world.of(0).get(id).steps[1]?.state === "running");
       world.kill(gone);
       await world.until("it has failed", () => world.of(0).get(id).state === "failed", 600_000);
@@ -197,7 +197,7 @@ describe("an operation", () => {
       if (gone === undefined) throw new Error("There are four");
       const plan = chain(world);
       const steps = plan.steps.map((step) => ({ ...step, input: { name: "thing" } }));
-      const { id } = await world.finish(world.of(0).start({ ...plan, steps }, asking()));
+      const { id } = await world.finish(world.of(0).start({ ...plan, steps }, contextOf()));
       await world.until("it runs there", () => world.of(0).get(id).steps[1]?.state === "running");
       world.kill(gone);
       await world.until(
@@ -231,7 +231,7 @@ describe("an operation", () => {
     it("does not end at a peer that is cut off from most others", async () => {
       const world = await new OperationsWorld(5).start();
       const [alone, ...others] = world.machines.map(({ id }) => id) as [string, ...string[]];
-      const { id } = await world.finish(world.of(0).start(chain(world), asking()));
+      const { id } = await world.finish(world.of(0).start(chain(world), contextOf()));
       await world.until("all know it", () =>
         world.machines.every((_, at) => world.of(at).list({ limit: 1 }).total === 1),
       );
@@ -254,7 +254,7 @@ describe("an operation", () => {
       released.push({ payload, isUndoing, node });
     });
     const plan = planOf([{ id: gone.id }]);
-    const { id } = await world.finish(world.of(0).start(plan, asking()));
+    const { id } = await world.finish(world.of(0).start(plan, contextOf()));
     await world.until("it runs", () => world.of(0).get(id).steps[0]?.state === "running");
     world.kill(gone);
     await world.until("it has failed", () => world.of(0).get(id).state === "failed", 600_000);
@@ -266,7 +266,7 @@ describe("an operation", () => {
   it("is started once for an idempotency key, which no other request may use for ten minutes", async () => {
     const world = await new OperationsWorld(2).start();
     const [a = { id: "" }] = world.machines;
-    const context = { ...asking(), idempotencyKey: "the-same-again" };
+    const context = { ...contextOf(), idempotencyKey: "the-same-again" };
     const start = (given: Partial<OperationPlan>, at = 0) =>
       world.finish(world.of(at).start(planOf([a], given), context));
     const { id } = await start({});
@@ -290,7 +290,10 @@ describe("an operation", () => {
     const world = await new OperationsWorld(3).start();
     const [a, b] = world.machines as [(typeof world.machines)[0], (typeof world.machines)[0]];
     const rivals = await world.finish(
-      Promise.all([world.of(0).start(planOf([a]), asking()), world.of(1).start(planOf([b]), asking("bob"))]),
+      Promise.all([
+        world.of(0).start(planOf([a]), contextOf()),
+        world.of(1).start(planOf([b]), contextOf("bob")),
+      ]),
     );
     const [older = "", younger = ""] = rivals.map(({ id }) => id).sort();
     const state = (id: string) => world.of(2).get(id).state;
@@ -308,7 +311,7 @@ describe("an operation", () => {
   it("does nothing that nobody has signed", async () => {
     const world = await new OperationsWorld(2).start();
     const nodes = world.machines.map(({ id }) => ({ id }));
-    const forging = { ...asking(), signIntent: async () => "ada/0000" };
+    const forging = { ...contextOf(), signIntent: async () => "ada/0000" };
     const { id } = await world.finish(world.of(0).start(planOf(nodes), forging));
     await world.until("it has failed", () => world.of(1).get(id).state === "failed", 200_000);
     expect(world.of(1).get(id).problem?.message).toContain("The signature is not valid");
@@ -317,13 +320,13 @@ describe("an operation", () => {
 });
 
 describe("an operation, among peers that do not help", () => {
-  it("is coordinated by those that can, whoever would be elected", async () => {
+  it("is coordinated by those that can, also when another one would be elected", async () => {
     const world = new OperationsWorld(4);
     const [a, b, c, d] = world.machines.map(({ id }) => id) as [string, string, string, string];
     for (const id of [b, c, d]) world.old.add(id);
     await world.start();
     for (let count = 0; count < 4; count++) {
-      const { id } = await world.finish(world.of(0).start(planOf([{ id: a }]), asking()));
+      const { id } = await world.finish(world.of(0).start(planOf([{ id: a }]), contextOf()));
       await world.until("it is done", () => world.of(0).get(id).state === "done");
     }
   });
@@ -335,7 +338,7 @@ describe("an operation, among peers that do not help", () => {
     await world.start();
     const plan = planOf([{ id: a }], { access: { verb: "create", resource: "upgrades" } });
     for (let count = 0; count < 4; count++) {
-      const { id } = await world.finish(world.of(0).start(plan, asking()));
+      const { id } = await world.finish(world.of(0).start(plan, contextOf()));
       await world.until("it is done", () => world.of(0).get(id).state === "done");
     }
   });
@@ -344,7 +347,7 @@ describe("an operation, among peers that do not help", () => {
     const access = { verb: "create", resource: "things-of-tomorrow" } as unknown as OperationPlan["access"];
     const world = await new OperationsWorld(1).start();
     const [a] = world.machines.map(({ id }) => id) as [string];
-    const { id } = await world.finish(world.of(0).start(planOf([{ id: a }], { access }), asking()));
+    const { id } = await world.finish(world.of(0).start(planOf([{ id: a }], { access }), contextOf()));
     await world.until("it is done", () => world.of(0).get(id).state === "done");
   });
 
@@ -352,7 +355,7 @@ describe("an operation, among peers that do not help", () => {
     const world = await new OperationsWorld(3).start();
     const [a, b, c] = world.machines.map(({ id }) => id) as [string, string, string];
     const { id } = await world.finish(
-      world.of(0).start(planOf([{ id: a }, { id: b, after: [0] }]), asking()),
+      world.of(0).start(planOf([{ id: a }, { id: b, after: [0] }]), contextOf()),
     );
     const { documents, network } = processOf(world, 2);
     const term = Number.MAX_SAFE_INTEGER;
@@ -367,7 +370,7 @@ describe("an operation, among peers that do not help", () => {
   it("stays done though a member writes that it has failed", async () => {
     const world = await new OperationsWorld(3).start();
     const [a, b, c] = world.machines.map(({ id }) => id) as [string, string, string];
-    const { id } = await world.finish(world.of(0).start(planOf([{ id: a }, { id: b }]), asking()));
+    const { id } = await world.finish(world.of(0).start(planOf([{ id: a }, { id: b }]), contextOf()));
     await world.until("it is done", () => world.of(2).get(id).state === "done");
     const { documents, network } = processOf(world, 2);
     const problem = { step: null, message: "Made up", advice: null };
@@ -429,7 +432,7 @@ describe("random lives of a mesh", () => {
       after: Array.from({ length: index }, (_each, before) => before).filter(() => random.next() < 0.25),
     }));
     if (random.next() < 0.3) world.broken.add(`thing-${randomInteger(random, 8)}`);
-    const { id } = await world.finish(world.of(0).start(planOf(nodes, given), asking()));
+    const { id } = await world.finish(world.of(0).start(planOf(nodes, given), contextOf()));
     await world.clock.advance(1_500);
     for (let round = 0; round < 12; round++) {
       const machine = machines[randomInteger(random, machines.length)];
@@ -444,7 +447,7 @@ describe("random lives of a mesh", () => {
       } else if (dice < 0.85) {
         world.hub.healAll();
       } else if (dice < 0.92 && machine.process !== undefined) {
-        await world.finish(machine.process.operations.cancel(id, asking()).catch(() => undefined));
+        await world.finish(machine.process.operations.cancel(id, contextOf()).catch(() => undefined));
       }
       await world.clock.advance(1_000 + randomInteger(random, 20_000));
     }

@@ -1,5 +1,5 @@
 import { decodeJson, encodeJson, type Gossip } from "@pi-controller/mesh";
-import type { Clock, Logger, Timer, Unsubscribe } from "@pi-controller/runtime";
+import { type Clock, type Logger, RecentMap, type Timer, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { partKey } from "./records.ts";
 import { PROGRESS_TOPIC, progressSchema, type StepProgress } from "./wire.ts";
@@ -12,7 +12,7 @@ export interface ProgressNewsComponents {
 }
 
 const INTERVAL_MS = 1_000;
-/** Of steps; who was quiet for longest is forgotten. */
+/** Of steps; the one that was quiet for longest is forgotten. */
 const MAX_KEPT = 2_000;
 
 /**
@@ -21,7 +21,7 @@ const MAX_KEPT = 2_000;
  */
 export class ProgressNews {
   readonly #components: ProgressNewsComponents;
-  readonly #latest = new Map<string, StepProgress>();
+  readonly #latest = new RecentMap<string, StepProgress>(MAX_KEPT);
   readonly #unsent = new Map<string, StepProgress>();
   #timer: Timer | undefined;
 
@@ -52,11 +52,7 @@ export class ProgressNews {
   }
 
   #keep(progress: StepProgress): void {
-    const key = partKey(progress.operation, progress.step);
-    this.#latest.delete(key);
-    this.#latest.set(key, progress);
-    const [quietest] = this.#latest.keys();
-    if (this.#latest.size > MAX_KEPT && quietest !== undefined) this.#latest.delete(quietest);
+    this.#latest.set(partKey(progress.operation, progress.step), progress);
   }
 
   #send(): void {

@@ -71,8 +71,8 @@ export class Questions {
       if (answer === undefined) throw new MeshError("UNIMPLEMENTED", "This node does not know the question");
       const { isUndoing, operation } = await this.#activeStep(from, request);
       const steps = operation.plan.steps.filter(({ node }) => node === from);
-      const asking = { node: from, operation: operation.id, isUndoing, steps };
-      return encodeJson((await answer(request.payload, asking)) ?? null);
+      const asker = { node: from, operation: operation.id, isUndoing, steps };
+      return encodeJson((await answer(request.payload, asker)) ?? null);
     });
   }
 

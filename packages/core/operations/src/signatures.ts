@@ -5,23 +5,23 @@ import { MeshError } from "@pi-controller/schema";
 import type { OperationStore, StoredOperation } from "./operation-store.ts";
 import type { OperationRecord } from "./records.ts";
 
-/** Within this time an operation has to be done: no longer stands the user's signature for it. */
+/** An operation has to end within this time: the user's signature is not valid for longer. */
 export const LIFETIME_MS = 12 * 3_600_000;
+
+export interface SignaturesComponents {
+  readonly evidence: Pick<UserEvidence, "verifyIntent">;
+  readonly store: Pick<OperationStore, "cancellation">;
+}
 
 /**
  * Whether users stand behind an operation. Any member can write into the mesh's document, so each node asks this for
  * itself before it does anything.
  */
 export class Signatures {
-  readonly #evidence: Pick<UserEvidence, "verifyIntent">;
-  readonly #store: Pick<OperationStore, "cancellation">;
+  readonly #components: SignaturesComponents;
 
-  constructor(components: {
-    readonly evidence: Pick<UserEvidence, "verifyIntent">;
-    readonly store: Pick<OperationStore, "cancellation">;
-  }) {
-    this.#evidence = components.evidence;
-    this.#store = components.store;
+  constructor(components: SignaturesComponents) {
+    this.#components = components;
   }
 
   /** @returns why nothing of it may be done; undefined when it may */
@@ -31,7 +31,7 @@ export class Signatures {
 
   /** Whether somebody who may has cancelled it. */
   async isCancelled(operation: StoredOperation): Promise<boolean> {
-    const cancellation = this.#store.cancellation(operation.id);
+    const cancellation = this.#components.store.cancellation(operation.id);
     if (cancellation === undefined) return false;
     const digest = cancellationDigest(operation.id);
     return (await this.#objection(operation, cancellation.signature, digest)) === undefined;
@@ -43,7 +43,7 @@ export class Signatures {
     digest: string,
   ): Promise<string | undefined> {
     try {
-      return (await this.#evidence.verifyIntent(signature, digest)).refusal(plan.access);
+      return (await this.#components.evidence.verifyIntent(signature, digest)).refusal(plan.access);
     } catch (error) {
       if (error instanceof MeshError) return error.message;
       throw error;

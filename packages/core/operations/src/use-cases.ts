@@ -29,7 +29,7 @@ export interface OperationPlan {
   readonly subject: { readonly type: string; readonly id: string };
   readonly steps: readonly PlannedStep[];
   readonly remarks: readonly string[];
-  /** The right that whoever started it must have, at every node, when a step begins. */
+  /** The right that the user who started it must have, at every node, when a step begins. */
   readonly access: Access;
   /** What to do with what was done when a step fails or somebody cancels. */
   readonly onFailure: "undo" | "keep";

@@ -1,33 +1,18 @@
-import {
-  type Clock,
-  type Logger,
-  repeat,
-  type Service,
-  type Timer,
-  type Unsubscribe,
-} from "@pi-controller/runtime";
+import { repeat, type Service, type Timer, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { hasEnded, type StoredOperation } from "../operation-store.ts";
 import { LIFETIME_MS } from "../signatures.ts";
 import { electCoordinator, leftBehind } from "./decisions.ts";
-import { Drive, type DriveComponents } from "./drive.ts";
+import { Drive, type DriveComponents, type DriveOptions } from "./drive.ts";
 
 export interface CoordinatorsComponents extends DriveComponents {
   /** Calls back when that has changed. */
   readonly onAliveChanged: (listener: () => void) => Unsubscribe;
   /** Forgets what this node has written of operations that are gone. */
   readonly forget: (olderThanMs: number) => Promise<void>;
-  readonly now: () => number;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
-export interface CoordinatorsOptions {
-  readonly self: NodeId;
-  readonly awayMs: number;
-  readonly leaveOutMs: number;
-  readonly refusedMs: number;
-}
+export type CoordinatorsOptions = Omit<DriveOptions, "leastTerm">;
 
 /** After its start a peer believes itself alone for a moment, and would take over everything. */
 const START_MS = 5_000;
@@ -153,10 +138,10 @@ export class Coordinators implements Service {
       // Not at once: what stopped it would stop it again.
       if (this.#isRunning) clock.setTimer(() => this.#check(), AGAIN_MS);
     };
-    this.#drives.set(id, { drive, abort, ended: Promise.resolve() });
-    const ended = work();
-    const entry = this.#drives.get(id);
-    if (entry !== undefined) entry.ended = ended;
+    // Listed before the work begins, which may write, and so have `#check` look at this list.
+    const driven = { drive, abort, ended: Promise.resolve() };
+    this.#drives.set(id, driven);
+    driven.ended = work();
   }
 
   async #tidy(): Promise<void> {

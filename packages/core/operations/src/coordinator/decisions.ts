@@ -39,7 +39,7 @@ export interface Moves {
   readonly end: "done" | "failed" | "cancelled" | null;
 }
 
-/** Pure: what a coordinator does next. The same for whoever knows the same. */
+/** Pure: what a coordinator does next. All that know the same facts come to the same moves. */
 export function nextMoves(facts: OperationFacts): Moves {
   const { isCancelled, leftOut, onFailure, outcomes, steps } = facts;
   const problem = hasSucceeded(steps, outcomes, leftOut) ? null : (facts.problem ?? firstProblem(facts));

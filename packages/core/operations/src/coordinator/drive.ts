@@ -26,14 +26,17 @@ export interface DriveComponents {
   readonly logger: Logger;
 }
 
-export interface DriveOptions {
-  readonly self: NodeId;
+export interface OperationsOptions {
   /** A node that does not answer for so long is not waited for. */
   readonly awayMs: number;
   /** The same, where the operation can go on without that node. */
   readonly leaveOutMs: number;
   /** A node that refuses for so long has its reasons: before that it may not have heard of everything. */
   readonly refusedMs: number;
+}
+
+export interface DriveOptions extends OperationsOptions {
+  readonly self: NodeId;
   /** Terms that this peer was told of. */
   readonly leastTerm: number;
 }
@@ -64,8 +67,8 @@ const RANK: Readonly<Record<StepOutcome["state"], number>> = {
 };
 
 /**
- * Carries one operation on for as long as this peer coordinates it. It keeps nothing that is needed after it: whoever
- * comes next reads the outcomes in the nodes' documents.
+ * Carries one operation on for as long as this peer coordinates it. It keeps nothing that is needed after it: the
+ * next coordinator reads the outcomes in the nodes' documents.
  */
 export class Drive {
   readonly #components: DriveComponents;
@@ -73,7 +76,7 @@ export class Drive {
   readonly #operation: StoredOperation;
   readonly #answered = new Map<string, Known>();
   readonly #abandoned = new Map<string, StepProblem>();
-  readonly #asking = new Map<string, { readonly direction: Direction; readonly abort: AbortController }>();
+  readonly #followed = new Map<string, { readonly direction: Direction; readonly abort: AbortController }>();
   #term = 0;
   #news = Promise.withResolvers<void>();
   /** Set when a node follows another coordinator. */
@@ -116,12 +119,12 @@ export class Drive {
         await abortable(this.#news.promise, signal);
       }
     } finally {
-      for (const { abort } of this.#asking.values())
+      for (const { abort } of this.#followed.values())
         abort.abort(new MeshError("CANCELLED", "Not coordinated here"));
     }
   }
 
-  /** Terms only rise: nodes refuse whoever was coordinator before. */
+  /** Terms only rise: nodes refuse earlier coordinators. */
   async #takeOver(): Promise<void> {
     const { store } = this.#components;
     const { leastTerm, self } = this.#options;
@@ -235,23 +238,23 @@ export class Drive {
 
   #ask({ direction, steps }: Moves, signal: AbortSignal): void {
     const wanted = new Set(steps);
-    for (const [step, asking] of this.#asking) {
-      if (asking.direction === direction && wanted.has(step)) continue;
-      asking.abort.abort(new MeshError("CANCELLED", "Not wanted any more"));
-      this.#asking.delete(step);
+    for (const [step, followed] of this.#followed) {
+      if (followed.direction === direction && wanted.has(step)) continue;
+      followed.abort.abort(new MeshError("CANCELLED", "Not wanted any more"));
+      this.#followed.delete(step);
     }
     for (const step of this.#operation.plan.steps) {
-      if (this.#asking.size >= MAX_SIDE_BY_SIDE) return;
-      if (!wanted.has(step.id) || this.#asking.has(step.id)) continue;
-      const asking = { direction, abort: new AbortController() };
-      this.#asking.set(step.id, asking);
-      this.#follow(step, direction, AbortSignal.any([signal, asking.abort.signal]))
+      if (this.#followed.size >= MAX_SIDE_BY_SIDE) return;
+      if (!wanted.has(step.id) || this.#followed.has(step.id)) continue;
+      const followed = { direction, abort: new AbortController() };
+      this.#followed.set(step.id, followed);
+      this.#follow(step, direction, AbortSignal.any([signal, followed.abort.signal]))
         .catch((error: unknown) => {
-          if (asking.abort.signal.aborted || signal.aborted) return;
+          if (followed.abort.signal.aborted || signal.aborted) return;
           this.#components.logger.error({ error, step: step.id }, "A step cannot be followed");
         })
         .finally(() => {
-          if (this.#asking.get(step.id) === asking) this.#asking.delete(step.id);
+          if (this.#followed.get(step.id) === followed) this.#followed.delete(step.id);
           this.wake();
         });
     }

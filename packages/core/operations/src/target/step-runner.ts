@@ -5,6 +5,7 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { hasSucceeded } from "../coordinator/decisions.ts";
 import type { OperationStore, StoredOperation } from "../operation-store.ts";
+import type { Questions } from "../questions.ts";
 import { outcomesCollection, partKey, type StepOutcome } from "../records.ts";
 import type { Signatures } from "../signatures.ts";
 import { type StepAction, type StepContext, StepFailure } from "../step-action.ts";
@@ -16,12 +17,7 @@ export interface StepRunnerComponents {
   readonly store: OperationStore;
   readonly signatures: Signatures;
   readonly action: (name: string) => StepAction | undefined;
-  readonly ask: (
-    from: { readonly operation: string; readonly step: string },
-    node: NodeId,
-    question: string,
-    payload: unknown,
-  ) => Promise<unknown>;
+  readonly ask: Questions["ask"];
   readonly report: (progress: StepProgress) => void;
   readonly now: () => number;
   readonly clock: Clock;
@@ -184,7 +180,7 @@ export class StepRunner implements Service {
       if (given.signal.aborted) throw error;
       return this.#write(given, "failed", this.#problemOf(error, given));
     }
-    // An action that was told to end, and has not, is left for whoever takes it back.
+    // An action that was told to end, and has not, is left for the task that undoes it.
     given.signal.throwIfAborted();
     await this.#write(given, "done");
   }

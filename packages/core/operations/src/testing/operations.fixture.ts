@@ -55,7 +55,7 @@ export class OperationsWorld {
   readonly broken = new Set<string>();
   /** Ids of machines whose peers are of the first release: they know nothing of operations. */
   readonly old = new Set<NodeId>();
-  /** Whom a step asks before its thing is deleted again. */
+  /** The node that a step asks before its thing is deleted again. */
   releasedBy: NodeId | undefined;
   makingMs = () => 5_000;
 
@@ -232,7 +232,7 @@ export class OperationsWorld {
 }
 
 /** Somebody who may do everything. */
-export const asking = (userName = "ada"): CallContext => ({
+export const contextOf = (userName = "ada"): CallContext => ({
   requester: { userName, userId: `user-${userName}`, refusal: () => undefined },
   correlationId: "test",
   idempotencyKey: undefined,
@@ -244,7 +244,7 @@ export const asking = (userName = "ada"): CallContext => ({
 function verified(signature: string, digest: string) {
   const [userName = "", signed] = signature.split("/");
   if (signed !== digest) throw new MeshError("UNAUTHENTICATED", "The signature is not valid");
-  return asking(userName).requester;
+  return contextOf(userName).requester;
 }
 
 /** One thing on each node, in the order given; `after` by index. */

@@ -59,7 +59,7 @@ export interface Host {
   /** Ends K3s and its pods, and removes all that it and the acts above left: the machine is as it was before. */
   removeK3s(): Promise<void>;
   k3s(): Promise<K3sState>;
-  /** Of a server. A secret: whoever has it is admin of the cluster. @throws MeshError FAILED_PRECONDITION when there is none yet */
+  /** Of a server. A secret: anyone who has it is admin of the cluster. @throws MeshError FAILED_PRECONDITION when there is none yet */
   kubeconfig(): Promise<string>;
   /**
    * The way to the API as this machine's kubelet, which each node of a cluster has: it may do what Kubernetes lets a node do.

@@ -22,7 +22,7 @@ export interface SourceFile {
 
 /**
  * Port: a machine's root, reduced to what the acts of a host need. The acts are written once, over this; adapters
- * differ in nothing else. Paths are absolute and come from the acts, never from whoever asked for them.
+ * differ in nothing else. Paths are absolute and come from the acts, never from their callers.
  *
  * All throw MeshError: RESOURCE_EXHAUSTED when the disk is full, UNAVAILABLE when the machine cannot be reached,
  * DEADLINE_EXCEEDED for a program that took too long.
@@ -59,6 +59,8 @@ export interface RootAccess {
 }
 
 export const NOT_FOUND_EXIT_CODE = 127;
+/** Of a file that is read as text. */
+export const MAX_TEXT_BYTES = 1_048_576;
 /** Of each of a program's two outputs. */
 export const MAX_OUTPUT_BYTES = 8 * 1_048_576;
 

@@ -3,12 +3,13 @@ import * as z from "zod";
 import { begunUpgradeSchema, type LastUpgrade, upgradeStages } from "../peer-types.ts";
 import type { RootAccess } from "../root-access.ts";
 import { runChecked } from "./run-checked.ts";
+import { enableUnit, startUnit, UNIT_FOLDER } from "./systemd.ts";
 
 /** Something that a machine upgrades by a unit of root's own, since the peer and the root helper are restarted on the way. */
 export interface UpgradeKind {
   /** For people. */
   readonly what: string;
-  /** Written by root alone, and read by everybody but for packages. What is in it says `upgradeScript`. */
+  /** Written by root alone, and read by everybody but for packages. `upgradeScript` lists what is in it. */
   readonly folder: string;
   readonly unit: string;
   readonly unitText: string;
@@ -66,7 +67,7 @@ export async function forgetUpgrade(access: RootAccess, { folder, unit }: Upgrad
   for (const name of ["state", "works", "undo", "reason", "go"]) await access.remove(`${folder}/${name}`);
 }
 
-/** Has the unit carry it out. From then on it goes on by itself, also after a power cut. */
+/** Has the unit carry it out. From then on it goes on by itself, also after a power cut, and disables itself in the end. */
 export async function beginUpgrade(
   access: RootAccess,
   kind: UpgradeKind,
@@ -79,10 +80,10 @@ export async function beginUpgrade(
   await access.write(`${folder}/to`, `${begun.to}\n`, 0o644);
   await access.write(`${folder}/limit`, `${Math.ceil(withinMs / 1_000)}\n`, 0o644);
   await access.write(`${folder}/upgrade.sh`, script, 0o755);
-  await access.write(`/etc/systemd/system/${unit}`, unitText, 0o644);
-  await enableUnit(access, kind);
+  await access.write(`${UNIT_FOLDER}/${unit}`, unitText, 0o644);
+  await enableUnit(access, unit);
   await access.write(`${folder}/state`, "installing\n", 0o644);
-  await startUnit(access, kind);
+  await startUnit(access, unit);
 }
 
 /** The new version shows that it works: it stays. @throws MeshError FAILED_PRECONDITION when it is too late */
@@ -103,7 +104,7 @@ export async function tryUpgrade(access: RootAccess, kind: UpgradeKind, id: stri
   if (upgrade.stage !== "ready") return;
   await stopWaiting(access, upgrade, kind);
   await access.write(`${kind.folder}/go`, "", 0o644);
-  await startUnit(access, kind);
+  await startUnit(access, kind.unit);
 }
 
 /** Has the machine go back to what it had before an upgrade. Does nothing when it was never begun. */
@@ -112,21 +113,11 @@ export async function returnUpgrade(access: RootAccess, kind: UpgradeKind, id: s
   if (upgrade?.id !== id || upgrade.stage === "returned" || upgrade.stage === "returning") return;
   await stopWaiting(access, upgrade, kind);
   await access.write(`${kind.folder}/undo`, "The upgrade was rolled back\n", 0o644);
-  await enableUnit(access, kind);
-  await startUnit(access, kind);
+  await enableUnit(access, kind.unit);
+  await startUnit(access, kind.unit);
 }
 
 /** The unit of one that is ready may still be ending: it would not be started again, nor see what is asked. */
 async function stopWaiting(access: RootAccess, upgrade: LastUpgrade, kind: UpgradeKind): Promise<void> {
   if (await isWaiting(access, upgrade, kind)) await runChecked(access, "systemctl", ["stop", kind.unit]);
-}
-
-/** When all is done it disables itself. */
-async function enableUnit(access: RootAccess, { unit }: UpgradeKind): Promise<void> {
-  await runChecked(access, "systemctl", ["daemon-reload"]);
-  await runChecked(access, "systemctl", ["enable", unit]);
-}
-
-async function startUnit(access: RootAccess, { unit }: UpgradeKind): Promise<void> {
-  await runChecked(access, "systemctl", ["start", "--no-block", unit]);
 }

@@ -4,13 +4,11 @@ import {
   type FirewallState,
   type FirewallTrial,
   firewallRulesSchema,
-  type Listener,
   type Opening,
 } from "../firewall-types.ts";
 import { NOT_FOUND_EXIT_CODE, type RootAccess } from "../root-access.ts";
-import { isForOthers, listeningLines } from "./network-facts.ts";
 import { runChecked } from "./run-checked.ts";
-import { removeUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
+import { enableUnit, removeUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
 
 /** What stands after each boot. Readable by everybody. */
 const KEPT_FOLDER = "/var/lib/pi-controller-firewall";
@@ -25,8 +23,8 @@ const RULES = `${TRIAL_FOLDER}/rules.json`;
 const TRIAL_UNIT = "pi-controller-firewall-trial.service";
 
 /**
- * Takes rules back that nobody has confirmed. Nothing of it depends on the peer or the root helper. Whoever renames the trial
- * first has decided.
+ * Takes rules back that nobody has confirmed. Nothing of it depends on the peer or the root helper. This script and
+ * `keepFirewall` both rename the trial: the first to do so decides.
  */
 const RETURN_SCRIPT = `cd "$(dirname "$0")" || exit 1
 sleep "$(cat seconds)"
@@ -43,17 +41,6 @@ export async function firewallState(access: Pick<RootAccess, "read">): Promise<F
     kept: kept === undefined ? null : parseInput(firewallRulesSchema, JSON.parse(kept), KEPT),
     trying: trying?.trim() ?? null,
   };
-}
-
-/** Programs that listen for other machines. */
-export async function findListeners(access: RootAccess): Promise<readonly Listener[]> {
-  const found = new Map<string, Listener>();
-  for (const line of listeningLines(await runChecked(access, "ss", ["-H", "-l", "-n", "-t", "-u", "-p"]))) {
-    if (isForOthers(line)) found.set(`${line.port}/${line.protocol}`, line);
-  }
-  return [...found.values()]
-    .map(({ port, program, protocol }) => ({ protocol, port, program }))
-    .toSorted((one, other) => one.port - other.port);
 }
 
 /** As `Host.tryFirewall`. */
@@ -136,8 +123,7 @@ async function keep(access: RootAccess, rules: FirewallRules): Promise<void> {
   await access.write(KEPT, `${JSON.stringify(rules)}\n`, 0o644);
   if ((await access.read(`${UNIT_FOLDER}/${UNIT}`)) === UNIT_TEXT) return;
   await access.write(`${UNIT_FOLDER}/${UNIT}`, UNIT_TEXT, 0o644);
-  await runChecked(access, "systemctl", ["daemon-reload"]);
-  await runChecked(access, "systemctl", ["enable", UNIT]);
+  await enableUnit(access, UNIT);
   // What runs is started again with `nftables.service`.
   await runChecked(access, "systemctl", ["start", UNIT]);
 }

@@ -20,18 +20,12 @@ import type { RootAccess } from "../root-access.ts";
 import { sharedAddressSchema } from "../shared-address-types.ts";
 import { keepUpgrade, returnUpgrade, tryUpgrade, type UpgradeKind } from "./begun-upgrade.ts";
 import { readClock, readFacts } from "./facts.ts";
-import {
-  changeFirewall,
-  findListeners,
-  firewallState,
-  keepFirewall,
-  removeFirewall,
-  tryFirewall,
-} from "./firewall.ts";
+import { changeFirewall, firewallState, keepFirewall, removeFirewall, tryFirewall } from "./firewall.ts";
 import { createAgentToken, readNodeKubeconfig, readSecret } from "./k3s-secrets.ts";
 import { readSnapshot, removeSnapshot, restoreK3s, saveSnapshot } from "./k3s-snapshots.ts";
 import { k3sState } from "./k3s-state.ts";
 import { enableMemoryCgroup } from "./memory-cgroup.ts";
+import { findListeners } from "./network-facts.ts";
 import { offerDevices } from "./pod-devices.ts";
 import { removeK3s } from "./remove-k3s.ts";
 import { runChecked } from "./run-checked.ts";
@@ -49,65 +43,56 @@ import { installedSystem, SYSTEM_UPGRADE, upgradeSystem } from "./upgrade-system
  */
 export function hostWith(access: RootAccess, changes = new SerialQueue()): Host {
   const change = <T>(act: () => Promise<T>) => changes.run(act);
-  const ofUpgrade = (act: typeof keepUpgrade, kind: UpgradeKind) => (id: string) =>
-    change(() => act(access, kind, parseInput(upgradeIdSchema, id, "upgrade")));
+  /** An act that takes one argument, which is checked first. */
+  const checked =
+    <Schema extends z.ZodType, T>(
+      act: (access: RootAccess, argument: z.infer<Schema>) => Promise<T>,
+      schema: Schema,
+      what: string,
+    ) =>
+    async (argument: unknown) =>
+      act(access, parseInput(schema, argument, what));
+  const checkedChange: typeof checked = (act, schema, what) => (argument) =>
+    change(() => checked(act, schema, what)(argument));
+  const ofUpgrade = (act: typeof keepUpgrade, kind: UpgradeKind) =>
+    checkedChange((access, id) => act(access, kind, id), upgradeIdSchema, "upgrade");
   return {
     facts: async (ports = []) => readFacts(access, parseInput(portListSchema, ports, "ports")),
-    readLog: async (query) =>
-      readServiceLog(access, parseInput(serviceLogQuerySchema, query, "request for a log")),
+    readLog: checked(readServiceLog, serviceLogQuerySchema, "request for a log"),
     enableMemoryCgroup: () => change(() => enableMemoryCgroup(access)),
-    setClock: (nowMs) => change(() => setClock(access, parseInput(clockTimeSchema, nowMs, "time"))),
+    setClock: checkedChange(setClock, clockTimeSchema, "time"),
     reboot: () => change(async () => void (await runChecked(access, "systemctl", ["reboot"]))),
     systemProtection: () => systemProtection(access),
-    protectSystem: (wanted) =>
-      change(() => protectSystem(access, parseInput(z.boolean(), wanted, "protection of the system"))),
-    installK3s: (files) =>
-      change(() => installK3s(access, parseInput(k3sFilesSchema, files, "files of K3s"))),
-    configureK3s: (configuration) =>
-      change(() =>
-        configureK3s(access, parseInput(k3sConfigurationSchema, configuration, "configuration of K3s")),
-      ),
+    protectSystem: checkedChange(protectSystem, z.boolean(), "protection of the system"),
+    installK3s: checkedChange(installK3s, k3sFilesSchema, "files of K3s"),
+    configureK3s: checkedChange(configureK3s, k3sConfigurationSchema, "configuration of K3s"),
     startK3s: () => change(() => startK3s(access)),
     stopK3s: () => change(() => stopK3s(access)),
     removeK3s: () => change(() => removeK3s(access)),
     k3s: () => k3sState(access),
     kubeconfig: () => readSecret(access, "kubeconfig"),
     nodeKubeconfig: () => readNodeKubeconfig(access),
-    offerDevices: (names) =>
-      change(() => offerDevices(access, parseInput(deviceNamesSchema, names, "names of devices"))),
+    offerDevices: checkedChange(offerDevices, deviceNamesSchema, "names of devices"),
     serverToken: () => readSecret(access, "server token"),
-    createAgentToken: async (ttlMs) =>
-      createAgentToken(access, parseInput(tokenLifetimeSchema, ttlMs, "lifetime of a token")),
-    saveK3sSnapshot: (name) =>
-      change(() => saveSnapshot(access, parseInput(snapshotNameSchema, name, "name of a snapshot"))),
+    createAgentToken: checked(createAgentToken, tokenLifetimeSchema, "lifetime of a token"),
+    saveK3sSnapshot: checkedChange(saveSnapshot, snapshotNameSchema, "name of a snapshot"),
     firewall: () => firewallState(access),
     listeners: () => findListeners(access),
-    tryFirewall: (trial) =>
-      change(() => tryFirewall(access, parseInput(firewallTrialSchema, trial, "trial of a firewall"))),
-    keepFirewall: (id) =>
-      change(() => keepFirewall(access, parseInput(upgradeIdSchema, id, "trial of a firewall"))),
-    changeFirewall: (rules) =>
-      change(() => changeFirewall(access, parseInput(firewallRulesSchema, rules, "rules of a firewall"))),
+    tryFirewall: checkedChange(tryFirewall, firewallTrialSchema, "trial of a firewall"),
+    keepFirewall: checkedChange(keepFirewall, upgradeIdSchema, "trial of a firewall"),
+    changeFirewall: checkedChange(changeFirewall, firewallRulesSchema, "rules of a firewall"),
     removeFirewall: () => change(() => removeFirewall(access)),
     sharesAddress: () => sharesAddress(access),
-    shareAddress: (shared) =>
-      change(() =>
-        shareAddress(access, parseInput(sharedAddressSchema.nullable(), shared, "shared address")),
-      ),
-    readK3sSnapshot: async (part) =>
-      readSnapshot(access, parseInput(snapshotQuerySchema, part, "part of a snapshot")),
-    removeK3sSnapshot: (name) =>
-      change(() => removeSnapshot(access, parseInput(snapshotNameSchema, name, "name of a snapshot"))),
-    restoreK3s: (saved) =>
-      change(() => restoreK3s(access, parseInput(k3sRestoreSchema, saved, "data to restore"))),
+    shareAddress: checkedChange(shareAddress, sharedAddressSchema.nullable(), "shared address"),
+    readK3sSnapshot: checked(readSnapshot, snapshotQuerySchema, "part of a snapshot"),
+    removeK3sSnapshot: checkedChange(removeSnapshot, snapshotNameSchema, "name of a snapshot"),
+    restoreK3s: checkedChange(restoreK3s, k3sRestoreSchema, "data to restore"),
     installedPeer: () => installedPeer(access),
-    upgradePeer: (upgrade) =>
-      change(() => upgradePeer(access, parseInput(peerUpgradeSchema, upgrade, "upgrade"))),
+    upgradePeer: checkedChange(upgradePeer, peerUpgradeSchema, "upgrade"),
     keepPeer: ofUpgrade(keepUpgrade, PEER_UPGRADE),
     returnPeer: ofUpgrade(returnUpgrade, PEER_UPGRADE),
     installedSystem: () => installedSystem(access),
-    upgradeSystem: (upgrade) =>
-      change(() => upgradeSystem(access, parseInput(systemUpgradeSchema, upgrade, "upgrade"))),
+    upgradeSystem: checkedChange(upgradeSystem, systemUpgradeSchema, "upgrade"),
     trySystem: ofUpgrade(tryUpgrade, SYSTEM_UPGRADE),
     keepSystem: ofUpgrade(keepUpgrade, SYSTEM_UPGRADE),
     returnSystem: ofUpgrade(returnUpgrade, SYSTEM_UPGRADE),

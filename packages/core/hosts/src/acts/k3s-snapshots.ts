@@ -4,7 +4,7 @@ import { type RootAccess, unfinished } from "../root-access.ts";
 import { readSecret } from "./k3s-secrets.ts";
 import { configuredUnit, DATA_FOLDER, installedRecord, PROGRAM, unitOf } from "./k3s-state.ts";
 import { runChecked } from "./run-checked.ts";
-import { STOP_WITHIN_MS } from "./systemd.ts";
+import { STOP_WITHIN_MS, startUnit } from "./systemd.ts";
 
 const SNAPSHOT_WITHIN_MS = 300_000;
 /** K3s starts etcd for that, on a slow card. */
@@ -56,7 +56,7 @@ async function copyStopped(access: RootAccess, folder: string): Promise<void> {
     const args = ["--archive", `${DATA_FOLDER}/server/db`, `${folder}/db`];
     await runChecked(access, "cp", args, { timeoutMs: SNAPSHOT_WITHIN_MS });
   } finally {
-    if (running) await runChecked(access, "systemctl", ["start", "--no-block", unit]);
+    if (running) await startUnit(access, unit);
   }
 }
 

@@ -126,13 +126,10 @@ async function stateOfUnit(
     unit,
     "--property=ActiveState,SubState,NRestarts",
   ]);
-  const {
-    ActiveState: active,
-    SubState: detail = "",
-    NRestarts: restarts,
-  } = Object.fromEntries(shown.split("\n").map((line) => line.split("="))) as Readonly<
-    Record<string, string>
-  >;
+  const properties: Partial<Record<string, string>> = Object.fromEntries(
+    shown.split("\n").map((line) => line.split("=")),
+  );
+  const { ActiveState: active, SubState: detail = "", NRestarts: restarts } = properties;
   if (active === "active" || active === "reloading") return "running";
   // systemd starts it again and again: what has ended once already is no mere start.
   const endedBefore = detail.startsWith("auto-restart") || restarts !== "0";
@@ -147,6 +144,11 @@ async function lastWords(access: RootAccess, unit: string): Promise<string | nul
   const lines = stdout.split("\n").filter((line) => line.trim() !== "");
   const complaints = lines.filter((line) => /level=(fatal|error)|^(FATA|ERRO)\b|\bError:/.test(line));
   const text = (complaints.length > 0 ? complaints : lines).slice(-REASON_LINES).join("\n");
-  const token = /^token: "(.*)"$/m.exec((await access.read(SETTINGS)) ?? "")?.[1] ?? "";
+  const token = await configuredToken(access);
   return text === "" ? null : withoutSecrets(text, [token]).slice(-REASON_LENGTH);
+}
+
+/** The token in K3s' settings, to be kept out of what people see; empty when there is none. */
+export async function configuredToken(access: RootAccess): Promise<string> {
+  return /^token: "(.*)"$/m.exec((await access.read(SETTINGS)) ?? "")?.[1] ?? "";
 }

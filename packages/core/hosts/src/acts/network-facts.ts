@@ -49,22 +49,20 @@ export async function findBusyPorts(
 ): Promise<HostFacts["busyPorts"]> {
   if (ports.length === 0) return [];
   const filter = ports.flatMap((port, index) => [...(index === 0 ? [] : ["or"]), "sport", "=", `:${port}`]);
-  const programs = listeners(await runChecked(access, "ss", ["-H", "-l", "-n", "-t", "-u", "-p", ...filter]));
+  const lines = await listeningLines(access, filter);
   return ports.flatMap((port) => {
-    const program = programs.get(port);
-    return program === undefined ? [] : [{ port, program }];
+    const programs = lines.filter((line) => line.port === port).map(({ program }) => program);
+    return programs.length === 0 ? [] : [{ port, program: programs.find((name) => name !== null) ?? null }];
   });
 }
 
-/**
- * Reads lines of ss(8), as `tcp LISTEN 0 128 0.0.0.0:22 0.0.0.0:* users:(("sshd",pid=7,fd=3))`.
- *
- * @returns by port the name of the program, null where the kernel does not say it
- */
-export function listeners(text: string): ReadonlyMap<number, string | null> {
-  const programs = new Map<number, string | null>();
-  for (const { port, program } of listeningLines(text)) programs.set(port, programs.get(port) ?? program);
-  return programs;
+/** Programs that listen for other machines. */
+export async function findListeners(access: RootAccess): Promise<readonly Listener[]> {
+  const found = new Map<string, Listener>();
+  for (const { port, program, protocol } of (await listeningLines(access)).filter(isForOthers)) {
+    found.set(`${port}/${protocol}`, { protocol, port, program });
+  }
+  return [...found.values()].toSorted((one, other) => one.port - other.port);
 }
 
 interface ListeningLine extends Listener {
@@ -74,14 +72,16 @@ interface ListeningLine extends Listener {
 /** Ports from here on are given to programs that do not ask for one (`ip_local_port_range`). */
 const FIRST_EPHEMERAL_PORT = 32_768;
 
-/** What other machines can ask, and not programs that wait for an answer on a port of chance. */
-export function isForOthers({ address, port, protocol }: ListeningLine): boolean {
+/** What other machines can ask, and not programs that wait for an answer on an ephemeral port. */
+function isForOthers({ address, port, protocol }: ListeningLine): boolean {
   return (
     !/^(127\.|\[::1\]|\[::ffff:127\.)/.test(address) && (protocol === "tcp" || port < FIRST_EPHEMERAL_PORT)
   );
 }
 
-export function listeningLines(text: string): readonly ListeningLine[] {
+/** Reads lines of ss(8), as `tcp LISTEN 0 128 0.0.0.0:22 0.0.0.0:* users:(("sshd",pid=7,fd=3))`. */
+async function listeningLines(access: RootAccess, filter: readonly string[] = []): Promise<ListeningLine[]> {
+  const text = await runChecked(access, "ss", ["-H", "-l", "-n", "-t", "-u", "-p", ...filter]);
   return text.split("\n").flatMap((line) => {
     const [protocol, , , , local = "", , users = ""] = line.trim().split(/\s+/);
     const [, address = "", port] = /^(.*):(\d+)$/.exec(local) ?? [];

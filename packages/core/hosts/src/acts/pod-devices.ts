@@ -2,7 +2,7 @@ import { deviceNameSchema, type PodDevices } from "../host-types.ts";
 import type { RootAccess } from "../root-access.ts";
 import { installedRecord } from "./k3s-state.ts";
 import { runChecked } from "./run-checked.ts";
-import { removeUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
+import { removeUnit, startUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
 
 /** What the peer's driver is called in Kubernetes. */
 export const DEVICE_DRIVER = "pins.pi-controller.io";
@@ -43,7 +43,7 @@ export async function offerDevices(access: RootAccess, names: readonly string[])
   if (isNew) await runChecked(access, "systemctl", ["daemon-reload"]);
   await runChecked(access, "systemctl", ["enable", `${UNIT}.socket`]);
   // It waits until the peer has started, and that may wait for this.
-  await runChecked(access, "systemctl", ["start", "--no-block", `${UNIT}.socket`]);
+  await startUnit(access, `${UNIT}.socket`);
 }
 
 export async function withdrawDevices(access: RootAccess): Promise<void> {

@@ -1,6 +1,6 @@
 import type { ServiceLog, ServiceLogLine, ServiceLogQuery } from "../host-types.ts";
 import type { RootAccess } from "../root-access.ts";
-import { configuredUnit, SETTINGS } from "./k3s-state.ts";
+import { configuredToken, configuredUnit } from "./k3s-state.ts";
 import { runChecked, withoutSecrets } from "./run-checked.ts";
 
 const PEER_UNIT = "pi-controller.service";
@@ -24,8 +24,7 @@ export async function readServiceLog(
     "--quiet",
     ...(after === null ? [] : [`--after-cursor=${after}`]),
   ]);
-  const settings = service === "peer" ? "" : ((await access.read(SETTINGS)) ?? "");
-  const token = /^token: "(.*)"$/m.exec(settings)?.[1] ?? "";
+  const token = service === "peer" ? "" : await configuredToken(access);
   const records = shown
     .split("\n")
     .filter((line) => line !== "")

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import type { K3sConfiguration } from "../host-types.ts";
-import { LocalFiles } from "../local/local-access.ts";
+import { localFiles } from "../local/local-access.ts";
 import type { RootAccess } from "../root-access.ts";
 import { writeRecord } from "./k3s-state.ts";
 import { configureK3s } from "./set-up-k3s.ts";
@@ -22,7 +22,7 @@ async function machineWith(...files: string[]) {
     mkdirSync(join(root, DATABASE, file, ".."), { recursive: true });
     writeFileSync(join(root, DATABASE, file), "");
   }
-  const disk = new LocalFiles({ root });
+  const disk = localFiles({ root });
   const access: RootAccess = {
     simulated: true,
     run: async () => ({ exitCode: 0, stdout: "", stderr: "" }),

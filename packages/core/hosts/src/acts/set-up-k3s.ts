@@ -13,7 +13,7 @@ import {
   writeRecord,
 } from "./k3s-state.ts";
 import { runChecked } from "./run-checked.ts";
-import { removeUnit, STOP_WITHIN_MS, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
+import { removeUnit, STOP_WITHIN_MS, startUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
 
 /** Copies only what is not there yet, and drops the images of the version before: K3s would load them at each start. */
 export async function installK3s(access: RootAccess, files: K3sFiles): Promise<void> {
@@ -128,7 +128,7 @@ export async function startK3s(access: RootAccess): Promise<void> {
   // Forgets earlier failures, which would be taken for those of this start.
   await access.run("systemctl", ["reset-failed", unit]);
   // A server would be waited for until it is ready.
-  await runChecked(access, "systemctl", ["start", "--no-block", unit]);
+  await startUnit(access, unit);
 }
 
 export async function stopK3s(access: RootAccess): Promise<void> {

@@ -2,7 +2,7 @@ import { MeshError } from "@pi-controller/schema";
 import { NOT_FOUND_EXIT_CODE, type RootAccess } from "../root-access.ts";
 import type { SharedAddress } from "../shared-address-types.ts";
 import { runChecked } from "./run-checked.ts";
-import { removeUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
+import { enableUnit, removeUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
 
 const FOLDER = "/var/lib/pi-controller-address";
 const SETTINGS = `${FOLDER}/keepalived.conf`;
@@ -40,8 +40,7 @@ export async function shareAddress(access: RootAccess, shared: SharedAddress | n
   }
   const runs = (await access.run("systemctl", ["is-active", UNIT])).exitCode === 0;
   if (!runs) {
-    await runChecked(access, "systemctl", ["daemon-reload"]);
-    await runChecked(access, "systemctl", ["enable", UNIT]);
+    await enableUnit(access, UNIT);
     await runChecked(access, "systemctl", ["start", UNIT]);
   } else if (isChanged) {
     // The address stays where it is meanwhile.

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { LocalFiles } from "../local/local-access.ts";
+import { type LocalFiles, localFiles } from "../local/local-access.ts";
 import type { RootAccess } from "../root-access.ts";
 import { protectSystem, systemProtection } from "./system-protection.ts";
 
@@ -19,7 +19,7 @@ describe("the protection of the system partition", () => {
   let takeSettings: () => Promise<void>;
   beforeEach(async () => {
     root = mkdtempSync(join(tmpdir(), "pi-controller-protection-"));
-    files = new LocalFiles({ root });
+    files = localFiles({ root });
     takeSettings = async () => {
       const isWanted = (await files.read(SETTINGS))?.includes("\nread-only-root: yes");
       await files.write(COMMAND_LINE, `root=/dev/sda2${isWanted ? ` ${INIT}` : ""}\n`, 0o644);

@@ -14,3 +14,14 @@ export async function removeUnit(access: RootAccess, unit: string): Promise<void
   await runChecked(access, "systemctl", ["disable", "--now", unit], { timeoutMs: STOP_WITHIN_MS });
   await access.remove(path);
 }
+
+/** Has systemd read the units again, and one of them start with the machine. */
+export async function enableUnit(access: RootAccess, unit: string): Promise<void> {
+  await runChecked(access, "systemctl", ["daemon-reload"]);
+  await runChecked(access, "systemctl", ["enable", unit]);
+}
+
+/** Does not wait until it runs. */
+export async function startUnit(access: RootAccess, unit: string): Promise<void> {
+  await runChecked(access, "systemctl", ["start", "--no-block", unit]);
+}

@@ -1,5 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import type { InstalledSystem, SystemUpgrade } from "../peer-types.ts";
+import { PROTECTED_SYSTEM } from "../protected-root.ts";
 import type { RootAccess } from "../root-access.ts";
 import {
   beginUpgrade,
@@ -76,8 +77,6 @@ give_back() {
 });
 
 const PROGRAM = "/usr/lib/pi-controller/second-system.sh";
-/** What root starts the machine with when the system partition is only read. */
-const PROTECTED = "/.pi-controller/system";
 const TWO_SYSTEMS = "/usr/lib/pi-controller-read-only-root/two-systems";
 
 export const SYSTEM_UPGRADE: UpgradeKind = {
@@ -96,7 +95,7 @@ export async function installedSystem(access: PublicAccess): Promise<InstalledSy
   return {
     operatingSystem: /^PRETTY_NAME="?([^"\n]*)/m.exec(release)?.[1] ?? "unknown",
     kernel: stdout.trim(),
-    hasSecond: (await access.exists(TWO_SYSTEMS)) && (await access.exists(PROTECTED)),
+    hasSecond: (await access.exists(TWO_SYSTEMS)) && (await access.exists(PROTECTED_SYSTEM)),
     upgrade,
   };
 }

@@ -3,6 +3,7 @@ import { stat } from "node:fs/promises";
 import { connect, type Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { MeshError } from "@pi-controller/schema";
+import type { PublicAccess } from "../acts/begun-upgrade.ts";
 import { firewallState } from "../acts/firewall.ts";
 import { sharesAddress } from "../acts/shared-address.ts";
 import { systemProtection } from "../acts/system-protection.ts";
@@ -11,10 +12,10 @@ import { installedSystem } from "../acts/upgrade-system.ts";
 import type { Host } from "../host.ts";
 import type { K3sFiles } from "../host-types.ts";
 import { hasCode, localAccess } from "../local/local-access.ts";
-import type { RootAccess } from "../root-access.ts";
 import {
   type Act,
   type Answer,
+  acts,
   HELPER_SOCKET,
   MAX_ANSWER_BYTES,
   NO_HELPER,
@@ -26,7 +27,7 @@ export interface HelperHostOptions {
   /** Where the helper listens; the place that the Debian package gives it when left out. */
   readonly socket?: string;
   /** For what everybody may read; this machine when left out. */
-  readonly access?: Pick<RootAccess, "run" | "read" | "exists">;
+  readonly access?: PublicAccess;
 }
 
 /** Longer than any act takes. */
@@ -38,40 +39,14 @@ type Files = Readonly<Partial<Record<Upload, string>>>;
 export function helperHost({ socket = HELPER_SOCKET, access = localAccess() }: HelperHostOptions = {}): Host {
   const ask = <T>(act: Act, argument?: unknown, files: Files = {}) =>
     askHelper(socket, act, argument === undefined ? [] : [argument], files) as Promise<T>;
+  // Most acts pass their argument on as it is.
+  const passedOn = Object.fromEntries(acts.map((act) => [act, (argument?: unknown) => ask(act, argument)]));
   return {
+    ...(passedOn as Pick<Host, Act>),
     facts: (ports = []) => ask("facts", ports),
-    readLog: (query) => ask("readLog", query),
-    enableMemoryCgroup: () => ask("enableMemoryCgroup"),
-    setClock: (nowMs) => ask("setClock", nowMs),
-    reboot: () => ask("reboot"),
-    protectSystem: (wanted) => ask("protectSystem", wanted),
     installK3s: (files) => ask("installK3s", ...withoutPaths(files)),
-    configureK3s: (configuration) => ask("configureK3s", configuration),
-    startK3s: () => ask("startK3s"),
-    stopK3s: () => ask("stopK3s"),
-    removeK3s: () => ask("removeK3s"),
-    k3s: () => ask("k3s"),
-    kubeconfig: () => ask("kubeconfig"),
-    nodeKubeconfig: () => ask("nodeKubeconfig"),
-    offerDevices: (names) => ask("offerDevices", names),
-    serverToken: () => ask("serverToken"),
-    createAgentToken: (ttlMs) => ask("createAgentToken", ttlMs),
-    saveK3sSnapshot: (name) => ask("saveK3sSnapshot", name),
-    readK3sSnapshot: (part) => ask("readK3sSnapshot", part),
-    removeK3sSnapshot: (name) => ask("removeK3sSnapshot", name),
     restoreK3s: ({ file, ...saved }) =>
       ask("restoreK3s", { ...saved, file: { ...file, path: "data" satisfies Upload } }, { data: file.path }),
-    // Everybody may read these: that starts no helper.
-    firewall: () => firewallState(access),
-    sharesAddress: () => sharesAddress(access),
-    installedPeer: () => installedPeer(access),
-    systemProtection: () => systemProtection(access),
-    listeners: () => ask("listeners"),
-    tryFirewall: (trial) => ask("tryFirewall", trial),
-    keepFirewall: (trial) => ask("keepFirewall", trial),
-    changeFirewall: (rules) => ask("changeFirewall", rules),
-    removeFirewall: () => ask("removeFirewall"),
-    shareAddress: (shared) => ask("shareAddress", shared),
     upgradePeer: ({ before, ...upgrade }) =>
       ask(
         "upgradePeer",
@@ -82,13 +57,12 @@ export function helperHost({ socket = HELPER_SOCKET, access = localAccess() }: H
         },
         { package: upgrade.package.path, ...(before === null ? {} : { before: before.path }) },
       ),
-    keepPeer: (id) => ask("keepPeer", id),
-    returnPeer: (id) => ask("returnPeer", id),
+    // Everybody may read these: that starts no helper.
+    firewall: () => firewallState(access),
+    sharesAddress: () => sharesAddress(access),
+    installedPeer: () => installedPeer(access),
+    systemProtection: () => systemProtection(access),
     installedSystem: () => installedSystem(access),
-    upgradeSystem: (upgrade) => ask("upgradeSystem", upgrade),
-    trySystem: (id) => ask("trySystem", id),
-    keepSystem: (id) => ask("keepSystem", id),
-    returnSystem: (id) => ask("returnSystem", id),
   };
 }
 
@@ -138,7 +112,7 @@ async function sendFile(socket: Socket, path: string): Promise<void> {
   if (size > 0) await pipeline(createReadStream(path, { end: size - 1 }), socket, { end: false });
 }
 
-/** @throws MeshError UNAVAILABLE that says what to do when there is no helper, or it lets this peer not in */
+/** @throws MeshError UNAVAILABLE that says what to do when there is no helper, or it does not let this peer in */
 async function open(path: string): Promise<Socket> {
   const socket = connect(path);
   const { promise, resolve, reject } = Promise.withResolvers<void>();

@@ -4,6 +4,7 @@ import { MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { hostWith } from "../acts/host-with.ts";
 import type { K3sConfiguration, K3sFiles } from "../host-types.ts";
+import type { OpenSource } from "../local/local-access.ts";
 import type { PeerUpgrade } from "../peer-types.ts";
 import type { RootAccess, SourceFile } from "../root-access.ts";
 import {
@@ -18,7 +19,7 @@ import {
 
 export interface HelperServerComponents {
   /** The machine, with files that come from where `openSource` says. */
-  readonly access: (openSource: (source: SourceFile) => AsyncIterable<Uint8Array>) => RootAccess;
+  readonly access: (openSource: OpenSource) => RootAccess;
   /** Writes one line about each act. */
   readonly journal: (line: string) => void;
 }
@@ -50,7 +51,7 @@ const QUESTIONS: ReadonlySet<Act> = new Set([
   "readK3sSnapshot",
 ]);
 
-/** Does the acts of a host for whoever may connect to the server. */
+/** Does the acts of a host for any process that may connect to the server. */
 export class HelperServer {
   readonly #components: HelperServerComponents;
   readonly #options: HelperServerOptions;
@@ -113,11 +114,7 @@ export class HelperServer {
     clearTimeout(limit);
   }
 
-  async #do(
-    act: Act,
-    args: readonly unknown[],
-    openSource: (source: SourceFile) => AsyncIterable<Uint8Array>,
-  ): Promise<unknown> {
+  async #do(act: Act, args: readonly unknown[], openSource: OpenSource): Promise<unknown> {
     const { access, journal } = this.#components;
     const host = hostWith(access(openSource), this.#changes);
     try {

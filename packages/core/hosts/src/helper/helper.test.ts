@@ -3,7 +3,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { LocalFiles } from "../local/local-access.ts";
+import { localFiles } from "../local/local-access.ts";
 import { describeHostContract } from "../testing/host-contract.ts";
 import { startSimulatedMachine } from "../testing/simulated-machine.ts";
 import { helperHost } from "./helper-host.ts";
@@ -16,7 +16,7 @@ async function startHelper(options = helperServerOptions) {
   const helper = new HelperServer(
     {
       access: (openSource) => {
-        const files = new LocalFiles({ root: machine.root, openSource });
+        const files = localFiles({ root: machine.root, openSource });
         const { access } = machine;
         return {
           simulated: true,
@@ -108,7 +108,7 @@ describe("the root helper", () => {
     expect(await helper.existing(["/usr/local/bin/k3s"])).toEqual([]);
   });
 
-  it("gives up on whoever is slow, and serves others meanwhile", async () => {
+  it("gives up on a caller that is slow, and serves others meanwhile", async () => {
     const slow = open();
     slow.write('{"act":');
     expect((await helper.host.k3s()).state).toBe("removed");

@@ -21,7 +21,7 @@ const helper = new HelperServer({
 let idle: NodeJS.Timeout | undefined;
 const waitForMore = () => {
   clearTimeout(idle);
-  // Whoever connects at that moment waits in systemd's socket for the next start.
+  // A peer that connects at that moment waits in systemd's socket for the next start.
   idle = setTimeout(() => helper.isIdle && process.exit(0), IDLE_MS);
 };
 const server = createServer();

@@ -3,9 +3,12 @@ import { createReadStream } from "node:fs";
 import { access, mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import { MeshError } from "@pi-controller/schema";
-import { type RootAccess, type SourceFile, unfinished } from "../root-access.ts";
+import { MAX_TEXT_BYTES, type RootAccess, type SourceFile, unfinished } from "../root-access.ts";
 import { runProgram } from "./run-program.ts";
+
+export type OpenSource = (source: SourceFile) => AsyncIterable<Uint8Array>;
 
 /** Nothing of the caller's environment gets to programs that run as root. */
 const ENVIRONMENT = {
@@ -19,22 +22,14 @@ const ENVIRONMENT = {
  *
  * @param openSource where the content of files comes from that are copied in; from the disk when left out
  */
-export function localAccess(openSource?: (source: SourceFile) => AsyncIterable<Uint8Array>): RootAccess {
-  const files = new LocalFiles({ root: "/", ...(openSource === undefined ? {} : { openSource }) });
+export function localAccess(openSource?: OpenSource): RootAccess {
   return {
+    ...localFiles({ root: "/", openSource }),
     simulated: false,
     run: (program, args, options = {}) => runProgram(program, args, options, ENVIRONMENT),
-    read: (path) => files.read(path),
-    exists: (path) => files.exists(path),
-    readPart: (...args) => files.readPart(...args),
-    copyDatabase: (...args) => files.copyDatabase(...args),
-    write: (path, text, mode) => files.write(path, text, mode),
-    remove: (path) => files.remove(path),
-    copyIn: (source, target, mode) => files.copyIn(source, target, mode),
   };
 }
 
-const MAX_TEXT_BYTES = 1_048_576;
 /** Result code of SQLite (sqlite3.h). */
 const SQLITE_FULL = 13;
 
@@ -42,136 +37,130 @@ export interface LocalFilesOptions {
   /** Folder that is taken for `/`. */
   readonly root: string;
   /** Opens a file that is to be copied in; from the disk when left out. */
-  readonly openSource?: (source: SourceFile) => AsyncIterable<Uint8Array>;
+  readonly openSource?: OpenSource | undefined;
 }
 
-type FileAccess = Pick<
-  Required<RootAccess>,
-  "read" | "exists" | "readPart" | "copyDatabase" | "write" | "remove" | "copyIn"
->;
+export type LocalFiles = Omit<Required<RootAccess>, "simulated" | "peerDirectory" | "run">;
+
 /** All pages at once: a copy in parts begins anew whenever somebody writes in between. */
 const ALL_PAGES = 2 ** 30;
 
 /** Files of this machine, or of a folder that plays one. */
-export class LocalFiles implements FileAccess {
-  readonly #root: string;
-  readonly #openSource: (source: SourceFile) => AsyncIterable<Uint8Array>;
-
-  constructor({ root, openSource = ({ path }) => createReadStream(path) }: LocalFilesOptions) {
-    this.#root = root;
-    this.#openSource = openSource;
-  }
-
-  async read(path: string): Promise<string | undefined> {
-    try {
-      await using file = await open(join(this.#root, path), "r");
-      // Files in /proc say that they are empty: so read until nothing comes.
-      const chunks: Buffer[] = [];
-      for (let length = 0; length < MAX_TEXT_BYTES; ) {
-        const { buffer, bytesRead } = await file.read(Buffer.alloc(65_536));
-        if (bytesRead === 0) break;
-        chunks.push(buffer.subarray(0, bytesRead));
-        length += bytesRead;
-      }
-      return Buffer.concat(chunks).toString("utf8");
-    } catch (error) {
-      if (hasCode(error, "ENOENT", "ENOTDIR")) return undefined;
-      throw fileErrorOf(error, path);
-    }
-  }
-
-  async exists(path: string): Promise<boolean> {
-    return access(join(this.#root, path)).then(
-      () => true,
-      () => false,
-    );
-  }
-
-  async readPart(path: string, offset: number, bytes: number): Promise<Uint8Array> {
-    try {
-      await using file = await open(join(this.#root, path), "r");
-      const part = Buffer.alloc(bytes);
-      let length = 0;
-      while (length < bytes) {
-        const { bytesRead } = await file.read(part, length, bytes - length, offset + length);
-        if (bytesRead === 0) break;
-        length += bytesRead;
-      }
-      return part.subarray(0, length);
-    } catch (error) {
-      throw fileErrorOf(error, path);
-    }
-  }
-
-  async copyDatabase(path: string, target: string): Promise<void> {
-    const { backup, DatabaseSync } = await import("node:sqlite");
-    const copy = join(this.#root, target);
-    try {
-      await mkdir(dirname(copy), { recursive: true, mode: 0o700 });
-      // SQLite would make it readable for everybody.
-      await (await open(copy, "wx", 0o600)).close();
-      const source = new DatabaseSync(join(this.#root, path), { readOnly: true, timeout: 10_000 });
+export function localFiles({
+  root,
+  openSource = ({ path }) => createReadStream(path),
+}: LocalFilesOptions): LocalFiles {
+  return {
+    async read(path) {
       try {
-        await backup(source, copy, { rate: ALL_PAGES });
-      } finally {
-        source.close();
-      }
-    } catch (error) {
-      if ((error as { readonly errcode?: number }).errcode === SQLITE_FULL) {
-        throw new MeshError("RESOURCE_EXHAUSTED", `The disk of this machine is full: cannot write ${target}`);
-      }
-      if (!hasCode(error, "ERR_SQLITE_ERROR")) throw fileErrorOf(error, path);
-      const reason = (error as Error).message;
-      throw new MeshError("INTERNAL", `The database ${path} cannot be copied: ${reason}`, { cause: error });
-    }
-  }
-
-  async write(path: string, text: string, mode: number): Promise<void> {
-    await this.#replace(path, mode, Readable.from([Buffer.from(text)]));
-  }
-
-  async remove(path: string): Promise<void> {
-    try {
-      await rm(join(this.#root, path), { recursive: true, force: true });
-    } catch (error) {
-      throw fileErrorOf(error, path);
-    }
-  }
-
-  async copyIn(source: SourceFile, target: string, mode: number): Promise<void> {
-    await this.#replace(target, mode, this.#openSource(source), source.sha256);
-  }
-
-  /** Writes beside the target, checks, syncs, and only then renames. */
-  async #replace(
-    path: string,
-    mode: number,
-    content: AsyncIterable<Uint8Array>,
-    sha256?: string,
-  ): Promise<void> {
-    const target = join(this.#root, path);
-    const partial = unfinished(target);
-    try {
-      await mkdir(dirname(target), { recursive: true, mode: 0o755 });
-      // What an interrupted act has left. Made anew and never opened, so no link is followed.
-      await rm(partial, { force: true });
-      {
-        await using file = await open(partial, "wx", mode);
-        const hash = createHash("sha256");
-        for await (const chunk of content) {
-          hash.update(chunk);
-          await file.writeFile(chunk);
+        await using file = await open(join(root, path), "r");
+        // Files in /proc say that they are empty: so read until nothing comes.
+        const chunks: Buffer[] = [];
+        for (let length = 0; length < MAX_TEXT_BYTES; ) {
+          const { buffer, bytesRead } = await file.read(Buffer.alloc(65_536));
+          if (bytesRead === 0) break;
+          chunks.push(buffer.subarray(0, bytesRead));
+          length += bytesRead;
         }
-        if (sha256 !== undefined && hash.digest("hex") !== sha256) {
-          throw new MeshError("INVALID_ARGUMENT", `The file sent for ${path} has the wrong SHA-256`);
-        }
-        await file.sync();
+        return Buffer.concat(chunks).toString("utf8");
+      } catch (error) {
+        if (hasCode(error, "ENOENT", "ENOTDIR")) return undefined;
+        throw fileErrorOf(error, path);
       }
-      await rename(partial, target);
-    } catch (error) {
-      await rm(partial, { force: true }).catch(() => undefined);
-      throw fileErrorOf(error, path);
+    },
+
+    async exists(path) {
+      return access(join(root, path)).then(
+        () => true,
+        () => false,
+      );
+    },
+
+    async readPart(path, offset, bytes) {
+      try {
+        await using file = await open(join(root, path), "r");
+        const part = Buffer.alloc(bytes);
+        let length = 0;
+        while (length < bytes) {
+          const { bytesRead } = await file.read(part, length, bytes - length, offset + length);
+          if (bytesRead === 0) break;
+          length += bytesRead;
+        }
+        return part.subarray(0, length);
+      } catch (error) {
+        throw fileErrorOf(error, path);
+      }
+    },
+
+    async copyDatabase(path, target) {
+      const { backup, DatabaseSync } = await import("node:sqlite");
+      const copy = join(root, target);
+      try {
+        await mkdir(dirname(copy), { recursive: true, mode: 0o700 });
+        // SQLite would make it readable for everybody.
+        await (await open(copy, "wx", 0o600)).close();
+        const source = new DatabaseSync(join(root, path), { readOnly: true, timeout: 10_000 });
+        try {
+          await backup(source, copy, { rate: ALL_PAGES });
+        } finally {
+          source.close();
+        }
+      } catch (error) {
+        if ((error as { readonly errcode?: number }).errcode === SQLITE_FULL) {
+          throw new MeshError(
+            "RESOURCE_EXHAUSTED",
+            `The disk of this machine is full: cannot write ${target}`,
+          );
+        }
+        if (!hasCode(error, "ERR_SQLITE_ERROR")) throw fileErrorOf(error, path);
+        const reason = (error as Error).message;
+        throw new MeshError("INTERNAL", `The database ${path} cannot be copied: ${reason}`, { cause: error });
+      }
+    },
+
+    async remove(path) {
+      try {
+        await rm(join(root, path), { recursive: true, force: true });
+      } catch (error) {
+        throw fileErrorOf(error, path);
+      }
+    },
+
+    write: (path, text, mode) => replace(root, path, mode, Readable.from([Buffer.from(text)])),
+    copyIn: async (source, target, mode) => replace(root, target, mode, openSource(source), source.sha256),
+  };
+}
+
+/** Writes beside the target, checks, syncs, and only then renames. */
+async function replace(
+  root: string,
+  path: string,
+  mode: number,
+  content: AsyncIterable<Uint8Array>,
+  sha256?: string,
+): Promise<void> {
+  const target = join(root, path);
+  const partial = unfinished(target);
+  try {
+    await mkdir(dirname(target), { recursive: true, mode: 0o755 });
+    // What an interrupted act has left. Made anew and never opened, so no link is followed.
+    await rm(partial, { force: true });
+    {
+      await using file = await open(partial, "wx", mode);
+      const hash = createHash("sha256");
+      for await (const chunk of content) {
+        hash.update(chunk);
+        await file.writeFile(chunk);
+      }
+      if (sha256 !== undefined && hash.digest("hex") !== sha256) {
+        throw new MeshError("INVALID_ARGUMENT", `The file sent for ${path} has the wrong SHA-256`);
+      }
+      await file.sync();
     }
+    await rename(partial, target);
+  } catch (error) {
+    await rm(partial, { force: true }).catch(() => undefined);
+    throw fileErrorOf(error, path);
   }
 }
 
@@ -193,4 +182,11 @@ function fileErrorOf(error: unknown, path: string): MeshError {
   }
   const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
   return new MeshError("INTERNAL", `Cannot use ${path}: ${code}`, { cause: error });
+}
+
+/** A file of this machine with its hash. */
+export async function hashed(path: string): Promise<SourceFile> {
+  const hash = createHash("sha256");
+  await pipeline(createReadStream(path), hash);
+  return { path, sha256: hash.digest("hex") };
 }

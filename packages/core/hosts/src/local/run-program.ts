@@ -36,18 +36,10 @@ export function runProgram(
       ),
     );
   }, timeoutMs);
-  const collect = (stream: NodeJS.ReadableStream): (() => string) => {
-    const chunks: Buffer[] = [];
-    let length = 0;
-    stream.on("data", (chunk: Buffer) => {
-      length += chunk.length;
-      if (length <= MAX_OUTPUT_BYTES) chunks.push(chunk);
-      else fail(new MeshError("INTERNAL", `${program} writes more than expected on this machine`));
-    });
-    return () => Buffer.concat(chunks).toString("utf8");
-  };
-  const stdout = collect(child.stdout);
-  const stderr = collect(child.stderr);
+  const tooMuch = () =>
+    fail(new MeshError("INTERNAL", `${program} writes more than expected on this machine`));
+  const stdout = collectOutput(child.stdout, tooMuch);
+  const stderr = collectOutput(child.stderr, tooMuch);
   child.on("error", (error: NodeJS.ErrnoException) => {
     clearTimeout(timer);
     if (error.code === "ENOENT") {
@@ -64,4 +56,16 @@ export function runProgram(
   child.stdin.on("error", () => undefined);
   child.stdin.end(input);
   return promise;
+}
+
+/** Keeps what a program writes, up to `MAX_OUTPUT_BYTES`. @returns what gives all of it so far, as text */
+export function collectOutput(stream: NodeJS.ReadableStream, onTooMuch: () => void): () => string {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  stream.on("data", (chunk: Buffer) => {
+    length += chunk.length;
+    if (length <= MAX_OUTPUT_BYTES) chunks.push(chunk);
+    else onTooMuch();
+  });
+  return () => Buffer.concat(chunks).toString("utf8");
 }

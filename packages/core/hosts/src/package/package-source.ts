@@ -1,5 +1,3 @@
-import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
 import {
   chmod,
   copyFile,
@@ -13,9 +11,9 @@ import {
   writeFile,
 } from "node:fs/promises";
 import { join } from "node:path";
-import { pipeline } from "node:stream/promises";
 import type { Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { hashed } from "../local/local-access.ts";
 import { runProgram } from "../local/run-program.ts";
 import type { PackageArchitecture } from "../peer-types.ts";
 import type { SourceFile } from "../root-access.ts";
@@ -41,7 +39,7 @@ export class PackageSource implements Service {
     this.#options = options;
   }
 
-  /** Whoever was killed has left a file as large as the program. */
+  /** A process that was killed has left a file as large as the program. */
   async start(): Promise<void> {
     await rm(this.#options.directory, { recursive: true, force: true });
   }
@@ -102,12 +100,6 @@ function versionIn(fileName: string): string {
   return fileName.split("_")[1] ?? "";
 }
 
-async function hashed(path: string): Promise<SourceFile> {
-  const hash = createHash("sha256");
-  await pipeline(createReadStream(path), hash);
-  return { path, sha256: hash.digest("hex") };
-}
-
 const PACKAGE = "pi-controller";
 /** What dpkg keeps of an installed package beside its files. */
 const DPKG_FOLDER = "/var/lib/dpkg/info";
@@ -159,9 +151,7 @@ async function packInstalled(folder: string): Promise<SourceFile> {
     }
     const file = join(folder, `${PACKAGE}.deb`);
     await run("dpkg-deb", ["--root-owner-group", "-Zzstd", "-z1", "--build", root, file]);
-    const hash = createHash("sha256");
-    await pipeline(createReadStream(file), hash);
-    return { path: file, sha256: hash.digest("hex") };
+    return await hashed(file);
   } finally {
     await rm(root, { recursive: true, force: true });
   }

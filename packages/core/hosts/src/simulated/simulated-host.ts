@@ -5,7 +5,7 @@ import type { Clock, Logger, Service } from "@pi-controller/runtime";
 import { type Board, MeshError } from "@pi-controller/schema";
 import { hostWith } from "../acts/host-with.ts";
 import type { Host } from "../host.ts";
-import { LocalFiles } from "../local/local-access.ts";
+import { type LocalFiles, localFiles } from "../local/local-access.ts";
 import { runProgram } from "../local/run-program.ts";
 import type { ProgramResult, RootAccess, RunOptions, SourceFile } from "../root-access.ts";
 import { startKept } from "./kept-process.ts";
@@ -76,7 +76,7 @@ export class SimulatedMachineRoot implements RootAccess, Service {
     this.#version = version;
     this.#place = place;
     this.peerDirectory = place.peerDirectory;
-    this.#files = new LocalFiles({ root: place.root });
+    this.#files = localFiles({ root: place.root });
     this.#systemd = new SimulatedSystemd({
       ...components,
       files: this.#files,

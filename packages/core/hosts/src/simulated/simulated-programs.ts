@@ -1,9 +1,7 @@
-import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
 import { cp, readdir, rename, rmdir, stat } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { pipeline } from "node:stream/promises";
 import type { Board } from "@pi-controller/schema";
+import { hashed } from "../local/local-access.ts";
 import { runProgram } from "../local/run-program.ts";
 import { NOT_FOUND_EXIT_CODE, type ProgramResult } from "../root-access.ts";
 import { packageFields, programFolder, queryPackage } from "./simulated-package.ts";
@@ -103,13 +101,11 @@ const simulatedPrograms: Readonly<Record<string, Program>> = {
     };
   },
   sha256sum: async ([path = ""], { root }) => {
-    const hash = createHash("sha256");
     try {
-      await pipeline(createReadStream(join(root, path)), hash);
+      return done(`${(await hashed(join(root, path))).sha256}  ${path}\n`);
     } catch {
       return { exitCode: 1, stdout: "", stderr: `sha256sum: ${path}: No such file or directory\n` };
     }
-    return done(`${hash.digest("hex")}  ${path}\n`);
   },
   cp: async (args, { root }) => {
     const [from = "", to = ""] = args.filter((arg) => !arg.startsWith("--"));

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
 import { expect, it, onTestFinished } from "vitest";
-import { LocalFiles } from "../local/local-access.ts";
+import { localFiles } from "../local/local-access.ts";
 import { SimulatedSystemd } from "./simulated-systemd.ts";
 
 it("starts the units that are enabled, and nothing else beside them", async () => {
@@ -18,7 +18,7 @@ it("starts the units that are enabled, and nothing else beside them", async () =
     new SimulatedSystemd({
       clock: systemClock(),
       logger: silentLogger,
-      files: new LocalFiles({ root }),
+      files: localFiles({ root }),
       root,
       isReady: async () => true,
       reboot: () => undefined,

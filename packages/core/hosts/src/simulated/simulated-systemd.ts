@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { MeshError } from "@pi-controller/schema";
 import { CARD_UNIT } from "../acts/system-protection.ts";
 import type { ProgramResult, RootAccess } from "../root-access.ts";
-import type { KeptProcess } from "./kept-process.ts";
 import { takeCardSettings } from "./simulated-card.ts";
 import { parseUnit, SimulatedSocket, SimulatedUnit, type UnitComponents } from "./simulated-unit.ts";
 
@@ -58,6 +57,7 @@ export class SimulatedSystemd {
     const unit = name.endsWith(".service") ? this.#unit(name) : undefined;
     switch (verb) {
       case "daemon-reload":
+      case "reload":
         return done();
       case "reboot":
         this.#components.reboot();
@@ -84,8 +84,6 @@ export class SimulatedSystemd {
         }
         unit?.start();
         if (name.endsWith(".socket")) await this.#openSocket(name);
-        return done();
-      case "reload":
         return done();
       case "stop":
         await unit?.stop();
@@ -155,7 +153,6 @@ export class SimulatedSystemd {
     const { files } = this.#components;
     const unit = new SimulatedUnit({
       ...this.#components,
-      start: (command, onLine): Promise<KeptProcess> => this.#components.start(command, onLine),
       readUnit: async () => parseUnit((await files.read(`${UNITS}/${name}`)) ?? ""),
     });
     this.#units.set(name, unit);

@@ -1,11 +1,9 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { MeshError } from "@pi-controller/schema";
-import type { ProgramResult, RootAccess } from "../root-access.ts";
-import { unfinished } from "../root-access.ts";
-import type { SshConnection } from "./ssh-connection.ts";
+import { MAX_TEXT_BYTES, type ProgramResult, type RootAccess, unfinished } from "../root-access.ts";
+import type { Input, SshConnection } from "./ssh-connection.ts";
 
-const MAX_TEXT_BYTES = 1_048_576;
 const COPY_WITHIN_MS = 1_800_000;
 const ENVIRONMENT = [
   "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
@@ -31,8 +29,6 @@ mv -T "$partial" "$path"`;
 const OTHER_CONTENT = 99;
 /** What a program writes is taken for text. `$2`: the first byte, counted from 1. */
 const READ_PART = 'tail --bytes="+$2" "$1" | head --bytes="$3" | base64 --wrap=0';
-
-type Input = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 /**
  * Another machine's root, over SSH: as root itself, or by sudo, with or without a password.
@@ -71,7 +67,7 @@ export async function sshAccess(connection: SshConnection, password = ""): Promi
       const result = await run(["sh", "-c", READ_PART, "sh", path, String(offset + 1), String(bytes)]);
       return Buffer.from(succeeded(result, path).stdout, "base64");
     },
-    write: (path, text, mode) => replace(path, mode, [Buffer.from(text)], sha256Of(text)),
+    write: (path, text, mode) => replace(path, mode, [Buffer.from(text)], hash("sha256", text)),
     remove: async (path) => void succeeded(await run(["rm", "--recursive", "--force", path]), path),
     copyIn: ({ path, sha256 }, target, mode) => replace(target, mode, createReadStream(path), sha256),
   };
@@ -100,10 +96,6 @@ async function wayToRoot(
 async function* withLine(line: string, input: Input): AsyncGenerator<Uint8Array> {
   if (line !== "") yield Buffer.from(line);
   yield* input;
-}
-
-function sha256Of(text: string): string {
-  return createHash("sha256").update(text).digest("hex");
 }
 
 function succeeded(result: ProgramResult, path: string): ProgramResult {

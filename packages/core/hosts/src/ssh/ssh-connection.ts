@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { MeshError } from "@pi-controller/schema";
 import type { Client, ClientChannel, ConnectConfig } from "ssh2";
-import { MAX_OUTPUT_BYTES, type ProgramResult } from "../root-access.ts";
+import { collectOutput } from "../local/run-program.ts";
+import type { ProgramResult } from "../root-access.ts";
 
 export interface SshTarget {
   /** Host name or address. */
@@ -18,6 +19,8 @@ export interface SshLogin {
   readonly privateKey?: string;
   readonly passphrase?: string;
 }
+
+export type Input = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 const CONNECT_WITHIN_MS = 20_000;
 const KEEPALIVE_MS = 10_000;
@@ -91,7 +94,7 @@ export class SshConnection {
    */
   async run(
     words: readonly string[],
-    input: AsyncIterable<Uint8Array> | Iterable<Uint8Array> = [],
+    input: Input = [],
     timeoutMs = DEFAULT_TIMEOUT_MS,
   ): Promise<ProgramResult> {
     const { promise, resolve, reject } = Promise.withResolvers<ProgramResult>();
@@ -147,18 +150,8 @@ function collect(
   onEnd: (result: ProgramResult) => void,
   onTooMuch: () => void,
 ): void {
-  const outputOf = (stream: NodeJS.ReadableStream): (() => string) => {
-    const chunks: Buffer[] = [];
-    let length = 0;
-    stream.on("data", (chunk: Buffer) => {
-      length += chunk.length;
-      if (length <= MAX_OUTPUT_BYTES) chunks.push(chunk);
-      else onTooMuch();
-    });
-    return () => Buffer.concat(chunks).toString();
-  };
-  const stdout = outputOf(channel);
-  const stderr = outputOf(channel.stderr);
+  const stdout = collectOutput(channel, onTooMuch);
+  const stderr = collectOutput(channel.stderr, onTooMuch);
   let exitCode = 128;
   channel.on("exit", (code: number | null) => {
     exitCode = code ?? 128;
@@ -168,10 +161,7 @@ function collect(
   });
 }
 
-async function feed(
-  channel: ClientChannel,
-  input: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-): Promise<void> {
+async function feed(channel: ClientChannel, input: Input): Promise<void> {
   for await (const chunk of input) {
     // The program has ended, and wants no more.
     if (!channel.writable) return;

@@ -1,6 +1,6 @@
 import {
   findBusyPorts,
-  type HostFacts,
+  type PackageArchitecture,
   type RootAccess,
   runChecked,
   type SourceFile,
@@ -11,7 +11,7 @@ export type InstallStep = "check" | "copy" | "install" | "start";
 
 export interface PeerInstallation {
   /** Gives our Debian package for an architecture, as Debian calls it. Throws a MeshError when there is none. */
-  readonly packageFor: (architecture: "arm64" | "amd64") => Promise<SourceFile>;
+  readonly packageFor: (architecture: PackageArchitecture) => Promise<SourceFile>;
   /** With which the new peer joins the mesh by itself. A secret. */
   readonly joinToken: string;
   readonly onStep: (step: InstallStep) => void;
@@ -19,14 +19,13 @@ export interface PeerInstallation {
 
 const PACKAGE = "pi-controller";
 const PACKAGE_FILE = "/var/cache/pi-controller-install.deb";
-/** Where people put it who have the card in their hands; the unit takes it from there, and wipes it. */
+/** Where people put it on the card by hand, too; the unit takes it from there, and wipes it. */
 const JOIN_TOKEN = "/boot/join-token";
 const API_PORT = 8_080;
 const NEEDED_BYTES = 600_000_000;
 const INSTALL_WITHIN_MS = 900_000;
 /** Debian may be installing updates by itself. */
 const WAIT_FOR_DPKG_S = 300;
-const architectures: Readonly<Record<string, HostFacts["architecture"]>> = { arm64: "arm64", amd64: "x64" };
 
 /**
  * Installs the peer on a machine that has none, so that it joins the mesh of the token. A machine on which that fails is
@@ -77,10 +76,10 @@ export async function removePeer(access: RootAccess): Promise<void> {
 
 async function checkMachine(
   access: RootAccess,
-): Promise<{ readonly architecture: "arm64" | "amd64"; readonly isInterrupted: boolean }> {
+): Promise<{ readonly architecture: PackageArchitecture; readonly isInterrupted: boolean }> {
   const { stdout } = await access.run("dpkg", ["--print-architecture"]);
   const architecture = stdout.trim();
-  if (architectures[architecture] === undefined) {
+  if (architecture !== "arm64" && architecture !== "amd64") {
     throw new MeshError(
       "FAILED_PRECONDITION",
       `The machine needs a 64-bit Debian or Raspberry Pi OS; it has ${architecture === "" ? "another system" : `one for ${architecture}`}`,
@@ -115,7 +114,7 @@ async function checkMachine(
       `The machine has only ${Math.round(free / 1e6)} MB free; it needs ${NEEDED_BYTES / 1e6}`,
     );
   }
-  return { architecture: architecture as "arm64" | "amd64", isInterrupted: state !== undefined };
+  return { architecture, isInterrupted: state !== undefined };
 }
 
 /** As dpkg calls it; undefined when it knows nothing of the package. Other states are of an interrupted installation. */

@@ -1,7 +1,7 @@
 import type { SshTarget } from "@pi-controller/hosts/ssh";
-import type { Operations, PlannedStep } from "@pi-controller/operations";
-import type { CallContext } from "@pi-controller/procedures";
-import { type Access, MeshError } from "@pi-controller/schema";
+import type { OperationPlan, Operations } from "@pi-controller/operations";
+import { type CallContext, demand } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
 import type { Provisioning as Answer, DeprovisionInput, ProvisionInput } from "./contract/index.ts";
 import type { Login, Logins } from "./logins.ts";
 import type { ClustersPort, MachinesPort, MachineView, MeshPort } from "./ports.ts";
@@ -22,7 +22,7 @@ type SshInput = Omit<ProvisionInput, "cluster">;
 /** Left of a request's time for the answer, after a machine that does not speak. */
 const SPARE_MS = 1_000;
 
-/** What people ask for. Whatever takes long is an operation. */
+/** What people ask for. All that takes long is an operation. */
 export class Provisioning {
   readonly #parts: ProvisioningParts;
 
@@ -48,8 +48,7 @@ export class Provisioning {
     }
     if (input.hostKey === undefined) return this.#hostKeyOf(machine, input, context);
     const access = { verb: "create", resource: "join-tokens" } as const;
-    const refusal = context.requester.refusal(access);
-    if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal);
+    demand(context.requester, access);
     const { password, ...login } = loginOf(machine, input, input.hostKey);
     const made = await mesh.createJoinToken(`Installation on ${machine.name}`, password, context);
     const ids = { login: this.#parts.newId(), node: machine.id, name: machine.name, joinToken: made.id };
@@ -89,8 +88,7 @@ export class Provisioning {
       throw new MeshError("FAILED_PRECONDITION", "A node cannot remove itself: use another node");
     }
     const access = { verb: "revoke", resource: "nodes", name: machine.id } as const;
-    const refusal = context.requester.refusal(access);
-    if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal);
+    demand(context.requester, access);
     if (await clusters.isInCluster(machine.id, context)) {
       throw new MeshError("FAILED_PRECONDITION", `${machine.name} is in a cluster: remove Kubernetes first`);
     }
@@ -127,21 +125,17 @@ export class Provisioning {
     machine: MachineView,
     login: Login,
     context: CallContext,
-    plan: {
-      readonly kind: string;
-      readonly title: string;
-      readonly access: Access;
-      readonly login: string;
-      readonly steps: readonly PlannedStep[];
-    },
+    {
+      login: id,
+      ...plan
+    }: Pick<OperationPlan, "kind" | "title" | "access" | "steps"> & { readonly login: string },
   ): Promise<Answer> {
     const { logins, operations } = this.#parts;
-    const { login: id, ...rest } = plan;
     // Before the first step can look for it.
     logins.keep(id, login);
     try {
       const subject = { type: "node", id: machine.id };
-      return started(await operations.start({ ...rest, subject, remarks: [], onFailure: "undo" }, context));
+      return started(await operations.start({ ...plan, subject, remarks: [], onFailure: "undo" }, context));
     } catch (error) {
       logins.forget(id);
       throw error;

@@ -1,5 +1,5 @@
 import type { NetworkInterfaceInfo } from "node:os";
-import { MeshError } from "@pi-controller/schema";
+import { fieldError, type MeshError } from "@pi-controller/schema";
 
 /** Looked through in a few seconds, and as many as most home networks have. */
 const LONGEST_PREFIX_BITS = 24;
@@ -53,7 +53,5 @@ const contains = (outer: Network, inner: Network) => outer.first <= inner.first 
 const textOf = (address: number) => [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join(".");
 
 function invalid(message: string): MeshError {
-  return new MeshError("INVALID_ARGUMENT", `Invalid request: range: ${message}`, {
-    fields: [{ field: "range", message }],
-  });
+  return fieldError("Invalid request: range", "range", message);
 }

@@ -26,7 +26,7 @@ describe("SelfInstallation", () => {
     return { clock, installation: new SelfInstallation(parts, join(directory, "install.sh")) };
   };
 
-  it("gives whoever has a good token the script, which knows this node, and the package", async () => {
+  it("gives anyone with a good token the script, which knows this node, and the package", async () => {
     const { installation: made } = installation();
     expect(await made.script(TOKEN)).toBe(
       `#!/bin/sh\nmember='${page.url}'\nmember_key='${page.publicKey}'\nmember_token='${TOKEN}'\n`,

@@ -77,7 +77,6 @@ function joinStep({ clock, logins, machines, mesh }: StepParts): StepAction {
   return stepAction({
     name: "provisioning.join",
     input: installationSchema,
-    isDone: async () => false,
     async run({ login, node, name, joinToken }, { operation, report, signal }) {
       const address = logins.get(login)?.target.address;
       const startMs = clock.monotonic();
@@ -111,7 +110,6 @@ function removeStep({ logins, mesh, withRoot }: StepParts): StepAction {
   return stepAction({
     name: "provisioning.remove",
     input: removalSchema,
-    isDone: async () => false,
     async run({ login: id, name, node }, { report }: StepContext) {
       const login = logins.get(id);
       logins.forget(id);

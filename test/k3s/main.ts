@@ -55,7 +55,7 @@ async function run(command: string | undefined, args: readonly string[]): Promis
 const args = process.argv.slice(2);
 const name = basename(process.argv[1] ?? "");
 const [command, ...rest] = name === "kubectl" ? ["kubectl", ...args] : args;
-// Arguments can be tokens: like K3s, it hides them from whoever lists processes.
+// Arguments can be tokens: like K3s, it hides them from anyone who lists processes.
 process.title = ["k3s", command].join(" ").trim();
 for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => process.exit(0));
 process.on("uncaughtException", (error) => {

@@ -150,7 +150,7 @@ export function answerJson(response: ServerResponse, code: number, body: JsonObj
   response.writeHead(code, { "content-type": "application/json" }).end(text);
 }
 
-/** An error is a `Status`; whoever evicts a pod too early is told when to try again. */
+/** An error is a `Status`; a client that evicts a pod too early is told when to try again. */
 export function answerError(response: ServerResponse, error: unknown): void {
   const status = asStatusError(error);
   if (response.headersSent) {

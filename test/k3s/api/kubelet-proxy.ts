@@ -53,7 +53,7 @@ export class KubeletProxy {
   /** Runs a command, and tells all that it has written when it has ended. It reads nothing. */
   exec(request: IncomingMessage, socket: Duplex, head: Buffer, container: Container): void {
     this.#webSockets.handleUpgrade(request, socket, head, (webSocket) => {
-      // Whoever goes away before the end gets no answer.
+      // A client that goes away before the end gets no answer.
       webSocket.on("error", () => {});
       const send = (channel: number, text: string): void =>
         webSocket.send(Buffer.concat([Buffer.of(channel), Buffer.from(text)]));

@@ -86,7 +86,7 @@ export function answerWatch(response: ServerResponse, cache: WatchCache, watch: 
   });
 }
 
-/** An object that no longer matches is deleted for whoever selects; one that matches from now on is added. */
+/** An object that no longer matches is deleted for a watch with a selector; one that matches from now on is added. */
 function eventOf(
   { object, previous, revision }: ObjectChange,
   select: Selector,

@@ -5,7 +5,7 @@ import type { ResourceType } from "../api/resource-type.ts";
 const NAMESPACE = "kube-system";
 const NAME = "kube-controller-manager";
 
-/** Has one server lead at a time: whoever renews the lease. Its age is measured here, so that clocks may differ. */
+/** Has one server lead at a time: the one that renews the lease. Its age is measured here, so that clocks may differ. */
 export class LeaderElection {
   readonly #registry: Registry;
   readonly #leases: ResourceType;

@@ -70,7 +70,7 @@ export interface ContainerStatus {
 export class ContainerRuntime {
   readonly #client: GrpcClient;
   readonly #node: string;
-  /** Whoever started a containerd can remove all cgroups by the name of its socket's directory. */
+  /** The process that started a containerd can remove all cgroups by the name of its socket's directory. */
   readonly #cgroup: string;
 
   constructor(socket: string, node: string) {

@@ -12,7 +12,7 @@ const MASTERS = "system:masters";
 
 export interface ContainerServerOptions {
   readonly serving: KeyPair;
-  /** Of whom clients must have their certificates. */
+  /** The authority that must have signed clients' certificates. */
   readonly clientCa: string;
   readonly host: string | undefined;
   /** Undefined where pods are played. */

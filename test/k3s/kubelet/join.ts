@@ -24,7 +24,7 @@ export interface ServerAccess {
 /**
  * Finds out whether a server is the one that the token speaks of.
  *
- * @param userName whom a password is of: `server` or `node`
+ * @param userName the user that the password belongs to: `server` or `node`
  * @throws Error in K3s' words
  */
 export async function reachServer(

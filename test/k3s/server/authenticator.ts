@@ -28,7 +28,7 @@ export class Authenticator {
     this.#passwords = passwords;
   }
 
-  /** @returns undefined for whoever proves nothing */
+  /** @returns undefined for a client that proves nothing */
   async identify(request: IncomingMessage): Promise<User | undefined> {
     const [scheme = "", credentials = ""] = (request.headers.authorization ?? "").split(" ");
     if (scheme.toLowerCase() === "basic") return this.#byPassword(credentials);
@@ -70,7 +70,7 @@ export class Authenticator {
   }
 }
 
-/** @returns whom a client's certificate names; undefined when it has none of the authority that is asked for */
+/** @returns the user that a client's certificate names; undefined when it has none of the authority that is asked for */
 export function byCertificate(socket: TLSSocket): User | undefined {
   if (!socket.authorized) return undefined;
   const { subject } = socket.getPeerCertificate();

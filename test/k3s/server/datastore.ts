@@ -77,7 +77,7 @@ export async function openDatastore(
   return { store, etcd };
 }
 
-/** Copies what SQLite has. All objects get new versions: whoever watches has to list again. */
+/** Copies what SQLite has. All objects get new versions: clients that watch have to list again. */
 async function migrate(files: ClusterFiles, target: Store): Promise<void> {
   const file = files.path(SQLITE_FILE);
   log.info("Migrating content from sqlite to etcd");

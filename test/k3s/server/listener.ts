@@ -28,7 +28,7 @@ export interface ListenerOptions {
   readonly clientCa: string;
 }
 
-/** Port 6443. Says who the cluster is to everybody, and anything else only to those whom it knows. */
+/** Port 6443. Says who the cluster is to everybody, and anything else only to clients that it knows. */
 export class Listener {
   readonly #options: ListenerOptions;
   readonly #server: Server;

@@ -5,7 +5,7 @@ import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { makeDirectory } from "../packages/core/runtime/src/make-directory.ts";
+import { makeDirectory } from "../packages/core/runtime/src/files.ts";
 import { type K3sMirror, startK3sMirror } from "../test/k3s/mirror.ts";
 import { prepareForStandIn } from "../test/k3s/simulated-machine.ts";
 import { buildUi, uiDirectory } from "./build-ui.ts";

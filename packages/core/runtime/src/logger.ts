@@ -1,3 +1,5 @@
+import type { Clock } from "./clock.ts";
+
 /**
  * Where a component reports what happened: pino's calling convention, so that pino fits as it is. Fields
  * come first, then one sentence. Secrets are in neither.
@@ -16,3 +18,43 @@ export const silentLogger: Logger = {
   warn() {},
   error() {},
 };
+
+/** Lets one message of a kind through per period, so that another peer's garbage cannot fill our log. */
+export class LogLimiter {
+  readonly #clock: Pick<Clock, "monotonic">;
+  readonly #periodMs: number;
+  readonly #kinds = new Map<string, { untilMs: number; suppressed: number }>();
+
+  constructor(clock: Pick<Clock, "monotonic">, periodMs: number) {
+    this.#clock = clock;
+    this.#periodMs = periodMs;
+  }
+
+  /**
+   * Calls `log` when a message of this kind is due.
+   *
+   * @param kind one of a fixed few, never made from what was received
+   * @param log takes how many of them were left out before
+   */
+  limit(kind: string, log: (suppressed: number) => void): void {
+    const nowMs = this.#clock.monotonic();
+    const known = this.#kinds.get(kind);
+    if (known !== undefined && nowMs < known.untilMs) {
+      known.suppressed++;
+      return;
+    }
+    this.#kinds.set(kind, { untilMs: nowMs + this.#periodMs, suppressed: 0 });
+    log(known?.suppressed ?? 0);
+  }
+}
+
+/** A logger that lets each message through once per period, with how often it was left out before as `suppressed`. */
+export function limitedLogger(
+  { clock, logger }: { readonly clock: Pick<Clock, "monotonic">; readonly logger: Logger },
+  periodMs: number,
+): Logger {
+  const limiter = new LogLimiter(clock, periodMs);
+  const limited = (level: keyof Logger) => (fields: object, message: string) =>
+    limiter.limit(message, (suppressed) => logger[level]({ ...fields, suppressed }, message));
+  return { debug: limited("debug"), info: limited("info"), warn: limited("warn"), error: limited("error") };
+}

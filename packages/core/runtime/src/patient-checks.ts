@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "./clock.ts";
 
-export interface PatientChecksComponents {
+interface PatientChecksComponents {
   readonly clock: Pick<Clock, "monotonic" | "setTimer">;
   /** Called when something is due again: to go through all items, and check those that `isDue`. */
   readonly look: () => void;

@@ -1,4 +1,4 @@
-export interface SerialQueueOptions {
+interface SerialQueueOptions {
   /** How many may wait behind the one that runs. */
   readonly maxWaiting: number;
   /** What `run` throws when more come. */

@@ -1,3 +1,6 @@
+import { type FileHandle, open } from "node:fs/promises";
+import { crc32 } from "node:zlib";
+
 /**
  * Port: a small file that is written over again and again, and never synced. A kill of the process loses nothing that
  * was written; a power cut may lose what is newest, or leave it torn. One user; a call after `close` opens it again.
@@ -9,4 +12,74 @@ export interface UnsyncedPage {
   write(bytes: Uint8Array): Promise<void>;
   /** Safe to call when it is not open. */
   close(): Promise<void>;
+}
+
+/** Far more than anybody keeps in one; what is longer is none of ours. */
+const MAX_BYTES = 64 * 1024;
+
+/** A page in a file of its own. @param options `path` of the file, which is made when it is not there */
+export function unsyncedPageFile(options: { readonly path: string }): UnsyncedPage {
+  return new UnsyncedPageFile(options);
+}
+
+class UnsyncedPageFile implements UnsyncedPage {
+  readonly #path: string;
+  #file: FileHandle | undefined;
+
+  constructor(options: { readonly path: string }) {
+    this.#path = options.path;
+  }
+
+  async read(): Promise<Uint8Array> {
+    this.#file ??= await openOrCreate(this.#path);
+    const { buffer, bytesRead } = await this.#file.read(Buffer.alloc(MAX_BYTES), 0, MAX_BYTES, 0);
+    return buffer.subarray(0, bytesRead);
+  }
+
+  async write(bytes: Uint8Array): Promise<void> {
+    this.#file ??= await openOrCreate(this.#path);
+    await this.#file.write(bytes, 0, bytes.length, 0);
+  }
+
+  async close(): Promise<void> {
+    const file = this.#file;
+    this.#file = undefined;
+    await file?.close();
+  }
+}
+
+async function openOrCreate(path: string): Promise<FileHandle> {
+  try {
+    return await open(path, "r+");
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+    return open(path, "w+", 0o600);
+  }
+}
+
+/** A page of the page cache: what is written in one call is not seen in part after a kill. */
+const PAGE_BYTES = 4_096;
+const HEADER = /^([0-9a-f]{8}) (\d{1,6})\n/;
+
+/** What an `UnsyncedPage` is filled with: checksum and length, a value as JSON, and spaces up to whole pages. */
+export function encodePage(value: unknown): Buffer {
+  const json = Buffer.from(JSON.stringify(value));
+  const header = Buffer.from(`${checksum(json)} ${json.length}\n`);
+  const used = header.length + json.length;
+  const padding = Buffer.alloc(Math.ceil(used / PAGE_BYTES) * PAGE_BYTES - used, " ");
+  return Buffer.concat([header, json, padding]);
+}
+
+/** @returns what `encodePage` was given, unchecked; undefined for what is torn, empty or of somebody else */
+export function decodePage(bytes: Uint8Array): unknown {
+  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const [header, sum, length] = HEADER.exec(text.toString("latin1", 0, 20)) ?? [];
+  if (header === undefined) return undefined;
+  const json = text.subarray(header.length, header.length + Number(length));
+  if (json.length !== Number(length) || checksum(json) !== sum) return undefined;
+  return JSON.parse(json.toString());
+}
+
+function checksum(bytes: Uint8Array): string {
+  return crc32(bytes).toString(16).padStart(8, "0");
 }

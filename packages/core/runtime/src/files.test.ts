@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { makeDirectory } from "./make-directory.ts";
+import { makeDirectory } from "./files.ts";
 
 it("makes all that is missing, for its owner alone, and leaves what is there", () => {
   const folder = mkdtempSync(join(tmpdir(), "make-directory-"));

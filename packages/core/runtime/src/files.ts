@@ -1,6 +1,14 @@
 import { mkdirSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 
+/** What is read of a file, or undefined where there is none. @throws whatever else goes wrong */
+export async function ifThere<T>(reading: Promise<T>): Promise<T | undefined> {
+  return reading.catch((error: unknown) => {
+    if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
+    throw error;
+  });
+}
+
 /**
  * Makes a directory with all above it, unless it is there. Node's own `recursive` never returns where the file system says
  * that there is no such folder however often its parent was made, as /proc does.

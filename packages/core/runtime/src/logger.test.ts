@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { LogLimiter, limitedLogger } from "./log-limiter.ts";
-import { silentLogger } from "./logger.ts";
+import { LogLimiter, limitedLogger, silentLogger } from "./logger.ts";
 import { VirtualClock } from "./testing/virtual-clock.ts";
 
 describe("LogLimiter", () => {

@@ -4,13 +4,11 @@ import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime
 import { type Access, type MembershipState, MeshError, type NodeId } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
-import type { CallContext, Requester } from "./call-context.ts";
+import { type CallContext, implement, type Requester } from "./call-context.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import type { StreamMessage } from "./following.ts";
-import { implement } from "./implementation.ts";
 import type { AuditedCall } from "./mesh/call-answerer.ts";
-import { CALL_METHOD } from "./mesh/call-message.ts";
-import { type EarlierMethod, UNKNOWN_PROCEDURE } from "./mesh/earlier-methods.ts";
+import { CALL_METHOD, type EarlierMethod, UNKNOWN_PROCEDURE } from "./mesh/call-message.ts";
 import { type CallFacts, pollSchema, procedure } from "./procedure.ts";
 
 const HERE = "node-here-00001";

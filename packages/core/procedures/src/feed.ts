@@ -1,5 +1,5 @@
 import { type Clock, sleep, type Unsubscribe } from "@pi-controller/runtime";
-import type { Batch, Poll } from "./poll.ts";
+import type { Batch, Poll } from "./procedure.ts";
 
 /**
  * The last changes of something, of bounded size: each reader has a cursor of their own and reads at their own pace. One

@@ -8,7 +8,7 @@ import {
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { MeshNodes } from "./mesh/mesh-nodes.ts";
-import type { Batch, Poll } from "./poll.ts";
+import type { Batch, Poll } from "./procedure.ts";
 
 /** What somebody who follows a node is told. */
 export type StreamMessage<Change> =

@@ -1,15 +1,27 @@
-export type { Arrival, CallContext, CallOrigin, Requester, UserEvidence } from "./call-context.ts";
+export {
+  type Arrival,
+  type CallContext,
+  type CallOrigin,
+  type Implementation,
+  implement,
+  type Requester,
+  type UserEvidence,
+} from "./call-context.ts";
 export { Dispatcher, type DispatcherComponents, type Procedures } from "./dispatcher.ts";
 export { type Feed, pollFeed } from "./feed.ts";
 export type { StreamMessage, StreamReader } from "./following.ts";
 export { Idempotency, KEY_LIFETIME_MS, otherRequest, requestKeyOf } from "./idempotency.ts";
-export { type Implementation, implement } from "./implementation.ts";
 export type { AuditedCall, CallAudit } from "./mesh/call-answerer.ts";
-export type { EarlierMethod } from "./mesh/earlier-methods.ts";
+export type { EarlierMethod } from "./mesh/call-message.ts";
 export { InFlight, type InFlightOptions } from "./mesh/in-flight.ts";
-export { expectMember, type MeshNodes } from "./mesh/mesh-nodes.ts";
-export { answeredWith, isAway, noAnswerOfIts } from "./mesh/remote-errors.ts";
-export { whileThere } from "./mesh/while-there.ts";
+export {
+  answeredWith,
+  expectMember,
+  isAway,
+  type MeshNodes,
+  noAnswerOfIts,
+  whileThere,
+} from "./mesh/mesh-nodes.ts";
 export * from "./procedure.ts";
 export { accessOf, demand } from "./right.ts";
 export { within } from "./within.ts";

@@ -5,8 +5,15 @@ import * as z from "zod";
 import type { CallContext, Requester, UserEvidence } from "../call-context.ts";
 import type { ProcedureDefinition } from "../procedure.ts";
 import { demandRight, targetOfCall } from "../right.ts";
-import { CALL_METHOD, type CallMessage, callMessageSchema, MAX_CALL_BYTES } from "./call-message.ts";
-import { type EarlierMethod, FOR_ANOTHER_NODE, UNKNOWN_PROCEDURE } from "./earlier-methods.ts";
+import {
+  CALL_METHOD,
+  type CallMessage,
+  callMessageSchema,
+  type EarlierMethod,
+  FOR_ANOTHER_NODE,
+  MAX_CALL_BYTES,
+  UNKNOWN_PROCEDURE,
+} from "./call-message.ts";
 import { InFlight } from "./in-flight.ts";
 
 /** What the audit log of this node is told of a call from another one. */
@@ -27,7 +34,7 @@ export interface CallAudit {
   record(call: AuditedCall): void;
 }
 
-export interface CallAnswererComponents {
+interface CallAnswererComponents {
   readonly network: Pick<Network, "self" | "handle">;
   readonly evidence: Pick<UserEvidence, "verify">;
   readonly audit: CallAudit;

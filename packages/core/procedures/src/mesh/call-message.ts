@@ -1,4 +1,4 @@
-import { correlationIdSchema, idempotencyKeySchema } from "@pi-controller/schema";
+import { correlationIdSchema, idempotencyKeySchema, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const CALL_METHOD = "procedures.call";
@@ -21,3 +21,28 @@ export const callMessageSchema = z.strictObject({
   timeoutMs: z.number().positive().max(MAX_TIMEOUT_MS).default(MAX_TIMEOUT_MS),
 });
 export type CallMessage = z.infer<typeof callMessageSchema>;
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** How peers of earlier releases ask for what is a procedure now, and have to be asked: they know no other way. */
+export interface EarlierMethod {
+  /** Of the request, as `audit.query`. */
+  readonly name: string;
+  /** Whether it does what a procedure does now. */
+  standsFor(procedure: string): boolean;
+  /** What such a peer asks for. Need not be right: it is checked as any other call. */
+  callOf(payload: Fields, self: NodeId): Fields;
+  /** What such a peer is sent for it. */
+  payloadOf(call: CallMessage): Fields;
+  /** What its answer is now, where that is not the same. */
+  outputOf?(answer: unknown, node: NodeId): unknown;
+}
+
+export const UNKNOWN_PROCEDURE = "This node does not support this request: it may run an older version";
+export const FOR_ANOTHER_NODE = "The request is for another node";
+/** What released peers answer with when they do not know a procedure, or not as one that is asked of a node. */
+export const NOT_KNOWN: readonly string[] = [
+  UNKNOWN_PROCEDURE,
+  FOR_ANOTHER_NODE,
+  `This peer does not answer ${CALL_METHOD}`,
+];

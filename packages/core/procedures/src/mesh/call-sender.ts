@@ -1,12 +1,25 @@
+import { decodeJson, encodeJson, type Network, type RequestOptions } from "@pi-controller/mesh";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CallContext } from "../call-context.ts";
 import { type ProcedureDefinition, takesKey } from "../procedure.ts";
-import { MAX_TIMEOUT_MS } from "./call-message.ts";
-import type { CallSender } from "./earlier-methods.ts";
-import { expectMember, type MeshNodes } from "./mesh-nodes.ts";
-import { answeredWith, noAnswerOfIts } from "./remote-errors.ts";
-import { isGone, whileThere } from "./while-there.ts";
+import {
+  CALL_METHOD,
+  type CallMessage,
+  type EarlierMethod,
+  MAX_ANSWER_BYTES,
+  MAX_CALL_BYTES,
+  MAX_TIMEOUT_MS,
+  NOT_KNOWN,
+} from "./call-message.ts";
+import {
+  answeredWith,
+  expectMember,
+  isGone,
+  type MeshNodes,
+  noAnswerOfIts,
+  whileThere,
+} from "./mesh-nodes.ts";
 
 /** For what was a route before and has no deadline: nobody knows of one that is over. */
 const UNTIMED_MS = 10_000;
@@ -52,4 +65,48 @@ export async function forwardCall<Input extends z.ZodObject, Output extends z.Zo
   const parsed = definition.output.safeParse(answer);
   if (!parsed.success || !isAnswer(parsed.data)) throw noAnswerOfIts(node);
   return parsed.data;
+}
+
+interface CallSenderComponents {
+  readonly network: Pick<Network, "request">;
+  readonly earlier?: readonly EarlierMethod[] | undefined;
+}
+
+/** Sends calls to other nodes, each in the way that it knows. */
+export class CallSender {
+  readonly #components: CallSenderComponents;
+  /** Nodes that were too old once. After an update they still know the earlier methods. */
+  readonly #older = new Set<NodeId>();
+
+  constructor(components: CallSenderComponents) {
+    this.#components = components;
+  }
+
+  /**
+   * @returns what was answered; undefined for what is no JSON, or too long
+   * @throws MeshError as `Network.request`; INVALID_ARGUMENT for a call that is too long
+   */
+  async send(node: NodeId, call: CallMessage, options: RequestOptions): Promise<unknown> {
+    const method = this.#components.earlier?.find((each) => each.standsFor(call.procedure));
+    if (method === undefined || !this.#older.has(node)) {
+      try {
+        return await this.#ask(node, CALL_METHOD, call, options);
+      } catch (error) {
+        const isTooOld = error instanceof MeshError && NOT_KNOWN.includes(error.message);
+        if (method === undefined || !isTooOld) throw error;
+        this.#older.add(node);
+      }
+    }
+    const answer = await this.#ask(node, method.name, method.payloadOf(call), options);
+    return method.outputOf === undefined ? answer : method.outputOf(answer, node);
+  }
+
+  async #ask(node: NodeId, method: string, payload: object, options: RequestOptions): Promise<unknown> {
+    const bytes = encodeJson(payload);
+    if (bytes.byteLength > MAX_CALL_BYTES) {
+      throw new MeshError("INVALID_ARGUMENT", `The request is longer than ${MAX_CALL_BYTES} bytes`);
+    }
+    const answer = await this.#components.network.request(node, method, bytes, options);
+    return answer.byteLength > MAX_ANSWER_BYTES ? undefined : decodeJson(answer);
+  }
 }

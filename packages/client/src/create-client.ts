@@ -8,17 +8,20 @@ import {
   type nodeQuerySchema,
 } from "@pi-controller/schema";
 import type * as z from "zod";
-import { authorizationOf, type ClientCredentials } from "./credentials.ts";
-import { enrolmentClient } from "./enrolment-client.ts";
+import { enrolmentClient, peopleClient, sessionClient } from "./access-client.ts";
 import { type EventStream, type EventStreamOptions, ReconnectingEventStream } from "./event-stream.ts";
 import { gpioClient } from "./gpio-client.ts";
 import { gpioStream } from "./gpio-stream.ts";
-import { type CallOptions, type ClientFetch, type HttpAnswer, HttpConnection } from "./http.ts";
-import { operationsClient } from "./operations-client.ts";
-import { peopleClient } from "./people-client.ts";
-import { procedureCalls } from "./procedure-client.ts";
+import {
+  authorizationOf,
+  type CallOptions,
+  type ClientCredentials,
+  type ClientFetch,
+  type HttpAnswer,
+  HttpConnection,
+} from "./http.ts";
+import { operationsClient, procedureCalls } from "./procedure-client.ts";
 import type { SocketComponents, SocketLink } from "./reconnecting-socket.ts";
-import { sessionClient } from "./session-client.ts";
 import { type ClientClock, type ClientRandom, hostClock, hostRandom } from "./time.ts";
 
 export interface ClientOptions {

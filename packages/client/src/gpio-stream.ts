@@ -12,7 +12,7 @@ import {
 } from "./reconnecting-socket.ts";
 import type { LinkStatus } from "./stream-status.ts";
 
-export interface LiveGpio {
+interface LiveGpio {
   readonly state: "live";
   /** Whose pins they are. */
   readonly node: NodeId;

@@ -1,9 +1,7 @@
 import { fieldProblems, MeshError, parseJson, plainWords, problemText } from "@pi-controller/schema";
 import type * as z from "zod";
-import { authorizationOf, type ClientCredentials } from "./credentials.ts";
 import { errorOfAnswer } from "./problem.ts";
 import type { ClientClock } from "./time.ts";
-import { TimeLimit } from "./time-limit.ts";
 
 export interface CallOptions {
   /** Gives up after this time with DEADLINE_EXCEEDED; the client's own default otherwise. */
@@ -231,4 +229,76 @@ function limitedContent(
     },
     cancel: (reason) => reader.cancel(reason),
   });
+}
+
+/**
+ * Who the client says it is. A page that the peer served needs none: its session cookie goes along by itself.
+ * A program has an API token or a JWT.
+ */
+export interface ClientCredentials {
+  /** Sent as `Authorization: Bearer`. A function is asked before each request and each connection of a stream. */
+  readonly bearer?: string | (() => string | Promise<string>);
+}
+
+/**
+ * The value of the `Authorization` header.
+ *
+ * @returns undefined without a bearer token; a promise only when there is a function to ask. It rejects with
+ *   MeshError: the function's own, or UNAVAILABLE
+ */
+export function authorizationOf(
+  credentials: ClientCredentials | undefined,
+): string | undefined | Promise<string> {
+  const bearer = credentials?.bearer;
+  if (bearer === undefined) return undefined;
+  return typeof bearer === "string" ? `Bearer ${bearer}` : askedFor(bearer);
+}
+
+async function askedFor(bearer: () => string | Promise<string>): Promise<string> {
+  try {
+    return `Bearer ${await bearer()}`;
+  } catch (error) {
+    if (error instanceof MeshError) throw error;
+    throw new MeshError("UNAVAILABLE", "No token was given", { cause: error });
+  }
+}
+
+/** Ends a request when its time is over, or when its caller gives it up. */
+class TimeLimit {
+  readonly #clock: ClientClock;
+  readonly #timeoutMs: number;
+  readonly #given: AbortSignal | undefined;
+  readonly #deadline = new AbortController();
+  readonly signal: AbortSignal;
+  #timer: ReturnType<ClientClock["setTimer"]> | undefined;
+
+  constructor(
+    clock: ClientClock,
+    { signal, timeoutMs }: { readonly signal: AbortSignal | undefined; readonly timeoutMs: number },
+  ) {
+    this.#clock = clock;
+    this.#timeoutMs = timeoutMs;
+    this.#given = signal;
+    this.signal =
+      signal === undefined ? this.#deadline.signal : AbortSignal.any([this.#deadline.signal, signal]);
+    this.start();
+  }
+
+  /** Counts from now on, again. */
+  start(): void {
+    this.stop();
+    this.#timer = this.#clock.setTimer(() => this.#deadline.abort(), this.#timeoutMs);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  /** @param problem what is wrong when the request failed by itself */
+  errorOf(cause: unknown, problem: string): MeshError {
+    if (this.#given?.aborted) return new MeshError("CANCELLED", "The request was cancelled", { cause });
+    if (!this.#deadline.signal.aborted) return new MeshError("UNAVAILABLE", problem, { cause });
+    const message = `No answer from the peer in ${this.#timeoutMs} ms`;
+    return new MeshError("DEADLINE_EXCEEDED", message, { cause });
+  }
 }

@@ -1,3 +1,10 @@
+export type {
+  AuditListQuery,
+  EnrolmentClient,
+  OwnOrAll,
+  PeopleClient,
+  SessionClient,
+} from "./access-client.ts";
 export {
   type Client,
   type ClientOptions,
@@ -7,8 +14,6 @@ export {
   type Revised,
   type WriteOptions,
 } from "./create-client.ts";
-export type { ClientCredentials } from "./credentials.ts";
-export type { EnrolmentClient } from "./enrolment-client.ts";
 export type { EventFilter, EventStream, EventStreamOptions } from "./event-stream.ts";
 export type { ChangeOptions, GpioClient, GpioListQuery, ReservationTerms } from "./gpio-client.ts";
 export type { GpioStream, GpioStreamHandlers, GpioStreamStatus } from "./gpio-stream.ts";
@@ -18,11 +23,15 @@ export {
   holdReservation,
   keepReservation,
 } from "./hold-reservation.ts";
-export type { CallOptions, ClientFetch, ClientRequest, ClientResponse, Download } from "./http.ts";
-export type { OperationsClient } from "./operations-client.ts";
-export type { AuditListQuery, PeopleClient } from "./people-client.ts";
+export type {
+  CallOptions,
+  ClientCredentials,
+  ClientFetch,
+  ClientRequest,
+  ClientResponse,
+  Download,
+} from "./http.ts";
 export { errorOfAnswer } from "./problem.ts";
-export type { ProcedureClient } from "./procedure-client.ts";
-export type { OwnOrAll, SessionClient } from "./session-client.ts";
+export type { OperationsClient, ProcedureClient } from "./procedure-client.ts";
 export type { StreamGap, StreamPosition, StreamStatus } from "./stream-status.ts";
 export type { ClientClock, ClientRandom } from "./time.ts";

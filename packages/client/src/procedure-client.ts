@@ -1,3 +1,4 @@
+import { cancelOperation, getOperation, listOperations } from "@pi-controller/operations/contract";
 import { type ProcedureDefinition, pathFields } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
@@ -115,4 +116,20 @@ function pathOf(name: string, template: string, input: Readonly<Record<string, u
   }, template);
   const rest = Object.entries(input).filter(([field]) => !inPath.includes(field));
   return { path, others: Object.fromEntries(rest) as NonNullable<HttpRequest["query"]> };
+}
+
+export type OperationsClient = ReturnType<typeof operationsClient>;
+
+export function operationsClient({ call }: ProcedureClient) {
+  return {
+    operations: {
+      /** Newest first. */
+      list: (query: z.input<typeof listOperations.input> = {}, options?: CallOptions) =>
+        call(listOperations, query, options),
+      /** As it is now: ask again every second or two while it runs. @throws MeshError NOT_FOUND */
+      get: (id: string, options?: CallOptions) => call(getOperation, { id }, options),
+      /** @throws MeshError FAILED_PRECONDITION when it has ended */
+      cancel: (id: string, options?: ChangeOptions) => call(cancelOperation, { id }, options),
+    },
+  };
 }

@@ -9,7 +9,7 @@ export interface SocketComponents {
   readonly random: ClientRandom;
 }
 
-export interface SocketTiming {
+interface SocketTiming {
   /** Within this time the peer must have said something. */
   readonly connectTimeoutMs: number;
   readonly retryInitialMs: number;

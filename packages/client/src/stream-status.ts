@@ -37,7 +37,7 @@ export interface StreamGap {
 }
 
 /** What a message means to a client that has got to `position`. */
-export interface StreamStep {
+interface StreamStep {
   readonly position: StreamPosition | undefined;
   readonly gap?: StreamGap;
   /** True when the message carries an event that the client has not had. */

@@ -2,18 +2,28 @@ import * as contract from "@pi-controller/access/contract";
 import {
   type ApiTokenRequest,
   type ApiTokenView,
+  type Approval,
+  type AuditQuery,
+  type ClientCertificateRequest,
   type Confirmation,
+  type JoinTokenRequest,
   joinRules,
   type LoginRequest,
+  type NodeId,
   newTerminalLoginSchema,
   type PasswordChange,
+  type PendingNodeLookup,
   type RestoreRequest,
+  type RevocationRequest,
+  type RoleChange,
   type SessionStatus,
   type SetupRequest,
   sessionStatusSchema,
   setupResultSchema,
   type TerminalLoginRequest,
   terminalLoginStateSchema,
+  type UserChange,
+  type UserCreation,
 } from "@pi-controller/schema";
 import * as z from "zod";
 import { type CallOptions, type HttpConnection, segment } from "./http.ts";
@@ -101,6 +111,93 @@ function withWholeScope<View extends ApiTokenView>({ laterScope = [], ...view }:
 }
 
 /** The query of a list that has one's own, or everybody's. */
-export function queryOf({ all }: OwnOrAll = {}): { readonly all?: "true" } {
+function queryOf({ all }: OwnOrAll = {}): { readonly all?: "true" } {
   return all === true ? { all: "true" } : {};
+}
+
+/** As `GET /api/v1/audit` takes it. */
+export type AuditListQuery = Partial<AuditQuery>;
+
+export type PeopleClient = ReturnType<typeof peopleClient>;
+
+/** Who may do what, and who did. What changes something asks for the acting user's password again. */
+export function peopleClient({ act, call }: ProcedureCalls) {
+  return {
+    users: {
+      list: async (options?: CallOptions) => (await call(contract.listUsers, {}, options)).items,
+      /** @throws MeshError NOT_FOUND */
+      get: (id: string, options?: CallOptions) => call(contract.getUser, { id }, options),
+      /** @throws MeshError ALREADY_EXISTS */
+      create: (creation: UserCreation, options?: CallOptions) => call(contract.createUser, creation, options),
+      /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION when no admin would be left */
+      update: (id: string, change: UserChange, options?: CallOptions) =>
+        call(contract.updateUser, { ...change, id }, options),
+      /** @throws MeshError as `update` */
+      remove: (id: string, confirmation: Confirmation, options?: CallOptions) =>
+        act(contract.removeUser, { ...confirmation, id }, options),
+    },
+    roles: {
+      list: async (options?: CallOptions) =>
+        (await call(contract.listRoles, {}, options)).items.map(joinRules),
+      /** Makes the role or replaces it. @throws MeshError FAILED_PRECONDITION for a built-in one */
+      put: async (name: string, change: RoleChange, options?: CallOptions) =>
+        joinRules(await call(contract.putRole, { ...change, name }, options)),
+      /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION while users have it */
+      remove: (name: string, confirmation: Confirmation, options?: CallOptions) =>
+        act(contract.removeRole, { ...confirmation, name }, options),
+    },
+    audit: {
+      /** Newest first; of this peer, or of the one that the query names. */
+      list: (query: AuditListQuery = {}, options?: CallOptions) =>
+        call(contract.listAuditRecords, query, options),
+    },
+    inventory: { get: (options?: CallOptions) => call(contract.getInventory, {}, options) },
+  };
+}
+
+export type EnrolmentClient = ReturnType<typeof enrolmentClient>;
+
+/** Which nodes belong to the mesh, and their certificates. */
+export function enrolmentClient(http: HttpConnection, { act, call }: ProcedureCalls) {
+  return {
+    pendingNodes: {
+      list: async (options?: CallOptions) => (await call(contract.listPendingNodes, {}, options)).items,
+      /** Where multicast does not reach. @throws MeshError NOT_FOUND */
+      lookUp: (lookup: PendingNodeLookup, options?: CallOptions) =>
+        call(contract.lookUpPendingNode, lookup, options),
+      /** @throws MeshError INVALID_ARGUMENT with the field `code`, UNAUTHENTICATED with `password`, RESOURCE_EXHAUSTED */
+      approve: (id: NodeId, approval: Approval, options?: CallOptions) =>
+        call(contract.approveNode, { ...approval, id }, options),
+    },
+    joinTokens: {
+      list: async (options?: CallOptions) => (await call(contract.listJoinTokens, {}, options)).items,
+      /** The answer is the one time that the token is shown. */
+      create: (request: JoinTokenRequest, options?: CallOptions) =>
+        call(contract.createJoinToken, request, options),
+      revoke: (id: string, confirmation: Confirmation, options?: CallOptions) =>
+        act(contract.revokeJoinToken, { ...confirmation, id }, options),
+    },
+    certificates: {
+      list: (options?: CallOptions) => call(contract.listCertificates, {}, options),
+      /** Renews the one that this peer serves with. */
+      renew: (options?: CallOptions) => call(contract.renewCertificate, {}, options),
+      /** The root to install, for browsers to open: PEM, and DER, which phones take. */
+      rootPemUrl: http.url({ path: "/root.pem" }).href,
+      rootDerUrl: http.url({ path: "/root.crt" }).href,
+    },
+    clientCertificates: {
+      list: async (query?: OwnOrAll, options?: CallOptions) =>
+        (await call(contract.listClientCertificates, queryOf(query), options)).items,
+      issue: (request: ClientCertificateRequest, options?: CallOptions) =>
+        call(contract.issueClientCertificate, request, options),
+      revoke: (fingerprint: string, confirmation: Confirmation, options?: CallOptions) =>
+        act(contract.revokeClientCertificate, { ...confirmation, fingerprint }, options),
+    },
+    /** Cuts a member off for good. @throws MeshError NOT_FOUND */
+    revokeNode: (id: NodeId, request: RevocationRequest, options?: CallOptions) =>
+      act(contract.revokeNode, { ...request, id }, options),
+    /** The peer that answers leaves the mesh and wipes its keys. */
+    leaveMesh: (confirmation: Confirmation, options?: CallOptions) =>
+      act(contract.leaveMesh, confirmation, options),
+  };
 }

@@ -2,16 +2,14 @@ import type { Clock, Logger, Random, Service, Unsubscribe } from "@pi-controller
 import { type Inventory, MeshError, type NodeId } from "@pi-controller/schema";
 import { AccessControl } from "./access/access-control.ts";
 import { accessed, audited } from "./access/access-middleware.ts";
-import { type AskedRequest, contextOf } from "./access/asking.ts";
 import { AuditTrail } from "./access/audit-trail.ts";
-import { inventoryOf } from "./access/inventory.ts";
+import { type AskedRequest, contextOf } from "./access/call-context.ts";
+import { inventoryOf } from "./access/route-access.ts";
 import { createRequestFilter, HttpEdge, limitsOf } from "./http/edge.ts";
-import type { SecureContextSource } from "./http/tls-source.ts";
+import type { SecureContextSource } from "./http/tls.ts";
 import type { ApiOptions } from "./options.ts";
-import { EventCounter } from "./prometheus/event-counter.ts";
 import { NodeMetricSource } from "./prometheus/node-metrics.ts";
-import { processMetrics } from "./prometheus/process-metrics.ts";
-import { RequestMetrics } from "./prometheus/request-metrics.ts";
+import { EventCounter, processMetrics, RequestMetrics } from "./prometheus/peer-metrics.ts";
 import { type MetricSource, prometheusText } from "./prometheus/text.ts";
 import { createRoutes, type RouteComponents } from "./routes/create-routes.ts";
 import { EVENTS_PATH } from "./routes/peer-routes.ts";
@@ -22,7 +20,7 @@ import { procedureStreams } from "./stream/procedure-streams.ts";
 import { StreamSockets } from "./stream/stream-sockets.ts";
 import { UI_NOT_BUILT, UiFiles } from "./ui/ui-files.ts";
 
-export interface ApiComponents extends RouteComponents {
+interface ApiComponents extends RouteComponents {
   /** Calls back after who may do what has changed: streams of those who may no longer end at once. */
   readonly onTrustChange?: (listener: () => void) => Unsubscribe;
   /** Certificate and key; without it there is plain HTTP alone, and that for this machine itself. */

@@ -4,15 +4,15 @@ import type { SetupUseCases } from "@pi-controller/trust";
 import { strangersOnly } from "./access/access-middleware.ts";
 import type { Api } from "./create-api.ts";
 import { createRequestFilter, HttpEdge } from "./http/edge.ts";
-import { HttpRejection } from "./http/http-rejection.ts";
-import type { SecureContextSource } from "./http/tls-source.ts";
+import { HttpRejection } from "./http/problem.ts";
+import type { SecureContextSource } from "./http/tls.ts";
 import { type ApiOptions, setupLimits } from "./options.ts";
-import { RequestMetrics } from "./prometheus/request-metrics.ts";
-import { healthRoutes } from "./routes/health-routes.ts";
+import { RequestMetrics } from "./prometheus/peer-metrics.ts";
+import { healthRoutes } from "./routes/peer-routes.ts";
 import { setupRoutes } from "./routes/setup-routes.ts";
 import { SETUP_UI_NOT_BUILT, UiFiles } from "./ui/ui-files.ts";
 
-export interface SetupApiComponents {
+interface SetupApiComponents {
   readonly setup: SetupUseCases;
   /** Live and ready unless given. */
   readonly health?: () => Health;

@@ -1,5 +1,5 @@
 import type { PlainHttp } from "./http/http-redirect.ts";
-import type { UserSocket } from "./http/user-socket.ts";
+import type { UserSocket } from "./http/listen.ts";
 
 /** Bounds of what clients can take from this peer. The defaults suit a Pi Zero 2 W and a dozen open pages. */
 export interface ApiLimits {

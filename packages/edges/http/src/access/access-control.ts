@@ -10,9 +10,8 @@ import { type Clock, RateLimiter, type RateLimiterOptions } from "@pi-controller
 import { type Access, MeshError, type NodeId, requireNoWait } from "@pi-controller/schema";
 import type { RequestOrigin } from "@pi-controller/trust";
 import { connectionInfo } from "../http/connection-info.ts";
-import type { Caller } from "./caller.ts";
+import { type Caller, presentedCredentials } from "./caller.ts";
 import { cookieNames, cookieOf } from "./cookies.ts";
-import { presentedCredentials } from "./credentials.ts";
 import type { RouteAccess } from "./route-access.ts";
 
 /** What a route, or a WebSocket, asks of who makes a request. */

@@ -1,13 +1,12 @@
 import { MeshError, type NodeId, statusOfCode } from "@pi-controller/schema";
 import type { Context, Middleware } from "koa";
-import { HttpRejection } from "../http/http-rejection.ts";
-import { mayComeFromOtherNodes } from "../http/other-nodes.ts";
-import { stateOf } from "../http/request-state.ts";
+import { mayComeFromOtherNodes, stateOf } from "../http/middleware.ts";
+import { HttpRejection } from "../http/problem.ts";
 import type { Route } from "../routes/route.ts";
 import { type AccessControl, strangerOf } from "./access-control.ts";
 import type { AuditTrail } from "./audit-trail.ts";
+import { refuseOtherSites } from "./caller.ts";
 import { cookieNames, setCookieHeaders } from "./cookies.ts";
-import { refuseOtherSites } from "./cross-site.ts";
 import { rightText } from "./route-access.ts";
 
 /** Authenticates and authorises, before a byte of the body is read. */

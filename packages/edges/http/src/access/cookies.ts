@@ -1,6 +1,6 @@
 import { MeshError, type NodeId } from "@pi-controller/schema";
 
-export interface CookieNames {
+interface CookieNames {
   readonly session: string;
   /** Ties a login through an OpenID provider to the browser that began it. */
   readonly oidcState: string;
@@ -48,7 +48,7 @@ export function cookieOf(header: string | undefined, name: string): string | und
 }
 
 /** What an answer does to the cookies: a value sets one, null clears it, undefined leaves it. */
-export interface CookieChanges {
+interface CookieChanges {
   readonly session?: string | null;
   readonly oidcState?: string | null;
 }

@@ -1,4 +1,7 @@
 import type { Right } from "@pi-controller/procedures";
+import type { Inventory } from "@pi-controller/schema";
+import type { RouteSpec } from "../routes/route.ts";
+import type { StreamSource } from "../stream/stream-sockets.ts";
 
 /**
  * Who may use a route: anybody (it is on the list of public ones), anybody who is logged in (it concerns only
@@ -20,4 +23,26 @@ export function accessText(access: RouteAccess, withForce?: Right): string {
 /** As the audit log names what was done: `delete nodes`. */
 export function rightText({ verb, resource }: Right): string {
   return `${verb} ${resource}`;
+}
+
+/** A request method or gossip topic between peers, and who may use it: `member`, or what the protocol says. */
+export type PeerProtocol = Inventory["items"][number] & { readonly protocol: "request" | "gossip" };
+
+/** Pure: everything on this peer that can be asked or told something. */
+export function inventoryOf(
+  routes: readonly RouteSpec[],
+  webSockets: readonly Pick<StreamSource, "access" | "path">[],
+  peerProtocols: readonly PeerProtocol[],
+): Inventory {
+  const rest = routes.map(({ method, path, access, withForce }) => ({
+    protocol: "rest" as const,
+    name: `${method} ${path}`,
+    access: accessText(access, withForce),
+  }));
+  const streams = webSockets.map(({ path, access }) => ({
+    protocol: "websocket" as const,
+    name: path,
+    access: accessText(access),
+  }));
+  return { items: [...rest, ...streams, ...peerProtocols] };
 }

@@ -1,7 +1,8 @@
 import type { IncomingMessage } from "node:http";
+import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { bodyTooLarge, unsupportedMediaType } from "./http-rejection.ts";
 import { jsonErrorOffset } from "./json-position.ts";
+import { bodyTooLarge, HttpRejection, unsupportedMediaType } from "./problem.ts";
 
 /**
  * Reads the JSON body of a request.
@@ -58,4 +59,61 @@ export function parseJson(bytes: Uint8Array): unknown {
       { cause: error },
     );
   }
+}
+
+/** Emitted on a request whose body may take longer than others' do. */
+export const UPLOAD_BEGINS = "upload";
+
+/** A file in the body of a request. */
+export interface Upload {
+  /** Undefined when the client does not know. */
+  readonly bytes: number | undefined;
+  /** To be read once. Throws what is wrong with the rest of it. */
+  readonly content: AsyncIterable<Uint8Array>;
+}
+
+/** Slower than this after the first minute, and it is no upload but a way to keep a connection. */
+const MIN_BYTES_PER_SECOND = 4 * 1024;
+const FIRST_MINUTE_MS = 60_000;
+
+/**
+ * Hands on the body of a request as it comes. A client that sends nothing for too long is disconnected.
+ *
+ * @param atEnd called when all of it has come; may throw
+ * @throws HttpRejection 413, 415
+ */
+export function openUpload(
+  request: IncomingMessage,
+  { clock, maxBytes, atEnd }: { clock: Pick<Clock, "monotonic">; maxBytes: number; atEnd: () => void },
+): Upload {
+  const { "content-encoding": encoding, "content-length": length } = request.headers;
+  if (encoding !== undefined && encoding !== "identity") throw unsupportedMediaType(`${encoding} encoding`);
+  const bytes = length === undefined ? undefined : Number(length);
+  if (bytes !== undefined && bytes > maxBytes) throw bodyTooLarge(maxBytes);
+  return { bytes, content: contentOf(request, { clock, maxBytes, atEnd }) };
+}
+
+async function* contentOf(
+  request: IncomingMessage,
+  { clock, maxBytes, atEnd }: { clock: Pick<Clock, "monotonic">; maxBytes: number; atEnd: () => void },
+): AsyncGenerator<Uint8Array> {
+  request.emit(UPLOAD_BEGINS);
+  const startedAtMs = clock.monotonic();
+  let bytes = 0;
+  try {
+    // A handler that stops reading early still wants to answer on this connection.
+    for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+      bytes += chunk.byteLength;
+      if (bytes > maxBytes) throw bodyTooLarge(maxBytes);
+      const elapsedMs = clock.monotonic() - startedAtMs;
+      if (elapsedMs > FIRST_MINUTE_MS && (bytes / elapsedMs) * 1_000 < MIN_BYTES_PER_SECOND) {
+        throw new HttpRejection(408, "DEADLINE_EXCEEDED", "The upload is too slow");
+      }
+      yield chunk;
+    }
+  } catch (error) {
+    if (error instanceof MeshError) throw error;
+    throw new MeshError("CANCELLED", "The client closed the connection", { cause: error });
+  }
+  atEnd();
 }

@@ -1,8 +1,9 @@
 import type { IncomingMessage } from "node:http";
-import type { Socket } from "node:net";
+import { isIP, isIPv4, isIPv6, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { Arrival } from "@pi-controller/procedures";
-import { isLoopback, normalAddress } from "./client-address.ts";
+import { plainAddress } from "@pi-controller/runtime";
+import { addressFilter } from "@pi-controller/trust";
 
 /** How a request came to this peer. */
 export interface ConnectionInfo {
@@ -45,7 +46,7 @@ export function arrivalOf(request: IncomingMessage): Arrival {
 const replaced = new WeakMap<object, ConnectionInfo>();
 
 /** Has one request count as having come otherwise than its connection: see `believeProxy`. */
-export function replaceConnectionInfo(request: IncomingMessage, info: ConnectionInfo): void {
+function replaceConnectionInfo(request: IncomingMessage, info: ConnectionInfo): void {
   replaced.set(request, info);
 }
 
@@ -93,4 +94,106 @@ export function endsOf(socket: Socket): Pick<ConnectionInfo, "remoteAddress" | "
   const remoteAddress = normalAddress(socket.remoteAddress ?? "");
   const localAddress = normalAddress(socket.localAddress ?? "");
   return { remoteAddress, localAddress, loopback: isLoopback(remoteAddress) && isLoopback(localAddress) };
+}
+
+/**
+ * An address in the one form that it is compared in: IPv4 out of IPv6's mapped form, no zone, IPv6 as RFC 5952
+ * writes it.
+ *
+ * @param address as a socket tells it; what is no address stays as it is
+ */
+export function normalAddress(address: string): string {
+  const plain = plainAddress(address);
+  return isIPv6(plain) ? new URL(`http://[${plain}]`).hostname.slice(1, -1) : plain;
+}
+
+/** @param address in its normal form */
+export function isLoopback(address: string): boolean {
+  return address === "::1" || (isIPv4(address) && address.startsWith("127."));
+}
+
+/**
+ * Which clients may connect at all.
+ *
+ * @param networks as `192.168.1.0/24`, `fd00::/8` or one address; none allow every one
+ * @returns takes an address in its normal form; the loopback is always allowed, so that nobody locks themselves out
+ * @throws MeshError INVALID_ARGUMENT when one of them is no network
+ */
+export function clientFilter(networks: readonly string[]): (address: string) => boolean {
+  const isAllowed = addressFilter(networks);
+  return (address) => isLoopback(address) || isAllowed(address);
+}
+
+/**
+ * Which addresses are reverse proxies, whose word counts for where a request came from.
+ *
+ * @param networks addresses and networks; none when empty
+ * @throws MeshError INVALID_ARGUMENT when one of them is no network
+ */
+export function proxyFilter(networks: readonly string[]): (address: string) => boolean {
+  return networks.length === 0 ? () => false : addressFilter(networks);
+}
+
+/**
+ * Has a request count as the one that its proxy got. Any proxy on this machine is believed that it was asked over TLS:
+ * a program that lies about that only gets other cookies. The client's address is taken from trusted proxies alone, as it
+ * stands in the audit log and has its own limits.
+ */
+export function believeProxy(request: IncomingMessage, isProxy: (address: string) => boolean): void {
+  const { headers } = request;
+  const protocol = lastOf(headers["x-forwarded-proto"])?.toLowerCase();
+  if (protocol === undefined && headers["x-forwarded-for"] === undefined) return;
+  const direct = connectionInfo(request);
+  const isTrusted = isProxy(direct.remoteAddress);
+  if (!isTrusted && !direct.loopback) return;
+  const forwarded: ConnectionInfo = {
+    ...direct,
+    // Traefik says `wss` of a WebSocket.
+    secure: direct.secure || protocol === "https" || protocol === "wss",
+    ...(isTrusted
+      ? {
+          remoteAddress: clientOf(direct.remoteAddress, headers["x-forwarded-for"], isProxy),
+          pathPrefix: prefixOf(headers["x-forwarded-prefix"]),
+        }
+      : {}),
+  };
+  // Both are the proxy's own, not its client's.
+  const { clientCertificate: _certificate, unixUser: _user, ...shown } = forwarded;
+  replaceConnectionInfo(request, shown);
+}
+
+/** As `/pi`; empty for none. */
+function prefixOf(header: string | readonly string[] | undefined): string {
+  const prefix = lastOf(header)?.replace(/\/+$/, "") ?? "";
+  return /^(\/[A-Za-z0-9._~-]+)+$/.test(prefix) ? prefix : "";
+}
+
+/**
+ * The nearest address that is no proxy: each proxy adds the one that it was asked by at the end, and what stands before
+ * the first stranger's address may be made up.
+ */
+function clientOf(
+  proxy: string,
+  header: string | readonly string[] | undefined,
+  isProxy: (address: string) => boolean,
+): string {
+  let client = proxy;
+  for (const entry of String(header ?? "")
+    .split(",")
+    .toReversed()) {
+    const address = normalAddress(withoutPort(entry.trim()));
+    if (isIP(address) === 0) return client;
+    client = address;
+    if (!isProxy(address)) return client;
+  }
+  return client;
+}
+
+/** Some proxies add the port: `192.0.2.1:4711`, `[2001:db8::1]:4711`. */
+function withoutPort(text: string): string {
+  return text.replace(/^\[(.*)\](:\d+)?$/, "$1").replace(/^([\d.]+):\d+$/, "$1");
+}
+
+function lastOf(header: string | readonly string[] | undefined): string | undefined {
+  return header === undefined ? undefined : String(header).split(",").at(-1)?.trim();
 }

@@ -6,15 +6,13 @@ import * as z from "zod";
 import type { Caller } from "../access/caller.ts";
 import { cookieNames, setCookieHeaders } from "../access/cookies.ts";
 import type { Route, RouteAnswer } from "../routes/route.ts";
-import { Router } from "../routes/router.ts";
+import { parseTarget, Router } from "../routes/router.ts";
 import type { UiFiles } from "../ui/ui-files.ts";
-import { readJsonBody } from "./body.ts";
+import { openUpload, readJsonBody, UPLOAD_BEGINS } from "./body.ts";
 import { arrivalOf } from "./connection-info.ts";
-import { methodNotAllowed } from "./http-rejection.ts";
-import { stateOf } from "./request-state.ts";
-import { parseTarget } from "./request-target.ts";
+import { stateOf } from "./middleware.ts";
+import { methodNotAllowed } from "./problem.ts";
 import { dataHeaders, uiHeaders } from "./security-headers.ts";
-import { openUpload, UPLOAD_BEGINS } from "./upload.ts";
 
 /** Finds out what is asked for; whether there is any such thing is told further in, to who may know. */
 export function matched(routes: readonly Route[]): Middleware {

@@ -3,15 +3,13 @@ import type { Duplex } from "node:stream";
 import type { Clock, Logger, Random } from "@pi-controller/runtime";
 import Koa, { type Middleware } from "koa";
 import { type ApiLimits, type ApiOptions, defaultLimits } from "../options.ts";
-import type { RequestMetrics } from "../prometheus/request-metrics.ts";
+import type { RequestMetrics } from "../prometheus/peer-metrics.ts";
 import type { Route } from "../routes/route.ts";
-import { compressed } from "./compression.ts";
 import { type Answering, answered, matched } from "./dispatch.ts";
 import { HttpServer } from "./http-server.ts";
-import { filtered, measured, withProblems } from "./middleware.ts";
-import { sharedWithOtherNodes } from "./other-nodes.ts";
+import { compressed, filtered, measured, sharedWithOtherNodes, withProblems } from "./middleware.ts";
 import { RequestFilter } from "./request-filter.ts";
-import type { SecureContextSource } from "./tls-source.ts";
+import type { SecureContextSource } from "./tls.ts";
 
 interface Components extends Answering {
   readonly requestFilter: RequestFilter;

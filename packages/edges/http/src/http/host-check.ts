@@ -1,6 +1,6 @@
 import { isIPv6 } from "node:net";
 import { homeLabelOf } from "@pi-controller/schema";
-import { normalAddress } from "./client-address.ts";
+import { normalAddress } from "./connection-info.ts";
 
 const LOOPBACK_NAMES = ["localhost", "127.0.0.1", "[::1]"];
 

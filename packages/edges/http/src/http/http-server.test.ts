@@ -14,7 +14,7 @@ import { rawSocket, sendRaw, untilClosed } from "../testing/raw-http.ts";
 import { connectionInfo } from "./connection-info.ts";
 import { HttpServer } from "./http-server.ts";
 import { RequestFilter } from "./request-filter.ts";
-import type { SecureContextSource } from "./tls-source.ts";
+import type { SecureContextSource } from "./tls.ts";
 
 /** Of this machine on some network, where it has one. */
 const ownAddress = Object.values(networkInterfaces())

@@ -11,22 +11,22 @@ import { type Clock, type Logger, type Random, senderOf } from "@pi-controller/r
 import { MeshError } from "@pi-controller/schema";
 import type { ApiLimits } from "../options.ts";
 import { Arrivals } from "./arrivals.ts";
-import { isLoopback, normalAddress } from "./client-address.ts";
-import { connectionInfo, endsOf, noteOpened, setUnixUser } from "./connection-info.ts";
-import { correlationIdOf } from "./correlation.ts";
-import { onFirstByte } from "./first-byte.ts";
-import { believeProxy } from "./forwarded.ts";
+import { UPLOAD_BEGINS } from "./body.ts";
+import {
+  believeProxy,
+  connectionInfo,
+  endsOf,
+  isLoopback,
+  normalAddress,
+  noteOpened,
+  setUnixUser,
+} from "./connection-info.ts";
 import { decidePlain, type PlainHttp, secureLocation } from "./http-redirect.ts";
-import { HttpRejection } from "./http-rejection.ts";
-import { addressOf, listenOnAll } from "./listen.ts";
-import { problemOf } from "./problem.ts";
-import { answerOnSocket } from "./raw-answer.ts";
+import { addressOf, listenForUsers, listenOnAll, type UserSocket } from "./listen.ts";
+import { answerOnSocket, correlationIdOf, HttpRejection, problemOf } from "./problem.ts";
 import type { RequestFilter } from "./request-filter.ts";
 import { HSTS, plainHeaders } from "./security-headers.ts";
-import { TlsHandshakes } from "./tls-handshakes.ts";
-import type { SecureContextSource } from "./tls-source.ts";
-import { UPLOAD_BEGINS } from "./upload.ts";
-import { listenForUsers, type UserSocket } from "./user-socket.ts";
+import { onFirstByte, type SecureContextSource, TlsHandshakes } from "./tls.ts";
 
 interface Components {
   readonly clock: Clock;

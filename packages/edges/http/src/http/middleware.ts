@@ -1,12 +1,35 @@
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
 import type { Clock, Logger, Random } from "@pi-controller/runtime";
-import type { Middleware } from "koa";
-import type { RequestMetrics } from "../prometheus/request-metrics.ts";
-import { correlationIdOf } from "./correlation.ts";
-import { mayComeFromOtherNodes } from "./other-nodes.ts";
-import { problemOf } from "./problem.ts";
+import type { Context, Middleware, Next } from "koa";
+import type { Caller } from "../access/caller.ts";
+import type { RequestMetrics } from "../prometheus/peer-metrics.ts";
+import type { Route, RouteAnswer } from "../routes/route.ts";
+import { type RequestTarget, type RouteMatch, Router } from "../routes/router.ts";
+import { acceptsEncoding } from "../ui/ui-files.ts";
+import { correlationIdOf, problemOf } from "./problem.ts";
 import type { RequestFilter } from "./request-filter.ts";
-import { stateOf } from "./request-state.ts";
 import { dataHeaders } from "./security-headers.ts";
+
+/** What of a request the layers tell each other, each for those within it. */
+interface RequestState {
+  correlationId: string;
+  /** When it came in, by the monotonic clock. */
+  startedMs: number;
+  /** For logs and metrics: a path of the table of routes, or what kind of request it was. */
+  route: string;
+  target: RequestTarget;
+  match: RouteMatch;
+  /** Who asks, as soon as it is known. */
+  caller?: Caller;
+  /** For the audit log, when the path does not say what was acted on. */
+  auditTarget?: string;
+  answer?: RouteAnswer;
+}
+
+export function stateOf(ctx: Context): RequestState {
+  return ctx.state;
+}
 
 const METHODS = ["GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS", "PATCH"];
 
@@ -67,4 +90,58 @@ export function filtered(requestFilter: RequestFilter): Middleware {
     requestFilter.admit(ctx.req, !isRead && !mayComeFromOtherNodes(ctx));
     await requestFilter.run(next);
   };
+}
+
+/** How long a browser may remember that it may ask, in seconds. */
+const REMEMBERED_S = 600;
+
+/**
+ * Lets pages of other origins use the few routes that are for them (Fetch, "CORS protocol"): a page whose node has gone
+ * stops outputs by way of another one. Any origin may: what counts is the bearer token, which a browser never adds by
+ * itself, and the answer is shared only with requests that carry no cookie.
+ */
+export function sharedWithOtherNodes(requestFilter: RequestFilter, routes: readonly Route[]): Middleware {
+  const router = new Router(routes.filter(({ fromOtherNodes }) => fromOtherNodes === true));
+  return async (ctx, next) => {
+    const isPreflight = ctx.method === "OPTIONS";
+    const method = isPreflight ? ctx.get("access-control-request-method") : ctx.method;
+    const isShared = router.match(method, stateOf(ctx).target.path).kind === "route";
+    if (!isShared || ctx.headers.origin === undefined) return next();
+    ctx.set("access-control-allow-origin", "*");
+    if (!isPreflight) return next();
+    requestFilter.admitTarget(ctx.req);
+    ctx.set({
+      "access-control-allow-methods": method,
+      "access-control-allow-headers": "authorization, content-type, idempotency-key",
+      "access-control-max-age": String(REMEMBERED_S),
+    });
+    ctx.status = 204;
+  };
+}
+
+/** Whether a request may come from a page of another origin: it shows who makes it by a token of its own. */
+export function mayComeFromOtherNodes(ctx: Context): boolean {
+  const { match } = stateOf(ctx);
+  const isShared = match.kind === "route" && match.route.fromOtherNodes === true;
+  return isShared && ctx.headers.authorization !== undefined;
+}
+
+const gzipped = promisify(gzip);
+
+/** Below this, one network packet holds it either way. */
+const MIN_BYTES = 1_400;
+/** Higher levels take a Pi Zero several times as long, for a few per cent. */
+const LEVEL = 2;
+
+/** Compresses large text answers, off the main thread. */
+export async function compressed(ctx: Context, next: Next): Promise<void> {
+  await next();
+  const { body } = ctx;
+  if (typeof body !== "string" || body.length < MIN_BYTES) return;
+  ctx.vary("Accept-Encoding");
+  if (ctx.method === "HEAD" || !acceptsEncoding(ctx.get("accept-encoding"), "gzip")) return;
+  const type = ctx.response.get("content-type");
+  ctx.body = await gzipped(body, { level: LEVEL });
+  ctx.set("content-encoding", "gzip");
+  ctx.set("content-type", type);
 }

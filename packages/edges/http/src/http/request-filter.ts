@@ -1,9 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { type Clock, RateLimiter, type RateLimiterOptions, senderOf } from "@pi-controller/runtime";
 import { MeshError, requireNoWait } from "@pi-controller/schema";
-import { clientFilter } from "./client-address.ts";
-import { connectionInfo } from "./connection-info.ts";
-import { proxyFilter } from "./forwarded.ts";
+import { clientFilter, connectionInfo, proxyFilter } from "./connection-info.ts";
 import { createHostCheck, type HostCheck, isSameOrigin } from "./host-check.ts";
 
 interface Options {

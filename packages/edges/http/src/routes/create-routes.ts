@@ -4,24 +4,23 @@ import type { Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { Health } from "@pi-controller/schema";
-import { type AskedRequest, contextOf } from "../access/asking.ts";
+import { type AskedRequest, contextOf } from "../access/call-context.ts";
 import { cookieNames } from "../access/cookies.ts";
-import type { PeerProtocol } from "../access/inventory.ts";
-import type { EventReader } from "../event-reader.ts";
+import type { PeerProtocol } from "../access/route-access.ts";
 import { openApiDocument } from "../openapi/document.ts";
-import { certificateRoutes } from "./certificate-routes.ts";
-import { downloadRoutes } from "./download-routes.ts";
-import { enrolmentRoutes } from "./enrolment-routes.ts";
-import { healthAccess, healthRoutes } from "./health-routes.ts";
-import { identityRoutes, type OwnIdentityPort } from "./identity-routes.ts";
-import { type InstallationPort, installationRoutes } from "./installation-routes.ts";
-import { oidcRoutes } from "./oidc-routes.ts";
-import { peerRoutes } from "./peer-routes.ts";
+import type { EventReader } from "../stream/event-streams.ts";
+import {
+  enrolmentRoutes,
+  type InstallationPort,
+  identityRoutes,
+  installationRoutes,
+  type OwnIdentityPort,
+} from "./enrolment-routes.ts";
+import { downloadRoutes, uploadRoutes } from "./file-routes.ts";
+import { certificateRoutes, healthAccess, healthRoutes, peerRoutes } from "./peer-routes.ts";
 import { procedureRoutes } from "./procedure-routes.ts";
 import type { Route } from "./route.ts";
-import { sessionRoutes } from "./session-routes.ts";
-import { terminalLoginRoutes } from "./terminal-login-routes.ts";
-import { uploadRoutes } from "./upload-routes.ts";
+import { oidcRoutes, sessionRoutes, terminalLoginRoutes } from "./session-routes.ts";
 
 /** What the API of a member stands on. */
 export interface RouteComponents {

@@ -10,7 +10,7 @@ import {
 } from "@pi-controller/procedures";
 import { type ErrorCode, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import type { AskedRequest } from "../access/asking.ts";
+import type { AskedRequest } from "../access/call-context.ts";
 import { clientHas, entityTag, revisionsOfIfMatch } from "../http/entity-tag.ts";
 import { jsonSchemaOf } from "../openapi/schemas.ts";
 import {
@@ -21,9 +21,8 @@ import {
   type RouteAnswer,
   type RouteSpec,
 } from "./route.ts";
-import { routeName } from "./route-name.ts";
 
-export interface ProcedureRouteComponents {
+interface ProcedureRouteComponents {
   readonly procedures: Procedures;
   /** @throws MeshError INVALID_ARGUMENT for an idempotency key that is none */
   readonly asking: (request: AskedRequest) => CallContext;
@@ -212,4 +211,12 @@ function typedValue(text: unknown, type: unknown): unknown {
   if (type === "boolean" && (text === "true" || text === "false")) return text === "true";
   const isNumber = (type === "integer" || type === "number") && typeof text === "string";
   return isNumber && /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text;
+}
+
+/** What OpenAPI calls the route of a procedure: `clustersListNodes`, under `clusters`, for `clusters.list-nodes`. */
+export function routeName(name: string): { readonly operationId: string; readonly tag: string } {
+  return {
+    operationId: name.replace(/[.-]([a-z])/g, (_mark, letter: string) => letter.toUpperCase()),
+    tag: name.slice(0, name.indexOf(".")),
+  };
 }

@@ -5,7 +5,7 @@ import * as z from "zod";
 import type { AccessDemand } from "../access/access-control.ts";
 import type { Caller } from "../access/caller.ts";
 import type { RouteAccess } from "../access/route-access.ts";
-import type { Upload } from "../http/upload.ts";
+import type { Upload } from "../http/body.ts";
 
 export type Method = "GET" | "POST" | "PUT" | "DELETE";
 

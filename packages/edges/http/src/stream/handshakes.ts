@@ -5,14 +5,11 @@ import type { Logger, Random } from "@pi-controller/runtime";
 import { MeshError, statusOfCode } from "@pi-controller/schema";
 import { type AccessControl, strangerOf } from "../access/access-control.ts";
 import type { AuditTrail } from "../access/audit-trail.ts";
-import type { Caller } from "../access/caller.ts";
-import { refuseOtherSites } from "../access/cross-site.ts";
+import { type Caller, refuseOtherSites } from "../access/caller.ts";
 import { rightText } from "../access/route-access.ts";
-import { correlationIdOf } from "../http/correlation.ts";
-import { problemOf } from "../http/problem.ts";
-import { answerOnSocket } from "../http/raw-answer.ts";
+import { answerOnSocket, correlationIdOf, problemOf } from "../http/problem.ts";
 import type { RequestFilter } from "../http/request-filter.ts";
-import { parseTarget } from "../http/request-target.ts";
+import { parseTarget } from "../routes/router.ts";
 import type { Handshake, StreamSockets, StreamSource } from "./stream-sockets.ts";
 
 interface Components {

@@ -8,7 +8,7 @@ import {
 } from "@pi-controller/procedures";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
-import type { AskedRequest } from "../access/asking.ts";
+import type { AskedRequest } from "../access/call-context.ts";
 import type { Stream, StreamLine } from "./stream-line.ts";
 import type { StreamSource } from "./stream-sockets.ts";
 

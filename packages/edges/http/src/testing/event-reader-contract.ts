@@ -1,6 +1,6 @@
 import type { MeshEvent } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
-import type { EventReader } from "../event-reader.ts";
+import type { EventReader } from "../stream/event-streams.ts";
 import { meshEvent, nodeId } from "./samples.ts";
 
 interface Subject {

@@ -1,7 +1,7 @@
 import { Emitter, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type MeshEvent } from "@pi-controller/schema";
 import { type EventFilter, type LoggedEvent, matchesFilter } from "@pi-controller/telemetry";
-import type { EventReader } from "../event-reader.ts";
+import type { EventReader } from "../stream/event-streams.ts";
 
 /** An event log in memory, for tests. */
 export class MemoryEvents implements EventReader {

@@ -1,4 +1,4 @@
-import type { OwnIdentityPort } from "../routes/identity-routes.ts";
+import type { OwnIdentityPort } from "../routes/enrolment-routes.ts";
 
 /** A machine that is alone with its identity. */
 export const memoryIdentity: OwnIdentityPort = {

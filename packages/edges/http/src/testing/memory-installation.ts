@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { MeshError } from "@pi-controller/schema";
-import type { InstallationPort } from "../routes/installation-routes.ts";
+import type { InstallationPort } from "../routes/enrolment-routes.ts";
 
 export const INSTALL_TOKEN = "picjoin_good";
 

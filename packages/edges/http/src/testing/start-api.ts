@@ -14,7 +14,7 @@ import type { Health } from "@pi-controller/schema";
 import { onTestFinished } from "vitest";
 import { type Api, createApi } from "../create-api.ts";
 import { createSetupApi } from "../create-setup-api.ts";
-import type { SecureContextSource } from "../http/tls-source.ts";
+import type { SecureContextSource } from "../http/tls.ts";
 import type { ApiOptions } from "../options.ts";
 import { memorySetup } from "./memory-acts.ts";
 import { MemoryEvents } from "./memory-events.ts";

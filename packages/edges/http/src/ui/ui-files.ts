@@ -1,6 +1,5 @@
 import { open, realpath } from "node:fs/promises";
 import { extname, join, sep } from "node:path";
-import { assetPathOf, isImmutable } from "./asset-path.ts";
 
 /** Kinds of files that a built UI has; anything else is offered as a download. */
 const types: Readonly<Record<string, string>> = {
@@ -17,7 +16,7 @@ const types: Readonly<Record<string, string>> = {
   ".woff2": "font/woff2",
 };
 
-export interface UiAnswer {
+interface UiAnswer {
   readonly status: number;
   readonly body: Buffer;
   readonly headers: Readonly<Record<string, string>>;
@@ -154,4 +153,29 @@ function isMissing(error: unknown): boolean {
 
 function contentTypeOf(extension: string): string {
   return types[extension.toLowerCase()] ?? "application/octet-stream";
+}
+
+/**
+ * The file that a URL's path asks for, relative to the UI's directory.
+ *
+ * @param path not decoded, with a leading slash
+ * @returns undefined when it cannot be one of ours: hidden, or a way out of the directory
+ */
+function assetPathOf(path: string): string | undefined {
+  let decoded: string;
+  try {
+    decoded = decodeURIComponent(path);
+  } catch (error) {
+    if (error instanceof URIError) return undefined;
+    throw error;
+  }
+  // A backslash or a NUL never is in a name that we built; a dot in front covers `..` and hidden files.
+  const segments = decoded.split("/").filter((segment) => segment !== "");
+  const proper = segments.every((segment) => /^[^.\\\0:][^\\\0:]*$/.test(segment));
+  return proper ? segments.join("/") : undefined;
+}
+
+/** True for files whose name changes with their content, as Vite names them: `assets/index-B4dsf8_2.js`. */
+function isImmutable(assetPath: string): boolean {
+  return /^assets\/.*-[A-Za-z0-9_-]{8,}\.[a-z0-9]+$/.test(assetPath);
 }

@@ -1,8 +1,8 @@
 import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { defaultRetention, EventLog } from "@pi-controller/telemetry";
 import { onTestFinished } from "vitest";
-import { describeEventReaderContract } from "./testing/event-reader-contract.ts";
-import { MemoryEvents } from "./testing/memory-events.ts";
+import { describeEventReaderContract } from "../testing/event-reader-contract.ts";
+import { MemoryEvents } from "../testing/memory-events.ts";
 
 describeEventReaderContract("the event log of telemetry", async () => {
   const log = new EventLog(

@@ -1,7 +1,22 @@
 import type { Socket } from "node:net";
 import type { Server, TLSSocket } from "node:tls";
 import type { Logger, Unsubscribe } from "@pi-controller/runtime";
-import type { SecureContext, SecureContextSource } from "./tls-source.ts";
+
+/** What the TLS server proves itself with; all PEM. */
+interface SecureContext {
+  readonly key: string;
+  /** The certificate of the server, then those between it and the root. */
+  readonly cert: string;
+  /** The root that certificates of clients are issued under; none are asked for without it. */
+  readonly ca?: string;
+}
+
+/** Port: certificate and key as they are now. */
+export interface SecureContextSource {
+  secureContext(): SecureContext;
+  /** Calls back when there is a new one: for connections from then on. */
+  observe(listener: () => void): Unsubscribe;
+}
 
 interface Components {
   readonly source: SecureContextSource;
@@ -135,4 +150,30 @@ export class TlsHandshakes {
 
 function nameOf({ remoteAddress, remotePort, localAddress, localPort }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
+}
+
+/** Type of the record that every TLS handshake begins with (RFC 8446 section 5.1); no method of HTTP does. */
+const TLS_HANDSHAKE = 0x16;
+
+export type Protocol = "tls" | "http";
+
+function protocolOf(firstByte: number): Protocol {
+  return firstByte === TLS_HANDSHAKE ? "tls" : "http";
+}
+
+/**
+ * Looks at the first byte that comes, and puts it back: the next reader of the socket gets everything.
+ *
+ * @param decide called once, unless the connection ends before a byte comes; it is destroyed then
+ */
+export function onFirstByte(socket: Socket, decide: (protocol: Protocol) => void): void {
+  socket.once("readable", () => {
+    const chunk: unknown = socket.read();
+    if (!(chunk instanceof Uint8Array) || chunk[0] === undefined) {
+      socket.destroy();
+      return;
+    }
+    socket.unshift(chunk);
+    decide(protocolOf(chunk[0]));
+  });
 }

@@ -1,3 +1,4 @@
+import { eventTypes } from "@pi-controller/schema";
 import type { MetricFamily, MetricSample, MetricSource } from "./text.ts";
 
 /** Upper bounds in seconds: from a cached answer on a fast machine to a join that has to dial. */
@@ -77,4 +78,43 @@ function histogramSamples({ method, route, counts, total, sumSeconds }: Duration
     { suffix: "_sum", labels: { method, route }, value: sumSeconds },
     { suffix: "_count", labels: { method, route }, value: total },
   ];
+}
+
+/** Counts events by type. Types that this version does not know count as one, to bound the labels. */
+export class EventCounter implements MetricSource {
+  readonly #counts = new Map<string, number>();
+
+  count(type: string): void {
+    const label = Object.hasOwn(eventTypes, type) ? type : "other";
+    this.#counts.set(label, (this.#counts.get(label) ?? 0) + 1);
+  }
+
+  collect(): readonly MetricFamily[] {
+    return [
+      {
+        name: "picontroller_events_total",
+        help: "Events that came into this peer's log since it started",
+        type: "counter",
+        samples: [...this.#counts].map(([type, value]) => ({ labels: { type }, value })),
+      },
+    ];
+  }
+}
+
+/** Figures of this process, under the names that Prometheus' client libraries agree on. */
+export const processMetrics: MetricSource = {
+  collect(): readonly MetricFamily[] {
+    const { user, system } = process.cpuUsage();
+    const memory = process.memoryUsage();
+    return [
+      family("process_cpu_seconds_total", "counter", "Processor time used", (user + system) / 1e6),
+      family("process_resident_memory_bytes", "gauge", "Resident memory", memory.rss),
+      family("nodejs_heap_used_bytes", "gauge", "JavaScript heap in use", memory.heapUsed),
+      family("process_uptime_seconds", "gauge", "How long the process runs", process.uptime()),
+    ];
+  },
+};
+
+function family(name: string, type: "counter" | "gauge", help: string, value: number): MetricFamily {
+  return { name, type, help, samples: [{ value }] };
 }

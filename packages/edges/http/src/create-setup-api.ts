@@ -3,10 +3,11 @@ import type { Health, MeshError } from "@pi-controller/schema";
 import type { SetupUseCases } from "@pi-controller/trust";
 import { strangersOnly } from "./access/access-middleware.ts";
 import type { Api } from "./create-api.ts";
-import { createRequestFilter, HttpEdge } from "./http/edge.ts";
+import { createEdge } from "./http/edge.ts";
 import { HttpRejection } from "./http/problem.ts";
+import { RequestFilter } from "./http/request-filter.ts";
 import type { SecureContextSource } from "./http/tls.ts";
-import { type ApiOptions, setupLimits } from "./options.ts";
+import { type ApiOptions, settingsOf, setupLimits } from "./options.ts";
 import { RequestMetrics } from "./prometheus/peer-metrics.ts";
 import { healthRoutes } from "./routes/peer-routes.ts";
 import { setupRoutes } from "./routes/setup-routes.ts";
@@ -29,11 +30,11 @@ const MEMBER_PATHS: readonly string[] = ["/metrics", "/root.pem", "/root.crt"];
 export function createSetupApi(components: SetupApiComponents, options: ApiOptions): Omit<Api, "inventory"> {
   const { setup, tls, clock, random, logger } = components;
   const health = components.health ?? (() => ({ live: true, ready: true, checks: [] }));
-  const bounded = { ...options, limits: { ...setupLimits, ...options.limits } };
-  const edge: HttpEdge = new HttpEdge(
+  const settings = settingsOf({ ...options, limits: { ...setupLimits, ...options.limits } });
+  const edge = createEdge(
     {
-      requestFilter: createRequestFilter(clock, bounded),
-      routes: [...setupRoutes({ setup }), ...healthRoutes({ health, maySeeChecks: () => false })],
+      requestFilter: new RequestFilter({ clock }, settings),
+      routes: [...setupRoutes({ setup }), ...healthRoutes(health, () => false)],
       access: strangersOnly(),
       metrics: new RequestMetrics(),
       ui: new UiFiles(options.uiDirectory, SETUP_UI_NOT_BUILT),
@@ -49,7 +50,7 @@ export function createSetupApi(components: SetupApiComponents, options: ApiOptio
       random,
       logger,
     },
-    bounded,
+    settings,
   );
   return {
     name: "setup-api",

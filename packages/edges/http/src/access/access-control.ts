@@ -6,10 +6,11 @@ import {
   type SecurityUseCases,
 } from "@pi-controller/access";
 import { accessOf, type Right } from "@pi-controller/procedures";
-import { type Clock, RateLimiter, type RateLimiterOptions } from "@pi-controller/runtime";
+import { type Clock, RateLimiter } from "@pi-controller/runtime";
 import { type Access, MeshError, type NodeId, requireNoWait } from "@pi-controller/schema";
 import type { RequestOrigin } from "@pi-controller/trust";
 import { connectionInfo } from "../http/connection-info.ts";
+import type { ApiLimits } from "../options.ts";
 import { type Caller, presentedCredentials } from "./caller.ts";
 import { cookieNames, cookieOf } from "./cookies.ts";
 import type { RouteAccess } from "./route-access.ts";
@@ -25,15 +26,11 @@ export interface AccessDemand {
   readonly urgent?: true | undefined;
 }
 
-interface Components extends Pick<SecurityUseCases, "authenticator" | "authorize"> {
+interface Components {
+  readonly security: Pick<SecurityUseCases, "authenticator" | "authorize">;
   readonly clock: Clock;
-}
-
-interface Options {
   /** This node; known only after the start. */
   readonly node: () => NodeId;
-  /** Of one user, from whatever addresses. */
-  readonly rate: RateLimiterOptions;
 }
 
 const USER_AGENT_CHARACTERS = 256;
@@ -41,13 +38,13 @@ const USER_AGENT_CHARACTERS = 256;
 /** Finds out who makes a request and whether they may: the one place for REST and WebSockets alike. */
 export class AccessControl {
   readonly #components: Components;
-  readonly #options: Options;
+  /** Of one user, from whatever addresses. */
   readonly #rate: RateLimiter;
 
-  constructor(components: Components, options: Options) {
+  constructor(components: Components, limits: ApiLimits) {
+    const { requestsPerSecondOfUser: perSecond, requestBurstOfUser: burst, maxRateLimitedUsers } = limits;
     this.#components = components;
-    this.#options = options;
-    this.#rate = new RateLimiter(options.rate);
+    this.#rate = new RateLimiter({ perSecond, burst, maxSenders: maxRateLimitedUsers });
   }
 
   /**
@@ -60,12 +57,15 @@ export class AccessControl {
     { access, urgent }: AccessDemand,
   ): Promise<Caller> {
     const connection = connectionInfo(request);
-    const names = cookieNames(this.#options.node(), connection.secure);
+    const names = cookieNames(this.#components.node(), connection.secure);
     const stranger = strangerOf(request, correlationId);
     let credentials: PresentedCredentials = {};
     try {
       credentials = presentedCredentials(request.headers, names.session, connection);
-      const principal = await this.#components.authenticator.authenticate(credentials, stranger.origin);
+      const principal = await this.#components.security.authenticator.authenticate(
+        credentials,
+        stranger.origin,
+      );
       if (principal !== undefined && urgent !== true) this.#limit(principal);
       if (principal === undefined && access !== "public") {
         throw new MeshError("UNAUTHENTICATED", "Log in or send an API token");
@@ -107,18 +107,19 @@ export class AccessControl {
    * @throws MeshError UNAUTHENTICATED
    */
   recheck({ principal }: Caller): void {
-    if (principal !== undefined && !this.#components.authenticator.stillValid(principal)) throw loginOver();
+    if (principal !== undefined && !this.#components.security.authenticator.stillValid(principal))
+      throw loginOver();
   }
 
   /** Asked now and then of what goes on for long. @returns why it must end; undefined while it may go on */
   objection(principal: Principal, access: Access): MeshError | undefined {
-    if (!this.#components.authenticator.stillValid(principal)) return loginOver();
-    const reason = this.#components.authorize(principal, access);
+    if (!this.#components.security.authenticator.stillValid(principal)) return loginOver();
+    const reason = this.#components.security.authorize(principal, access);
     return reason === undefined ? undefined : new MeshError("PERMISSION_DENIED", reason);
   }
 
   #demand(principal: Principal, access: Access): void {
-    const reason = this.#components.authorize(principal, access);
+    const reason = this.#components.security.authorize(principal, access);
     if (reason !== undefined) throw new MeshError("PERMISSION_DENIED", reason);
   }
 

@@ -1,7 +1,7 @@
-import { MeshError, type NodeId, statusOfCode } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Context, Middleware } from "koa";
-import { mayComeFromOtherNodes, stateOf } from "../http/middleware.ts";
-import { HttpRejection } from "../http/problem.ts";
+import { isRead, mayComeFromOtherNodes, stateOf } from "../http/middleware.ts";
+import { statusOf } from "../http/problem.ts";
 import type { Route } from "../routes/route.ts";
 import { type AccessControl, strangerOf } from "./access-control.ts";
 import type { AuditTrail } from "./audit-trail.ts";
@@ -12,8 +12,7 @@ import { rightText } from "./route-access.ts";
 /** Authenticates and authorises, before a byte of the body is read. */
 export function accessed(accessControl: AccessControl, node: () => NodeId): Middleware {
   return async (ctx, next) => {
-    const isRead = ctx.method === "GET" || ctx.method === "HEAD";
-    if (!isRead && !mayComeFromOtherNodes(ctx)) refuseOtherSites(ctx.headers);
+    if (!isRead(ctx) && !mayComeFromOtherNodes(ctx)) refuseOtherSites(ctx.headers);
     const state = stateOf(ctx);
     const { match, target, correlationId } = state;
     if (match.kind === "route") {
@@ -41,7 +40,7 @@ function clearSession(ctx: Context, node: () => NodeId): void {
 /** Of an unclaimed node: there is nobody to be known, and all its routes are public. */
 export function strangersOnly(): Middleware {
   return async (ctx, next) => {
-    if (ctx.method !== "GET" && ctx.method !== "HEAD") refuseOtherSites(ctx.headers);
+    if (!isRead(ctx)) refuseOtherSites(ctx.headers);
     const state = stateOf(ctx);
     state.caller = strangerOf(ctx.req, state.correlationId);
     await next();
@@ -53,12 +52,10 @@ export function audited(trail: AuditTrail): Middleware {
   return async (ctx, next) => {
     try {
       await next();
-      const { answer } = stateOf(ctx);
-      record(ctx, trail, ctx.status, answer?.failure);
+      record(ctx, trail, ctx.status, stateOf(ctx).answer?.failure);
     } catch (error) {
       const known = error instanceof MeshError ? error : new MeshError("INTERNAL", "The peer failed");
-      const status = known instanceof HttpRejection ? known.status : statusOfCode[known.code].http;
-      record(ctx, trail, status, known);
+      record(ctx, trail, statusOf(known), known);
       throw error;
     }
   };

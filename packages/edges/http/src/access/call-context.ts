@@ -5,7 +5,7 @@ import * as z from "zod";
 import type { Caller } from "./caller.ts";
 
 /** What a request says of who makes it, and how often. */
-export interface AskedRequest {
+interface CallRequest {
   readonly acting: Acting;
   readonly caller: Pick<Caller, "credentials">;
   /** The header `Idempotency-Key`, as it came. */
@@ -15,7 +15,7 @@ export interface AskedRequest {
   readonly arrival?: Arrival;
 }
 
-type Security = Pick<SecurityUseCases, "authorize"> & {
+export type CallSecurity = Pick<SecurityUseCases, "authorize"> & {
   readonly evidence: Pick<SecurityUseCases["evidence"], "of">;
   readonly intents: Pick<SecurityUseCases["intents"], "sign">;
 };
@@ -31,9 +31,9 @@ const headerSchema = z.object({ "Idempotency-Key": idempotencyKeySchema });
  *
  * @throws MeshError INVALID_ARGUMENT naming `Idempotency-Key`; DEADLINE_EXCEEDED when the request itself took too long to come
  */
-export function contextOf(
-  { acting, arrival, caller, idempotencyKey, elapsedMs }: AskedRequest,
-  { authorize, evidence, intents }: Security,
+export function callContextOf(
+  { acting, arrival, caller, idempotencyKey, elapsedMs }: CallRequest,
+  { authorize, evidence, intents }: CallSecurity,
 ): CallContext {
   const timeoutMs = BUDGET_MS - elapsedMs();
   if (timeoutMs <= 0) {

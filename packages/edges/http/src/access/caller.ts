@@ -60,7 +60,7 @@ function bearerOf(header: string | undefined): string | undefined {
 }
 
 /** The page itself, or the person by the address bar; programs and old browsers send nothing. */
-const OWN_SITES: readonly (string | undefined)[] = [undefined, "same-origin", "none"];
+const OWN_SITES: readonly unknown[] = [undefined, "same-origin", "none"];
 
 /**
  * Refuses what a page of somebody else had the browser send (Fetch Metadata, W3C). `same-site` is somebody else too:
@@ -69,9 +69,6 @@ const OWN_SITES: readonly (string | undefined)[] = [undefined, "same-origin", "n
  * @throws MeshError PERMISSION_DENIED
  */
 export function refuseOtherSites(headers: IncomingHttpHeaders): void {
-  const site = headers["sec-fetch-site"];
-  if (typeof site === "string" || site === undefined) {
-    if (OWN_SITES.includes(site)) return;
-  }
+  if (OWN_SITES.includes(headers["sec-fetch-site"])) return;
   throw new MeshError("PERMISSION_DENIED", "Requests from pages of other origins are not allowed");
 }

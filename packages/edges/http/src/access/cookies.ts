@@ -49,8 +49,8 @@ export function cookieOf(header: string | undefined, name: string): string | und
 
 /** What an answer does to the cookies: a value sets one, null clears it, undefined leaves it. */
 interface CookieChanges {
-  readonly session?: string | null;
-  readonly oidcState?: string | null;
+  readonly session?: string | null | undefined;
+  readonly oidcState?: string | null | undefined;
 }
 
 /**

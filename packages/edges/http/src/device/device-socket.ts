@@ -5,6 +5,7 @@ import type { HeldDevice } from "@pi-controller/kubernetes";
 import { type Clock, type Logger, type Random, RateLimiter } from "@pi-controller/runtime";
 import {
   busResultSchema,
+  fieldError,
   type GpioValue,
   gpioValueSchema,
   i2cTransactionSchema,
@@ -15,7 +16,7 @@ import {
   spiTransactionSchema,
 } from "@pi-controller/schema";
 import { parseJson, readBytes } from "../http/body.ts";
-import { correlationIdOf, methodNotAllowed, problemOf } from "../http/problem.ts";
+import { clientGone, correlationIdOf, loggedProblem, methodNotAllowed } from "../http/problem.ts";
 import { parseTarget } from "../routes/router.ts";
 
 interface DeviceSocketComponents {
@@ -85,15 +86,14 @@ async function answer(
       await stream(device, closing, response);
       return;
     }
-    const readBody = () => readBytes(request, deviceLimits.maxBodyBytes);
-    const result = await answerDevice(device, { method, path, readBody });
+    const result = await answerDevice(device, request, path);
     const isText = typeof result === "string";
     response
       .writeHead(200, { "content-type": isText ? "text/plain; charset=utf-8" : "application/json" })
       .end(isText ? result : `${JSON.stringify(result)}\n`);
   } catch (error) {
-    const { headers, hidden, problem } = problemOf(error, correlationId);
-    if (hidden) logger.error({ error, correlationId }, "A request of a container failed");
+    const fields = { error, correlationId };
+    const { headers, problem } = loggedProblem(logger, fields, "A request of a container failed");
     const text = `${JSON.stringify(problem)}\n`;
     // A stream that has begun ends with the reason.
     if (response.headersSent) response.end(text);
@@ -107,7 +107,7 @@ async function answer(
 /** One change a line, as JSON. A reader that is too slow is left the last change of what it has missed. */
 async function stream(device: HeldDevice, closing: AbortSignal, response: ServerResponse): Promise<void> {
   const gone = new AbortController();
-  response.on("close", () => gone.abort(new MeshError("CANCELLED", "The client closed the connection")));
+  response.on("close", () => gone.abort(clientGone()));
   const signal = AbortSignal.any([closing, gone.signal]);
   // Before anything has happened: a device that is the pod's no more is an answer of its own.
   await device.show();
@@ -118,13 +118,6 @@ async function stream(device: HeldDevice, closing: AbortSignal, response: Server
   }
 }
 
-interface DeviceRequest {
-  readonly method: string;
-  /** Without its query. */
-  readonly path: string;
-  readonly readBody: () => Promise<Uint8Array>;
-}
-
 const VALUE = 'must be high or low, for PWM 25%, 50Hz or 25%,50Hz, or JSON such as {"level":"high"}';
 const PATHS = "/, /value, /changes, /i2c and /spi";
 
@@ -132,11 +125,13 @@ const PATHS = "/, /value, /changes, /i2c and /spi";
  * Answers what a container asks of its device, but for changes, which are a stream. Bodies are those of the REST API, without the
  * token: anyone who has the socket is the holder.
  *
+ * @param path without its query
  * @returns text, or what is to be sent as JSON
  * @throws MeshError, HttpRejection
  */
-async function answerDevice(device: HeldDevice, request: DeviceRequest): Promise<unknown> {
-  const { method, path } = request;
+async function answerDevice(device: HeldDevice, request: IncomingMessage, path: string): Promise<unknown> {
+  const { method = "GET" } = request;
+  const readBody = () => readBytes(request, deviceLimits.maxBodyBytes);
   const is = (...allowed: readonly string[]) => {
     if (!allowed.includes(method)) throw methodNotAllowed(method, path, allowed);
   };
@@ -145,20 +140,20 @@ async function answerDevice(device: HeldDevice, request: DeviceRequest): Promise
     case "":
     case "value": {
       is("GET", "PUT");
-      if (method === "PUT") return device.write(valueIn(await request.readBody()));
+      if (method === "PUT") return device.write(valueIn(await readBody()));
       const view = await device.show();
       return resource === "" ? view : typedValue(view.observed);
     }
     case "i2c": {
       is("POST");
       const schema = i2cTransactionSchema.omit({ token: true });
-      const { operations } = parseInput(schema, parseJson(await request.readBody()), "transaction");
+      const { operations } = parseInput(schema, parseJson(await readBody()), "transaction");
       return busResultSchema.parse(await device.i2c(address, operations));
     }
     case "spi": {
       is("POST");
       const schema = spiTransactionSchema.omit({ token: true });
-      return device.spi(parseInput(schema, parseJson(await request.readBody()), "transaction"));
+      return device.spi(parseInput(schema, parseJson(await readBody()), "transaction"));
     }
     default:
       throw new MeshError("NOT_FOUND", `${path} not found: there are ${PATHS}`);
@@ -171,9 +166,7 @@ function valueIn(body: Uint8Array): GpioValue {
   if (!text.startsWith("{")) {
     const value = pinValueOf(text);
     if (value !== undefined) return value;
-    throw new MeshError("INVALID_ARGUMENT", `Invalid value: value: ${VALUE}`, {
-      fields: [{ field: "value", message: VALUE }],
-    });
+    throw fieldError("Invalid value: value", "value", VALUE);
   }
   const json = parseJson(body) as { readonly value?: unknown };
   return parseInput(gpioValueSchema, json.value ?? json, "value");

@@ -1,8 +1,9 @@
 import type { IncomingMessage } from "node:http";
+import type { UploadedFile } from "@pi-controller/procedures/upload";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { jsonErrorOffset } from "./json-position.ts";
-import { bodyTooLarge, HttpRejection, unsupportedMediaType } from "./problem.ts";
+import { clientGone, HttpRejection } from "./problem.ts";
 
 /**
  * Reads the JSON body of a request.
@@ -12,11 +13,22 @@ import { bodyTooLarge, HttpRejection, unsupportedMediaType } from "./problem.ts"
  *   the client went away
  */
 export async function readJsonBody(request: IncomingMessage, maxBytes: number): Promise<unknown> {
-  const { "content-type": contentType = "none", "content-encoding": encoding } = request.headers;
+  const { "content-type": contentType = "none" } = request.headers;
   if (!/^application\/json\s*(;|$)/i.test(contentType)) throw unsupportedMediaType(contentType.slice(0, 100));
-  if (encoding !== undefined && encoding !== "identity") throw unsupportedMediaType(`${encoding} encoding`);
-  if (Number(request.headers["content-length"] ?? 0) > maxBytes) throw bodyTooLarge(maxBytes);
+  checkBodyHeaders(request, maxBytes);
   return parseJson(await readBytes(request, maxBytes));
+}
+
+/** RFC 9112 section 6.3: a request has a body when one of these says so. */
+export function hasNoBody({ headers }: IncomingMessage): boolean {
+  return headers["transfer-encoding"] === undefined && Number(headers["content-length"] ?? 0) === 0;
+}
+
+/** @throws HttpRejection 413, 415 */
+function checkBodyHeaders({ headers }: IncomingMessage, maxBytes: number): void {
+  const { "content-encoding": encoding, "content-length": length = 0 } = headers;
+  if (encoding !== undefined && encoding !== "identity") throw unsupportedMediaType(`${encoding} encoding`);
+  if (Number(length) > maxBytes) throw bodyTooLarge(maxBytes);
 }
 
 export function readBytes(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
@@ -34,9 +46,7 @@ export function readBytes(request: IncomingMessage, maxBytes: number): Promise<B
       }
     });
     request.on("end", () => resolve(Buffer.concat(chunks)));
-    request.on("error", (error) => {
-      reject(new MeshError("CANCELLED", "The client closed the connection", { cause: error }));
-    });
+    request.on("error", (error) => reject(clientGone(error)));
   });
 }
 
@@ -64,12 +74,11 @@ export function parseJson(bytes: Uint8Array): unknown {
 /** Emitted on a request whose body may take longer than others' do. */
 export const UPLOAD_BEGINS = "upload";
 
-/** A file in the body of a request. */
-export interface Upload {
-  /** Undefined when the client does not know. */
-  readonly bytes: number | undefined;
-  /** To be read once. Throws what is wrong with the rest of it. */
-  readonly content: AsyncIterable<Uint8Array>;
+interface UploadOptions {
+  readonly clock: Pick<Clock, "monotonic">;
+  readonly maxBytes: number;
+  /** Called when all of it has come; may throw. */
+  readonly atEnd: () => void;
 }
 
 /** Slower than this after the first minute, and it is no upload but a way to keep a connection. */
@@ -79,24 +88,16 @@ const FIRST_MINUTE_MS = 60_000;
 /**
  * Hands on the body of a request as it comes. A client that sends nothing for too long is disconnected.
  *
- * @param atEnd called when all of it has come; may throw
  * @throws HttpRejection 413, 415
  */
-export function openUpload(
-  request: IncomingMessage,
-  { clock, maxBytes, atEnd }: { clock: Pick<Clock, "monotonic">; maxBytes: number; atEnd: () => void },
-): Upload {
-  const { "content-encoding": encoding, "content-length": length } = request.headers;
-  if (encoding !== undefined && encoding !== "identity") throw unsupportedMediaType(`${encoding} encoding`);
-  const bytes = length === undefined ? undefined : Number(length);
-  if (bytes !== undefined && bytes > maxBytes) throw bodyTooLarge(maxBytes);
-  return { bytes, content: contentOf(request, { clock, maxBytes, atEnd }) };
+export function openUpload(request: IncomingMessage, options: UploadOptions): UploadedFile {
+  checkBodyHeaders(request, options.maxBytes);
+  const length = request.headers["content-length"];
+  return { bytes: length === undefined ? undefined : Number(length), content: contentOf(request, options) };
 }
 
-async function* contentOf(
-  request: IncomingMessage,
-  { clock, maxBytes, atEnd }: { clock: Pick<Clock, "monotonic">; maxBytes: number; atEnd: () => void },
-): AsyncGenerator<Uint8Array> {
+async function* contentOf(request: IncomingMessage, options: UploadOptions): AsyncGenerator<Uint8Array> {
+  const { clock, maxBytes, atEnd } = options;
   request.emit(UPLOAD_BEGINS);
   const startedAtMs = clock.monotonic();
   let bytes = 0;
@@ -112,8 +113,13 @@ async function* contentOf(
       yield chunk;
     }
   } catch (error) {
-    if (error instanceof MeshError) throw error;
-    throw new MeshError("CANCELLED", "The client closed the connection", { cause: error });
+    throw error instanceof MeshError ? error : clientGone(error);
   }
   atEnd();
 }
+
+const bodyTooLarge = (maxBytes: number) =>
+  new HttpRejection(413, "INVALID_ARGUMENT", `The body is larger than ${maxBytes} bytes`);
+
+const unsupportedMediaType = (found: string) =>
+  new HttpRejection(415, "INVALID_ARGUMENT", `The body must have the type application/json, not ${found}`);

@@ -42,13 +42,8 @@ export function arrivalOf(request: IncomingMessage): Arrival {
   return { connectedMs: opened.get(request.socket) ?? 0, isIndirect };
 }
 
-/** Of requests that came through a proxy. */
+/** Of requests that came through a proxy: see `believeProxy`. */
 const replaced = new WeakMap<object, ConnectionInfo>();
-
-/** Has one request count as having come otherwise than its connection: see `believeProxy`. */
-function replaceConnectionInfo(request: IncomingMessage, info: ConnectionInfo): void {
-  replaced.set(request, info);
-}
 
 /** Has a connection over a Unix socket, which has no addresses, count as one over the loopback, of a user that the kernel names. */
 export function setUnixUser(socket: Socket, unixUser: string): void {
@@ -159,7 +154,7 @@ export function believeProxy(request: IncomingMessage, isProxy: (address: string
   };
   // Both are the proxy's own, not its client's.
   const { clientCertificate: _certificate, unixUser: _user, ...shown } = forwarded;
-  replaceConnectionInfo(request, shown);
+  replaced.set(request, shown);
 }
 
 /** As `/pi`; empty for none. */

@@ -8,9 +8,9 @@ import { cookieNames, setCookieHeaders } from "../access/cookies.ts";
 import type { Route, RouteAnswer } from "../routes/route.ts";
 import { parseTarget, Router } from "../routes/router.ts";
 import type { UiFiles } from "../ui/ui-files.ts";
-import { openUpload, readJsonBody, UPLOAD_BEGINS } from "./body.ts";
+import { hasNoBody, openUpload, readJsonBody, UPLOAD_BEGINS } from "./body.ts";
 import { arrivalOf } from "./connection-info.ts";
-import { stateOf } from "./middleware.ts";
+import { isRead, stateOf } from "./middleware.ts";
 import { methodNotAllowed } from "./problem.ts";
 import { dataHeaders, uiHeaders } from "./security-headers.ts";
 
@@ -41,10 +41,7 @@ export interface Answering {
 }
 
 /** Innermost: answers a request by the table of routes, or from the UI's files. */
-export function answered(
-  components: Answering,
-  { maxBodyBytes }: { readonly maxBodyBytes: number },
-): Middleware {
+export function answered(components: Answering, maxBodyBytes: number): Middleware {
   return async (ctx) => {
     const state = stateOf(ctx);
     const { match, target, caller } = state;
@@ -75,7 +72,8 @@ export function answered(
         },
         ifMatch: ctx.headers["if-match"],
         ifNoneMatch: ctx.headers["if-none-match"],
-        idempotencyKey: headerOf(ctx, "idempotency-key"),
+        // Node joins the values of a header that came several times: as such they are none that a schema takes.
+        idempotencyKey: ctx.headers["idempotency-key"]?.toString(),
         elapsedMs: () => components.clock.monotonic() - state.startedMs,
         target: ctx.req.url ?? "",
         caller,
@@ -127,17 +125,6 @@ function bodyLimitOf(
   return maxBytes;
 }
 
-/** RFC 9112 section 6.3: a request has a body when one of these says so. */
-function hasNoBody({ headers }: IncomingMessage): boolean {
-  return headers["transfer-encoding"] === undefined && Number(headers["content-length"] ?? 0) === 0;
-}
-
-/** Node joins the values of a header that came several times: as such they are none that a schema takes. */
-function headerOf({ headers }: Context, name: string): string | undefined {
-  const value = headers[name];
-  return typeof value === "object" ? value.join(", ") : value;
-}
-
 function takesPassword({ access, body }: Route): boolean {
   return access !== "public" && body instanceof z.ZodObject && "password" in body.shape;
 }
@@ -145,10 +132,7 @@ function takesPassword({ access, body }: Route): boolean {
 function setCookies(ctx: Context, answer: RouteAnswer, { secure }: Caller, node: () => NodeId): void {
   const { session, oidcState } = answer;
   if (session === undefined && oidcState === undefined) return;
-  const changes = {
-    ...(session === undefined ? {} : { session: session?.secret ?? null }),
-    ...(oidcState === undefined ? {} : { oidcState }),
-  };
+  const changes = { session: session && session.secret, oidcState };
   ctx.set("set-cookie", setCookieHeaders(changes, cookieNames(node(), secure), secure));
 }
 
@@ -175,9 +159,7 @@ async function answerFromUi(
   path: string,
 ): Promise<void> {
   if (path === "/api" || path.startsWith("/api/") || isReserved(path)) throw unknownPath(path);
-  if (ctx.method !== "GET" && ctx.method !== "HEAD") {
-    throw methodNotAllowed(ctx.method, path, ["GET", "HEAD"]);
-  }
+  if (!isRead(ctx)) throw methodNotAllowed(ctx.method, path, ["GET", "HEAD"]);
   stateOf(ctx).route = "ui";
   const answer = await ui.answer(path, ctx.get("accept-encoding"));
   if (answer === undefined) throw new MeshError("NOT_FOUND", `${path} not found`);

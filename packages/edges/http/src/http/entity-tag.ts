@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Revised } from "@pi-controller/nodes";
-import { MeshError } from "@pi-controller/schema";
+import { fieldError } from "@pi-controller/schema";
 
 interface EntityTag {
   readonly isWeak: boolean;
@@ -33,9 +33,7 @@ export function revisionsOfIfMatch(header: string | undefined): readonly string[
   const tags = parseTags(header);
   if (tags === undefined) {
     const message = 'must be entity tags in quotes, separated by commas, such as "0123456789abcdef", or *';
-    throw new MeshError("INVALID_ARGUMENT", `Invalid header: If-Match: ${message}`, {
-      fields: [{ field: "If-Match", message }],
-    });
+    throw fieldError("Invalid header: If-Match", "If-Match", message);
   }
   return tags.flatMap(({ isWeak, value }) => (isWeak ? [] : [value.split(SEPARATOR, 1)[0] ?? ""]));
 }

@@ -4,7 +4,7 @@ import type { ConnectionInfo } from "./connection-info.ts";
 export type PlainHttp = "loopback" | "never";
 
 /** `redirect` to the same over TLS, `refuse` where there is none. */
-type PlainDecision = "serve" | "redirect" | "refuse";
+export type PlainDecision = "serve" | "redirect" | "refuse";
 
 /**
  * Pure: what becomes of a request.

@@ -54,10 +54,15 @@ async function start({ tls, onRequest, allowedNetworks, ...options }: Setting): 
   const hosts = options.hosts ?? ["127.0.0.1"];
   const clock = systemClock();
   const limits = { ...defaultLimits, ...options.limits };
-  const rate = { perSecond: 1_000, burst: 1_000, maxSenders: 16 };
+  const rate = { requestsPerSecond: 1_000, requestBurst: 1_000, maxRateLimitedAddresses: 16 };
   const requestFilter = new RequestFilter(
     { clock },
-    { hosts, hostNames: () => ["door.local"], allowedNetworks, maxRequestsInFlight: 8, rate },
+    {
+      hosts,
+      hostNames: () => ["door.local"],
+      allowedNetworks,
+      limits: { ...limits, ...rate, maxRequestsInFlight: 8 },
+    },
   );
   const server = new HttpServer(
     {

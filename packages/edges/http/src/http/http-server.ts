@@ -9,9 +9,9 @@ import type { AddressInfo, Server as NetServer, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type Clock, type Logger, type Random, senderOf } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { ApiLimits } from "../options.ts";
+import type { ApiSettings } from "../options.ts";
 import { Arrivals } from "./arrivals.ts";
-import { UPLOAD_BEGINS } from "./body.ts";
+import { hasNoBody, UPLOAD_BEGINS } from "./body.ts";
 import {
   believeProxy,
   connectionInfo,
@@ -21,14 +21,14 @@ import {
   noteOpened,
   setUnixUser,
 } from "./connection-info.ts";
-import { decidePlain, type PlainHttp, secureLocation } from "./http-redirect.ts";
+import { decidePlain, type PlainDecision, secureLocation } from "./http-redirect.ts";
 import { addressOf, listenForUsers, listenOnAll, type UserSocket } from "./listen.ts";
-import { answerOnSocket, correlationIdOf, HttpRejection, problemOf } from "./problem.ts";
+import { answerOnSocket, correlationIdOf, HttpRejection, loggedProblem, problemOf } from "./problem.ts";
 import type { RequestFilter } from "./request-filter.ts";
 import { HSTS, plainHeaders } from "./security-headers.ts";
 import { onFirstByte, type SecureContextSource, TlsHandshakes } from "./tls.ts";
 
-interface Components {
+export interface ServerComponents {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly random: Random;
@@ -40,39 +40,35 @@ interface Components {
   readonly onUpgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 }
 
-interface Options {
-  /** Addresses to listen on, at least one. */
-  readonly hosts: readonly string[];
-  readonly port: number;
-  readonly portOption: string;
-  readonly plainHttp: PlainHttp;
-  readonly hsts: boolean;
-  readonly userSocket?: UserSocket | undefined;
-  readonly limits: ApiLimits;
-}
+type Options = Pick<
+  ApiSettings,
+  "hosts" | "port" | "portOption" | "plainHttp" | "hsts" | "userSocket" | "limits"
+>;
 
 /** How often Node looks for requests that take too long. */
 const TIMEOUT_CHECK_MS = 1_000;
 
 /** HTTP with and without TLS on one port, with its bounds, from listening to the last goodbye. */
 export class HttpServer {
-  readonly #components: Components;
+  readonly #components: ServerComponents;
   readonly #options: Options;
   readonly #arrivals: Arrivals;
   readonly #tls: TlsHandshakes | undefined;
   #listeners: readonly NetServer[] = [];
   #http: Server | undefined;
+  #isStopping = false;
 
-  constructor(components: Components, options: Options) {
+  constructor(components: ServerComponents, options: Options) {
     this.#components = components;
     this.#options = options;
     this.#arrivals = new Arrivals(components, options.limits);
     const { logger, tls } = components;
-    if (tls === undefined) return;
-    this.#tls = new TlsHandshakes(
-      { source: tls, logger },
-      { handshakeTimeoutMs: options.limits.handshakeTimeoutMs },
-    );
+    this.#tls = tls && new TlsHandshakes({ source: tls, logger }, options.limits);
+  }
+
+  /** From the moment that `stop` is called: no request is begun any more. */
+  get isStopping(): boolean {
+    return this.#isStopping;
   }
 
   /** Where the server listens, first the first of its hosts. @throws MeshError FAILED_PRECONDITION before it does */
@@ -99,23 +95,24 @@ export class HttpServer {
 
   /** @throws MeshError FAILED_PRECONDITION when the port is taken, PERMISSION_DENIED, INVALID_ARGUMENT */
   async start(signal: AbortSignal): Promise<void> {
+    const { logger } = this.#components;
+    this.#isStopping = false;
     signal.throwIfAborted();
     this.#tls?.start();
-    const http = this.#createHttp();
-    this.#http = http;
+    this.#http = this.#createHttp();
     const listeners = await listenOnAll(this.#options, (socket) => this.#arrive(socket));
     this.#listeners = [...listeners, ...(await this.#listenForUsers())];
     for (const listener of this.#listeners) {
-      listener.on("error", (error) => {
-        this.#components.logger.error({ error }, "The HTTP server failed");
-      });
+      listener.on("error", (error) => logger.error({ error }, "The HTTP server failed"));
     }
+    logger.info({ url: this.url() }, "The API is listening");
   }
 
   /** Takes no more connections, and lets the requests under way end, though not for ever. */
   async stop(): Promise<void> {
     const listeners = this.#listeners;
     const http = this.#http;
+    this.#isStopping = true;
     this.#listeners = [];
     this.#http = undefined;
     const closed = listeners.map(
@@ -179,7 +176,7 @@ export class HttpServer {
   }
 
   #arriveFrom({ userOf }: UserSocket, socket: Socket): void {
-    this.#tellErrorsOf(socket);
+    this.#logErrorsOf(socket, "A connection failed");
     if (!this.#arrivals.add(socket, undefined)) return;
     this.#arrivals.settle(socket);
     try {
@@ -191,15 +188,13 @@ export class HttpServer {
     }
   }
 
-  #tellErrorsOf(socket: Socket): void {
-    socket.on("error", (error) => {
-      this.#components.logger.debug({ error: error.message }, "A connection failed");
-    });
+  #logErrorsOf(socket: Duplex, message: string): void {
+    socket.on("error", (error) => this.#components.logger.debug({ error: error.message }, message));
   }
 
   #arrive(socket: Socket): void {
     const openedMs = this.#components.clock.monotonic();
-    this.#tellErrorsOf(socket);
+    this.#logErrorsOf(socket, "A connection failed");
     const { remoteAddress, loopback } = endsOf(socket);
     if (!this.#components.requestFilter.allowsAddress(remoteAddress)) {
       socket.destroy();
@@ -208,18 +203,14 @@ export class HttpServer {
     // Through a proxy come many people.
     const isShared = loopback || this.#components.requestFilter.isProxy(remoteAddress);
     if (!this.#arrivals.add(socket, isShared ? undefined : senderOf(remoteAddress))) return;
-    onFirstByte(socket, (protocol) => {
-      if (protocol === "tls" && this.#tls !== undefined) {
-        this.#tls.accept(socket, (secured) => {
-          this.#arrivals.settle(socket);
-          noteOpened(secured, openedMs);
-          this.#serve(secured);
-        });
-      } else {
-        this.#arrivals.settle(socket);
-        noteOpened(socket, openedMs);
-        this.#serve(socket);
-      }
+    const serve = (lastLayer: Socket) => {
+      this.#arrivals.settle(socket);
+      noteOpened(lastLayer, openedMs);
+      this.#serve(lastLayer);
+    };
+    onFirstByte(socket, (isTls) => {
+      if (isTls && this.#tls !== undefined) this.#tls.accept(socket, serve);
+      else serve(socket);
     });
   }
 
@@ -231,8 +222,7 @@ export class HttpServer {
 
   /** Within its time the whole request must have come, unless it turns out to be an upload. */
   #watchBody(request: IncomingMessage): void {
-    const { "content-length": length, "transfer-encoding": encoding } = request.headers;
-    if (encoding === undefined && Number(length ?? 0) === 0) return;
+    if (hasNoBody(request)) return;
     const timer = this.#components.clock.setTimer(() => {
       if (request.complete) return;
       this.#refuse(Object.assign(new Error("Request timeout"), { code: LATE }), request.socket);
@@ -243,14 +233,11 @@ export class HttpServer {
 
   #request(request: IncomingMessage, response: ServerResponse): void {
     this.#watchBody(request);
-    const { onRequest, requestFilter } = this.#components;
-    believeProxy(request, requestFilter.isProxy);
-    const { plainHttp, hsts } = this.#options;
-    const connection = connectionInfo(request);
-    const decision = decidePlain(connection, plainHttp, this.#tls !== undefined);
+    const decision = this.#decide(request);
     if (decision !== "serve") return this.#answerPlain(request, response, decision);
-    if (hsts && connection.secure) response.setHeader("strict-transport-security", HSTS);
-    onRequest(request, response);
+    const isStrict = this.#options.hsts && connectionInfo(request).secure;
+    if (isStrict) response.setHeader("strict-transport-security", HSTS);
+    this.#components.onRequest(request, response);
   }
 
   /** Answers what came in the clear from another machine, without looking at what it asks for. */
@@ -263,10 +250,8 @@ export class HttpServer {
       if (decision === "refuse" || location === undefined) throw plainRefused();
       response.writeHead(308, { ...headers, location }).end();
     } catch (error) {
-      const answer = problemOf(error, correlationId);
-      if (answer.hidden) {
-        this.#components.logger.error({ error, correlationId }, "A request without TLS failed");
-      }
+      const { logger } = this.#components;
+      const answer = loggedProblem(logger, { error, correlationId }, "A request without TLS failed");
       response
         .writeHead(answer.problem.status, {
           ...headers,
@@ -278,36 +263,28 @@ export class HttpServer {
   }
 
   #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
-    socket.on("error", (error) => {
-      this.#components.logger.debug({ error: error.message }, "A WebSocket's connection failed");
-    });
+    this.#logErrorsOf(socket, "A WebSocket's connection failed");
     try {
-      believeProxy(request, this.#components.requestFilter.isProxy);
-      const connection = connectionInfo(request);
-      const decision = decidePlain(connection, this.#options.plainHttp, this.#tls !== undefined);
       // Browsers follow no redirect here, and a page that came over TLS would not have asked.
-      if (decision !== "serve") throw plainRefused();
+      if (this.#decide(request) !== "serve") throw plainRefused();
       this.#components.onUpgrade(request, socket, head);
     } catch (error) {
-      const correlationId = this.#correlationId(request);
-      const answer = problemOf(error, correlationId);
-      if (answer.hidden) {
-        this.#components.logger.error({ error, correlationId }, "A WebSocket handshake failed");
-      }
-      answerOnSocket(socket, answer);
+      const fields = { error, correlationId: this.#correlationId(request) };
+      answerOnSocket(socket, loggedProblem(this.#components.logger, fields, "A WebSocket handshake failed"));
     }
+  }
+
+  /** Whether it is served, by how it came to this peer or to its proxy. */
+  #decide(request: IncomingMessage): PlainDecision {
+    believeProxy(request, this.#components.requestFilter.isProxy);
+    return decidePlain(connectionInfo(request), this.#options.plainHttp, this.#tls !== undefined);
   }
 
   /** What does not even parse as HTTP, or takes too long. */
   #refuse(error: NodeJS.ErrnoException, socket: Duplex): void {
-    this.#components.logger.debug(
-      { error: error.message, code: error.code },
-      "Refused an invalid HTTP request",
-    );
-    answerOnSocket(
-      socket,
-      problemOf(rejectionOf(error), correlationIdOf(undefined, this.#components.random)),
-    );
+    const { logger, random } = this.#components;
+    logger.debug({ error: error.message, code: error.code }, "Refused an invalid HTTP request");
+    answerOnSocket(socket, problemOf(rejectionOf(error), correlationIdOf(undefined, random)));
   }
 
   #correlationId(request: IncomingMessage): string {

@@ -1,14 +1,10 @@
+import { once } from "node:events";
 import { chmod, chown, rm } from "node:fs/promises";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { MeshError } from "@pi-controller/schema";
+import type { ApiSettings } from "../options.ts";
 
-interface ListenOptions {
-  readonly hosts: readonly string[];
-  /** 0 takes one that is free on all of them. */
-  readonly port: number;
-  /** What the person who configures the peer calls the port. */
-  readonly portOption: string;
-}
+type ListenOptions = Pick<ApiSettings, "hosts" | "port" | "portOption">;
 
 /** How often a free port is looked for that all addresses have. */
 const PORT_ATTEMPTS = 5;
@@ -33,8 +29,8 @@ export async function listenOnAll(
   }
 }
 
-export function addressOf(server: Server | undefined): AddressInfo | undefined {
-  const address = server?.address();
+export function addressOf(server: Server): AddressInfo | undefined {
+  const address = server.address();
   return address === null || typeof address === "string" ? undefined : address;
 }
 
@@ -48,7 +44,11 @@ async function attemptAll(
     for (const host of options.hosts) {
       const server = createServer({ allowHalfOpen: true, noDelay: true }, onConnection);
       // `::` takes IPv4 in as well, unless IPv4 is listened on by itself.
-      await listen(server, { host, port, ipv6Only: options.hosts.length > 1 }, options.portOption);
+      const where = { host, port, ipv6Only: options.hosts.length > 1 };
+      // Not with the start's signal: that one would go on to close the server after it has started.
+      await once(server.listen(where), "listening").catch((error: NodeJS.ErrnoException) => {
+        throw listenError(error, where, options.portOption);
+      });
       servers.push(server);
       port = addressOf(server)?.port ?? port;
     }
@@ -57,22 +57,6 @@ async function attemptAll(
     await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
     throw error;
   }
-}
-
-function listen(
-  server: Server,
-  where: { readonly host: string; readonly port: number; readonly ipv6Only: boolean },
-  portOption: string,
-): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const onError = (error: NodeJS.ErrnoException) => reject(listenError(error, where, portOption));
-    server.once("error", onError);
-    // Not with the start's signal: that one would go on to close the server after it has started.
-    server.listen(where, () => {
-      server.off("error", onError);
-      resolve();
-    });
-  });
 }
 
 function listenError(

@@ -7,7 +7,7 @@ import type { RequestMetrics } from "../prometheus/peer-metrics.ts";
 import type { Route, RouteAnswer } from "../routes/route.ts";
 import { type RequestTarget, type RouteMatch, Router } from "../routes/router.ts";
 import { acceptsEncoding } from "../ui/ui-files.ts";
-import { correlationIdOf, problemOf } from "./problem.ts";
+import { correlationIdOf, loggedProblem } from "./problem.ts";
 import type { RequestFilter } from "./request-filter.ts";
 import { dataHeaders } from "./security-headers.ts";
 
@@ -29,6 +29,10 @@ interface RequestState {
 
 export function stateOf(ctx: Context): RequestState {
   return ctx.state;
+}
+
+export function isRead({ method }: { readonly method: string }): boolean {
+  return method === "GET" || method === "HEAD";
 }
 
 const METHODS = ["GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS", "PATCH"];
@@ -68,13 +72,8 @@ export function withProblems(components: { readonly logger: Logger; readonly ran
     try {
       await next();
     } catch (error) {
-      const { problem, headers, hidden } = problemOf(error, correlationId);
-      if (hidden) {
-        components.logger.error(
-          { error, correlationId, method: ctx.method, route: state.route },
-          "A request failed",
-        );
-      }
+      const fields = { error, correlationId, method: ctx.method, route: state.route };
+      const { problem, headers } = loggedProblem(components.logger, fields, "A request failed");
       ctx.set({ ...dataHeaders, ...headers });
       ctx.status = problem.status;
       ctx.body = JSON.stringify(problem);
@@ -86,8 +85,7 @@ export function withProblems(components: { readonly logger: Logger; readonly ran
 export function filtered(requestFilter: RequestFilter): Middleware {
   return async (ctx, next) => {
     // What only reads is safe from other pages without CORS: they cannot see the answer.
-    const isRead = ctx.method === "GET" || ctx.method === "HEAD";
-    requestFilter.admit(ctx.req, !isRead && !mayComeFromOtherNodes(ctx));
+    requestFilter.admit(ctx.req, !isRead(ctx) && !mayComeFromOtherNodes(ctx));
     await requestFilter.run(next);
   };
 }

@@ -1,10 +1,9 @@
 import { STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
-import type { Random } from "@pi-controller/runtime";
+import type { Logger, Random } from "@pi-controller/runtime";
 import {
   correlationIdSchema,
   type ErrorCode,
-  type ErrorDetails,
   MeshError,
   type Problem,
   statusOfCode,
@@ -15,14 +14,8 @@ export class HttpRejection extends MeshError {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
 
-  constructor(
-    status: number,
-    code: ErrorCode,
-    message: string,
-    headers: Readonly<Record<string, string>> = {},
-    details: ErrorDetails = {},
-  ) {
-    super(code, message, details);
+  constructor(status: number, code: ErrorCode, message: string, headers: HttpRejection["headers"] = {}) {
+    super(code, message);
     this.status = status;
     this.headers = headers;
   }
@@ -33,29 +26,24 @@ export const methodNotAllowed = (method: string, path: string, allowed: readonly
     allow: allowed.join(", "),
   });
 
-export const bodyTooLarge = (maxBytes: number) =>
-  new HttpRejection(413, "INVALID_ARGUMENT", `The body is larger than ${maxBytes} bytes`);
-
-export const unsupportedMediaType = (found: string) =>
-  new HttpRejection(415, "INVALID_ARGUMENT", `The body must have the type application/json, not ${found}`);
+export const clientGone = (cause?: unknown) =>
+  new MeshError("CANCELLED", "The client closed the connection", { cause });
 
 interface ProblemAnswer {
   readonly problem: Problem;
   readonly headers: Readonly<Record<string, string>>;
-  /** True when the error was not meant for the client, and has to be logged. */
-  readonly hidden: boolean;
+}
+
+const HIDDEN = "Internal error. The log of this node has the details under this correlation id.";
+
+export function statusOf(error: MeshError): number {
+  return error instanceof HttpRejection ? error.status : statusOfCode[error.code].http;
 }
 
 /** Pure: how an error is told over HTTP. What is not a MeshError says nothing about itself. */
 export function problemOf(error: unknown, correlationId: string): ProblemAnswer {
-  const hidden = !(error instanceof MeshError);
-  const shown = hidden
-    ? new MeshError(
-        "INTERNAL",
-        "Internal error. The log of this node has the details under this correlation id.",
-      )
-    : error;
-  const status = shown instanceof HttpRejection ? shown.status : statusOfCode[shown.code].http;
+  const shown = error instanceof MeshError ? error : new MeshError("INTERNAL", HIDDEN);
+  const status = statusOf(shown);
   const { fields, retryAfterMs } = shown.details;
   const problem: Problem = {
     type: "about:blank",
@@ -72,7 +60,17 @@ export function problemOf(error: unknown, correlationId: string): ProblemAnswer 
     ...(shown instanceof HttpRejection ? shown.headers : {}),
     ...(retryAfterMs === undefined ? {} : { "retry-after": String(Math.ceil(retryAfterMs / 1_000)) }),
   };
-  return { problem, headers, hidden };
+  return { problem, headers };
+}
+
+/** As `problemOf`; an error that is hidden from the client is logged, with the fields. */
+export function loggedProblem(
+  logger: Logger,
+  fields: { readonly error: unknown; readonly correlationId: string; readonly [name: string]: unknown },
+  message: string,
+): ProblemAnswer {
+  if (!(fields.error instanceof MeshError)) logger.error(fields, message);
+  return problemOf(fields.error, fields.correlationId);
 }
 
 /** Answers on a bare socket, where there is no request that HTTP could make sense of, and closes it. */

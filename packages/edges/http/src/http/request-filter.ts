@@ -1,21 +1,11 @@
 import type { IncomingMessage } from "node:http";
-import { type Clock, RateLimiter, type RateLimiterOptions, senderOf } from "@pi-controller/runtime";
+import { type Clock, RateLimiter, senderOf } from "@pi-controller/runtime";
 import { MeshError, requireNoWait } from "@pi-controller/schema";
+import type { ApiSettings } from "../options.ts";
 import { clientFilter, connectionInfo, proxyFilter } from "./connection-info.ts";
 import { createHostCheck, type HostCheck, isSameOrigin } from "./host-check.ts";
 
-interface Options {
-  /** The addresses that the API listens on. */
-  readonly hosts: readonly string[];
-  /** Names of this peer as of now. */
-  readonly hostNames: () => readonly string[];
-  /** From where one may connect, besides this machine; everywhere when left out. */
-  readonly allowedNetworks?: readonly string[] | undefined;
-  /** Reverse proxies that are believed where a request came from; none when left out. */
-  readonly trustedProxies?: readonly string[] | undefined;
-  readonly maxRequestsInFlight: number;
-  readonly rate: RateLimiterOptions;
-}
+type Options = Pick<ApiSettings, "hosts" | "hostNames" | "allowedNetworks" | "trustedProxies" | "limits">;
 
 const BUSY_RETRY_MS = 1_000;
 
@@ -31,12 +21,13 @@ export class RequestFilter {
 
   /** @throws MeshError INVALID_ARGUMENT when an allowed network is none */
   constructor({ clock }: { readonly clock: Clock }, options: Options) {
+    const { maxRateLimitedAddresses: maxSenders, requestBurst: burst, requestsPerSecond } = options.limits;
     this.#clock = clock;
-    this.#maxRequestsInFlight = options.maxRequestsInFlight;
+    this.#maxRequestsInFlight = options.limits.maxRequestsInFlight;
     this.#isOurHost = createHostCheck(options.hosts, options.hostNames);
     this.#isAllowed = clientFilter(options.allowedNetworks ?? []);
     this.isProxy = proxyFilter(options.trustedProxies ?? []);
-    this.#rate = new RateLimiter(options.rate);
+    this.#rate = new RateLimiter({ perSecond: requestsPerSecond, burst, maxSenders });
   }
 
   /** Whether somebody may connect, before a byte is read. @param address in its normal form */

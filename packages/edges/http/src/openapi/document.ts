@@ -96,22 +96,7 @@ function operationOf(route: RouteSpec): JsonSchema {
       ...parametersOf(route.query, "query"),
       ...(route.headers ?? []).map((name) => ({ name, in: "header", ...requestHeaders[name] })),
     ],
-    ...(route.upload === undefined
-      ? {}
-      : {
-          requestBody: {
-            required: true,
-            content: { "application/octet-stream": { schema: { type: "string", format: "binary" } } },
-          },
-        }),
-    ...(route.body === undefined
-      ? {}
-      : {
-          requestBody: {
-            required: route.bodyOptional !== true,
-            content: { "application/json": { schema: schemaOrReference(route.body, "input") } },
-          },
-        }),
+    ...requestBodyOf(route),
     responses: {
       ...problemResponses(route),
       ...Object.fromEntries(
@@ -119,6 +104,15 @@ function operationOf(route: RouteSpec): JsonSchema {
       ),
     },
   };
+}
+
+function requestBodyOf({ body, bodyOptional, upload }: RouteSpec): JsonSchema {
+  if (body !== undefined) {
+    const content = { "application/json": { schema: schemaOrReference(body, "input") } };
+    return { requestBody: { required: bodyOptional !== true, content } };
+  }
+  const content = { "application/octet-stream": { schema: { type: "string", format: "binary" } } };
+  return upload === undefined ? {} : { requestBody: { required: true, content } };
 }
 
 function parametersOf(schema: z.ZodObject | undefined, place: "path" | "query"): JsonSchema[] {
@@ -153,11 +147,9 @@ function contentOf(body: AnswerSpec["body"]): JsonSchema {
 
 function problemResponses(route: RouteSpec): JsonSchema {
   const codesOf = new Map<number, ErrorCode[]>();
-  const takesInput =
-    route.params !== undefined ||
-    route.query !== undefined ||
-    route.body !== undefined ||
-    route.headers !== undefined;
+  const takesInput = [route.params, route.query, route.body, route.headers].some(
+    (part) => part !== undefined,
+  );
   const invalid: readonly ErrorCode[] = takesInput ? ["INVALID_ARGUMENT"] : [];
   const login: readonly ErrorCode[] = route.access === "public" ? [] : ["UNAUTHENTICATED"];
   for (const code of new Set([...invalid, ...login, ...COMMON_ERRORS, ...(route.errors ?? [])])) {

@@ -5,32 +5,19 @@ import {
   membershipStateSchema,
   type NodeView,
 } from "@pi-controller/schema";
-import type { Labels, MetricFamily, MetricSample, MetricSource } from "./text.ts";
+import type { MetricFamily, MetricSample } from "./text.ts";
 
 const PAGE = 500;
 
 /** Figures of all nodes that this peer knows. What is not current is left out, never shown as if it were. */
-export class NodeMetricSource implements MetricSource {
-  readonly #nodes: Pick<NodeUseCases, "list" | "mesh">;
-
-  constructor(nodes: Pick<NodeUseCases, "list" | "mesh">) {
-    this.#nodes = nodes;
+export function nodeMetrics(nodes: Pick<NodeUseCases, "list" | "mesh">): readonly MetricFamily[] {
+  const views: NodeView[] = [];
+  for (let cursor: string | null | undefined; cursor !== null; ) {
+    const page = nodes.list({ limit: PAGE, sort: "name", cursor: cursor ?? undefined });
+    views.push(...page.items);
+    cursor = page.nextCursor;
   }
-
-  collect(): readonly MetricFamily[] {
-    const views = this.#all();
-    return [...nodeFamilies(views), ...sampleFamilies(views), ...meshFamilies(this.#nodes.mesh())];
-  }
-
-  #all(): readonly NodeView[] {
-    const views: NodeView[] = [];
-    for (let cursor: string | null | undefined; cursor !== null; ) {
-      const page = this.#nodes.list({ limit: PAGE, sort: "name", cursor: cursor ?? undefined });
-      views.push(...page.items);
-      cursor = page.nextCursor;
-    }
-    return views;
-  }
+  return [...nodeFamilies(views), ...sampleFamilies(views), ...meshFamilies(nodes.mesh())];
 }
 
 function nodeFamilies(views: readonly NodeView[]): MetricFamily[] {
@@ -75,46 +62,30 @@ const plainGauges: readonly (readonly [name: string, help: string, value: Figure
 ];
 
 function sampleFamilies(views: readonly NodeView[]): MetricFamily[] {
-  const of = (value: (sample: MetricsSample) => readonly MetricSample[]) => (view: NodeView) =>
-    view.metrics.value === null ? [] : value(view.metrics.value);
+  const measured = (
+    name: string,
+    help: string,
+    samplesOf: (sample: MetricsSample) => readonly MetricSample[],
+  ) => gauge(name, help, views, ({ metrics }) => (metrics.value === null ? [] : samplesOf(metrics.value)));
   return [
-    ...plainGauges.map(([name, help, value]) =>
-      gauge(
-        name,
-        help,
-        views,
-        of((sample) => one(value(sample))),
-      ),
+    ...plainGauges.map(([name, help, value]) => measured(name, help, (sample) => one(value(sample)))),
+    measured("node_load_average", "Load average over the minutes of the label", ({ load }) =>
+      ["1", "5", "15"].map((minutes, at) => ({ labels: { minutes }, value: load[at] ?? 0 })),
     ),
-    gauge(
-      "node_load_average",
-      "Load average over the minutes of the label",
-      views,
-      of(({ load }) =>
-        ["1", "5", "15"].map((minutes, at) => ({ labels: { minutes }, value: load[at] ?? 0 })),
-      ),
-    ),
-    gauge(
-      "node_throttling",
-      "1 for each flag of the firmware that is set",
-      views,
-      of(({ throttling, underVoltage }) =>
-        Object.entries(throttling ?? (typeof underVoltage === "boolean" ? { underVoltage } : {})).map(
-          ([flag, set]) => ({ labels: { flag }, value: set ? 1 : 0 }),
-        ),
-      ),
-    ),
+    measured("node_throttling", "1 for each flag of the firmware that is set", (sample) => {
+      const { throttling, underVoltage } = sample;
+      const flags = throttling ?? (typeof underVoltage === "boolean" ? { underVoltage } : {});
+      return Object.entries(flags).map(([flag, set]) => ({ labels: { flag }, value: set ? 1 : 0 }));
+    }),
     {
-      ...gauge(
+      ...measured(
         "node_network_bytes_total",
         "What went over a network interface since it came up",
-        views,
-        of(({ network }) =>
+        ({ network }) =>
           network.flatMap((card) => [
             { labels: { interface: card.name, direction: "received" }, value: card.receivedBytes },
             { labels: { interface: card.name, direction: "sent" }, value: card.sentBytes },
           ]),
-        ),
       ),
       type: "counter",
     },
@@ -122,26 +93,22 @@ function sampleFamilies(views: readonly NodeView[]): MetricFamily[] {
 }
 
 function meshFamilies(mesh: MeshView): MetricFamily[] {
-  const sum = (name: string, help: string, samples: readonly MetricSample[]): MetricFamily => ({
-    name: `picontroller_${name}`,
-    help,
-    type: "gauge",
-    samples,
-  });
   return [
-    sum(
+    family(
       "mesh_nodes",
       "Nodes by the state that this peer believes them to be in",
       Object.entries(mesh.counts).map(([state, value]) => ({ labels: { state }, value })),
     ),
-    sum("mesh_partitioned", "1 while this peer cannot reach several members at once", [
+    family("mesh_partitioned", "1 while this peer cannot reach several members at once", [
       { value: mesh.partition === null ? 0 : 1 },
     ]),
-    sum("mesh_connections", "Open connections to other peers", [{ value: mesh.connections.length }]),
-    sum("mesh_local_health", "0 when this peer keeps up with its own probes; more when it is slow itself", [
-      { value: mesh.localHealth },
-    ]),
-    sum("document_bytes", "Encoded size of the shared documents", [
+    family("mesh_connections", "Open connections to other peers", [{ value: mesh.connections.length }]),
+    family(
+      "mesh_local_health",
+      "0 when this peer keeps up with its own probes; more when it is slow itself",
+      [{ value: mesh.localHealth }],
+    ),
+    family("document_bytes", "Encoded size of the shared documents", [
       { labels: { document: "mesh" }, value: mesh.document.meshBytes },
       { labels: { document: "nodes" }, value: mesh.document.nodeBytes },
     ]),
@@ -154,10 +121,13 @@ function gauge(
   views: readonly NodeView[],
   samplesOf: (view: NodeView) => readonly MetricSample[],
 ): MetricFamily {
-  const samples = views.flatMap((view) => {
-    const node: Labels = { node: view.id };
-    return samplesOf(view).map((sample) => ({ ...sample, labels: { ...node, ...sample.labels } }));
-  });
+  const samples = views.flatMap((view) =>
+    samplesOf(view).map((sample) => ({ ...sample, labels: { node: view.id, ...sample.labels } })),
+  );
+  return family(name, help, samples);
+}
+
+function family(name: string, help: string, samples: readonly MetricSample[]): MetricFamily {
   return { name: `picontroller_${name}`, help, type: "gauge", samples };
 }
 

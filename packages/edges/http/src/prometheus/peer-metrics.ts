@@ -1,5 +1,5 @@
 import { eventTypes } from "@pi-controller/schema";
-import type { MetricFamily, MetricSample, MetricSource } from "./text.ts";
+import type { MetricFamily, MetricSample } from "./text.ts";
 
 /** Upper bounds in seconds: from a cached answer on a fast machine to a join that has to dial. */
 const BUCKETS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10] as const;
@@ -14,7 +14,7 @@ interface Durations {
 }
 
 /** Counts requests. Labels are routes, not paths, so that there are only ever a few of them. */
-export class RequestMetrics implements MetricSource {
+export class RequestMetrics {
   readonly #durations = new Map<string, Durations>();
   readonly #statuses = new Map<string, { readonly labels: Record<string, string>; value: number }>();
 
@@ -81,7 +81,7 @@ function histogramSamples({ method, route, counts, total, sumSeconds }: Duration
 }
 
 /** Counts events by type. Types that this version does not know count as one, to bound the labels. */
-export class EventCounter implements MetricSource {
+export class EventCounter {
   readonly #counts = new Map<string, number>();
 
   count(type: string): void {
@@ -89,31 +89,36 @@ export class EventCounter implements MetricSource {
     this.#counts.set(label, (this.#counts.get(label) ?? 0) + 1);
   }
 
-  collect(): readonly MetricFamily[] {
-    return [
-      {
-        name: "picontroller_events_total",
-        help: "Events that came into this peer's log since it started",
-        type: "counter",
-        samples: [...this.#counts].map(([type, value]) => ({ labels: { type }, value })),
-      },
-    ];
+  collect(): MetricFamily {
+    return {
+      name: "picontroller_events_total",
+      help: "Events that came into this peer's log since it started",
+      type: "counter",
+      samples: [...this.#counts].map(([type, value]) => ({ labels: { type }, value })),
+    };
   }
 }
 
+export function streamMetrics(streams: { size(path: string): number }): readonly MetricFamily[] {
+  const clients = (name: string, help: string, path: string) =>
+    family(name, "gauge", help, streams.size(path));
+  return [
+    clients("picontroller_event_streams", "Clients that follow the events", "/api/v1/events"),
+    clients("picontroller_gpio_streams", "Clients that follow changes at pins", "/api/v1/gpio/changes"),
+  ];
+}
+
 /** Figures of this process, under the names that Prometheus' client libraries agree on. */
-export const processMetrics: MetricSource = {
-  collect(): readonly MetricFamily[] {
-    const { user, system } = process.cpuUsage();
-    const memory = process.memoryUsage();
-    return [
-      family("process_cpu_seconds_total", "counter", "Processor time used", (user + system) / 1e6),
-      family("process_resident_memory_bytes", "gauge", "Resident memory", memory.rss),
-      family("nodejs_heap_used_bytes", "gauge", "JavaScript heap in use", memory.heapUsed),
-      family("process_uptime_seconds", "gauge", "How long the process runs", process.uptime()),
-    ];
-  },
-};
+export function processMetrics(): readonly MetricFamily[] {
+  const { user, system } = process.cpuUsage();
+  const memory = process.memoryUsage();
+  return [
+    family("process_cpu_seconds_total", "counter", "Processor time used", (user + system) / 1e6),
+    family("process_resident_memory_bytes", "gauge", "Resident memory", memory.rss),
+    family("nodejs_heap_used_bytes", "gauge", "JavaScript heap in use", memory.heapUsed),
+    family("process_uptime_seconds", "gauge", "How long the process runs", process.uptime()),
+  ];
+}
 
 function family(name: string, type: "counter" | "gauge", help: string, value: number): MetricFamily {
   return { name, type, help, samples: [{ value }] };

@@ -1,4 +1,4 @@
-export type Labels = Readonly<Record<string, string>>;
+type Labels = Readonly<Record<string, string>>;
 
 export interface MetricSample {
   readonly labels?: Labels;
@@ -13,11 +13,6 @@ export interface MetricFamily {
   readonly help: string;
   readonly type: "gauge" | "counter" | "histogram";
   readonly samples: readonly MetricSample[];
-}
-
-/** Port: something that has figures for Prometheus, taken when it asks. */
-export interface MetricSource {
-  collect(): readonly MetricFamily[];
 }
 
 /** Prometheus' text format 0.0.4 (prometheus.io, "Exposition formats"). */

@@ -4,7 +4,7 @@ import type { Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { Health } from "@pi-controller/schema";
-import { type AskedRequest, contextOf } from "../access/call-context.ts";
+import type { Caller } from "../access/caller.ts";
 import { cookieNames } from "../access/cookies.ts";
 import type { PeerProtocol } from "../access/route-access.ts";
 import { openApiDocument } from "../openapi/document.ts";
@@ -16,7 +16,7 @@ import {
   installationRoutes,
   type OwnIdentityPort,
 } from "./enrolment-routes.ts";
-import { downloadRoutes, uploadRoutes } from "./file-routes.ts";
+import { downloadRoute, uploadRoute } from "./file-routes.ts";
 import { certificateRoutes, healthAccess, healthRoutes, peerRoutes } from "./peer-routes.ts";
 import { procedureRoutes } from "./procedure-routes.ts";
 import type { Route } from "./route.ts";
@@ -46,8 +46,8 @@ export function createRoutes(
   options: { readonly version: string; readonly metricsText: () => string },
 ): readonly Route[] {
   const { health, security, procedures } = components;
-  const asking = (request: AskedRequest) => contextOf(request, security);
-  const { authorize } = security;
+  const maySeeChecks = ({ principal }: Caller) =>
+    principal !== undefined && security.authorize(principal, healthAccess) === undefined;
   let document: unknown;
   const openApi = () => {
     const sessionCookie = cookieNames(security.status(undefined).node, true).session;
@@ -55,27 +55,23 @@ export function createRoutes(
     return document;
   };
   const routes: readonly Route[] = [
-    ...procedureRoutes({ procedures, asking }).flatMap((each) =>
+    ...procedureRoutes(procedures, security).flatMap((each) =>
       // It is put as well, like a single write.
       each.operationId === "writeGpioBatch"
         ? [each, { ...each, method: "PUT", operationId: "putGpioBatch" } as const]
         : [each],
     ),
     ...peerRoutes({ metricsText: options.metricsText, openApi }),
-    ...healthRoutes({
-      health,
-      maySeeChecks: ({ principal }) =>
-        principal !== undefined && authorize(principal, healthAccess) === undefined,
-    }),
+    ...healthRoutes(health, maySeeChecks),
     ...sessionRoutes(security),
-    ...terminalLoginRoutes(security),
-    ...oidcRoutes(security),
-    ...enrolmentRoutes(security),
+    ...terminalLoginRoutes(security.terminalLogins),
+    ...oidcRoutes(security.oidc),
+    ...enrolmentRoutes(security.enrolment),
     ...identityRoutes(components.identity),
     ...installationRoutes(components.installation),
-    ...certificateRoutes(security),
-    ...downloadRoutes({ downloads: components.downloads ?? [], asking }),
-    ...uploadRoutes({ uploads: components.uploads ?? [], asking }),
+    ...certificateRoutes(security.certificates),
+    ...(components.downloads ?? []).map((download) => downloadRoute(download, security)),
+    ...(components.uploads ?? []).map((upload) => uploadRoute(upload, security)),
   ];
   return routes;
 }

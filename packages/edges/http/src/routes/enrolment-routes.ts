@@ -13,11 +13,7 @@ import * as z from "zod";
 import { type Route, route } from "./route.ts";
 
 /** What strangers may ask who can have no login here: it counts what they have signed. */
-export function enrolmentRoutes({
-  enrolment,
-}: {
-  readonly enrolment: Pick<Enrolment, "knock" | "revocationOf">;
-}): readonly Route[] {
+export function enrolmentRoutes(enrolment: Pick<Enrolment, "knock" | "revocationOf">): readonly Route[] {
   return [
     // Of a node that belongs to no mesh yet, so that nobody can have told it who may: the token's signature counts.
     route({
@@ -118,9 +114,7 @@ export function installationRoutes(installation: InstallationPort): readonly Rou
       action: "get install script",
       body: carrierSchema,
       answers: { 200: { description: "For sh, as root", body: "text/x-shellscript; charset=utf-8" } },
-      async handle({ body }) {
-        return { status: 200, body: await installation.script(body.token) };
-      },
+      handle: async ({ body }) => ({ status: 200, body: await installation.script(body.token) }),
     }),
     route({
       ...shared,

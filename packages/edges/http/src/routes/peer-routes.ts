@@ -3,9 +3,7 @@ import type { CertificateUseCases } from "@pi-controller/access";
 import { type Access, type Health, healthSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { Caller } from "../access/caller.ts";
-import { type Route, route } from "./route.ts";
-
-export const EVENTS_PATH = "/api/v1/events";
+import { type Route, type RouteAnswer, route } from "./route.ts";
 
 interface Components {
   /** Prometheus' text format. */
@@ -43,56 +41,53 @@ export function peerRoutes({ metricsText, openApi }: Components): readonly Route
   ];
 }
 
-interface HealthComponents {
-  readonly health: () => Health;
-  /** Whether somebody may see what was looked at and found. */
-  readonly maySeeChecks: (caller: Caller) => boolean;
-}
-
 /** The right to see why a peer is not well. */
 export const healthAccess: Access = { verb: "get", resource: "health" };
 
-/** For what watches over processes and balances load: it has no login, and needs to know nothing but yes or no. */
-export function healthRoutes({ health, maySeeChecks }: HealthComponents): readonly Route[] {
-  const shown = (caller: Caller): Health => {
+/**
+ * For what watches over processes and balances load: it has no login, and needs to know nothing but yes or no.
+ *
+ * @param maySeeChecks whether somebody may see what was looked at and found
+ */
+export function healthRoutes(
+  health: () => Health,
+  maySeeChecks: (caller: Caller) => boolean,
+): readonly Route[] {
+  const shared = {
+    method: "GET",
+    tag: "peer",
+    description: "Users with the right to get health also see each check and its result.",
+    access: "public",
+  } as const;
+  const answer = (caller: Caller, question: "live" | "ready"): RouteAnswer => {
     const found = health();
-    return maySeeChecks(caller) ? found : { ...found, checks: [] };
+    return {
+      status: found[question] ? 200 : 503,
+      body: maySeeChecks(caller) ? found : { ...found, checks: [] },
+    };
   };
-  const description = "Users with the right to get health also see each check and its result.";
   return [
     route({
-      method: "GET",
+      ...shared,
       path: "/healthz",
       operationId: "getLiveness",
-      tag: "peer",
       summary: "Check whether the peer works or needs a restart",
-      description,
-      access: "public",
       answers: {
         200: { description: "The peer works", body: healthSchema },
         503: { description: "The peer needs a restart", body: healthSchema },
       },
-      handle({ caller }) {
-        const body = shown(caller);
-        return { status: body.live ? 200 : 503, body };
-      },
+      handle: ({ caller }) => answer(caller, "live"),
     }),
     route({
-      method: "GET",
+      ...shared,
       path: "/readyz",
       operationId: "getReadiness",
-      tag: "peer",
       summary: "Check whether the peer is ready",
-      description,
-      access: "public",
       answers: {
         200: { description: "The peer is ready", body: healthSchema },
         503: { description: "The peer is not ready", body: healthSchema },
       },
-      handle({ caller }) {
-        const body = shown(caller);
-        return { status: body.ready ? 200 : 503, body };
-      },
+      handle: ({ caller }) => answer(caller, "ready"),
     }),
   ];
 }
@@ -102,11 +97,9 @@ const PEM = "application/x-pem-file";
 const DER = "application/x-x509-ca-cert";
 
 /** The root of the mesh, for everybody: it is no secret. Its short paths are for people who type them into a phone. */
-export function certificateRoutes({
-  certificates,
-}: {
-  readonly certificates: Pick<CertificateUseCases, "rootCertificate">;
-}): readonly Route[] {
+export function certificateRoutes(
+  certificates: Pick<CertificateUseCases, "rootCertificate">,
+): readonly Route[] {
   const pemRoute = (path: string, operationId: string) =>
     route({
       method: "GET",

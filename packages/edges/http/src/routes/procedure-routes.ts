@@ -1,6 +1,5 @@
 import { STATUS_CODES } from "node:http";
 import {
-  type CallContext,
   type CallFacts,
   type HttpBinding,
   type ProcedureDefinition,
@@ -10,7 +9,7 @@ import {
 } from "@pi-controller/procedures";
 import { type ErrorCode, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import type { AskedRequest } from "../access/call-context.ts";
+import { type CallSecurity, callContextOf } from "../access/call-context.ts";
 import { clientHas, entityTag, revisionsOfIfMatch } from "../http/entity-tag.ts";
 import { jsonSchemaOf } from "../openapi/schemas.ts";
 import {
@@ -21,12 +20,6 @@ import {
   type RouteAnswer,
   type RouteSpec,
 } from "./route.ts";
-
-interface ProcedureRouteComponents {
-  readonly procedures: Procedures;
-  /** @throws MeshError INVALID_ARGUMENT for an idempotency key that is none */
-  readonly asking: (request: AskedRequest) => CallContext;
-}
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -42,20 +35,21 @@ const NOT_MODIFIED: AnswerSpec = {
 const PATIENT = { idempotencyKey: undefined, elapsedMs: () => 0 };
 
 /** A route of each procedure that is reached over HTTP, but for WebSockets: router, OpenAPI, inventory and audit read them like any other. */
-export function procedureRoutes({ procedures, asking }: ProcedureRouteComponents): readonly Route[] {
+export function procedureRoutes(procedures: Procedures, security: CallSecurity): readonly Route[] {
   return procedures.definitions.flatMap((definition) => {
     const { http, yields } = definition;
-    return http === undefined || yields === true ? [] : [routeOf(definition, http, { procedures, asking })];
+    return http === undefined || yields === true ? [] : [routeOf(definition, http, { procedures, security })];
   });
 }
 
 function routeOf(
   definition: ProcedureDefinition,
   http: HttpBinding,
-  { procedures, asking }: ProcedureRouteComponents,
+  { procedures, security }: { readonly procedures: Procedures; readonly security: CallSecurity },
 ): Route {
   const spec = specOf(definition, http);
   const queryTypes = typesOf(spec.query);
+  const success = successOf(definition.output, http);
   return {
     ...spec,
     async answer(request) {
@@ -63,18 +57,14 @@ function routeOf(
       const input = await inputOf(request, spec, queryTypes);
       let facts: CallFacts = {};
       const output = await procedures.call(definition, input, {
-        ...asking({ ...request, acting, ...(takesKey(definition) ? {} : PATIENT) }),
+        ...callContextOf({ ...request, acting, ...(takesKey(definition) ? {} : PATIENT) }, security),
         ...(definition.isRevised === true ? { ifMatch: revisionsOfIfMatch(request.ifMatch) } : {}),
         tell(told) {
           facts = { ...facts, ...told };
           if (told.target !== undefined) request.nameTarget(told.target);
         },
       });
-      return answerOf(http, successOf(definition.output, http), {
-        output,
-        facts,
-        ifNoneMatch: request.ifNoneMatch,
-      });
+      return answerOf(http, success, { output, facts, ifNoneMatch: request.ifNoneMatch });
     },
   };
 }

@@ -1,11 +1,11 @@
 import type { Acting, Principal } from "@pi-controller/access";
 import type { Arrival } from "@pi-controller/procedures";
+import type { UploadedFile } from "@pi-controller/procedures/upload";
 import { type ErrorCode, MeshError, parseInput } from "@pi-controller/schema";
-import * as z from "zod";
+import type * as z from "zod";
 import type { AccessDemand } from "../access/access-control.ts";
 import type { Caller } from "../access/caller.ts";
 import type { RouteAccess } from "../access/route-access.ts";
-import type { Upload } from "../http/body.ts";
 
 export type Method = "GET" | "POST" | "PUT" | "DELETE";
 
@@ -77,7 +77,7 @@ export interface RawRequest {
   readonly query: Readonly<Record<string, unknown>>;
   readonly readBody: () => Promise<unknown>;
   /** The body of a route with `upload`, as it comes. */
-  readonly openUpload: () => Upload;
+  readonly openUpload: () => UploadedFile;
   readonly ifMatch: string | undefined;
   readonly ifNoneMatch: string | undefined;
   readonly idempotencyKey: string | undefined;
@@ -133,27 +133,14 @@ export function route<
   return {
     ...spec,
     async answer(request) {
-      const { readBody, caller, ...rest } = request;
-      const acting = actingOf(caller, definition.access);
+      const { readBody, ...rest } = request;
+      const acting = actingOf(request.caller, definition.access);
       const params = parsed(definition.params, request.params, "path");
       // A route without a query says nothing of one: to add `?_=1` against a cache is no error.
       const query = parsed(definition.query, request.query, "query");
       const body = parsed(definition.body, definition.body && (await readBody()), "body");
-      return handle({ ...rest, caller, params, query, body, acting });
+      return handle({ ...rest, params, query, body, acting });
     },
-  };
-}
-
-/** What of an input stands in a path, and what in the query. */
-export function fieldsByPlace(
-  input: z.ZodObject,
-  path: string,
-): { readonly params: z.ZodObject; readonly query: z.ZodObject } {
-  const fields = Object.entries(input.shape);
-  const isInPath = ([field]: (typeof fields)[number]) => path.includes(`{${field}}`);
-  return {
-    params: z.strictObject(Object.fromEntries(fields.filter(isInPath))),
-    query: z.strictObject(Object.fromEntries(fields.filter((field) => !isInPath(field)))),
   };
 }
 

@@ -66,18 +66,19 @@ function paramsOf(
   const params: Record<string, string> = {};
   for (const [index, expected] of pattern.entries()) {
     const segment = segments[index] ?? "";
-    if (expected.startsWith("{")) params[expected.slice(1, -1)] = decoded(segment);
+    // Text that is no percent encoding is left as it is, for the parameter's schema to refuse.
+    if (expected.startsWith("{")) params[expected.slice(1, -1)] = percentDecoded(segment) ?? segment;
     else if (expected !== segment) return undefined;
   }
   return params;
 }
 
-/** Text that is no percent encoding is left as it is, for the parameter's schema to refuse. */
-function decoded(segment: string): string {
+/** @returns undefined for text that is no percent encoding */
+export function percentDecoded(text: string): string | undefined {
   try {
-    return decodeURIComponent(segment);
+    return decodeURIComponent(text);
   } catch (error) {
-    if (error instanceof URIError) return segment;
+    if (error instanceof URIError) return undefined;
     throw error;
   }
 }

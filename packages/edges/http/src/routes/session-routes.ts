@@ -83,9 +83,7 @@ export function sessionRoutes({
 const TERMINAL_LOGINS_PATH = "/api/v1/terminal-logins";
 
 /** Public: the program that asks has no login yet. It gets one when somebody who has approves it, by a procedure. */
-export function terminalLoginRoutes({
-  terminalLogins,
-}: Pick<SecurityUseCases, "terminalLogins">): readonly Route[] {
+export function terminalLoginRoutes(terminalLogins: SecurityUseCases["terminalLogins"]): readonly Route[] {
   return [
     route({
       method: "POST",
@@ -123,7 +121,7 @@ const CALLBACK_PATH = "/api/v1/oidc/callback";
  * Login through an OpenID provider: a browser follows links here, so that failures lead it back to the UI with the
  * code of the error in the fragment, `/#oidc-error=UNAVAILABLE`, which no server and no log sees.
  */
-export function oidcRoutes({ oidc }: Pick<SecurityUseCases, "oidc">): readonly Route[] {
+export function oidcRoutes(oidc: SecurityUseCases["oidc"]): readonly Route[] {
   return [
     route({
       method: "GET",

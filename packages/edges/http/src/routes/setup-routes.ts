@@ -6,6 +6,7 @@ import {
 } from "@pi-controller/schema";
 import type { SetupUseCases } from "@pi-controller/trust";
 import { type Route, route } from "./route.ts";
+import { percentDecoded } from "./router.ts";
 import { SESSION_PATH } from "./session-routes.ts";
 
 /** Anybody may send so much, sixteen at a time: it has to fit into the memory of a Pi Zero 2 W. */
@@ -66,9 +67,5 @@ export function setupRoutes({ setup }: { readonly setup: SetupUseCases }): reado
 
 function setupCodeIn(authorization = ""): string | undefined {
   const [, code] = /^Bearer +([\w.~%-]+)$/i.exec(authorization) ?? [];
-  try {
-    return code && decodeURIComponent(code);
-  } catch {
-    return undefined;
-  }
+  return code && percentDecoded(code);
 }

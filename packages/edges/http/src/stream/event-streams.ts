@@ -1,4 +1,3 @@
-import type { Unsubscribe } from "@pi-controller/runtime";
 import {
   type EventStreamMessage,
   type EventStreamQuery,
@@ -6,8 +5,7 @@ import {
   type NodeId,
   parseInput,
 } from "@pi-controller/schema";
-import { type EventFilter, type EventLog, eventFilter } from "@pi-controller/telemetry";
-import { EVENTS_PATH } from "../routes/peer-routes.ts";
+import { type EventLog, eventFilter } from "@pi-controller/telemetry";
 import type { Stream, StreamLine } from "./stream-line.ts";
 import type { StreamRequest, StreamSource } from "./stream-sockets.ts";
 
@@ -22,53 +20,33 @@ export type EventReader = Pick<
 
 /** All who follow the events: one look at the log for all of them. */
 export class EventStreams implements StreamSource {
-  readonly path = EVENTS_PATH;
+  readonly path = "/api/v1/events";
   readonly access = { verb: "watch", resource: "events" } as const;
   readonly #events: EventReader;
   readonly #node: () => NodeId;
-  readonly #streams = new Set<EventSocket>();
-  #unsubscribe: Unsubscribe | undefined;
+  readonly #streams = new Set<Stream>();
 
-  /** @param options.node this peer, known only after the start */
-  constructor({ events }: { readonly events: EventReader }, options: { readonly node: () => NodeId }) {
+  /** @param node this peer, known only after the start */
+  constructor(events: EventReader, node: () => NodeId) {
     this.#events = events;
-    this.#node = options.node;
+    this.#node = node;
   }
 
-  start(): void {
-    this.#unsubscribe = this.#events.observe(() => {
-      for (const stream of this.#streams) stream.drained();
-    });
+  /** There is something new in the log. */
+  wake(): void {
+    for (const stream of this.#streams) stream.drained();
   }
 
-  stop(): void {
-    this.#unsubscribe?.();
-    this.#unsubscribe = undefined;
-  }
-
-  open(line: StreamLine, { query }: StreamRequest): EventSocket {
-    const stream = new EventSocket(
-      { line, events: this.#events },
-      {
-        node: this.#node(),
-        query: parseInput(eventStreamQuerySchema, query, "query"),
-        onClosed: () => this.#streams.delete(stream),
-      },
-    );
+  open(line: StreamLine, request: StreamRequest): Stream {
+    const node = this.#node();
+    const query = parseInput(eventStreamQuerySchema, request.query, "query");
+    const stream: Stream = {
+      ...eventStream(line, this.#events, { node, query }),
+      closed: () => void this.#streams.delete(stream),
+    };
     this.#streams.add(stream);
     return stream;
   }
-}
-
-interface SocketComponents {
-  readonly line: StreamLine;
-  readonly events: EventReader;
-}
-
-interface SocketOptions {
-  readonly node: NodeId;
-  readonly query: EventStreamQuery;
-  readonly onClosed: () => void;
 }
 
 /** Events in one go. A batch is the most that waits in memory for a client: the log keeps the rest. */
@@ -78,71 +56,54 @@ const BATCH = 64;
  * Sends one client what happens. It reads the log at the client's own pace, so that a slow client costs no
  * memory; when the log has moved on beyond it, the client is told how many it missed.
  */
-class EventSocket implements Stream {
-  readonly #components: SocketComponents;
-  readonly #options: SocketOptions;
-  readonly #filter: EventFilter;
-  #cursor = 0;
-  #isGreeted = false;
-  #reading = false;
+function eventStream(
+  line: StreamLine,
+  events: EventReader,
+  { node, query }: { readonly node: NodeId; readonly query: EventStreamQuery },
+): Omit<Stream, "closed"> {
+  const filter = eventFilter(query);
+  const send = (message: EventStreamMessage) => line.send(message);
+  let cursor = 0;
+  let isGreeted = false;
+  let isReading = false;
 
-  constructor(components: SocketComponents, options: SocketOptions) {
-    this.#components = components;
-    this.#options = options;
-    this.#filter = eventFilter(options.query);
-  }
-
-  start(): void {
-    const { events } = this.#components;
-    const { node, query } = this.#options;
-    const { cursor, gap } = startOf(query, events);
-    this.#cursor = cursor;
-    this.#send({ kind: "hello", node, log: events.logId, sequence: events.latestSequence, gap });
-    this.#isGreeted = true;
-    this.drained();
+  function start(): void {
+    const from = startOf(query, events);
+    cursor = from.cursor;
+    send({ kind: "hello", node, log: events.logId, sequence: events.latestSequence, gap: from.gap });
+    isGreeted = true;
+    drained();
   }
 
   /** There may be something new in the log, or room for it on the line. */
-  drained(): void {
-    const { line } = this.#components;
+  function drained(): void {
     // Reading the log may make it write what waits, and tell of that, before it answers: also while the hello is made.
-    if (!this.#isGreeted || this.#reading || line.unsent > 0 || !line.isOpen) return;
-    this.#reading = true;
+    if (!isGreeted || isReading || line.unsent > 0 || !line.isOpen) return;
+    isReading = true;
     try {
-      this.#sendBatch();
+      sendBatch();
     } catch (error) {
       line.fail(error);
     } finally {
-      this.#reading = false;
+      isReading = false;
     }
   }
 
-  heartbeat(): EventStreamMessage {
-    return { kind: "heartbeat", sequence: this.#cursor };
-  }
-
-  closed(): void {
-    this.#options.onClosed();
-  }
-
-  #sendBatch(): void {
-    const { events } = this.#components;
-    const lost = lastGone(events) - this.#cursor;
+  function sendBatch(): void {
+    const lost = lastGone(events) - cursor;
     if (lost > 0) {
-      this.#cursor += lost;
-      this.#send({ kind: "dropped", count: lost });
+      cursor += lost;
+      send({ kind: "dropped", count: lost });
     }
     const latest = events.latestSequence;
-    if (this.#cursor >= latest) return;
-    const batch = events.after(this.#cursor, this.#filter, BATCH);
-    for (const { sequence, event } of batch) this.#send({ kind: "event", sequence, event });
+    if (cursor >= latest) return;
+    const batch = events.after(cursor, filter, BATCH);
+    for (const { sequence, event } of batch) send({ kind: "event", sequence, event });
     // Not until the log has nothing more: a batch may be short because an entry could not be read.
-    this.#cursor = batch.at(-1)?.sequence ?? latest;
+    cursor = batch.at(-1)?.sequence ?? latest;
   }
 
-  #send(message: EventStreamMessage): void {
-    this.#components.line.send(message);
-  }
+  return { start, drained, heartbeat: (): EventStreamMessage => ({ kind: "heartbeat", sequence: cursor }) };
 }
 
 interface StreamStart {
@@ -156,12 +117,8 @@ interface StreamStart {
  * Where a stream begins. Without a position of this log it begins now: to send all that the log has to
  * somebody who did not ask for it would be a surprise.
  */
-function startOf(
-  query: Pick<EventStreamQuery, "after" | "log">,
-  events: Pick<EventReader, "logId" | "latestSequence" | "oldestSequence">,
-): StreamStart {
+function startOf({ after, log }: EventStreamQuery, events: EventReader): StreamStart {
   const latest = events.latestSequence;
-  const { after, log } = query;
   if (after === undefined) return { cursor: latest, gap: false };
   if (after > latest || (log !== undefined && log !== events.logId)) return { cursor: latest, gap: true };
   const beforeOldest = lastGone(events);
@@ -169,7 +126,7 @@ function startOf(
 }
 
 /** The newest sequence number that is no longer in the log; 0 when all still are. */
-function lastGone(events: Pick<EventReader, "latestSequence" | "oldestSequence">): number {
+function lastGone(events: EventReader): number {
   const { oldestSequence } = events;
   return oldestSequence === undefined ? events.latestSequence : oldestSequence - 1;
 }

@@ -6,6 +6,7 @@ import { MeshError } from "@pi-controller/schema";
 import { type WebSocket, WebSocketServer } from "ws";
 import type { Caller } from "../access/caller.ts";
 import { connectionInfo } from "../http/connection-info.ts";
+import type { ApiLimits } from "../options.ts";
 import { closeSocket, type Stream, StreamLine, shownError } from "./stream-line.ts";
 
 /** A connection that asks to become a WebSocket. */
@@ -36,12 +37,7 @@ interface Components {
   readonly logger: Logger;
 }
 
-interface Options {
-  /** Of all paths together. */
-  readonly maxStreams: number;
-  readonly maxStreamsPerAddress: number;
-  readonly heartbeatMs: number;
-}
+type Options = Pick<ApiLimits, "maxStreams" | "maxStreamsPerAddress" | "streamHeartbeatMs">;
 
 /** Larger messages from clients end the connection: there is nothing that they have to say. */
 const MAX_CLIENT_MESSAGE_BYTES = 256;
@@ -58,16 +54,15 @@ export class StreamSockets {
     maxPayload: MAX_CLIENT_MESSAGE_BYTES,
     perMessageDeflate: false,
   });
-  readonly #lines = new Map<StreamLine, { readonly path: string }>();
+  readonly #lines = new Map<StreamLine, { readonly path: string; readonly address: string }>();
   readonly #sockets = new Set<WebSocket>();
-  readonly #perAddress = new Map<string, number>();
 
   constructor(components: Components, options: Options) {
     this.#components = components;
     this.#options = options;
   }
 
-  /** All that can be followed, for the handshake and for the inventory alike. */
+  /** All that can be followed. */
   get sources(): readonly StreamSource[] {
     return this.#components.sources;
   }
@@ -102,11 +97,20 @@ export class StreamSockets {
    */
   accept(
     handshake: Handshake,
-    path: string,
+    source: StreamSource,
     request: StreamRequest,
     objection: () => MeshError | undefined,
   ): void {
-    this.#take(handshake, (socket, address) => this.#open(socket, address, { path, request, objection }));
+    const { clock, logger } = this.#components;
+    const heartbeatMs = this.#options.streamHeartbeatMs;
+    this.#take(handshake, (socket, address) => {
+      this.#expectRoom(address);
+      const line = new StreamLine({ socket, clock, logger }, { heartbeatMs, objection });
+      const opened = source.open(line, request);
+      this.#lines.set(line, { path: source.path, address });
+      socket.once("close", () => void this.#lines.delete(line));
+      line.start(opened);
+    });
   }
 
   /** Completes the handshake, only to say with a close code why there is no stream to be had. */
@@ -133,38 +137,11 @@ export class StreamSockets {
     });
   }
 
-  #open(
-    socket: WebSocket,
-    address: string,
-    stream: {
-      readonly path: string;
-      readonly request: StreamRequest;
-      readonly objection: () => MeshError | undefined;
-    },
-  ): void {
-    const { path, request, objection } = stream;
-    const { sources, clock, logger } = this.#components;
-    const source = sources.find((each) => each.path === path);
-    if (source === undefined) throw new MeshError("NOT_FOUND", `WebSocket ${path} not found`);
-    this.#expectRoom(address);
-    const { heartbeatMs } = this.#options;
-    const line = new StreamLine({ socket, clock, logger }, { heartbeatMs, objection });
-    const opened = source.open(line, request);
-    this.#lines.set(line, { path });
-    this.#perAddress.set(address, (this.#perAddress.get(address) ?? 0) + 1);
-    socket.once("close", () => {
-      this.#lines.delete(line);
-      const left = (this.#perAddress.get(address) ?? 1) - 1;
-      if (left === 0) this.#perAddress.delete(address);
-      else this.#perAddress.set(address, left);
-    });
-    line.start(opened);
-  }
-
   #expectRoom(address: string): void {
     const { maxStreams, maxStreamsPerAddress } = this.#options;
     const isFull = this.#lines.size >= maxStreams;
-    if (!isFull && (this.#perAddress.get(address) ?? 0) < maxStreamsPerAddress) return;
+    const ofAddress = [...this.#lines.values()].filter((line) => line.address === address);
+    if (!isFull && ofAddress.length < maxStreamsPerAddress) return;
     const bound = isFull ? `${maxStreams}` : `${maxStreamsPerAddress} from ${address}`;
     throw new MeshError("RESOURCE_EXHAUSTED", `This node serves at most ${bound} streams at once`);
   }

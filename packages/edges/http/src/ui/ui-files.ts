@@ -1,5 +1,6 @@
 import { open, realpath } from "node:fs/promises";
 import { extname, join, sep } from "node:path";
+import { percentDecoded } from "../routes/router.ts";
 
 /** Kinds of files that a built UI has; anything else is offered as a download. */
 const types: Readonly<Record<string, string>> = {
@@ -64,7 +65,6 @@ export const SETUP_UI_NOT_BUILT =
 /** The built UI's files. They are read at every request, so that a new build shows without a restart. */
 export class UiFiles {
   readonly #directory: string | undefined;
-
   readonly #notBuilt: string;
 
   /** @param notBuilt the page that is shown while there is no UI, HTML */
@@ -162,13 +162,8 @@ function contentTypeOf(extension: string): string {
  * @returns undefined when it cannot be one of ours: hidden, or a way out of the directory
  */
 function assetPathOf(path: string): string | undefined {
-  let decoded: string;
-  try {
-    decoded = decodeURIComponent(path);
-  } catch (error) {
-    if (error instanceof URIError) return undefined;
-    throw error;
-  }
+  const decoded = percentDecoded(path);
+  if (decoded === undefined) return undefined;
   // A backslash or a NUL never is in a name that we built; a dot in front covers `..` and hidden files.
   const segments = decoded.split("/").filter((segment) => segment !== "");
   const proper = segments.every((segment) => /^[^.\\\0:][^\\\0:]*$/.test(segment));

@@ -9,7 +9,7 @@ import {
 } from "@pi-controller/schema";
 import type * as z from "zod";
 import { enrolmentClient, peopleClient, sessionClient } from "./access-client.ts";
-import { type EventStream, type EventStreamOptions, ReconnectingEventStream } from "./event-stream.ts";
+import { type EventStream, type EventStreamOptions, eventStream } from "./event-stream.ts";
 import { gpioClient } from "./gpio-client.ts";
 import { gpioStream } from "./gpio-stream.ts";
 import {
@@ -155,14 +155,14 @@ export function createClient(options: ClientOptions) {
       /** Starts at once and goes on until it is closed. */
       stream(streamOptions: EventStreamOptions): EventStream {
         const link = linkTo("/api/v1/events");
-        return opened(new ReconnectingEventStream(sockets(), { ...streamOptions, ...link }));
+        return opened(eventStream(sockets(), { ...streamOptions, ...link }));
       },
     },
     mesh: { get: (options?: CallOptions) => call(contract.getMesh, {}, options) },
     /** Answers also when the peer is not ready. */
     async health(options?: CallOptions) {
       const request = { method: "GET", path: "/readyz", alsoAccept: [503] } as const;
-      return (await http.request(request, healthSchema, options)).body;
+      return http.read(request, healthSchema, options);
     },
   };
 }

@@ -43,58 +43,34 @@ export interface EventStream {
   readonly position: StreamPosition | undefined;
 }
 
-/** Follows the events over one WebSocket after the other, each from where the one before had got to. */
-export class ReconnectingEventStream implements EventStream {
-  readonly #options: EventStreamOptions;
-  readonly #socket: ReconnectingSocket<LiveEvents>;
-  #position: StreamPosition | undefined;
-
-  constructor(components: SocketComponents, options: EventStreamOptions & SocketLink) {
-    this.#options = options;
-    this.#position = options.after;
-    const { timing, url, authorization, deadAfterMs, onStatus } = options;
-    this.#socket = new ReconnectingSocket(components, {
-      timing,
-      url,
-      authorization,
-      deadAfterMs,
-      onStatus,
-      query: () => ({ ...options.filter, after: this.#position?.sequence, log: this.#position?.log }),
-      onMessage: (data) => this.#receive(data),
-    });
-  }
-
-  get status(): StreamStatus {
-    return this.#socket.status;
-  }
-
-  get position(): StreamPosition | undefined {
-    return this.#position;
-  }
-
-  open(): void {
-    this.#socket.open();
-  }
-
-  close(): void {
-    this.#socket.close();
-  }
-
-  retryNow(): void {
-    this.#socket.retryNow();
-  }
-
-  #receive(data: unknown): void {
-    const message = messageOf(data, eventStreamMessageSchema);
-    if (message === undefined) return;
-    const { position, gap, fresh } = stepOf(this.#position, message);
-    this.#position = position;
-    if (message.kind === "hello") {
-      this.#socket.greeted({ state: "live", node: message.node, log: message.log });
-    }
-    if (gap !== undefined && this.status.state !== "closed") this.#options.onGap?.(gap);
-    if (fresh && message.kind === "event" && position !== undefined) {
-      this.#options.onEvent(message.event, position);
-    }
-  }
+/** Follows the events over one WebSocket after the other, each from where the one before had got to, once it is opened. */
+export function eventStream(
+  components: SocketComponents,
+  options: EventStreamOptions & SocketLink,
+): EventStream & { open(): void } {
+  let position = options.after;
+  const socket: ReconnectingSocket<LiveEvents> = new ReconnectingSocket(components, {
+    ...options,
+    query: () => ({ ...options.filter, after: position?.sequence, log: position?.log }),
+    onMessage(data) {
+      const message = messageOf(data, eventStreamMessageSchema);
+      if (message === undefined) return;
+      const { position: next, gap, fresh } = stepOf(position, message);
+      position = next;
+      if (message.kind === "hello") socket.greeted({ state: "live", node: message.node, log: message.log });
+      if (gap !== undefined && socket.status.state !== "closed") options.onGap?.(gap);
+      if (fresh && message.kind === "event" && next !== undefined) options.onEvent(message.event, next);
+    },
+  });
+  return {
+    open: () => socket.open(),
+    close: () => socket.close(),
+    retryNow: () => socket.retryNow(),
+    get status() {
+      return socket.status;
+    },
+    get position() {
+      return position;
+    },
+  };
 }

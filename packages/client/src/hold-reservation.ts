@@ -2,6 +2,7 @@ import { type GpioValue, type GpioView, MeshError } from "@pi-controller/schema"
 import type { GpioClient, ReservationTerms } from "./gpio-client.ts";
 import type { CallOptions } from "./http.ts";
 import { Lease } from "./lease.ts";
+import { meshErrorOf } from "./problem.ts";
 import { type ClientClock, type ClientRandom, hostClock, hostRandom } from "./time.ts";
 
 export interface HoldOptions {
@@ -70,9 +71,7 @@ export async function holdReservation(
     throw new MeshError("CANCELLED", "The reservation is no longer wanted");
   }
   if (token === null) throw new MeshError("INTERNAL", "The peer granted the reservation without a token");
-  const held = new Held({ client, clock }, { ...options, view, token });
-  held.start(askedMs);
-  return held;
+  return hold(client, { view, token, askedMs }, { ...options, clock });
 }
 
 /**
@@ -91,9 +90,7 @@ export async function keepReservation(
   if (token === null) throw new MeshError("FAILED_PRECONDITION", `${view.resource} is still in the queue`);
   const askedMs = clock.monotonic();
   const { remainingMs } = await client.gpio.renew(id, { token });
-  const held = new Held({ client, clock }, { ...options, view: { ...view, remainingMs }, token });
-  held.start(askedMs);
-  return held;
+  return hold(client, { view: { ...view, remainingMs }, token, askedMs }, { ...options, clock });
 }
 
 interface Attempt {
@@ -131,80 +128,59 @@ function isOutOfReach(error: unknown): boolean {
   return error instanceof MeshError && (error.code === "UNAVAILABLE" || error.code === "DEADLINE_EXCEEDED");
 }
 
-class Held implements HeldReservation {
-  readonly view: GpioView;
-  readonly #client: GpioClient;
-  readonly #options: HoldOptions & { readonly token: string };
-  readonly #lease: Lease;
-  readonly #onAbort = () => void this.#releaseInBackground();
+/** Renews a grant from now on. `askedMs` is when the request was sent whose answer told of it. */
+function hold(
+  { gpio }: GpioClient,
+  { view, token, askedMs }: { readonly view: GpioView; readonly token: string; readonly askedMs: number },
+  { clock, onLost, signal }: HoldOptions & { readonly clock: ClientClock },
+): HeldReservation {
+  const lease = new Lease(
+    { clock, renew: (call) => gpio.renew(view.id, { token }, call) },
+    { ttlMs: view.ttlMs, onLost: lost },
+  );
 
-  constructor(
-    { client, clock }: { readonly client: GpioClient; readonly clock: ClientClock },
-    options: HoldOptions & { readonly view: GpioView; readonly token: string },
-  ) {
-    const { view, token } = options;
-    this.view = view;
-    this.#client = client;
-    this.#options = options;
-    this.#lease = new Lease(
-      {
-        clock,
-        renew: async (call) => {
-          await client.gpio.renew(view.id, { token }, call);
-        },
-      },
-      { ttlMs: view.ttlMs, onLost: (reason) => this.#lost(reason) },
-    );
+  function lost(reason: MeshError): void {
+    signal?.removeEventListener("abort", releaseInBackground);
+    onLost?.(reason);
   }
 
-  get isHeld(): boolean {
-    return this.#lease.isHeld;
+  function letGo(): void {
+    signal?.removeEventListener("abort", releaseInBackground);
+    lease.end();
   }
 
-  start(askedMs: number): void {
-    const { signal } = this.#options;
-    this.#lease.start(askedMs, this.view.remainingMs);
-    if (signal?.aborted) this.#onAbort();
-    else signal?.addEventListener("abort", this.#onAbort, { once: true });
+  async function release(call?: CallOptions): Promise<void> {
+    letGo();
+    await gpio.release(view.id, { token }, call);
   }
 
-  async write(value: GpioValue, call?: CallOptions): Promise<GpioView> {
-    if (!this.isHeld) throw new MeshError("FAILED_PRECONDITION", "The reservation has ended");
+  function releaseInBackground(): void {
+    if (!lease.isHeld) return;
+    release().catch((error: unknown) => onLost?.(meshErrorOf(error, "Could not release the reservation")));
+  }
+
+  async function write(value: GpioValue, call?: CallOptions): Promise<GpioView> {
+    if (!lease.isHeld) throw new MeshError("FAILED_PRECONDITION", "The reservation has ended");
     try {
-      return await this.#client.gpio.write(this.view.id, { token: this.#options.token, value }, call);
+      return await gpio.write(view.id, { token, value }, call);
     } catch (error) {
-      this.#lease.judge(error);
+      lease.judge(error);
       throw error;
     }
   }
 
-  async release(call?: CallOptions): Promise<void> {
-    this.letGo();
-    await this.#client.gpio.release(this.view.id, { token: this.#options.token }, call);
-  }
-
-  letGo(): void {
-    this.#options.signal?.removeEventListener("abort", this.#onAbort);
-    this.#lease.end();
-  }
-
-  async #releaseInBackground(): Promise<void> {
-    if (!this.isHeld) return;
-    try {
-      await this.release();
-    } catch (error) {
-      this.#options.onLost?.(
-        error instanceof MeshError
-          ? error
-          : new MeshError("INTERNAL", "Could not release the reservation", { cause: error }),
-      );
-    }
-  }
-
-  #lost(reason: MeshError): void {
-    this.#options.signal?.removeEventListener("abort", this.#onAbort);
-    this.#options.onLost?.(reason);
-  }
+  lease.start(askedMs, view.remainingMs);
+  if (signal?.aborted) releaseInBackground();
+  else signal?.addEventListener("abort", releaseInBackground, { once: true });
+  return {
+    view,
+    get isHeld() {
+      return lease.isHeld;
+    },
+    write,
+    release,
+    letGo,
+  };
 }
 
 /** Ends early when the signal aborts; rejects never. */

@@ -97,7 +97,8 @@ export class HttpConnection {
     schema: Schema,
     call: CallOptions = {},
   ): Promise<HttpAnswer<z.infer<Schema>>> {
-    const { response, text } = await this.#exchange(request, call);
+    const readAll = async (response: ClientResponse) => ({ response, text: await response.text() });
+    const { response, text } = await this.#within(request, call, readAll);
     const body = response.ok && request.accept !== undefined ? text : parseJson(text || "null");
     if (!response.ok && !request.alsoAccept?.includes(response.status)) {
       throw errorOfAnswer(response.status, body, response.headers.get("retry-after"));
@@ -146,14 +147,7 @@ export class HttpConnection {
     });
   }
 
-  /** One HTTP exchange, the body included, within the time that the caller gives. */
-  async #exchange(
-    request: HttpRequest,
-    call: CallOptions,
-  ): Promise<{ response: ClientResponse; text: string }> {
-    return this.#within(request, call, async (response) => ({ response, text: await response.text() }));
-  }
-
+  /** One HTTP exchange, with what `read` takes of its answer, within the time that the caller gives. */
   async #within<T>(
     request: HttpRequest,
     { signal, timeoutMs = this.#options.timeoutMs }: CallOptions,

@@ -1,11 +1,12 @@
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import type { CallOptions } from "./http.ts";
+import { meshErrorOf } from "./problem.ts";
 import type { ClientClock } from "./time.ts";
 
 interface Components {
   readonly clock: ClientClock;
   /** Resolves when the owner has renewed it. @throws MeshError */
-  readonly renew: (call: CallOptions) => Promise<void>;
+  readonly renew: (call: CallOptions) => Promise<unknown>;
 }
 
 interface Options {
@@ -93,10 +94,7 @@ export class Lease {
 
   #failed(error: unknown, ttlMs: number): void {
     if (!this.#isHeld) return;
-    const known =
-      error instanceof MeshError
-        ? error
-        : new MeshError("INTERNAL", "Could not renew the lease", { cause: error });
+    const known = meshErrorOf(error, "Could not renew the lease");
     const leftMs = this.#endsMs - this.#components.clock.monotonic();
     this.#failure = known;
     if (FINAL.includes(known.code)) return this.#lose(known);

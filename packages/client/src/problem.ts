@@ -62,3 +62,8 @@ export function errorOfClose(closeCode: number, reason: string): { error: MeshEr
   const message = reason || `The connection to the peer was lost (close code ${closeCode})`;
   return { error: new MeshError(code, message), permanent: false };
 }
+
+/** A MeshError as it is; anything else as the cause of an INTERNAL one with the message. */
+export function meshErrorOf(error: unknown, message: string): MeshError {
+  return error instanceof MeshError ? error : new MeshError("INTERNAL", message, { cause: error });
+}

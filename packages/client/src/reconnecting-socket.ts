@@ -1,4 +1,4 @@
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, parseJson } from "@pi-controller/schema";
 import { errorOfClose } from "./problem.ts";
 import type { LinkStatus } from "./stream-status.ts";
 import type { ClientClock, ClientRandom } from "./time.ts";
@@ -181,11 +181,5 @@ export function messageOf<Message>(
   data: unknown,
   schema: { safeParse(input: unknown): { data?: Message | undefined } },
 ): Message | undefined {
-  if (typeof data !== "string") return undefined;
-  try {
-    return schema.safeParse(JSON.parse(data)).data;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  return typeof data === "string" ? schema.safeParse(parseJson(data)).data : undefined;
 }

@@ -7,7 +7,7 @@ import { Following, type FollowingComponents, type StreamReader } from "./follow
 import { Idempotency, nestedKey } from "./idempotency.ts";
 import { CallAnswerer, type CallAudit } from "./mesh/call-answerer.ts";
 import type { EarlierMethod } from "./mesh/call-message.ts";
-import { CallSender, forwardCall } from "./mesh/call-sender.ts";
+import { CallSender } from "./mesh/call-sender.ts";
 import { expectMember, type MeshNodes } from "./mesh/mesh-nodes.ts";
 import { type Batch, type ProcedureDefinition, takesKey } from "./procedure.ts";
 import { demandRight } from "./right.ts";
@@ -112,9 +112,8 @@ export class Dispatcher implements Procedures {
     }
     const isAnswer = (output: unknown) =>
       this.#implementations.get(name)?.isAnswer?.(output, parsed) !== false;
-    const { nodes } = this.#components;
-    const call = { definition, input, node, context, isAnswer };
-    return this.#inTime(definition, context, forwardCall({ nodes, sender: this.#sender }, call));
+    const answer = this.#sender.forward(definition, { input, node, context, isAnswer });
+    return this.#inTime(definition, context, answer);
   }
 
   follow<Input extends z.ZodObject, Change>(

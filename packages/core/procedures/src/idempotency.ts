@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import type { Clock } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { fieldError, type MeshError } from "@pi-controller/schema";
 import type { CallOrigin } from "./call-context.ts";
 
 /** How long a key stands for the request that it was used for first. */
@@ -86,7 +86,5 @@ export function nestedKey(key: string, call: { readonly name: string; readonly i
 /** The key was used for something else already. */
 export function otherRequest(): MeshError {
   const message = "was already used for another request: choose a new one";
-  return new MeshError("INVALID_ARGUMENT", `Invalid request: Idempotency-Key: ${message}`, {
-    fields: [{ field: "Idempotency-Key", message }],
-  });
+  return fieldError("Invalid request: Idempotency-Key", "Idempotency-Key", message);
 }

@@ -1,12 +1,4 @@
-export {
-  type Arrival,
-  type CallContext,
-  type CallOrigin,
-  type Implementation,
-  implement,
-  type Requester,
-  type UserEvidence,
-} from "./call-context.ts";
+export * from "./call-context.ts";
 export { Dispatcher, type DispatcherComponents, type Procedures } from "./dispatcher.ts";
 export { type Feed, pollFeed } from "./feed.ts";
 export type { StreamMessage, StreamReader } from "./following.ts";

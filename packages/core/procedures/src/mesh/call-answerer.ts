@@ -9,9 +9,9 @@ import {
   CALL_METHOD,
   type CallMessage,
   callMessageSchema,
+  checkCallSize,
   type EarlierMethod,
   FOR_ANOTHER_NODE,
-  MAX_CALL_BYTES,
   UNKNOWN_PROCEDURE,
 } from "./call-message.ts";
 import { InFlight } from "./in-flight.ts";
@@ -87,14 +87,10 @@ export class CallAnswerer {
     const { from, payload } = request;
     const { clock, find } = this.#components;
     requireNoWait(this.#rate.take(from, clock.monotonic()), "Too many requests from this node");
-    if (payload.byteLength > MAX_CALL_BYTES) {
-      throw new MeshError("INVALID_ARGUMENT", `The request is longer than ${MAX_CALL_BYTES} bytes`);
-    }
+    checkCallSize(payload);
     const message = parseInput(callMessageSchema, callOf(decodeJson(payload)), "call");
     const definition = find(message.procedure);
-    if (definition === undefined) {
-      throw new MeshError("UNIMPLEMENTED", UNKNOWN_PROCEDURE);
-    }
+    if (definition === undefined) throw new MeshError("UNIMPLEMENTED", UNKNOWN_PROCEDURE);
     const work = () => this.#audited(definition, message, request);
     // A disk that hangs keeps what waits for it under way; nothing may keep an emergency stop out.
     if (definition.isUrgent === true) return work();
@@ -113,11 +109,11 @@ export class CallAnswerer {
       // The signal costs more than a short answer.
       const signal = definition.yields === true ? request.signal : undefined;
       const output = await this.#run(definition, message, { requester, signal });
-      this.#record({ definition, message, from, requester, code: undefined });
+      this.#record(definition, message, { from, requester, code: undefined });
       return encodeJson(output ?? null);
     } catch (error) {
       const code = error instanceof MeshError ? error.code : "INTERNAL";
-      this.#record({ definition, message, from, requester, code });
+      this.#record(definition, message, { from, requester, code });
       throw error;
     }
   }
@@ -144,14 +140,11 @@ export class CallAnswerer {
     });
   }
 
-  #record(call: {
-    readonly definition: ProcedureDefinition;
-    readonly message: CallMessage;
-    readonly from: NodeId;
-    readonly requester: Requester | undefined;
-    readonly code: ErrorCode | undefined;
-  }): void {
-    const { definition, message, from, requester, code } = call;
+  #record(
+    definition: ProcedureDefinition,
+    message: CallMessage,
+    { from, requester, code }: Pick<AuditedCall, "from" | "requester" | "code">,
+  ): void {
     const { audit, clock } = this.#components;
     if (definition.isPart === true) return;
     const isDenied = DENIED.includes(code);

@@ -1,9 +1,9 @@
-import { correlationIdSchema, idempotencyKeySchema, type NodeId } from "@pi-controller/schema";
+import { correlationIdSchema, idempotencyKeySchema, MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const CALL_METHOD = "procedures.call";
 /** Above the largest body that the API takes. */
-export const MAX_CALL_BYTES = 256 * 1024;
+const MAX_CALL_BYTES = 256 * 1024;
 export const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
 /** Nothing that somebody waits for takes longer. */
 export const MAX_TIMEOUT_MS = 60_000;
@@ -21,6 +21,12 @@ export const callMessageSchema = z.strictObject({
   timeoutMs: z.number().positive().max(MAX_TIMEOUT_MS).default(MAX_TIMEOUT_MS),
 });
 export type CallMessage = z.infer<typeof callMessageSchema>;
+
+/** @throws MeshError INVALID_ARGUMENT for a call that is too long */
+export function checkCallSize({ byteLength }: Uint8Array): void {
+  if (byteLength <= MAX_CALL_BYTES) return;
+  throw new MeshError("INVALID_ARGUMENT", `The request is longer than ${MAX_CALL_BYTES} bytes`);
+}
 
 type Fields = Readonly<Record<string, unknown>>;
 

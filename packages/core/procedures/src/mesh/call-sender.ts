@@ -6,9 +6,9 @@ import { type ProcedureDefinition, takesKey } from "../procedure.ts";
 import {
   CALL_METHOD,
   type CallMessage,
+  checkCallSize,
   type EarlierMethod,
   MAX_ANSWER_BYTES,
-  MAX_CALL_BYTES,
   MAX_TIMEOUT_MS,
   NOT_KNOWN,
 } from "./call-message.ts";
@@ -24,51 +24,17 @@ import {
 /** For what was a route before and has no deadline: nobody knows of one that is over. */
 const UNTIMED_MS = 10_000;
 
-interface ForwardedCall<Input extends z.ZodObject, Output extends z.ZodType> {
-  readonly definition: ProcedureDefinition<Input, Output>;
+interface ForwardedCall {
   /** As it came: the node parses it for itself. */
-  readonly input: z.input<Input>;
+  readonly input: unknown;
   readonly node: NodeId;
   readonly context: CallContext;
   readonly isAnswer: (output: unknown) => boolean;
 }
 
-/**
- * Has another node run a procedure: asked once, within the caller's time, with evidence of who asks.
- *
- * @throws MeshError NOT_FOUND when it is no member, UNAVAILABLE when it is known to be away: nobody waits for that
- */
-export async function forwardCall<Input extends z.ZodObject, Output extends z.ZodType>(
-  { sender, nodes }: { readonly sender: CallSender; readonly nodes: MeshNodes },
-  { definition, input, node, context, isAnswer }: ForwardedCall<Input, Output>,
-): Promise<z.output<Output>> {
-  expectMember(nodes, node);
-  if (isGone(nodes, node)) {
-    throw new MeshError("UNAVAILABLE", `${nodes.nameOf(node)} is unreachable (${nodes.stateOf(node)})`);
-  }
-  const isTimed = takesKey(definition);
-  const timeoutMs = isTimed ? Math.min(context.timeoutMs, MAX_TIMEOUT_MS) : UNTIMED_MS;
-  const call = {
-    procedure: definition.name,
-    input,
-    evidence: await context.evidence(node),
-    correlationId: context.correlationId,
-    idempotencyKey: context.idempotencyKey ?? null,
-    timeoutMs,
-  };
-  const ask = (signal: AbortSignal) => sender.send(node, call, { timeoutMs, signal });
-  const answer = await whileThere(nodes, node, ask, context.signal).catch((error: unknown) => {
-    const isLate = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
-    if (isLate && !isTimed) throw new MeshError("UNAVAILABLE", "The node did not answer in time");
-    throw answeredWith(error, node);
-  });
-  const parsed = definition.output.safeParse(answer);
-  if (!parsed.success || !isAnswer(parsed.data)) throw noAnswerOfIts(node);
-  return parsed.data;
-}
-
 interface CallSenderComponents {
   readonly network: Pick<Network, "request">;
+  readonly nodes: MeshNodes;
   readonly earlier?: readonly EarlierMethod[] | undefined;
 }
 
@@ -83,10 +49,45 @@ export class CallSender {
   }
 
   /**
+   * Has another node run a procedure: asked once, within the caller's time, with evidence of who asks.
+   *
+   * @throws MeshError NOT_FOUND when it is no member, UNAVAILABLE when it is known to be away: nobody waits for that
+   */
+  async forward<Input extends z.ZodObject, Output extends z.ZodType>(
+    definition: ProcedureDefinition<Input, Output>,
+    { input, node, context, isAnswer }: ForwardedCall,
+  ): Promise<z.output<Output>> {
+    const { nodes } = this.#components;
+    expectMember(nodes, node);
+    if (isGone(nodes, node)) {
+      throw new MeshError("UNAVAILABLE", `${nodes.nameOf(node)} is unreachable (${nodes.stateOf(node)})`);
+    }
+    const isTimed = takesKey(definition);
+    const timeoutMs = isTimed ? Math.min(context.timeoutMs, MAX_TIMEOUT_MS) : UNTIMED_MS;
+    const call = {
+      procedure: definition.name,
+      input,
+      evidence: await context.evidence(node),
+      correlationId: context.correlationId,
+      idempotencyKey: context.idempotencyKey ?? null,
+      timeoutMs,
+    };
+    const ask = (signal: AbortSignal) => this.#send(node, call, { timeoutMs, signal });
+    const answer = await whileThere(nodes, node, ask, context.signal).catch((error: unknown) => {
+      const isLate = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
+      if (isLate && !isTimed) throw new MeshError("UNAVAILABLE", "The node did not answer in time");
+      throw answeredWith(error, node);
+    });
+    const parsed = definition.output.safeParse(answer);
+    if (!parsed.success || !isAnswer(parsed.data)) throw noAnswerOfIts(node);
+    return parsed.data;
+  }
+
+  /**
    * @returns what was answered; undefined for what is no JSON, or too long
    * @throws MeshError as `Network.request`; INVALID_ARGUMENT for a call that is too long
    */
-  async send(node: NodeId, call: CallMessage, options: RequestOptions): Promise<unknown> {
+  async #send(node: NodeId, call: CallMessage, options: RequestOptions): Promise<unknown> {
     const method = this.#components.earlier?.find((each) => each.standsFor(call.procedure));
     if (method === undefined || !this.#older.has(node)) {
       try {
@@ -103,9 +104,7 @@ export class CallSender {
 
   async #ask(node: NodeId, method: string, payload: object, options: RequestOptions): Promise<unknown> {
     const bytes = encodeJson(payload);
-    if (bytes.byteLength > MAX_CALL_BYTES) {
-      throw new MeshError("INVALID_ARGUMENT", `The request is longer than ${MAX_CALL_BYTES} bytes`);
-    }
+    checkCallSize(bytes);
     const answer = await this.#components.network.request(node, method, bytes, options);
     return answer.byteLength > MAX_ANSWER_BYTES ? undefined : decodeJson(answer);
   }

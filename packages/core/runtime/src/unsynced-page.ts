@@ -1,5 +1,6 @@
 import { type FileHandle, open } from "node:fs/promises";
 import { crc32 } from "node:zlib";
+import { ifThere } from "./files.ts";
 
 /**
  * Port: a small file that is written over again and again, and never synced. A kill of the process loses nothing that
@@ -17,44 +18,29 @@ export interface UnsyncedPage {
 /** Far more than anybody keeps in one; what is longer is none of ours. */
 const MAX_BYTES = 64 * 1024;
 
-/** A page in a file of its own. @param options `path` of the file, which is made when it is not there */
-export function unsyncedPageFile(options: { readonly path: string }): UnsyncedPage {
-  return new UnsyncedPageFile(options);
-}
-
-class UnsyncedPageFile implements UnsyncedPage {
-  readonly #path: string;
-  #file: FileHandle | undefined;
-
-  constructor(options: { readonly path: string }) {
-    this.#path = options.path;
-  }
-
-  async read(): Promise<Uint8Array> {
-    this.#file ??= await openOrCreate(this.#path);
-    const { buffer, bytesRead } = await this.#file.read(Buffer.alloc(MAX_BYTES), 0, MAX_BYTES, 0);
-    return buffer.subarray(0, bytesRead);
-  }
-
-  async write(bytes: Uint8Array): Promise<void> {
-    this.#file ??= await openOrCreate(this.#path);
-    await this.#file.write(bytes, 0, bytes.length, 0);
-  }
-
-  async close(): Promise<void> {
-    const file = this.#file;
-    this.#file = undefined;
-    await file?.close();
-  }
+/** A page in a file of its own. The file is made when it is not there. */
+export function unsyncedPageFile({ path }: { readonly path: string }): UnsyncedPage {
+  let file: FileHandle | undefined;
+  return {
+    async read() {
+      file ??= await openOrCreate(path);
+      const { buffer, bytesRead } = await file.read(Buffer.alloc(MAX_BYTES), 0, MAX_BYTES, 0);
+      return buffer.subarray(0, bytesRead);
+    },
+    async write(bytes) {
+      file ??= await openOrCreate(path);
+      await file.write(bytes, 0, bytes.length, 0);
+    },
+    async close() {
+      const opened = file;
+      file = undefined;
+      await opened?.close();
+    },
+  };
 }
 
 async function openOrCreate(path: string): Promise<FileHandle> {
-  try {
-    return await open(path, "r+");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-    return open(path, "w+", 0o600);
-  }
+  return (await ifThere(open(path, "r+"))) ?? open(path, "w+", 0o600);
 }
 
 /** A page of the page cache: what is written in one call is not seen in part after a kill. */

@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { dnsLabelSchema } from "./primitives.ts";
 
 /** What can be done with a resource, as in Kubernetes' RBAC; `approve` and `revoke` are ours. */
 export const verbs = ["get", "list", "watch", "create", "update", "delete", "approve", "revoke"] as const;
@@ -49,12 +50,7 @@ export const resourceSchema = z.enum(resources);
 export type Resource = z.infer<typeof resourceSchema>;
 
 /** Things that belong to a tenant are in a namespace (GPIO reservations, jobs); nodes and users are in none. */
-export const namespaceSchema = z
-  .string()
-  .regex(
-    /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/,
-    "must be 1 to 63 lower-case letters, digits and hyphens, without a hyphen at the start or end",
-  );
+export const namespaceSchema = dnsLabelSchema;
 
 export const roleNameSchema = z
   .string()

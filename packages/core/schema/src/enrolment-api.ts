@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { passwordSchema, setupCodeSchema } from "./credentials.ts";
 import {
+  countSchema,
   multiaddrTextSchema,
   nodeIdSchema,
   nodeNameSchema,
@@ -46,14 +47,8 @@ export type Approval = z.infer<typeof approvalSchema>;
 
 export const joinTokenRequestSchema = z.strictObject({
   label: labelSchema.optional(),
-  expiresInHours: z
-    .int("must be a whole number of hours from 1 to 8760")
-    .min(1, "must be a whole number of hours from 1 to 8760")
-    .max(8_760, "must be a whole number of hours from 1 to 8760"),
-  uses: z
-    .int("must be a whole number from 1 to 10000")
-    .min(1, "must be a whole number from 1 to 10000")
-    .max(10_000, "must be a whole number from 1 to 10000"),
+  expiresInHours: countSchema(8_760, " of hours"),
+  uses: countSchema(10_000),
   password: passwordSchema,
 });
 export type JoinTokenRequest = z.infer<typeof joinTokenRequestSchema>;

@@ -1,6 +1,6 @@
 import * as z from "zod";
 import { namespaceSchema } from "./access.ts";
-import { nodeIdSchema, timestampSchema } from "./primitives.ts";
+import { dnsLabelSchema, nodeIdSchema, timestampSchema } from "./primitives.ts";
 
 /**
  * What can be reserved, as text: a pin (`GPIO18`), a device on an I2C bus (`i2c-1:0x48`), or a chip select of an SPI
@@ -104,12 +104,7 @@ export const reservationIdSchema = z
   .regex(/^[0-9a-f]{8}-[0-7][0-9A-HJKMNP-TV-Z]{25}$/, "must be the id of a reservation");
 export type ReservationId = z.infer<typeof reservationIdSchema>;
 
-export const reservationNameSchema = z
-  .string()
-  .regex(
-    /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/,
-    "must be 1 to 63 lower-case letters, digits and hyphens, without a hyphen at the start or end",
-  );
+export const reservationNameSchema = dnsLabelSchema;
 
 export const idempotencyKeySchema = z
   .string()

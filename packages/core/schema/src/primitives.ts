@@ -62,13 +62,21 @@ export const typedLabelsSchema = z
   .record(labelKeySchema, z.union([z.literal(""), displayNameSchema]))
   .refine((labels) => Object.keys(labels).length <= MAX_LABELS, `must have at most ${MAX_LABELS} labels`);
 
-/** A node's name, in the form of a host name (RFC 1123 label). */
-export const nodeNameSchema = z
+/** A name in the form of a host name (RFC 1123 label). */
+export const dnsLabelSchema = z
   .string()
   .regex(
     /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/,
     "must be 1 to 63 lower-case letters, digits and hyphens, without a hyphen at the start or end",
   );
 
+export const nodeNameSchema = dnsLabelSchema;
+
 /** Of a file, a text or a certificate. */
 export const sha256Schema = z.string().regex(/^[0-9a-f]{64}$/, "must be a SHA-256: 64 hexadecimal digits");
+
+/** A whole number from 1 on, with one message for all that can be wrong with it. @param unit as ` of days` */
+export function countSchema(most: number, unit = ""): z.ZodInt {
+  const message = `must be a whole number${unit} from 1 to ${most}`;
+  return z.int(message).min(1, message).max(most, message);
+}

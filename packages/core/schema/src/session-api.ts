@@ -1,7 +1,13 @@
 import * as z from "zod";
 import { ruleSchema, userNameSchema } from "./access.ts";
 import { newPasswordSchema, passwordSchema, setupCodeSchema } from "./credentials.ts";
-import { displayNameSchema, nodeIdSchema, nodeNameSchema, timestampSchema } from "./primitives.ts";
+import {
+  countSchema,
+  displayNameSchema,
+  nodeIdSchema,
+  nodeNameSchema,
+  timestampSchema,
+} from "./primitives.ts";
 
 // This node, before and after it belongs to a mesh.
 
@@ -156,10 +162,7 @@ export const apiTokenRequestSchema = z.strictObject({
   name: z.string("must not be empty").min(1, "must not be empty").max(100),
   /** Narrows what the token may to a part of what its user may; all of it when left out. */
   scope: z.array(ruleSchema).min(1).max(64).optional(),
-  expiresInDays: z
-    .int("must be a whole number of days from 1 to 3650")
-    .min(1, "must be a whole number of days from 1 to 3650")
-    .max(3_650, "must be a whole number of days from 1 to 3650"),
+  expiresInDays: countSchema(3_650, " of days"),
   password: passwordSchema,
 });
 export type ApiTokenRequest = z.infer<typeof apiTokenRequestSchema>;

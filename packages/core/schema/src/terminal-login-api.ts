@@ -1,10 +1,8 @@
 import * as z from "zod";
 import { passwordSchema } from "./credentials.ts";
-import { timestampSchema } from "./primitives.ts";
+import { countSchema, timestampSchema } from "./primitives.ts";
 
 // A program on a terminal that somebody lets act as them, on the page of a node.
-
-const lifetime = "must be a whole number of days from 1 to 365";
 
 /** Body of `POST /api/v1/terminal-logins`. The secret half of the key never leaves the terminal. */
 export const terminalLoginRequestSchema = z.strictObject({
@@ -12,7 +10,7 @@ export const terminalLoginRequestSchema = z.strictObject({
   publicKey: z
     .string()
     .regex(/^[A-Za-z0-9_-]{43}$/, "must be the public half of an Ed25519 key, in base64url"),
-  expiresInDays: z.int(lifetime).min(1, lifetime).max(365, lifetime),
+  expiresInDays: countSchema(365, " of days"),
 });
 export type TerminalLoginRequest = z.infer<typeof terminalLoginRequestSchema>;
 

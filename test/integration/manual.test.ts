@@ -6,7 +6,7 @@ import { builtIn } from "../../packages/cli/src/built-in.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { nodeOf } from "../support/acts.ts";
-import { examplesOfManual } from "../support/examples.ts";
+import { examplesOfManual, pagesOfManual } from "../support/examples.ts";
 import { problemsOf } from "../support/parse-example.ts";
 import { Cleanup, startMesh } from "../support/peer-process.ts";
 import { runExamples, type TriedMesh } from "../support/run-examples.ts";
@@ -53,8 +53,7 @@ describe("the examples of the manual", () => {
 });
 
 it("commands of pictl that are named in the text are there", () => {
-  const files = new Set(examples.map(({ file }) => file));
-  const named = [...files].flatMap((file) => {
+  const named = pagesOfManual().flatMap((file) => {
     const text = readFileSync(join(repositoryRoot, file), "utf8");
     return [...text.matchAll(/`pictl ([a-z][a-z-]+) ([a-z][a-z-]+)[^`]*`/g)].map(([, ...words]) => words);
   });

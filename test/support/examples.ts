@@ -26,10 +26,32 @@ const COMMENT = /^<!-- example: (?:only parsed, (?<reason>.+)|(?<from>.+?) is (?
 /** What only a machine of its own has, or takes long. */
 const MACHINES = /(^|[|&]) *(sudo|ssh|scp|npm|kubectl|docker|podman)\b/m;
 
-/** All fenced blocks of the README and the manual. */
+const MANUAL = ["README.md", "{docs,firmware-notes}/**/*.md"];
+/** Their examples build, test or change a checkout, or are fragments of code: they are never run. */
+const BESIDE_THE_CODE = ["{packages,peer,ui,packaging,scripts,test}/**/README.md"];
+
+/** The pages of the manual and the READMEs beside the code, relative to the repository. */
+export function pagesOfManual(): readonly string[] {
+  return filesOf([...MANUAL, ...BESIDE_THE_CODE]);
+}
+
+/** All fenced blocks of those pages. */
 export function examplesOfManual(): readonly Example[] {
-  const files = ["README.md", ...globSync("docs/*.md", { cwd: repositoryRoot }).toSorted()];
-  return files.flatMap((file) => examplesIn(file, readFileSync(join(repositoryRoot, file), "utf8")));
+  const besideTheCode = examplesOf(BESIDE_THE_CODE).map((example) => ({
+    ...example,
+    skipped: "as it is for contributors",
+  }));
+  return [...examplesOf(MANUAL), ...besideTheCode];
+}
+
+function examplesOf(patterns: readonly string[]): readonly Example[] {
+  return filesOf(patterns).flatMap((file) =>
+    examplesIn(file, readFileSync(join(repositoryRoot, file), "utf8")),
+  );
+}
+
+function filesOf(patterns: readonly string[]): readonly string[] {
+  return globSync(patterns, { cwd: repositoryRoot, exclude: ["**/node_modules", "**/dist"] }).toSorted();
 }
 
 export function examplesIn(file: string, page: string): readonly Example[] {

@@ -2,8 +2,8 @@ import { pick, type Random, randomInteger, seededRandom } from "@pi-controller/r
 import type { Level, OnExpire } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { compareTokens } from "../ledger/token.ts";
+import { codeOf, OwnerFixture, originOf, wanted } from "../testing/owner.fixture.ts";
 import type { OwnedReservation } from "./pin-owner.ts";
-import { codeOf, OwnerFixture, originOf, wanted } from "./testing/owner.fixture.ts";
 
 const RUNS = 40;
 const STEPS = 60;

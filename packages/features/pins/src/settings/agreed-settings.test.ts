@@ -1,8 +1,8 @@
 import { type EmergencyStop, type GpioQuota, MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { policyCollection, quotasCollection, stopsCollection } from "../collections.ts";
-import { author, codeOf, OwnerFixture } from "../owner/testing/owner.fixture.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
+import { author, codeOf, OwnerFixture } from "../testing/owner.fixture.ts";
 import { contextOf } from "../testing/test-users.ts";
 import { type Setting, settingDigest, settingsCollection, stopKey } from "./setting.ts";
 

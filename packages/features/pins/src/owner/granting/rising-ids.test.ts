@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { OwnerFixture, originOf } from "../testing/owner.fixture.ts";
+import { OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 import { RisingIds } from "./rising-ids.ts";
 
 describe("ids of reservations", () => {

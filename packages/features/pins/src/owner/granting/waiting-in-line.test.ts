@@ -1,6 +1,6 @@
 import type { GpioQuota } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { author, codeOf, NODE, OwnerFixture, originOf, wanted } from "../testing/owner.fixture.ts";
+import { author, codeOf, NODE, OwnerFixture, originOf, wanted } from "../../testing/owner.fixture.ts";
 
 describe("who gets a pin", () => {
   let machine: OwnerFixture;

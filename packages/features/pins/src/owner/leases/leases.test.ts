@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { codeOf, LEASES, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
+import { codeOf, LEASES, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
 describe("leases of pins", () => {
   let machine: OwnerFixture;

@@ -2,8 +2,8 @@ import type { Documents } from "@pi-controller/document";
 import type { ReservationRecord } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { reservationsCollection, stopsCollection } from "../../collections.ts";
+import { OwnerFixture, originOf, testSeal } from "../../testing/owner.fixture.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { OwnerFixture, originOf, testSeal } from "../testing/owner.fixture.ts";
 import { type Envelope, sealedReservations, sealedStops } from "./sealing.ts";
 
 const sealed = sealedReservations({ seal: testSeal });

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { OwnerFixture } from "../../testing/owner.fixture.ts";
 import { Registry } from "../registry.ts";
-import { OwnerFixture } from "../testing/owner.fixture.ts";
 import { describeOwn } from "./description.ts";
 
 describe("what a node tells of its header", () => {

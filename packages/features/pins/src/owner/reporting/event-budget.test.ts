@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { OwnerFixture, originOf } from "../testing/owner.fixture.ts";
+import { OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
 describe("what an owner tells of reservations", () => {
   it("is bounded for each tenant, and leaves stops and other tenants as they are", async () => {

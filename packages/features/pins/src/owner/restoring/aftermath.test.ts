@@ -1,6 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { codeOf, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
+import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
 /** What is left behind by a disk, hardware or requests that fail in the middle of something. */
 describe("after something failed half way", () => {

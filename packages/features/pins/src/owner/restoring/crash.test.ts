@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { compareTokens } from "../../ledger/token.ts";
+import { OwnerFixture, originOf, wanted } from "../../testing/owner.fixture.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { OwnerFixture, originOf, wanted } from "../testing/owner.fixture.ts";
 
 /** More steps than any change has: one that takes more would not be tested to its end. */
 const MAX_STEPS = 40;

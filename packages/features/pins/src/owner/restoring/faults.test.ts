@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { codeOf, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
+import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
 describe("hardware that fails", () => {
   let machine: OwnerFixture;

@@ -1,7 +1,7 @@
 import type { EmergencyStop, GpioPolicy } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { stopsCollection } from "../../collections.ts";
-import { author, codeOf, OwnerFixture, originOf, user } from "../testing/owner.fixture.ts";
+import { author, codeOf, OwnerFixture, originOf, user } from "../../testing/owner.fixture.ts";
 
 describe("emergency stops", () => {
   let machine: OwnerFixture;

@@ -1,9 +1,9 @@
 import type { EmergencyStop, GpioPolicy } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Setting, settingDigest, settingsCollection } from "../../settings/setting.ts";
+import { author, codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 import type { AlarmKind } from "../components.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { author, codeOf, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
 
 const policy: GpioPolicy = {
   onUnderVoltage: "stop",

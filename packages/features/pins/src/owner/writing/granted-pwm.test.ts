@@ -2,7 +2,7 @@ import { headerOf, type PwmDriver } from "@pi-controller/hardware";
 import { simulatedPwm } from "@pi-controller/hardware/testing";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { codeOf, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
+import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
 // The first release let hardware round: 300 Hz through pigpiod were 320.
 describe("a PWM that would not be granted any more", () => {

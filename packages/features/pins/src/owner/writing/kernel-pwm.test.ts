@@ -1,8 +1,8 @@
 import { headerOf } from "@pi-controller/hardware";
 import { simulatedPwm } from "@pi-controller/hardware/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { codeOf, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
 
 // The kernel gives such a pin to PWM once, at its start: whoever takes it as a line ends that for good.
 describe("pins whose PWM is the kernel's", () => {

@@ -1,7 +1,7 @@
 import { type I2cTransaction, type Rule, rulesAllow } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { codeOf, OwnerFixture, originOf, user } from "../../testing/owner.fixture.ts";
 import type { PinWrite } from "../pin-owner.ts";
-import { codeOf, OwnerFixture, originOf, user } from "../testing/owner.fixture.ts";
 
 describe("pins and buses", () => {
   let machine: OwnerFixture;

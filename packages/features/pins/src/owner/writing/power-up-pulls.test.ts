@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { codeOf, OwnerFixture, originOf } from "../testing/owner.fixture.ts";
+import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
 /** What is on the wires of pins that nobody drives, as on a Pi that has just been switched on. */
 const atPowerUp = { 4: "high", 17: "low" } as const;

@@ -16,13 +16,13 @@ import {
   type ReservationRequest,
   reservationRequestSchema,
 } from "@pi-controller/schema";
-import { AgreedSettings, type Author } from "../../settings/agreed-settings.ts";
-import type { PinOwnerComponents } from "../components.ts";
-import { createPinOwner } from "../create-pin-owner.ts";
-import type { OwnerService } from "../owner-service.ts";
-import type { OwnedReservation } from "../pin-owner.ts";
-import type { Seal } from "../records/sealing.ts";
-import { StoredAtStart } from "../records/stored-at-start.ts";
+import type { PinOwnerComponents } from "../owner/components.ts";
+import { createPinOwner } from "../owner/create-pin-owner.ts";
+import type { OwnerService } from "../owner/owner-service.ts";
+import type { OwnedReservation } from "../owner/pin-owner.ts";
+import type { Seal } from "../owner/records/sealing.ts";
+import { StoredAtStart } from "../owner/records/stored-at-start.ts";
+import { AgreedSettings, type Author } from "../settings/agreed-settings.ts";
 import { Wire } from "./wire.fixture.ts";
 
 export const NODE = "node-owner-0000";

@@ -26,7 +26,7 @@ import type {
 } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { watchPins } from "./contract/index.ts";
-import type { ChangeBatch } from "./owner/reporting/change-feed.ts";
+import type { ChangeBatch } from "./owner/reporting/change-ring.ts";
 
 export type ChangeQuery = z.infer<typeof watchPins.input>;
 

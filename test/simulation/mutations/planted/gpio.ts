@@ -14,7 +14,7 @@ export const gpioMutations: readonly Mutation[] = [
   },
   {
     name: "gpio-two-holders",
-    file: `${folder}/ledger/claims.ts`,
+    file: `${folder}/ledger/ledger.ts`,
     find: "(claim.share === null || claim.share !== other.share)",
     replace: "claim.share !== other.share",
     why: "Two claims on one pin conflict, unless both share it for one purpose: none is not a purpose.",
@@ -50,7 +50,7 @@ export const gpioMutations: readonly Mutation[] = [
   },
   {
     name: "gpio-anybody-releases",
-    file: `${folder}/owner/leases/releasing.ts`,
+    file: `${folder}/owner/leases/handover.ts`,
     find: "return isHolder(reservation, requester) ? undefined : notHolder(reservation);",
     replace: "return undefined;",
     why: "Tokens are no secret: a pin is released by its holder, or by force.",

@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { claimsOf, entryOf, idOf, ledgerOf, modeOf, noLimits, recordOf } from "../testing/ledger.fixture.ts";
 import { decide, MOST_RESERVATIONS, MOST_WAITING_FOR_ONE } from "./decide.ts";
 import type { Decision, Entry, Limits } from "./ledger.ts";
-import { noUsage } from "./usage.ts";
-import { positionOf } from "./waiting-order.ts";
+import { noUsage } from "./limits.ts";
+import { positionOf } from "./waiting-line.ts";
 
 const wants = { preempt: false, mayWait: false };
 

@@ -1,7 +1,7 @@
 import { type MeshError, parseInput, reservationRequestSchema } from "@pi-controller/schema";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { validateRequest } from "./validate-request.ts";
+import { validateRequest } from "./validation.ts";
 
 /** What people and programs send by mistake, and what nobody would. */
 const garbage = fc.oneof(

@@ -1,7 +1,7 @@
 import { headerOf } from "@pi-controller/hardware";
 import type { GpioMode } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { resourceRules } from "../resource-rules.ts";
+import { resourceRules } from "../resources/resource-rules.ts";
 import { claimsOf, entryOf, ledgerOf, modeOf } from "../testing/ledger.fixture.ts";
 import { settleMode } from "./settle-mode.ts";
 

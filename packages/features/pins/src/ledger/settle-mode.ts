@@ -1,6 +1,5 @@
 import type { GpioMode } from "@pi-controller/schema";
-import { conflictOf } from "./claims.ts";
-import type { Ledger, PwmMethod, ResourceRules } from "./ledger.ts";
+import { conflictOf, type Ledger, type PwmMethod, type ResourceRules } from "./ledger.ts";
 
 /**
  * Makes `auto` of a PWM one of its methods, before `decide`: what the record then says stands for its whole life, over

@@ -9,8 +9,7 @@ import {
   type ReservationId,
   type ReservationRecord,
 } from "@pi-controller/schema";
-import { desiredCollection, reservationsCollection } from "../collections.ts";
-import { desiredDigest } from "../owner/writing/desired-digest.ts";
+import { desiredCollection, desiredDigest, reservationsCollection } from "../collections.ts";
 import { demandRight, isHolder } from "../owner/writing/guard.ts";
 import type { GpioDocuments, TrustedNow } from "./ports.ts";
 

@@ -2,21 +2,20 @@ import type { Network } from "@pi-controller/mesh";
 import { type MeshNodes, type Procedures, pollFeed } from "@pi-controller/procedures";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import type { GpioEvents } from "../owner/components.ts";
-import type { ChangeFeed } from "../owner/reporting/change-feed.ts";
+import type { ChangeFeed } from "../owner/reporting/change-ring.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
 import type { GpioUseCases } from "../use-cases.ts";
-import { writeBatch } from "./batch-writes.ts";
+import { wantedChanges } from "./call-context.ts";
 import { DesiredValues } from "./desired-values.ts";
 import { HeardPins } from "./heard-pins.ts";
 import { LimitSettings } from "./limit-settings.ts";
 import { NodeDescriptions } from "./node-descriptions.ts";
 import { NodeRouter } from "./node-router.ts";
 import { pinOwner } from "./owner-procedures.ts";
+import { writeBatch, writePin } from "./pin-writes.ts";
 import type { GpioDocuments, TrustedNow } from "./ports.ts";
 import { ReservationViews } from "./reservation-views.ts";
 import { StopRequests } from "./stop-requests.ts";
-import { wantedChanges } from "./wanted-changes.ts";
-import { writePin } from "./write-pin.ts";
 
 export interface GpioUseCaseComponents {
   /** By which owners are asked, wherever they are: see `ownerProcedures`. */

@@ -1,9 +1,8 @@
-import type { CallContext } from "@pi-controller/procedures";
-import { demand, type MeshNodes } from "@pi-controller/procedures";
+import { type CallContext, demand, type MeshNodes } from "@pi-controller/procedures";
 import { type GpioPolicy, type GpioQuota, type GpioQuotaView, MeshError } from "@pi-controller/schema";
-import { usageOf } from "../ledger/usage.ts";
+import { usageOf } from "../ledger/limits.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
-import { mayIn } from "./access.ts";
+import { mayIn } from "./call-context.ts";
 import type { ReservationViews } from "./reservation-views.ts";
 
 export interface LimitSettingsComponents {

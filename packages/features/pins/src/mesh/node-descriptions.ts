@@ -1,13 +1,18 @@
-import type { CallContext } from "@pi-controller/procedures";
-import { demand, expectMember, type MeshNodes, type Procedures } from "@pi-controller/procedures";
+import {
+  type CallContext,
+  demand,
+  expectMember,
+  type MeshNodes,
+  type Procedures,
+} from "@pi-controller/procedures";
 import { type Clock, RecentMap } from "@pi-controller/runtime";
 import { MeshError, type NodeGpio, type NodeId } from "@pi-controller/schema";
 import { stopsIn } from "../collections.ts";
 import type { OwnGpio } from "../owner/pin-owner.ts";
+import { withTimeout } from "./call-context.ts";
 import { pinOwner } from "./owner-procedures.ts";
 import type { GpioDocuments } from "./ports.ts";
 import type { ReservationViews } from "./reservation-views.ts";
-import { withTimeout } from "./time-left.ts";
 
 export interface NodeDescriptionsComponents {
   readonly procedures: Pick<Procedures, "call">;

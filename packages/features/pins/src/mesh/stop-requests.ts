@@ -1,14 +1,13 @@
 import { hash, randomUUID } from "node:crypto";
-import type { CallContext } from "@pi-controller/procedures";
-import { demand, type MeshNodes, type Procedures } from "@pi-controller/procedures";
+import { type CallContext, demand, type MeshNodes, type Procedures } from "@pi-controller/procedures";
 import type { Logger } from "@pi-controller/runtime";
 import type { EmergencyStop, NodeId, StopList, StopRequest } from "@pi-controller/schema";
 import { stopsIn } from "../collections.ts";
 import type { GpioEvents } from "../owner/components.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
+import { withTimeout } from "./call-context.ts";
 import { pinOwner } from "./owner-procedures.ts";
 import type { GpioDocuments, TrustedNow } from "./ports.ts";
-import { withTimeout } from "./time-left.ts";
 
 export interface StopRequestsComponents {
   readonly procedures: Pick<Procedures, "call">;

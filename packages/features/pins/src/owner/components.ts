@@ -4,9 +4,7 @@ import type { UserEvidence } from "@pi-controller/procedures";
 import type { Clock, Logger, Random, UnsyncedPage } from "@pi-controller/runtime";
 import type { EventData, EventType, NodeId } from "@pi-controller/schema";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
-import type { MachineTime } from "./leases/machine-time.ts";
-import type { Seal } from "./records/sealing.ts";
-import type { StoredAtStart } from "./records/stored-at-start.ts";
+import type { Seal, StoredAtStart } from "./records/sealing.ts";
 
 export type GpioEventType = Extract<EventType, `gpio.${string}`>;
 
@@ -59,4 +57,15 @@ export interface PinOwnerOptions {
   readonly node: NodeId;
   /** Grows with each start: the first part of every token. */
   readonly bootEpoch: number;
+}
+
+/** Port: time of the machine, which goes on while this process is not there. */
+export interface MachineTime {
+  /** Another one after each start of the machine. */
+  readonly bootId: string;
+  /**
+   * Monotonic since then, in ms with a fraction; the same clock for every process of the machine. Needs no `this`: it
+   * is handed on alone.
+   */
+  readonly uptimeMs: () => number;
 }

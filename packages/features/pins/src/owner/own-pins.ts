@@ -3,7 +3,7 @@ import type { Logger, Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { OwnerService } from "./owner-service.ts";
 import type { PinOwner } from "./pin-owner.ts";
-import type { ChangeFeed } from "./reporting/change-feed.ts";
+import type { ChangeFeed } from "./reporting/change-ring.ts";
 
 /** What drives the pins, once it is known what the machine is. */
 export interface OpenedPins {

@@ -1,30 +1,27 @@
 import type { PinHardware } from "@pi-controller/hardware";
-import type { CallOrigin } from "@pi-controller/procedures";
-import { demand, type Idempotency } from "@pi-controller/procedures";
+import { type CallOrigin, demand, type Idempotency } from "@pi-controller/procedures";
 import type { Clock, SerialQueue } from "@pi-controller/runtime";
-import {
-  type BusResult,
-  type EmergencyStop,
-  type I2cTransaction,
-  type Renewal,
-  type Renewed,
-  type ReservationId,
-  type SpiTransaction,
-  type StopRequest,
-  type Transfer,
-  type Verb,
+import type {
+  BusResult,
+  EmergencyStop,
+  I2cTransaction,
+  Renewal,
+  Renewed,
+  ReservationId,
+  SpiTransaction,
+  StopRequest,
+  Transfer,
+  Verb,
 } from "@pi-controller/schema";
 import type { Limits } from "../ledger/ledger.ts";
+import type { MachineTime } from "./components.ts";
 import type { Granting, OwnRequest } from "./granting/granting.ts";
 import type { Endings } from "./leases/endings.ts";
-import type { Handover } from "./leases/handover.ts";
-import type { MachineTime } from "./leases/machine-time.ts";
-import { type ReleaseOptions, release } from "./leases/releasing.ts";
+import { type Handover, type ReleaseOptions, release } from "./leases/handover.ts";
 import type { OwnedReservation, OwnGpio, PinOwner, PinWrite, WriteResult } from "./pin-owner.ts";
 import type { Readiness } from "./readiness.ts";
 import type { Registry } from "./registry.ts";
-import { describeOwn } from "./reporting/description.ts";
-import { type Look, viewOf } from "./reporting/views.ts";
+import { describeOwn, type Look, viewOf } from "./reporting/views.ts";
 import type { Reservation } from "./reservation.ts";
 import type { EmergencyStops } from "./stopping/emergency-stops.ts";
 import type { StandingStops } from "./stopping/standing-stops.ts";

@@ -11,13 +11,13 @@ import type { PinOwner } from "./pin-owner.ts";
 import type { Readiness } from "./readiness.ts";
 import type { RecordReconciler } from "./records/record-reconciler.ts";
 import type { Registry } from "./registry.ts";
-import type { ChangeFeed } from "./reporting/change-feed.ts";
+import type { ChangeFeed } from "./reporting/change-ring.ts";
 import type { PinChanges } from "./reporting/pin-changes.ts";
 import type { Repairs } from "./restoring/repairs.ts";
 import type { EmergencyStops } from "./stopping/emergency-stops.ts";
+import { staysOverRestart } from "./stopping/safe-state.ts";
 import type { Safety } from "./stopping/safety.ts";
 import type { StandingStops } from "./stopping/standing-stops.ts";
-import { staysOverRestart } from "./stopping/stays-over-restart.ts";
 import type { DesiredWatch } from "./writing/desired-watch.ts";
 import type { HardwareCalls } from "./writing/hardware-calls.ts";
 

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { canonicalJson, defineCollection } from "@pi-controller/document";
+import { canonicalJson, defineCollection, type WritableDocument } from "@pi-controller/document";
 import {
   type Access,
   type EmergencyStop,
@@ -23,7 +23,7 @@ export type StopSetting = z.infer<typeof stopSettingSchema>;
  * Something that all nodes go by: an emergency stop, a quota or the policy. Key `gpio-settings/<id>` of the mesh document,
  * where any member may write: it counts for what its signatures are worth.
  */
-export const settingSchema = z.object({
+const settingSchema = z.object({
   /** `stop/<id>`, `quota/<namespace>` or `policy`. */
   id: z.string().max(128),
   /** Of two the higher one counts; 0 is what was there before settings were signed. */
@@ -82,4 +82,33 @@ export function settingDigest({ id, version, value }: Pick<Setting, "id" | "vers
 /** The stop without what only settings have. */
 export function plainStop(stop: StopSetting): EmergencyStop {
   return emergencyStopSchema.parse(stop);
+}
+
+/**
+ * Quotas and policy of a mesh that has none yet, as one that is restored from a backup.
+ *
+ * @param sign an intent of somebody who may set them
+ */
+export function firstSettings(
+  { policy, quotas }: { readonly policy: GpioPolicy; readonly quotas: readonly GpioQuota[] },
+  sign: (digest: string) => string,
+): readonly Setting[] {
+  const values: readonly (readonly [string, object])[] = [
+    [POLICY, policy],
+    ...quotas.map((quota) => [quotaKey(quota.namespace), quota] as const),
+  ];
+  return values.map(([id, value]) => {
+    const setting = { id, version: 1, value: JSON.parse(JSON.stringify(value)) as Setting["value"] };
+    return { ...setting, signature: sign(settingDigest(setting)), witness: null };
+  });
+}
+
+/** Has all nodes look at such settings; one that somebody has set since stands. */
+export async function putFirstSettings(mesh: WritableDocument, settings: readonly unknown[]): Promise<void> {
+  await mesh.transact((transaction) => {
+    for (const setting of settings.map((each) => settingSchema.parse(each))) {
+      if (transaction.get(settingsCollection, setting.id) !== undefined) continue;
+      transaction.put(settingsCollection, setting.id, setting);
+    }
+  });
 }

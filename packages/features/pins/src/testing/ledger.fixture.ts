@@ -1,7 +1,7 @@
 import { type GpioMode, gpioModeSchema, type ReservationRecord } from "@pi-controller/schema";
 import type { z } from "zod";
 import type { Claim, Entry, Ledger, Limits } from "../ledger/ledger.ts";
-import { noUsage } from "../ledger/usage.ts";
+import { noUsage } from "../ledger/limits.ts";
 import { reservationIdOf } from "../reservation-id.ts";
 
 export const noLimits: Limits = {

@@ -2,12 +2,12 @@ import { headerOf } from "@pi-controller/hardware";
 import type { GpioMode, GpioQuota, ReservationId, ReservationRequest } from "@pi-controller/schema";
 import { type Asked, decide } from "../ledger/decide.ts";
 import type { Decision, EndReason, Entry, Ledger, Limits, Usage } from "../ledger/ledger.ts";
-import { nextInLine } from "../ledger/next-in-line.ts";
+import { noUsage } from "../ledger/limits.ts";
 import { overdue } from "../ledger/overdue.ts";
 import { settleMode } from "../ledger/settle-mode.ts";
 import { tokenOf } from "../ledger/token.ts";
-import { noUsage } from "../ledger/usage.ts";
-import { resourceRules } from "../resource-rules.ts";
+import { nextInLine } from "../ledger/waiting-line.ts";
+import { resourceRules } from "../resources/resource-rules.ts";
 import { idOf, recordOf } from "./ledger.fixture.ts";
 
 /** A Pi 4 whose buses i2c-1 and spi-3 are on the same pins, so that all kinds of claims meet. */

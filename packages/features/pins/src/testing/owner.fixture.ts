@@ -20,8 +20,7 @@ import type { PinOwnerComponents } from "../owner/components.ts";
 import { createPinOwner } from "../owner/create-pin-owner.ts";
 import type { OwnerService } from "../owner/owner-service.ts";
 import type { OwnedReservation } from "../owner/pin-owner.ts";
-import type { Seal } from "../owner/records/sealing.ts";
-import { StoredAtStart } from "../owner/records/stored-at-start.ts";
+import { type Seal, StoredAtStart } from "../owner/records/sealing.ts";
 import { AgreedSettings, type Author } from "../settings/agreed-settings.ts";
 import { Wire } from "./wire.fixture.ts";
 

@@ -1,8 +1,8 @@
 import type { ReservationRecord } from "@pi-controller/schema";
 import { expect } from "vitest";
 import type { Entry, Ledger, Limits } from "../ledger/ledger.ts";
-import { nextInLine } from "../ledger/next-in-line.ts";
 import { overdue } from "../ledger/overdue.ts";
+import { nextInLine } from "../ledger/waiting-line.ts";
 import type { DecidedRequest, Grant, ModelOwner } from "./model-owner.fixture.ts";
 
 /*

@@ -1,7 +1,7 @@
 import type { PinHardware } from "@pi-controller/hardware";
 import { type GpioMode, MeshError, type PwmMode } from "@pi-controller/schema";
 import type { Claim, PwmMethod, ResourceRules } from "../../ledger/ledger.ts";
-import { resourceRules } from "../../resource-rules.ts";
+import { resourceRules } from "../../resources/resource-rules.ts";
 
 /** The rules of this machine's board: which drivers there are, and so what can be had, is known once they started. */
 export class BoardRules implements ResourceRules {

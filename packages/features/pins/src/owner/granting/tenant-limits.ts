@@ -2,7 +2,7 @@ import type { ReadonlyDocument } from "@pi-controller/document";
 import type { NodeId } from "@pi-controller/schema";
 import { reservationsCollection } from "../../collections.ts";
 import type { Limits } from "../../ledger/ledger.ts";
-import { addUsage, noUsage, usageOf } from "../../ledger/usage.ts";
+import { addUsage, noUsage, usageOf } from "../../ledger/limits.ts";
 import { isIdOf } from "../../reservation-id.ts";
 import type { AgreedSettings } from "../../settings/agreed-settings.ts";
 

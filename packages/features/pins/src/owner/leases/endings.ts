@@ -4,7 +4,7 @@ import type { EndReason } from "../../ledger/ledger.ts";
 import type { GpioEvents } from "../components.ts";
 import type { Records } from "../records/records.ts";
 import type { Registry } from "../registry.ts";
-import { eventDataOf } from "../reporting/event-data.ts";
+import { eventDataOf } from "../reporting/events.ts";
 import type { Reservation } from "../reservation.ts";
 import type { Safety } from "../stopping/safety.ts";
 import { markedAsEnded } from "./lease-terms.ts";

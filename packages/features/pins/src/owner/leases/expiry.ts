@@ -1,9 +1,9 @@
 import type { Clock, Timer } from "@pi-controller/runtime";
 import type { EndReason } from "../../ledger/ledger.ts";
 import { overdue } from "../../ledger/overdue.ts";
+import type { MachineTime } from "../components.ts";
 import type { Registry } from "../registry.ts";
 import type { Reservation } from "../reservation.ts";
-import type { MachineTime } from "./machine-time.ts";
 
 /** Looks again after this long at the latest: timers do not take the longest terms. */
 const MAX_WAIT_MS = 3_600_000;

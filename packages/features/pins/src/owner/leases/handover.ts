@@ -1,6 +1,6 @@
-import type { CallOrigin } from "@pi-controller/procedures";
-import { requestKeyOf } from "@pi-controller/procedures";
+import { type CallOrigin, requestKeyOf } from "@pi-controller/procedures";
 import {
+  type FencingToken,
   fieldError,
   MeshError,
   type Renewal,
@@ -8,15 +8,15 @@ import {
   type ReservationId,
   type Transfer,
 } from "@pi-controller/schema";
-import type { GpioEvents } from "../components.ts";
+import type { GpioEvents, MachineTime } from "../components.ts";
 import type { Tokens } from "../granting/tokens.ts";
 import type { Records } from "../records/records.ts";
 import type { Registry } from "../registry.ts";
-import { eventDataOf } from "../reporting/event-data.ts";
+import { eventDataOf } from "../reporting/events.ts";
 import type { Reservation } from "../reservation.ts";
-import { guarded } from "../writing/guard.ts";
+import { demandRight, guarded, isHolder, notHolder, staleToken } from "../writing/guard.ts";
+import type { Endings } from "./endings.ts";
 import { uptimeEndIn } from "./lease-terms.ts";
-import type { MachineTime } from "./machine-time.ts";
 
 export interface HandoverComponents {
   readonly registry: Registry;
@@ -106,4 +106,58 @@ export class Handover {
     if (found instanceof MeshError) throw found;
     return found;
   }
+}
+
+export interface ReleasingComponents {
+  readonly registry: Registry;
+  readonly endings: Endings;
+  /** A pin has become free. */
+  readonly onFreed: () => Promise<void>;
+}
+
+export interface ReleaseOptions {
+  readonly token: FencingToken | undefined;
+  readonly force: boolean;
+}
+
+/** As `PinOwner.release`; in the queue of changes. */
+export async function release(
+  { registry, endings, onFreed }: ReleasingComponents,
+  id: ReservationId,
+  options: ReleaseOptions,
+  { requester, correlationId }: CallOrigin,
+): Promise<void> {
+  const reservation = registry.get(id);
+  if (reservation === undefined) return;
+  const { namespace, resource } = reservation.record;
+  demandRight(requester, options.force ? "revoke" : "delete", namespace, id);
+  if (!options.force) {
+    const refusal = refusalOf(reservation, options.token, requester);
+    if (refusal !== undefined) throw refusal;
+  }
+  const reason = options.force ? "forced" : "released";
+  const ending = endings.begin([reservation], reason, requester.userName);
+  const unsafe = await endings.finish(ending, { correlationId });
+  await onFreed();
+  if (unsafe.length === 0) return;
+  const problem = reservation.pin.fault ?? "the hardware has a fault";
+  throw new MeshError(
+    "UNAVAILABLE",
+    `${resource} is released, but not in its safe state yet: ${problem}. The node keeps trying`,
+  );
+}
+
+/** Who gives up his place in line has no token yet, and needs none. */
+function refusalOf(
+  reservation: Reservation,
+  token: FencingToken | undefined,
+  requester: CallOrigin["requester"],
+): MeshError | undefined {
+  if (reservation.record.state === "granted") {
+    if (token === undefined) {
+      return fieldError("Invalid release: token", "token", "must be the token of the reservation");
+    }
+    if (token !== reservation.record.token) return staleToken(reservation);
+  }
+  return isHolder(reservation, requester) ? undefined : notHolder(reservation);
 }

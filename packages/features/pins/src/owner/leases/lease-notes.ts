@@ -1,6 +1,10 @@
 import type { Clock, Timer } from "@pi-controller/runtime";
+import type { MachineTime } from "../components.ts";
+import type { Registry } from "../registry.ts";
+import type { StandingStops } from "../stopping/standing-stops.ts";
 import type { Expiry } from "./expiry.ts";
-import type { LeaseFile } from "./lease-file.ts";
+import type { LeaseFile, Leases } from "./lease-file.ts";
+import { ulidOf } from "./lease-terms.ts";
 
 /** How long the file may lag behind grants: whoever grants and releases a lot writes it four times a second. */
 const NOTED_WITHIN_MS = 250;
@@ -42,4 +46,24 @@ export class LeaseNotes {
     this.#timer?.cancel();
     this.#timer = undefined;
   }
+}
+
+/** The ends of all leases, and the stops, as they are now: for the lease file. */
+export function leaseSnapshot(
+  registry: Registry,
+  stops: StandingStops,
+  machineTime: MachineTime,
+  trustedNow: () => number,
+): Leases {
+  const leases = registry.all().flatMap(({ id, phase, endsAtMs, ttlMs }) => {
+    const stands = phase === "held" || phase === "setting-up";
+    return stands && endsAtMs !== null && ttlMs !== null ? [[ulidOf(id), { endsAtMs, ttlMs }] as const] : [];
+  });
+  return {
+    bootId: machineTime.bootId,
+    uptimeMs: machineTime.uptimeMs(),
+    wallMs: trustedNow(),
+    leases: Object.fromEntries(leases),
+    stops: stops.standing(),
+  };
 }

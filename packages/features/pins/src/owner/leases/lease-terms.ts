@@ -1,6 +1,6 @@
 import type { ReservationRecord } from "@pi-controller/schema";
+import type { MachineTime } from "../components.ts";
 import type { Leases } from "./lease-file.ts";
-import type { MachineTime } from "./machine-time.ts";
 
 /** What the clocks say at a start. */
 export interface StartTimes {

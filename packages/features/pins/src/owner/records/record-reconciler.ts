@@ -6,8 +6,7 @@ import type { Tokens } from "../granting/tokens.ts";
 import type { Leases } from "../leases/lease-file.ts";
 import type { Registry } from "../registry.ts";
 import type { Records } from "./records.ts";
-import type { Genuine } from "./sealing.ts";
-import type { StoredAtStart } from "./stored-at-start.ts";
+import type { Genuine, StoredAtStart } from "./sealing.ts";
 
 export interface RecordReconcilerComponents {
   readonly own: WritableDocument;

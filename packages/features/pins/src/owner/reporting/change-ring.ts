@@ -1,6 +1,10 @@
+import type { Batch, Feed } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { GpioChange } from "@pi-controller/schema";
-import type { ChangeBatch, ChangeFeed } from "./change-feed.ts";
+
+export type ChangeBatch = Batch<GpioChange>;
+/** The last changes at this node's pins. Who missed some gets the last one of each pin among them. */
+export type ChangeFeed = Feed<GpioChange>;
 
 /** Changes that are kept: four seconds of the most that is asked of a board (1,000 edges a second). */
 const CAPACITY = 4_096;

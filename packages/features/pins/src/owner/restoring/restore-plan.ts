@@ -1,12 +1,11 @@
 import { MeshError, type ReservationRecord } from "@pi-controller/schema";
-import { conflictOf } from "../../ledger/claims.ts";
-import type { Claim, EndReason, ResourceRules } from "../../ledger/ledger.ts";
+import { type Claim, conflictOf, type EndReason, type ResourceRules } from "../../ledger/ledger.ts";
 import { compareTokens } from "../../ledger/token.ts";
 import { gpioOf } from "../../resources/resource-text.ts";
 import type { Leases } from "../leases/lease-file.ts";
 import { type StartTimes, termAtStart, waitAtStart } from "../leases/lease-terms.ts";
 import { Reservation } from "../reservation.ts";
-import { pwmSetting } from "../writing/line-config.ts";
+import { pwmSetting } from "../writing/pins.ts";
 
 export interface RestorePlan {
   /** To be set up again, or to wait on. */

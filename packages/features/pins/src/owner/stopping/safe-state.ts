@@ -1,4 +1,5 @@
 import type { Level, ReservationRecord } from "@pi-controller/schema";
+import type { Reservation } from "../reservation.ts";
 
 /** Why a pin has to be safe: its lease is over, so that this node lets go of it, or all outputs are stopped. */
 export type Situation = "ended" | "stopped";
@@ -29,4 +30,18 @@ export function safeStateOf(
     case "hold":
       return situation === "ended" ? { kind: "leave" } : { kind: "input" };
   }
+}
+
+/** Longer than a peer takes to restart. */
+const RESTART_MS = 60_000;
+
+/**
+ * Whether an output goes on driving what it does while the peer restarts: when its holder has its value kept over restarts, and
+ * nothing would have made it safe meanwhile.
+ */
+export function staysOverRestart({ endsAtMs, phase, pin, record }: Reservation, uptimeMs: number): boolean {
+  const { keep, mode, watchdogMs } = record;
+  if (!keep || mode.kind !== "output" || phase !== "held" || pin.isStopped || watchdogMs !== null)
+    return false;
+  return endsAtMs === null || endsAtMs - uptimeMs > RESTART_MS;
 }

@@ -5,8 +5,7 @@ import { fixedPwmAt } from "../../resources/pwm-methods.ts";
 import type { PinChanges } from "../reporting/pin-changes.ts";
 import type { Reservation } from "../reservation.ts";
 import { asHardwareError, type HardwareCalls } from "../writing/hardware-calls.ts";
-import { outputConfig } from "../writing/line-config.ts";
-import type { Pins } from "../writing/pins.ts";
+import { outputConfig, type Pins } from "../writing/pins.ts";
 import { type SafeState, type Situation, safeStateOf } from "./safe-state.ts";
 
 export interface SafetyComponents {

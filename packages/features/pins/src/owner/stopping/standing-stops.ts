@@ -3,8 +3,7 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 import { type EmergencyStop, MeshError } from "@pi-controller/schema";
 import { stopsCollection } from "../../collections.ts";
 import type { AgreedSettings } from "../../settings/agreed-settings.ts";
-import type { Sealed } from "../records/sealing.ts";
-import type { StoredAtStart } from "../records/stored-at-start.ts";
+import type { Sealed, StoredAtStart } from "../records/sealing.ts";
 
 /** Stops that were cleared are remembered, this many: nobody brings one back that he kept. */
 const MAX_CLEARED = 1_024;

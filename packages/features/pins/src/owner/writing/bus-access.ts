@@ -9,7 +9,7 @@ import {
   type ReservationId,
   type SpiTransaction,
 } from "@pi-controller/schema";
-import type { MachineTime } from "../leases/machine-time.ts";
+import type { MachineTime } from "../components.ts";
 import { ownerQueue } from "../owner-queue.ts";
 import type { Registry } from "../registry.ts";
 import type { Reservation } from "../reservation.ts";

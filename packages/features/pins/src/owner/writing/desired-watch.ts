@@ -2,12 +2,11 @@ import type { WritableDocument } from "@pi-controller/document";
 import type { UserEvidence } from "@pi-controller/procedures";
 import { type Clock, RecentMap, type Timer, type Unsubscribe } from "@pi-controller/runtime";
 import { type DesiredRecord, MeshError, type NodeId } from "@pi-controller/schema";
-import { desiredCollection } from "../../collections.ts";
+import { desiredCollection, desiredDigest } from "../../collections.ts";
 import type { GpioEvents } from "../components.ts";
 import type { Records } from "../records/records.ts";
 import type { Registry } from "../registry.ts";
-import { eventDataOf } from "../reporting/event-data.ts";
-import { desiredDigest } from "./desired-digest.ts";
+import { eventDataOf } from "../reporting/events.ts";
 import type { Writes } from "./writes.ts";
 
 /** Reservations whose last value is remembered: far more than a board has. */

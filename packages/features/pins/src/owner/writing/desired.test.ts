@@ -1,9 +1,8 @@
 import { type DesiredRecord, type GpioValue, MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { desiredCollection } from "../../collections.ts";
+import { desiredCollection, desiredDigest } from "../../collections.ts";
 import { NODE, OwnerFixture, originOf, user } from "../../testing/owner.fixture.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { desiredDigest } from "./desired-digest.ts";
 
 const HIGH: GpioValue = { level: "high" };
 

@@ -1,5 +1,4 @@
-import type { Requester } from "@pi-controller/procedures";
-import { demand } from "@pi-controller/procedures";
+import { demand, type Requester } from "@pi-controller/procedures";
 import {
   type FencingToken,
   MeshError,
@@ -69,7 +68,7 @@ export function demandRight(requester: Requester, verb: Verb, namespace: string,
 }
 
 /** What is said of a reservation that is not there, or not any more. */
-export function absent(registry: Registry, id: ReservationId): MeshError {
+function absent(registry: Registry, id: ReservationId): MeshError {
   const reason = registry.endOf(id);
   return reason === undefined
     ? new MeshError("NOT_FOUND", `Reservation ${id} not found`)

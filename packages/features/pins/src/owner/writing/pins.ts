@@ -1,12 +1,10 @@
-import type { LineConfig, LineLevel, PinHardware } from "@pi-controller/hardware";
+import type { LineConfig, LineLevel, PinHardware, PwmSetting } from "@pi-controller/hardware";
 import { within } from "@pi-controller/procedures";
 import type { Clock } from "@pi-controller/runtime";
-import type { GpioValue, InputMode, Level, MeshError, PwmMode } from "@pi-controller/schema";
+import type { GpioMode, GpioValue, InputMode, Level, MeshError, PwmMode } from "@pi-controller/schema";
 import type { PinChanges } from "../reporting/pin-changes.ts";
-import type { Reservation } from "../reservation.ts";
+import type { LineUse, Reservation } from "../reservation.ts";
 import { asHardwareError, type HardwareCalls, isRequestsFault } from "./hardware-calls.ts";
-import { inputConfig, outputConfig, pwmSetting } from "./line-config.ts";
-import type { LineUse } from "./pin-state.ts";
 
 /** Who asks what a pin shows is told what was seen last when the hardware takes longer. */
 const LOOK_TIMEOUT_MS = 300;
@@ -232,4 +230,35 @@ function levelOf(value: GpioValue): Level {
 /** @returns one that no chip has for what is no pin */
 function lineOf({ line }: Reservation): number {
   return line ?? -1;
+}
+
+/** A line that is read. */
+function inputConfig({ pull, activeLow, edges, debounceMs }: InputMode): LineConfig {
+  return { direction: "input", pull, activeLow, edges, debounceMs };
+}
+
+/**
+ * A line that drives a level. Of a PWM, `low` is what a duty cycle of 0 would be: with an inverted one the line is
+ * high.
+ */
+export function outputConfig(mode: GpioMode, level: Level): LineConfig {
+  if (mode.kind === "output") {
+    return { direction: "output", activeLow: mode.activeLow, drive: mode.drive, level };
+  }
+  const activeLow = mode.kind === "pwm" && mode.inverted;
+  return { direction: "output", activeLow, drive: "push-pull", level };
+}
+
+/** What a PWM makes of a value: what that leaves out stays as it is, or as the mode says. */
+export function pwmSetting(
+  mode: PwmMode,
+  now: { readonly dutyCycle: number | null; readonly frequencyHz: number | null },
+  value: GpioValue | null,
+): PwmSetting {
+  const asked = value === null || "level" in value ? {} : value;
+  return {
+    dutyCycle: asked.dutyCycle ?? now.dutyCycle ?? mode.dutyCycle,
+    frequencyHz: asked.frequencyHz ?? now.frequencyHz ?? mode.frequencyHz,
+    inverted: mode.inverted,
+  };
 }

@@ -2,8 +2,8 @@ import { canonicalJson } from "@pi-controller/document";
 import type { CallOrigin } from "@pi-controller/procedures";
 import { RateLimiter } from "@pi-controller/runtime";
 import { type GpioValue, MeshError } from "@pi-controller/schema";
-import { valueFits } from "../../ledger/value-fits.ts";
-import type { MachineTime } from "../leases/machine-time.ts";
+import { valueFits } from "../../ledger/validation.ts";
+import type { MachineTime } from "../components.ts";
 import type { PinWrite, WriteResult } from "../pin-owner.ts";
 import type { Records } from "../records/records.ts";
 import type { Registry } from "../registry.ts";
@@ -11,8 +11,7 @@ import type { Reservation } from "../reservation.ts";
 import type { StandingStops } from "../stopping/standing-stops.ts";
 import { guarded } from "./guard.ts";
 import { asHardwareError } from "./hardware-calls.ts";
-import { pwmSetting } from "./line-config.ts";
-import type { Pins, PinValue } from "./pins.ts";
+import { type Pins, type PinValue, pwmSetting } from "./pins.ts";
 
 /** Each kept value is a write to the disk, and memory cards wear out. */
 const KEPT_WRITES = { burst: 20, perSecond: 2, maxSenders: 1_024 };

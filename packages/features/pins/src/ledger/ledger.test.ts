@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { claimsOf, entryOf, ledgerOf } from "../testing/ledger.fixture.ts";
-import { conflictOf, holdersInTheWay } from "./claims.ts";
+import { conflictOf, holdersInTheWay } from "./ledger.ts";
 
 describe("claims", () => {
   it("conflict on one key, and name what they conflict on", () => {

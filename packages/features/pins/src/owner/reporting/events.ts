@@ -1,6 +1,12 @@
 import { type Clock, type Logger, LogLimiter, RateLimiter } from "@pi-controller/runtime";
 import type { EventData } from "@pi-controller/schema";
 import type { GpioEvents, GpioEventType } from "../components.ts";
+import type { Reservation } from "../reservation.ts";
+
+export function eventDataOf({ record }: Reservation): EventData<"gpio.reservation.granted"> {
+  const { id, resource, namespace, name, holder } = record;
+  return { reservation: id, resource, namespace, name: name ?? null, holder: holder.userName };
+}
 
 /**
  * Of one tenant: more than people follow, and so little that a program that takes and releases a pin 100 times a

@@ -1,9 +1,9 @@
 import type { Header, PwmOutput } from "@pi-controller/hardware";
 import { type Board, fieldError, type GpioMode, MeshError } from "@pi-controller/schema";
-import type { Claim, ResourceRules } from "./ledger/ledger.ts";
-import { busPins, turnOff, turnOn } from "./resources/bus-pins.ts";
-import { fixedPwmAt, pwmMethodsAt, usedByPwm } from "./resources/pwm-methods.ts";
-import { type ParsedResource, parseResource, resourceText } from "./resources/resource-text.ts";
+import type { Claim, ResourceRules } from "../ledger/ledger.ts";
+import { busPins, turnOff, turnOn } from "./bus-pins.ts";
+import { fixedPwmAt, pwmMethodsAt, usedByPwm } from "./pwm-methods.ts";
+import { type ParsedResource, parseResource, resourceText } from "./resource-text.ts";
 
 /** What of a board decides who can have what. */
 export interface RuledBoard extends Pick<Board, "i2cBuses" | "spiDevices" | "uarts"> {

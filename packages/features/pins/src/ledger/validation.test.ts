@@ -1,8 +1,7 @@
 import { type MeshError, reservationRequestSchema } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { modeOf } from "../testing/ledger.fixture.ts";
-import { keepOf, validateRequest } from "./validate-request.ts";
-import { valueFits } from "./value-fits.ts";
+import { keepOf, validateRequest, valueFits } from "./validation.ts";
 
 const requestOf = (changes: object) =>
   reservationRequestSchema.parse({

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { claimsOf, entryOf, idOf, ledgerOf, modeOf, noLimits } from "../testing/ledger.fixture.ts";
 import type { Limits } from "./ledger.ts";
-import { nextInLine } from "./next-in-line.ts";
-import { noUsage } from "./usage.ts";
+import { noUsage } from "./limits.ts";
+import { nextInLine } from "./waiting-line.ts";
 
 const limitOf = (pins: number, boardMilliwatts: number | null = null): Limits => ({
   quotaOf: (namespace) => (namespace === "garden" ? { namespace, pins } : undefined),

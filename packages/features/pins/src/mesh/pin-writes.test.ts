@@ -2,7 +2,7 @@ import type { Procedures } from "@pi-controller/procedures";
 import { gpioBatchSchema, MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { contextOf } from "../testing/test-users.ts";
-import { writeBatch } from "./batch-writes.ts";
+import { writeBatch } from "./pin-writes.ts";
 
 const IDS = ["1793e91c-01KDVDNA00ZY8KQDZEF4C74F2C", "2793e91c-01KDVDNA00ZY8KQDZEF4C74F2C"] as const;
 const OBSERVED = { kind: "digital", level: "high" };

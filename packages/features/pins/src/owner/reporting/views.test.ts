@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { OwnerFixture } from "../../testing/owner.fixture.ts";
 import { Registry } from "../registry.ts";
-import { describeOwn } from "./description.ts";
+import { describeOwn } from "./views.ts";
 
 describe("what a node tells of its header", () => {
   let machine: OwnerFixture;

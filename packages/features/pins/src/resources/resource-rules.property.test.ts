@@ -2,10 +2,9 @@ import { headerOf } from "@pi-controller/hardware";
 import { gpioResourceTextSchema, MeshError } from "@pi-controller/schema";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { conflictOf } from "./ledger/claims.ts";
-import type { Claim } from "./ledger/ledger.ts";
+import { type Claim, conflictOf } from "../ledger/ledger.ts";
+import { modeOf } from "../testing/ledger.fixture.ts";
 import { resourceRules } from "./resource-rules.ts";
-import { modeOf } from "./testing/ledger.fixture.ts";
 
 const family = fc.constantFrom("pi-zero-2w", "pi-3", "pi-4", "pi-400", "cm4", "pi-5", "cm5", "generic");
 const rules = fc

@@ -1,8 +1,8 @@
 import { headerOf, type PwmOutput } from "@pi-controller/hardware";
 import type { ErrorCode, GpioMode, MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
+import { claimsOf, modeOf } from "../testing/ledger.fixture.ts";
 import { type RuledBoard, resourceRules } from "./resource-rules.ts";
-import { claimsOf, modeOf } from "./testing/ledger.fixture.ts";
 
 const headerOfFamily = (family: string) => headerOf({ family, gpioChips: [] });
 const allOff: RuledBoard = { i2cBuses: [], spiDevices: [] };

@@ -1,0 +1,60 @@
+import type { CallContext, Requester } from "@pi-controller/procedures";
+import type { Clock } from "@pi-controller/runtime";
+import { type Access, type GpioChange, MeshError, type ReservationId } from "@pi-controller/schema";
+
+/** The same context with less time. */
+export function withTimeout(context: CallContext, timeoutMs: number): CallContext {
+  return { ...context, timeoutMs: Math.min(context.timeoutMs, timeoutMs) };
+}
+
+/** Hands out what is left of the time of one request that takes several steps. */
+export function remaining(context: CallContext, clock: Pick<Clock, "monotonic">): () => CallContext {
+  const untilMs = clock.monotonic() + context.timeoutMs;
+  return () => {
+    const leftMs = untilMs - clock.monotonic();
+    if (leftMs <= 0) throw new MeshError("DEADLINE_EXCEEDED", `Not done within ${context.timeoutMs} ms`);
+    return withTimeout(context, leftMs);
+  };
+}
+
+/** Answers once for each namespace: a list has many reservations of few tenants. */
+export function mayIn(
+  requester: Requester,
+  access: Pick<Access, "verb" | "resource">,
+): (namespace: string) => boolean {
+  const known = new Map<string, boolean>();
+  return (namespace) => {
+    const answer = known.get(namespace) ?? requester.refusal({ ...access, namespace }) === undefined;
+    known.set(namespace, answer);
+    return answer;
+  };
+}
+
+/** What somebody wants to hear of; what is left out narrows nothing. */
+export interface ChangeFilter {
+  readonly namespace?: string | undefined;
+  readonly id?: readonly ReservationId[] | undefined;
+}
+
+/**
+ * Which changes somebody hears of: those that they asked for and may watch. A pin that nobody holds belongs to no tenant:
+ * only who may watch all of them sees it.
+ */
+export function wantedChanges(
+  { namespace, id }: ChangeFilter,
+  requester: Requester,
+): (change: GpioChange) => boolean {
+  const followed = id === undefined ? undefined : new Set(id);
+  const mayWatch = new Map<string | null, boolean>();
+  return (change) => {
+    if (namespace !== undefined && change.namespace !== namespace) return false;
+    if (followed !== undefined && (change.reservation === null || !followed.has(change.reservation)))
+      return false;
+    const known = mayWatch.get(change.namespace);
+    if (known !== undefined) return known;
+    const scope = change.namespace === null ? {} : { namespace: change.namespace };
+    const allowed = requester.refusal({ verb: "watch", resource: "gpio", ...scope }) === undefined;
+    mayWatch.set(change.namespace, allowed);
+    return allowed;
+  };
+}

@@ -7,14 +7,23 @@ import {
   emergencyStopSchema,
   gpioPolicySchema,
   gpioQuotaSchema,
+  type NodeId,
+  type ReservationRecord,
   reservationRecordSchema,
 } from "@pi-controller/schema";
+import { isIdOf } from "./reservation-id.ts";
 
 /** What a node granted and keeps in line: in its own document, written by it alone. */
 export const reservationsCollection = defineCollection({
   name: "gpio-reservations",
   schema: reservationRecordSchema,
 });
+
+/** What a node wrote down in its own document; a record with the id of another node's reservation does not count. */
+export function reservationsIn(document: ReadonlyDocument, node: NodeId): readonly ReservationRecord[] {
+  const records = document.collection(reservationsCollection).all();
+  return records.filter(({ id }) => isIdOf(node, id));
+}
 
 /** Emergency stops: in the mesh document for all nodes, in a node's own for itself. One record each, so that
  * clearing one never clears another that was not seen. */

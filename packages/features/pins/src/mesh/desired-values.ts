@@ -1,7 +1,6 @@
 import type { CallContext } from "@pi-controller/procedures";
-import { type Clock, RateLimiter } from "@pi-controller/runtime";
+import { RateLimiter } from "@pi-controller/runtime";
 import {
-  type DesiredRecord,
   type GpioView,
   type GpioWrite,
   MeshError,
@@ -10,14 +9,11 @@ import {
   type ReservationRecord,
 } from "@pi-controller/schema";
 import { desiredCollection, desiredDigest, reservationsCollection } from "../collections.ts";
+import { isDriven } from "../ledger/validation.ts";
 import { demandRight, isHolder } from "../owner/writing/guard.ts";
-import type { GpioDocuments, TrustedNow } from "./ports.ts";
+import type { GpioUseCaseComponents } from "./ports.ts";
 
-export interface DesiredValuesComponents {
-  readonly documents: GpioDocuments;
-  readonly now: TrustedNow;
-  readonly clock: Pick<Clock, "monotonic">;
-}
+type Components = Pick<GpioUseCaseComponents, "documents" | "now" | "clock">;
 
 /** The owner's clock may be ahead of ours; what it goes by is `applyBefore`. */
 const SIGNED_LONGER_MS = 60_000;
@@ -27,10 +23,10 @@ const MOST_SIGNED_MS = 7 * 24 * 3_600_000;
 
 /** Values that wait in the mesh document for owners that are away. */
 export class DesiredValues {
-  readonly #components: DesiredValuesComponents;
+  readonly #components: Components;
   readonly #rate = new RateLimiter(RATE);
 
-  constructor(components: DesiredValuesComponents) {
+  constructor(components: Components) {
     this.#components = components;
   }
 
@@ -88,7 +84,7 @@ export class DesiredValues {
     if (record.state !== "granted" || record.token !== token) {
       throw new MeshError("ABORTED", "This token is not valid any more: the reservation has a new one");
     }
-    if (record.mode.kind !== "output" && record.mode.kind !== "pwm") {
+    if (!isDriven(record.mode)) {
       throw new MeshError(
         "FAILED_PRECONDITION",
         `${record.resource} cannot be written: its mode is ${record.mode.kind}`,
@@ -103,25 +99,16 @@ export class DesiredValues {
     const nowMs = now(node);
     const applyBefore = new Date(nowMs + applyWithinMs).toISOString();
     const writtenAt = new Date(nowMs).toISOString();
-    const digest = desiredDigest({ id, node, token, value, writtenAt, applyBefore });
+    const unsigned = { id, node, token, value, writtenAt, applyBefore };
     const aheadByMs = Math.max(nowMs - now(), 0);
     const validForMs = Math.min(applyWithinMs + aheadByMs + SIGNED_LONGER_MS, MOST_SIGNED_MS);
-    const signature = await context.signIntent(digest, validForMs);
-    const desired: DesiredRecord = {
-      id,
-      node,
-      token,
-      value,
-      writtenAt,
-      applyBefore,
-      signature,
-    };
+    const signature = await context.signIntent(desiredDigest(unsigned), validForMs);
     await documents.mesh.transact((transaction) => {
       // What no owner came back for in time: nobody else would ever take it out.
       for (const { id: other, applyBefore: until } of transaction.all(desiredCollection)) {
         if (Date.parse(until) <= nowMs) transaction.delete(desiredCollection, other);
       }
-      transaction.put(desiredCollection, id, desired);
+      transaction.put(desiredCollection, id, { ...unsigned, signature });
     });
     return record;
   }

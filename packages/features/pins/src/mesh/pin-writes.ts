@@ -1,5 +1,4 @@
-import { type CallContext, isAway, type MeshNodes, type Procedures } from "@pi-controller/procedures";
-import type { Clock } from "@pi-controller/runtime";
+import { type CallContext, isAway } from "@pi-controller/procedures";
 import {
   type GpioBatch,
   type GpioBatchResult,
@@ -15,16 +14,14 @@ import { remaining, withTimeout } from "./call-context.ts";
 import type { DesiredValues } from "./desired-values.ts";
 import type { NodeRouter } from "./node-router.ts";
 import { pinOwner } from "./owner-procedures.ts";
+import type { GpioUseCaseComponents } from "./ports.ts";
 import type { ReservationViews } from "./reservation-views.ts";
 
-interface Components {
-  readonly procedures: Pick<Procedures, "call">;
+type Components = Pick<GpioUseCaseComponents, "procedures" | "nodes" | "clock"> & {
   readonly router: NodeRouter;
-  readonly nodes: Pick<MeshNodes, "stateOf">;
   readonly views: ReservationViews;
   readonly desired: DesiredValues;
-  readonly clock: Clock;
-}
+};
 
 /** As `GpioUseCases.write`: where the owner is away, the value is left for it if that was asked for. */
 export async function writePin(
@@ -84,10 +81,7 @@ const TIME_FRACTION = 0.9;
  * @returns one result each, in the order of the writes; never rejects for what one node or write ended with
  */
 export async function writeBatch(
-  {
-    procedures,
-    router,
-  }: { readonly procedures: Pick<Procedures, "call">; readonly router: Pick<NodeRouter, "ownerOf"> },
+  { procedures, router }: Pick<Components, "procedures"> & { readonly router: Pick<NodeRouter, "ownerOf"> },
   { writes }: GpioBatch,
   context: CallContext,
 ): Promise<GpioBatchResult> {
@@ -102,17 +96,14 @@ export async function writeBatch(
     }
   }
   const brief = withTimeout(context, context.timeoutMs * TIME_FRACTION);
-  const run = async (
-    node: NodeId,
-    group: readonly { readonly index: number; readonly write: PinWrite }[],
-  ) => {
+  const running = [...groups].map(async ([node, group]) => {
     const asked = group.map(({ write }) => write);
     const made = await procedures
       .call(pinOwner.write, { node, writes: asked }, brief)
       .catch((error: unknown) => asked.map(({ id }) => failed(id, error)));
     for (const [place, { index }] of group.entries()) results[index] = made[place];
-  };
-  await Promise.all([...groups].map(([node, group]) => run(node, group)));
+  });
+  await Promise.all(running);
   return { results: writes.map(({ id }, index) => shown(id, results[index])) };
 }
 

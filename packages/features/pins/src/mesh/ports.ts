@@ -1,5 +1,11 @@
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
+import type { Network } from "@pi-controller/mesh";
+import type { MeshNodes, Procedures } from "@pi-controller/procedures";
+import type { Clock, Logger } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { GpioEvents } from "../owner/components.ts";
+import type { ChangeFeed } from "../owner/reporting/change-ring.ts";
+import type { AgreedSettings } from "../settings/agreed-settings.ts";
 
 /** Port: what was agreed. */
 export interface GpioDocuments {
@@ -10,3 +16,20 @@ export interface GpioDocuments {
 
 /** The believable time in ms since 1970. @param node as that one has it, for what it is to judge */
 export type TrustedNow = (node?: NodeId) => number;
+
+/** What the use cases stand on. Each of them picks what it uses. */
+export interface GpioUseCaseComponents {
+  /** By which owners are asked, wherever they are: see `ownerProcedures`. */
+  readonly procedures: Pick<Procedures, "call">;
+  /** Of this node's pins. */
+  readonly feed: ChangeFeed;
+  readonly network: Pick<Network, "self">;
+  readonly documents: GpioDocuments;
+  /** What all nodes go by. */
+  readonly settings: AgreedSettings;
+  readonly nodes: MeshNodes;
+  readonly events: GpioEvents;
+  readonly now: TrustedNow;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}

@@ -1,6 +1,5 @@
 import { headerOf } from "@pi-controller/hardware";
-import { type CallContext, demand, type MeshNodes, type Procedures } from "@pi-controller/procedures";
-import type { Clock } from "@pi-controller/runtime";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import {
   fieldError,
   type GpioPage,
@@ -9,31 +8,25 @@ import {
   MeshError,
   type NodeId,
   type Observed,
-  type RemoteValue,
   type ReservationId,
   type ReservationRecord,
   reservationIdSchema,
 } from "@pi-controller/schema";
-import { reservationsCollection } from "../collections.ts";
+import { reservationsCollection, reservationsIn } from "../collections.ts";
 import type { OwnedReservation } from "../owner/pin-owner.ts";
-import { isIdOf } from "../reservation-id.ts";
 import { gpioOf, parseResource, resourceText } from "../resources/resource-text.ts";
 import { mayIn, remaining, withTimeout } from "./call-context.ts";
 import type { DesiredValues } from "./desired-values.ts";
 import type { HeardPins } from "./heard-pins.ts";
 import type { NodeRouter } from "./node-router.ts";
 import { pinOwner } from "./owner-procedures.ts";
-import type { GpioDocuments } from "./ports.ts";
+import type { GpioUseCaseComponents } from "./ports.ts";
 
-export interface ReservationViewsComponents {
+type Components = Pick<GpioUseCaseComponents, "procedures" | "nodes" | "documents" | "clock"> & {
   readonly router: NodeRouter;
-  readonly procedures: Pick<Procedures, "call">;
-  readonly nodes: MeshNodes;
-  readonly documents: GpioDocuments;
   readonly desired: DesiredValues;
   readonly heard: HeardPins;
-  readonly clock: Pick<Clock, "monotonic">;
-}
+};
 
 /** A page is shown without what an owner does not answer in this time. */
 const OBSERVED_WITHIN_MS = 500;
@@ -46,9 +39,9 @@ const MAX_IDS = 512;
 
 /** Reservations of all nodes: what their documents say, and what their owners answer now. */
 export class ReservationViews {
-  readonly #components: ReservationViewsComponents;
+  readonly #components: Components;
 
-  constructor(components: ReservationViewsComponents) {
+  constructor(components: Components) {
     this.#components = components;
   }
 
@@ -59,7 +52,7 @@ export class ReservationViews {
     const isShown = mayIn(requester, { verb: "list", resource: "gpio" });
     const { nodes } = this.#components;
     // Once for each node, as what is in line with whom is looked up there for each that is shown.
-    const recordsOf = new Map(nodes.all().map((node) => [node, this.recordsOf(node)]));
+    const recordsOf = new Map(nodes.all().map((node) => [node, this.#recordsOf(node)]));
     const all = [...recordsOf].flatMap(([node, records]) =>
       records.flatMap((record) => (isShown(record.namespace) ? [{ node, record }] : [])),
     );
@@ -103,7 +96,7 @@ export class ReservationViews {
    *
    * @param records all of the node's; looked up when left out
    */
-  ofRecord(node: NodeId, record: ReservationRecord, records = this.recordsOf(node)): GpioView {
+  ofRecord(node: NodeId, record: ReservationRecord, records = this.#recordsOf(node)): GpioView {
     const { heard, nodes } = this.#components;
     return this.#view(node, record, {
       gpio: gpioOf(record.resource),
@@ -125,13 +118,8 @@ export class ReservationViews {
     return record?.id === id ? record : undefined;
   }
 
-  /** What a node wrote down; what has the id of another node's reservation is none. */
-  recordsOf(node: NodeId): readonly ReservationRecord[] {
-    return this.#components.documents
-      .node(node)
-      .collection(reservationsCollection)
-      .all()
-      .filter(({ id }) => isIdOf(node, id));
+  #recordsOf(node: NodeId): readonly ReservationRecord[] {
+    return reservationsIn(this.#components.documents.node(node), node);
   }
 
   #knownRecord(node: NodeId, record: ReservationRecord, { requester }: CallContext): GpioView {
@@ -180,12 +168,7 @@ export class ReservationViews {
   #view(
     node: NodeId,
     record: ReservationRecord,
-    state: {
-      readonly gpio: number | null;
-      readonly position: number | null;
-      readonly remainingMs: number | null;
-      readonly observed: RemoteValue<Observed>;
-    },
+    state: Pick<GpioView, "gpio" | "position" | "remainingMs" | "observed">,
   ): GpioView {
     const { desired, nodes } = this.#components;
     const { requestKey: _, ...shown } = record;

@@ -1,24 +1,16 @@
 import { hash, randomUUID } from "node:crypto";
-import { type CallContext, demand, type MeshNodes, type Procedures } from "@pi-controller/procedures";
-import type { Logger } from "@pi-controller/runtime";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import type { EmergencyStop, NodeId, StopList, StopRequest } from "@pi-controller/schema";
 import { stopsIn } from "../collections.ts";
-import type { GpioEvents } from "../owner/components.ts";
-import type { AgreedSettings } from "../settings/agreed-settings.ts";
+import type { GpioUseCases } from "../use-cases.ts";
 import { withTimeout } from "./call-context.ts";
 import { pinOwner } from "./owner-procedures.ts";
-import type { GpioDocuments, TrustedNow } from "./ports.ts";
+import type { GpioUseCaseComponents } from "./ports.ts";
 
-export interface StopRequestsComponents {
-  readonly procedures: Pick<Procedures, "call">;
-  readonly self: NodeId;
-  readonly nodes: MeshNodes;
-  readonly documents: Pick<GpioDocuments, "node">;
-  readonly settings: Pick<AgreedSettings, "clearStops" | "putStop" | "stops">;
-  readonly events: GpioEvents;
-  readonly now: TrustedNow;
-  readonly logger: Logger;
-}
+type Components = Pick<
+  GpioUseCaseComponents,
+  "procedures" | "network" | "nodes" | "documents" | "settings" | "events" | "now" | "logger"
+>;
 
 /** What a node has not confirmed by then it hears from the mesh document. */
 const CONFIRMED_WITHIN_MS = 2_000;
@@ -28,79 +20,48 @@ const CONFIRMED_FRACTION = 0.75;
 const MAX_STOPS = 32;
 
 /** Emergency stops: of one node, asked of it; of all nodes, told to each at once and kept in the mesh document. */
-export class StopRequests {
-  readonly #components: StopRequestsComponents;
-
-  constructor(components: StopRequestsComponents) {
-    this.#components = components;
-  }
-
-  /** As `GpioUseCases.stops`. */
-  list({ requester }: CallContext): StopList {
-    demand(requester, { verb: "list", resource: "gpio-stops" });
-    return this.#list();
-  }
-
-  /** As `GpioUseCases.stop`. */
-  async stop(node: NodeId | null, request: StopRequest, context: CallContext): Promise<StopList> {
-    if (node === null) return this.#stopAll(request, context);
-    const { procedures } = this.#components;
-    const stops = await procedures.call(pinOwner.stop, { node, request, ofMesh: null }, context);
-    return this.#list({ told: { node, stops } });
-  }
-
-  /** As `GpioUseCases.clear`: those that this peer knows of, so that none is cleared that nobody here has seen. */
-  async clear(node: NodeId | null, context: CallContext): Promise<StopList> {
-    const { documents, procedures, events, settings } = this.#components;
-    if (node === null) {
-      demand(context.requester, { verb: "delete", resource: "gpio-stops" });
-      const cleared = await settings.clearStops(context);
-      // Told here, once: each node sees it in the document, and cannot tell by whom it is.
-      const { userName: by } = context.requester;
-      if (cleared > 0) events.emit("gpio.stop.cleared", { scope: "mesh", by }, context.correlationId);
-      return this.#list();
-    }
-    const known = stopsIn(documents.node(node));
-    // Its document may not have told yet of one that the same person has just set.
-    const ids = known.length === 0 ? null : known.map(({ id }) => id);
-    const stops = await procedures.call(pinOwner.clear, { node, ids }, context);
-    return this.#list({ told: { node, stops } });
-  }
+export function stopRequests(components: Components): Pick<GpioUseCases, "stops" | "stop" | "clear"> {
+  const { documents, events, logger, nodes, now, procedures, settings } = components;
+  const { self } = components.network;
 
   /**
    * Own pins first, then, at the same time, everybody who may be there and the mesh document, for those who are not.
    * Whatever fails of it does not keep the rest from being done.
    */
-  async #stopAll(request: StopRequest, context: CallContext): Promise<StopList> {
-    const { nodes, procedures, self, settings } = this.#components;
+  async function stopAll(request: StopRequest, context: CallContext): Promise<StopList> {
     demand(context.requester, { verb: "create", resource: "gpio-stops" });
     const standing = settings.stops();
-    const asked = this.#record(request, context);
+    const asked = recordOf(request, context);
     // One that stands under the same id is asked for anew: somebody may just have cleared it elsewhere.
     const isKnown = standing.some(({ id }) => id === asked.id);
     const record = isKnown || standing.length < MAX_STOPS ? asked : standing[0];
-    if (record === undefined) return this.#list();
+    if (record === undefined) return list();
     const brief = withTimeout(context, Math.min(CONFIRMED_WITHIN_MS, context.timeoutMs * CONFIRMED_FRACTION));
     const tell = async (node: NodeId) => {
       await procedures.call(pinOwner.stop, { node, request, ofMesh: record }, brief);
     };
     const others = nodes.all().filter((node) => node !== self);
-    const told = [self, ...others].map((node) => ({ node, done: tell(node) }));
+    const told = [self, ...others];
+    const telling = told.map(tell);
     const [recorded, ...confirmations] = await Promise.allSettled([
       settings.putStop(record, context),
-      ...told.map(({ done }) => done),
+      ...telling,
     ]);
-    const unconfirmed = told.flatMap(({ node }, index) =>
-      confirmations[index]?.status === "fulfilled" ? [] : [node],
-    );
-    this.#report(told, confirmations);
+    const unconfirmed: NodeId[] = [];
+    for (const [index, node] of told.entries()) {
+      const result = confirmations[index];
+      if (result?.status !== "rejected") continue;
+      const error: unknown = result.reason;
+      logger.warn({ error, node }, "A node has not confirmed the emergency stop of all nodes.");
+      unconfirmed.push(node);
+    }
     // It stands where it was confirmed, but those who are away would never hear of it.
     if (recorded.status === "rejected") throw recorded.reason;
-    return this.#list({ unconfirmed });
+    return list({ unconfirmed });
   }
 
-  #record({ reason }: StopRequest, { requester, idempotencyKey }: CallContext): EmergencyStop {
-    const since = new Date(this.#components.now()).toISOString();
+  function recordOf({ reason }: StopRequest, { requester, idempotencyKey }: CallContext): EmergencyStop {
+    const since = new Date(now()).toISOString();
     const { userName } = requester;
     // Who asks again, perhaps another peer, sets no second stop.
     const id =
@@ -108,18 +69,7 @@ export class StopRequests {
     return { id, cause: "user", by: userName, reason, since };
   }
 
-  #report(told: readonly { readonly node: NodeId }[], results: readonly PromiseSettledResult<void>[]): void {
-    for (const [index, result] of results.entries()) {
-      if (result.status === "fulfilled") continue;
-      const error: unknown = result.reason;
-      this.#components.logger.warn(
-        { error, node: told[index]?.node },
-        "A node has not confirmed the emergency stop of all nodes.",
-      );
-    }
-  }
-
-  #list({
+  function list({
     told,
     unconfirmed = [],
   }: {
@@ -127,7 +77,6 @@ export class StopRequests {
     readonly told?: { readonly node: NodeId; readonly stops: readonly EmergencyStop[] };
     readonly unconfirmed?: readonly NodeId[];
   } = {}): StopList {
-    const { documents, nodes, settings } = this.#components;
     const perNode = nodes.all().map((node) => {
       const stops = told?.node === node ? told.stops : stopsIn(documents.node(node));
       return { node, nodeName: nodes.nameOf(node), stops: [...stops] };
@@ -138,4 +87,34 @@ export class StopRequests {
       unconfirmed: [...unconfirmed],
     };
   }
+
+  return {
+    stops({ requester }) {
+      demand(requester, { verb: "list", resource: "gpio-stops" });
+      return list();
+    },
+
+    async stop(node, request, context) {
+      if (node === null) return stopAll(request, context);
+      const stops = await procedures.call(pinOwner.stop, { node, request, ofMesh: null }, context);
+      return list({ told: { node, stops } });
+    },
+
+    /** Clears those that this peer knows of, so that none is cleared that nobody here has seen. */
+    async clear(node, context) {
+      if (node === null) {
+        demand(context.requester, { verb: "delete", resource: "gpio-stops" });
+        const cleared = await settings.clearStops(context);
+        // Told here, once: each node sees it in the document, and cannot tell by whom it is.
+        const { userName: by } = context.requester;
+        if (cleared > 0) events.emit("gpio.stop.cleared", { scope: "mesh", by }, context.correlationId);
+        return list();
+      }
+      const known = stopsIn(documents.node(node));
+      // Its document may not have told yet of one that the same person has just set.
+      const ids = known.length === 0 ? null : known.map(({ id }) => id);
+      const stops = await procedures.call(pinOwner.clear, { node, ids }, context);
+      return list({ told: { node, stops } });
+    },
+  };
 }

@@ -1,31 +1,30 @@
 import { Idempotency } from "@pi-controller/procedures";
 import type { MeshError } from "@pi-controller/schema";
 import { ulidFactory } from "@pi-controller/telemetry";
+import type { ResourceRules } from "../ledger/ledger.ts";
+import { boardRules } from "../resources/resource-rules.ts";
 import type { PinOwnerComponents, PinOwnerOptions } from "./components.ts";
-import { BoardRules } from "./granting/board-rules.ts";
-import { Granting } from "./granting/granting.ts";
-import { RisingIds } from "./granting/rising-ids.ts";
+import { grantNext } from "./granting/granting.ts";
+import { risingIds } from "./granting/rising-ids.ts";
 import { tenantLimits } from "./granting/tenant-limits.ts";
 import { Tokens } from "./granting/tokens.ts";
 import { Endings } from "./leases/endings.ts";
 import { Expiry } from "./leases/expiry.ts";
-import { Handover } from "./leases/handover.ts";
 import { LeaseFile } from "./leases/lease-file.ts";
 import { LeaseNotes, leaseSnapshot } from "./leases/lease-notes.ts";
 import { ownerQueue } from "./owner-queue.ts";
 import { OwnerRequests } from "./owner-requests.ts";
 import { OwnerService } from "./owner-service.ts";
-import { Readiness } from "./readiness.ts";
+import type { OwnerParts } from "./parts.ts";
 import { RecordReconciler } from "./records/record-reconciler.ts";
 import { Records } from "./records/records.ts";
 import { sealedReservations, sealedStops } from "./records/sealing.ts";
 import { Registry } from "./registry.ts";
 import { ChangeRing } from "./reporting/change-ring.ts";
-import { EventBudget } from "./reporting/events.ts";
+import { budgetedEvents } from "./reporting/events.ts";
 import { PinChanges } from "./reporting/pin-changes.ts";
 import type { Reservation } from "./reservation.ts";
 import { Repairs } from "./restoring/repairs.ts";
-import { Restoring } from "./restoring/restoring.ts";
 import { EmergencyStops } from "./stopping/emergency-stops.ts";
 import { Safety } from "./stopping/safety.ts";
 import { StandingStops } from "./stopping/standing-stops.ts";
@@ -42,22 +41,16 @@ import { Writes } from "./writing/writes.ts";
  *   of the machine go (`onAlarm`)
  */
 export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptions): OwnerService {
-  const components = { ...given, events: new EventBudget(given) };
-  const { hardware, own, settings, clock, logger, machineTime, trustedNow, events } = components;
+  const components = { ...given, events: budgetedEvents(given) };
+  const { hardware, own, stored, settings, clock, logger, machineTime, trustedNow, events } = components;
   const nextUlid = ulidFactory({ clock: { now: trustedNow }, random: components.random });
 
   const registry = new Registry();
-  const ids = new RisingIds({ nextUlid, present: () => registry.entries.keys() }, options);
   const queue = ownerQueue();
   const calls = new HardwareCalls({ clock });
-  const readiness = new Readiness();
-  const rules = new BoardRules({ hardware });
-  const { stored } = components;
   const records = new Records({ own, sealed: sealedReservations(components) });
   const stops = new StandingStops({ own, settings, stored, sealed: sealedStops(components) });
   const tokens = new Tokens(options);
-  const limits = tenantLimits(components, () => hardware.header.limits.boardMilliwatts);
-  const idempotency = new Idempotency({ clock });
   const feed = new ChangeRing(String(options.bootEpoch));
   const pinChanges = new PinChanges({ registry, ring: feed, clock }, options);
 
@@ -72,8 +65,8 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
   const enqueue = (change: () => Promise<void>) => {
     queue.always(change).catch((error: unknown) => onError(error, "A change of a reservation has failed"));
   };
-  const onUnfinished = () => repairs.needed();
-  const onFreed = () => granting.grantNext();
+  const onUnfinished = (): void => repairs.needed();
+  const onFreed = (): Promise<void> => grantNext(parts);
 
   const leases = new LeaseFile({
     snapshot: () => leaseSnapshot(registry, stops, machineTime, trustedNow),
@@ -82,22 +75,6 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
   const pins = new Pins({ hardware, calls, changes: pinChanges, clock, onFault });
   const safety = new Safety({ hardware, calls, pins, changes: pinChanges, logger, onFault });
   const endings = new Endings({ registry, records, safety, events, logger, onUnfinished });
-  const bringUp = { pins, safety, stops };
-  const granting = new Granting({
-    ...components,
-    ...bringUp,
-    registry,
-    records,
-    endings,
-    rules,
-    limits,
-    tokens,
-    newId: () => ids.next(),
-    onTerms: () => notes.soon(),
-    onUnfinished,
-    onError,
-  });
-  const repairs = new Repairs({ ...components, ...bringUp, registry, endings, enqueue, onFreed });
   const expiry = new Expiry({
     registry,
     clock,
@@ -113,70 +90,40 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
     },
   });
   const notes = new LeaseNotes({ leases, expiry, clock, onError });
-  const restoring = new Restoring({
-    ...bringUp,
+  let rules: ResourceRules | undefined;
+  const parts: OwnerParts = {
+    ...components,
+    ...options,
     registry,
-    endings,
-    rules,
+    records,
+    stops,
     tokens,
-    now: () => ({ bootId: machineTime.bootId, uptimeMs: machineTime.uptimeMs(), wallMs: trustedNow() }),
+    limits: tenantLimits(components),
+    calls,
+    pins,
+    safety,
+    endings,
+    notes,
+    queue,
+    rules: () => (rules ??= boardRules(hardware)),
+    newId: risingIds({ nextUlid, present: () => registry.entries.keys() }, options),
     enqueue,
     onFreed,
     onUnfinished,
     onError,
-  });
-  const reconciler = new RecordReconciler({
-    ...components,
-    records,
-    registry,
-    tokens,
-    restore: (...found) => restoring.restore(...found),
-    enqueue,
-    onTerms: () => notes.soon(),
-    onFreed,
-  });
-  const writes = new Writes({ registry, stops, pins, records, machineTime, trustedNow });
-  const emergency = new EmergencyStops(
-    {
-      ...components,
-      stops,
-      registry,
-      records,
-      safety,
-      newId: nextUlid,
-      // What was not read yet is not written over; the end of the start notes it.
-      note: async () => (readiness.isReady ? notes.now() : undefined),
-      onUnfinished,
-      onCleared: () => enqueue(onFreed),
-      onError,
-    },
-    options,
-  );
-  const desired = new DesiredWatch({ ...components, registry, records, writes, onError }, options);
-  const parts = {
-    ...components,
-    readiness,
-    registry,
-    queue,
-    calls,
-    pins,
-    safety,
-    stops,
-    rules,
-    limits,
-    records,
   };
-  const owner = new OwnerRequests({
+
+  const repairs = new Repairs(parts);
+  const writes = new Writes(parts);
+  const emergency = new EmergencyStops({
     ...parts,
-    idempotency,
-    endings,
-    granting,
-    handover: new Handover({ ...components, registry, records, tokens, onRenewed: () => notes.now() }),
-    writes,
-    buses: new BusAccess({ hardware, calls, registry, stops, machineTime }),
-    emergency,
-    onFreed,
+    newStopId: nextUlid,
+    // What was not read yet is not written over; the end of the start notes it.
+    note: async () => (owner.isReady ? notes.now() : undefined),
   });
+  const idempotency = new Idempotency({ clock });
+  const buses = new BusAccess(parts);
+  const owner: OwnerRequests = new OwnerRequests({ ...parts, idempotency, writes, buses, emergency });
   return new OwnerService({
     ...parts,
     owner,
@@ -185,17 +132,8 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
     pinChanges,
     expiry,
     emergency,
-    desired,
-    reconciler,
+    desired: new DesiredWatch({ ...parts, writes }),
+    reconciler: new RecordReconciler(parts),
     repairs,
-    findGranted(terms) {
-      stored.read();
-      restoring.find(
-        [...stored.reservations.values()].map(({ record }) => record),
-        terms,
-      );
-    },
-    onFreed,
-    notes,
   });
 }

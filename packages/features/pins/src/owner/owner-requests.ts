@@ -1,59 +1,40 @@
-import type { PinHardware } from "@pi-controller/hardware";
 import { type CallOrigin, demand, type Idempotency } from "@pi-controller/procedures";
-import type { Clock, SerialQueue } from "@pi-controller/runtime";
-import type {
-  BusResult,
-  EmergencyStop,
-  I2cTransaction,
-  Renewal,
-  Renewed,
-  ReservationId,
-  SpiTransaction,
-  StopRequest,
-  Transfer,
-  Verb,
+import {
+  type BusResult,
+  type EmergencyStop,
+  type I2cTransaction,
+  MeshError,
+  type Renewal,
+  type Renewed,
+  type ReservationId,
+  type SpiTransaction,
+  type StopRequest,
+  type Transfer,
+  type Verb,
 } from "@pi-controller/schema";
-import type { Limits } from "../ledger/ledger.ts";
-import type { MachineTime } from "./components.ts";
-import type { Granting, OwnRequest } from "./granting/granting.ts";
-import type { Endings } from "./leases/endings.ts";
-import { type Handover, type ReleaseOptions, release } from "./leases/handover.ts";
+import { type OwnRequest, reserve } from "./granting/granting.ts";
+import { type ReleaseOptions, release, renew, transfer } from "./leases/handover.ts";
+import type { OwnerParts } from "./parts.ts";
 import type { OwnedReservation, OwnGpio, PinOwner, PinWrite, WriteResult } from "./pin-owner.ts";
-import type { Readiness } from "./readiness.ts";
-import type { Registry } from "./registry.ts";
 import { describeOwn, type Look, viewOf } from "./reporting/views.ts";
 import type { Reservation } from "./reservation.ts";
 import type { EmergencyStops } from "./stopping/emergency-stops.ts";
-import type { StandingStops } from "./stopping/standing-stops.ts";
 import type { BusAccess } from "./writing/bus-access.ts";
 import { demandRight } from "./writing/guard.ts";
 import { asHardwareError } from "./writing/hardware-calls.ts";
-import type { Pins } from "./writing/pins.ts";
 import type { Writes } from "./writing/writes.ts";
 
-export interface RequestParts {
-  readonly readiness: Readiness;
-  readonly hardware: PinHardware;
-  readonly clock: Clock;
-  readonly machineTime: MachineTime;
-  readonly limits: Limits;
-  readonly registry: Registry;
-  readonly queue: SerialQueue;
-  readonly pins: Pins;
-  readonly stops: StandingStops;
+interface RequestParts extends OwnerParts {
   readonly idempotency: Idempotency;
-  readonly endings: Endings;
-  readonly granting: Granting;
-  readonly handover: Handover;
   readonly writes: Writes;
   readonly buses: BusAccess;
   readonly emergency: EmergencyStops;
-  /** Pins have become free. */
-  readonly onFreed: () => Promise<void>;
 }
 
 /** What each request does is in the part that does it; here is who gets in, and when. */
 export class OwnerRequests implements PinOwner {
+  /** Nothing is granted or written before the ledger was rebuilt, nor after the stop. */
+  isReady = false;
   readonly #parts: RequestParts;
 
   constructor(parts: RequestParts) {
@@ -61,7 +42,7 @@ export class OwnerRequests implements PinOwner {
   }
 
   async describe(): Promise<OwnGpio> {
-    this.#parts.readiness.demand();
+    this.#demandReady();
     const { hardware, registry, stops, limits } = this.#parts;
     const { boardMilliwatts } = limits;
     const asOf = this.#now().asOf;
@@ -72,7 +53,7 @@ export class OwnerRequests implements PinOwner {
     ids: readonly ReservationId[] | undefined,
     { requester }: CallOrigin,
   ): Promise<readonly OwnedReservation[]> {
-    this.#parts.readiness.demand();
+    this.#demandReady();
     const { registry } = this.#parts;
     const asked = ids === undefined ? registry.all() : ids.flatMap((id) => registry.get(id) ?? []);
     const shown = asked.filter(({ record: { id, namespace }, phase }) => {
@@ -89,37 +70,37 @@ export class OwnerRequests implements PinOwner {
   }
 
   async reserve(request: OwnRequest, context: CallOrigin): Promise<OwnedReservation> {
-    this.#parts.readiness.demand();
+    this.#demandReady();
     demandRight(context.requester, "create", request.namespace);
-    const { idempotency, queue, granting } = this.#parts;
+    const { idempotency, queue } = this.#parts;
     const reservation = await this.#reliably(
       idempotency.once(context, { operation: "reserve", request }, () =>
-        queue.run(() => granting.reserve(request, context)),
+        queue.run(() => reserve(this.#parts, request, context)),
       ),
     );
     return this.#view(reservation);
   }
 
   async renew(id: ReservationId, renewal: Renewal, context: CallOrigin): Promise<Renewed> {
-    this.#parts.readiness.demand();
-    const { idempotency, handover } = this.#parts;
+    this.#demandReady();
+    const { idempotency } = this.#parts;
     return idempotency.once(context, { operation: "renew", id, renewal }, () =>
-      handover.renew(id, renewal, context),
+      renew(this.#parts, id, renewal, context),
     );
   }
 
-  async transfer(id: ReservationId, transfer: Transfer, context: CallOrigin): Promise<OwnedReservation> {
-    this.#parts.readiness.demand();
-    const { idempotency, queue, handover } = this.#parts;
-    const request = { operation: "transfer", id, transfer };
+  async transfer(id: ReservationId, terms: Transfer, context: CallOrigin): Promise<OwnedReservation> {
+    this.#demandReady();
+    const { idempotency, queue } = this.#parts;
+    const request = { operation: "transfer", id, transfer: terms };
     const reservation = await idempotency.once(context, request, () =>
-      queue.run(() => handover.transfer(id, transfer, context)),
+      queue.run(() => transfer(this.#parts, id, terms, context)),
     );
     return this.#view(reservation);
   }
 
   async release(id: ReservationId, options: ReleaseOptions, context: CallOrigin): Promise<void> {
-    this.#parts.readiness.demand();
+    this.#demandReady();
     const { idempotency, queue } = this.#parts;
     await idempotency.once(context, { operation: "release", id, options }, () =>
       queue.run(() => release(this.#parts, id, options, context)),
@@ -127,7 +108,7 @@ export class OwnerRequests implements PinOwner {
   }
 
   async write(writes: readonly PinWrite[], context: CallOrigin): Promise<readonly WriteResult[]> {
-    this.#parts.readiness.demand();
+    this.#demandReady();
     const { idempotency, writes: pins } = this.#parts;
     const request = { operation: "write", writes };
     // A write that is refused now, as under an emergency stop, may pass when it is tried again.
@@ -136,21 +117,21 @@ export class OwnerRequests implements PinOwner {
   }
 
   async i2c(id: ReservationId, transaction: I2cTransaction, context: CallOrigin): Promise<BusResult> {
-    this.#parts.readiness.demand();
+    this.#demandReady();
     const { idempotency, buses } = this.#parts;
     const request = { operation: "i2c", id, transaction };
     return this.#reliably(idempotency.once(context, request, () => buses.i2c(id, transaction, context)));
   }
 
   async spi(id: ReservationId, transaction: SpiTransaction, context: CallOrigin): Promise<BusResult> {
-    this.#parts.readiness.demand();
+    this.#demandReady();
     const { idempotency, buses } = this.#parts;
     const request = { operation: "spi", id, transaction };
     return this.#reliably(idempotency.once(context, request, () => buses.spi(id, transaction, context)));
   }
 
   async scan(bus: number, { requester }: CallOrigin): Promise<readonly number[]> {
-    this.#parts.readiness.demand();
+    this.#demandReady();
     demand(requester, { verb: "create", resource: "gpio", namespace: { any: true } });
     return this.#parts.buses.scan(bus);
   }
@@ -170,10 +151,14 @@ export class OwnerRequests implements PinOwner {
   }
 
   async clear(ids: readonly string[] | undefined, context: CallOrigin): Promise<readonly EmergencyStop[]> {
-    this.#parts.readiness.demand();
+    this.#demandReady();
     const { idempotency, emergency, stops } = this.#parts;
     await idempotency.once(context, { operation: "clear", ids }, () => emergency.clear(ids, context));
     return stops.of("node");
+  }
+
+  #demandReady(): void {
+    if (!this.isReady) throw new MeshError("UNAVAILABLE", "The pins of this node are not ready yet");
   }
 
   /** Whoever is told that outputs are stopped can rely on it, also when this process is killed in the next moment. */

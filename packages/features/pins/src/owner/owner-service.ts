@@ -1,59 +1,35 @@
-import type { PinHardware } from "@pi-controller/hardware";
 import { within } from "@pi-controller/procedures";
-import type { Clock, Logger, SerialQueue, Service, Unsubscribe } from "@pi-controller/runtime";
-import type { AgreedSettings } from "../settings/agreed-settings.ts";
-import type { AlarmKind, PinOwnerComponents } from "./components.ts";
-import type { BoardRules } from "./granting/board-rules.ts";
+import type { Service, Unsubscribe } from "@pi-controller/runtime";
+import type { AlarmKind } from "./components.ts";
 import type { Expiry } from "./leases/expiry.ts";
-import type { LeaseFile, Leases } from "./leases/lease-file.ts";
-import type { LeaseNotes } from "./leases/lease-notes.ts";
+import type { LeaseFile } from "./leases/lease-file.ts";
+import type { OwnerRequests } from "./owner-requests.ts";
+import type { OwnerParts } from "./parts.ts";
 import type { PinOwner } from "./pin-owner.ts";
-import type { Readiness } from "./readiness.ts";
 import type { RecordReconciler } from "./records/record-reconciler.ts";
-import type { Registry } from "./registry.ts";
 import type { ChangeFeed } from "./reporting/change-ring.ts";
 import type { PinChanges } from "./reporting/pin-changes.ts";
 import type { Repairs } from "./restoring/repairs.ts";
+import { findGranted } from "./restoring/restoring.ts";
 import type { EmergencyStops } from "./stopping/emergency-stops.ts";
 import { staysOverRestart } from "./stopping/safe-state.ts";
-import type { Safety } from "./stopping/safety.ts";
-import type { StandingStops } from "./stopping/standing-stops.ts";
 import type { DesiredWatch } from "./writing/desired-watch.ts";
-import type { HardwareCalls } from "./writing/hardware-calls.ts";
 
 /** Longer than that a start waits neither for a measurement nor for a disk. */
 const START_TIMEOUT_MS = 5_000;
 /** What is under way at a stop is waited for, as long as a disk takes that works. */
 const STOP_TIMEOUT_MS = 5_000;
 
-export interface OwnerServiceParts {
-  readonly owner: PinOwner;
+interface OwnerServiceParts extends OwnerParts {
+  readonly owner: OwnerRequests;
   readonly feed: ChangeFeed;
-  readonly readiness: Readiness;
-  readonly hardware: PinHardware;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly rules: BoardRules;
-  readonly registry: Registry;
-  readonly queue: SerialQueue;
   readonly leases: LeaseFile;
-  readonly calls: HardwareCalls;
-  readonly settings: Pick<AgreedSettings, "settled">;
-  readonly alarms: PinOwnerComponents["alarms"];
-  readonly machineTime: PinOwnerComponents["machineTime"];
-  readonly safety: Safety;
-  readonly stops: StandingStops;
   readonly pinChanges: PinChanges;
   readonly expiry: Expiry;
   readonly emergency: EmergencyStops;
   readonly desired: DesiredWatch;
   readonly reconciler: RecordReconciler;
   readonly repairs: Repairs;
-  /** Fills the registry with what the disk says, and does nothing at the pins. */
-  readonly findGranted: (leases: Leases | undefined) => void;
-  /** Pins have become free. */
-  readonly onFreed: () => Promise<void>;
-  readonly notes: LeaseNotes;
 }
 
 /** The life of the owner of this node's pins. */
@@ -76,10 +52,8 @@ export class OwnerService implements Service {
   /** Whatever stops outputs is known before one is driven, and all that stands is restored before anything is asked. */
   async start(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    const { rules, settings, stops, reconciler, hardware, pinChanges, expiry, emergency, desired } =
-      this.#parts;
+    const { settings, stops, reconciler, hardware, pinChanges, expiry, emergency, desired } = this.#parts;
     this.#isStarted = true;
-    rules.open();
     const leases = await this.#loadLeases();
     await this.#inTime("Checking the settings of all nodes", settings.settled());
     stops.open(leases?.stops ?? []);
@@ -93,7 +67,7 @@ export class OwnerService implements Service {
     this.#isRestored = true;
     signal.throwIfAborted();
     this.#subscriptions.push(reconciler.observe());
-    this.#parts.readiness.begin();
+    this.#parts.owner.isReady = true;
     expiry.start();
     emergency.start();
     desired.start();
@@ -110,8 +84,11 @@ export class OwnerService implements Service {
   async makeSafe(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     this.#isStarted = true;
-    this.#parts.rules.open();
-    this.#parts.findGranted(await this.#loadLeases());
+    const leases = await this.#loadLeases();
+    const { stored } = this.#parts;
+    stored.read();
+    const granted = [...stored.reservations.values()].map(({ record }) => record);
+    findGranted(this.#parts, granted, leases);
     await this.stop();
   }
 
@@ -123,7 +100,7 @@ export class OwnerService implements Service {
   async stop({ comesBack = false }: { readonly comesBack?: boolean } = {}): Promise<void> {
     if (!this.#isStarted) return;
     this.#isStarted = false;
-    this.#parts.readiness.end();
+    this.#parts.owner.isReady = false;
     const { expiry, repairs, emergency, desired, queue, registry, safety, clock, logger } = this.#parts;
     for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
     expiry.stop();

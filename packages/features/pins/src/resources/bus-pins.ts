@@ -1,5 +1,6 @@
 import type { Header } from "@pi-controller/hardware";
-import { type Board, MeshError } from "@pi-controller/schema";
+import type { Board } from "@pi-controller/schema";
+import { unusable } from "./resource-text.ts";
 
 /** Which pins the buses and UARTs of a board take, by name (`i2c-1`, `spi-0`, `uart-0`). */
 export interface BusPinsOfBoard {
@@ -39,12 +40,12 @@ export function busPins(
     sharedPins(bus) {
       if (header.buses.length === 0) return [];
       const shared = find(bus)?.shared;
-      if (shared === undefined) throw notThere(`${bus} is not on the header: the board itself uses it`);
+      if (shared === undefined) throw unusable(`${bus} is not on the header: the board itself uses it`);
       const keepers = shared.map(
         (pin) => header.places.find(({ gpio }) => gpio === pin)?.reservedFor ?? null,
       );
       // One that was moved onto such a pin by an overlay (SPI3 of a Pi 4) is there because somebody wants it there.
-      if (keepers.every((keeper) => keeper !== null)) throw notThere(`${bus} is used for ${keepers[0]}`);
+      if (keepers.every((keeper) => keeper !== null)) throw unusable(`${bus} is used for ${keepers[0]}`);
       return shared;
     },
     chipSelect: (bus, index) => find(bus)?.chipSelects[index],
@@ -85,7 +86,3 @@ export function turnOn({ buses }: Pick<Header, "buses">, bus: string, chipSelect
 
 const CONFIG = "/boot/firmware/config.txt";
 const parameters: Readonly<Record<string, string>> = { "i2c-1": "i2c_arm", "spi-0": "spi" };
-
-function notThere(message: string): MeshError {
-  return new MeshError("FAILED_PRECONDITION", message, { fields: [{ field: "resource", message }] });
-}

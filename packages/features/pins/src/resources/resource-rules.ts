@@ -1,14 +1,20 @@
-import type { Header, PwmOutput } from "@pi-controller/hardware";
-import { type Board, fieldError, type GpioMode, MeshError } from "@pi-controller/schema";
+import type { Header, PinHardware, PwmOutput } from "@pi-controller/hardware";
+import { type Board, fieldError, type GpioMode, type MeshError } from "@pi-controller/schema";
 import type { Claim, ResourceRules } from "../ledger/ledger.ts";
 import { busPins, turnOff, turnOn } from "./bus-pins.ts";
 import { fixedPwmAt, pwmMethodsAt, usedByPwm } from "./pwm-methods.ts";
-import { type ParsedResource, parseResource, resourceText } from "./resource-text.ts";
+import { type ParsedResource, parseResource, resourceText, unusable } from "./resource-text.ts";
 
 /** What of a board decides who can have what. */
 export interface RuledBoard extends Pick<Board, "i2cBuses" | "spiDevices" | "uarts"> {
   /** What the driver can do once it has started; left out: hardware PWM where the header has it, software at each pin. */
   readonly pwm?: readonly PwmOutput[];
+}
+
+/** The rules of this machine's board. @param hardware started: its drivers decide what can be had */
+export function boardRules({ header, i2c, spi, pwm, uarts }: PinHardware): ResourceRules {
+  const buses = { i2cBuses: [...i2c.buses()], spiDevices: [...spi.devices()], uarts: [...uarts] };
+  return resourceRules(header, { ...buses, pwm: pwm.outputs() });
 }
 
 /** The rules of one board, by its header and what is turned on. See `ResourceRules`. */
@@ -20,15 +26,15 @@ export function resourceRules(header: Header, board: RuledBoard): ResourceRules 
       throw wrongMode(`must be input, output or pwm: GPIO${gpio} is a pin`);
     }
     const reservedFor = header.places.find((place) => place.gpio === gpio)?.reservedFor ?? null;
-    if (reservedFor !== null) throw notToHave(`GPIO${gpio} is used for ${reservedFor}`);
+    if (reservedFor !== null) throw unusable(`GPIO${gpio} is used for ${reservedFor}`);
     const bus = buses.using(gpio);
     if (bus !== undefined) {
-      throw notToHave(`GPIO${gpio} is used by ${bus}. To use it as a pin, ${turnOff(bus)}`);
+      throw unusable(`GPIO${gpio} is used by ${bus}. To use it as a pin, ${turnOff(bus)}`);
     }
     const pin: Claim = { key: `gpio:${gpio}`, share: null };
     if (mode.kind !== "pwm") {
       const fixed = fixedPwmAt(gpio, board.pwm);
-      if (fixed !== undefined) throw notToHave(usedByPwm(gpio, fixed));
+      if (fixed !== undefined) throw unusable(usedByPwm(gpio, fixed));
       return [pin];
     }
     const best = pwmMethodsAt(gpio, mode, header, board.pwm)[0];
@@ -40,7 +46,7 @@ export function resourceRules(header: Header, board: RuledBoard): ResourceRules 
     if (mode.kind !== "i2c") throw wrongMode(`must be i2c: ${text} is an I2C device`);
     const bus = `i2c-${device.bus}`;
     const pins = buses.sharedPins(bus);
-    if (!board.i2cBuses.includes(device.bus)) throw notToHave(`${bus} is off. ${turnOn(header, bus)}`);
+    if (!board.i2cBuses.includes(device.bus)) throw unusable(`${bus} is off. ${turnOn(header, bus)}`);
     return [{ key: text, share: null }, ...pins.map((gpio) => ({ key: `gpio:${gpio}`, share: bus }))];
   };
 
@@ -50,7 +56,7 @@ export function resourceRules(header: Header, board: RuledBoard): ResourceRules 
     const bus = `spi-${device.bus}`;
     const pins = buses.sharedPins(bus);
     if (!board.spiDevices.includes(device.device)) {
-      throw notToHave(`${text} is off. ${turnOn(header, bus, device.chipSelect + 1)}`);
+      throw unusable(`${text} is off. ${turnOn(header, bus, device.chipSelect + 1)}`);
     }
     const select = buses.chipSelect(bus, device.chipSelect);
     return [
@@ -86,8 +92,4 @@ export function resourceRules(header: Header, board: RuledBoard): ResourceRules 
 
 function wrongMode(message: string): MeshError {
   return fieldError("Invalid mode", "mode.kind", message);
-}
-
-function notToHave(message: string): MeshError {
-  return new MeshError("FAILED_PRECONDITION", message, { fields: [{ field: "resource", message }] });
 }

@@ -1,5 +1,5 @@
 import { type Header, parsePin } from "@pi-controller/hardware";
-import { fieldError, gpioResourceTextSchema, type MeshError } from "@pi-controller/schema";
+import { fieldError, gpioResourceTextSchema, MeshError } from "@pi-controller/schema";
 
 /** What a resource is, from its text. */
 export type ParsedResource =
@@ -54,4 +54,9 @@ function invalidResource(message: string): MeshError {
 export function gpioOf(resource: string): number | null {
   const digits = /^GPIO(\d+)$/.exec(resource)?.[1];
   return digits === undefined ? null : Number(digits);
+}
+
+/** For a resource that exists, and that nobody can have as the board is set up. */
+export function unusable(message: string): MeshError {
+  return new MeshError("FAILED_PRECONDITION", message, { fields: [{ field: "resource", message }] });
 }

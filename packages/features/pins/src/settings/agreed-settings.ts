@@ -25,6 +25,7 @@ import {
   accessTo,
   POLICY,
   plainStop,
+  plainValue,
   quotaKey,
   type ReadSetting,
   readSetting,
@@ -199,7 +200,7 @@ export class AgreedSettings implements Service {
     }
     // Above the end of the earlier one, too, when this node has not heard of that yet, or has forgotten it.
     const version = Math.max((known?.version ?? 0) + 2, versionOfStop(stop));
-    const setting = { id, version, value: plain(stop) };
+    const setting = { id, version, value: plainValue(stop) };
     const digest = settingDigest(setting);
     const signature = await author?.signIntent(digest, SIGNED_FOR_MS).catch(() => null);
     const witness = { node: this.#self, signature: this.#witness(digest) };
@@ -226,7 +227,7 @@ export class AgreedSettings implements Service {
     const known = this.#obeyed.get(id)?.version ?? 0;
     // Above the stop itself, also where this node has it from before stops had versions.
     const version = isCleared(value) ? Math.max(known, versionOfStop(value)) + 1 : known + 1;
-    const setting = { id, value: plain(value), version };
+    const setting = { id, value: plainValue(value), version };
     try {
       const signature = await author.signIntent(settingDigest(setting), SIGNED_FOR_MS);
       return { ...setting, signature, witness: null };
@@ -368,9 +369,4 @@ function isCleared(value: object | null): value is StopSetting {
 /** One that is asked for later under the same id counts more, wherever the earlier one is still known. */
 function versionOfStop({ since }: Pick<EmergencyStop, "since">): number {
   return Date.parse(since);
-}
-
-/** As it comes out of the document: without fields that are undefined. */
-function plain(value: object | null): Setting["value"] {
-  return JSON.parse(JSON.stringify(value)) as Setting["value"];
 }

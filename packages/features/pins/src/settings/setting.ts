@@ -84,6 +84,11 @@ export function plainStop(stop: StopSetting): EmergencyStop {
   return emergencyStopSchema.parse(stop);
 }
 
+/** As it comes out of the document: without fields that are undefined. */
+export function plainValue(value: object | null): Setting["value"] {
+  return JSON.parse(JSON.stringify(value)) as Setting["value"];
+}
+
 /**
  * Quotas and policy of a mesh that has none yet, as one that is restored from a backup.
  *
@@ -98,7 +103,7 @@ export function firstSettings(
     ...quotas.map((quota) => [quotaKey(quota.namespace), quota] as const),
   ];
   return values.map(([id, value]) => {
-    const setting = { id, version: 1, value: JSON.parse(JSON.stringify(value)) as Setting["value"] };
+    const setting = { id, version: 1, value: plainValue(value) };
     return { ...setting, signature: sign(settingDigest(setting)), witness: null };
   });
 }

@@ -1,12 +1,12 @@
 import { AddressBook, decodeJson, encodeJson } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
-import type { CallOrigin } from "@pi-controller/procedures";
-import { Dispatcher, type MeshNodes } from "@pi-controller/procedures";
+import { type CallOrigin, Dispatcher, type MeshNodes } from "@pi-controller/procedures";
 import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
 import { type MembershipState, MeshError, type NodeId, type ReservationRecord } from "@pi-controller/schema";
 import { earlierPinMethods } from "../mesh/earlier-methods.ts";
-import { type GpioUseCaseComponents, gpioUseCases } from "../mesh/gpio-use-cases.ts";
+import { gpioUseCases } from "../mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "../mesh/owner-procedures.ts";
+import type { GpioUseCaseComponents } from "../mesh/ports.ts";
 import type { OwnedReservation, OwnGpio, PinOwner } from "../owner/pin-owner.ts";
 import { ChangeRing } from "../owner/reporting/change-ring.ts";
 import { pinProcedures } from "../procedures.ts";

@@ -1,13 +1,5 @@
+import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
-import type { Safety } from "../stopping/safety.ts";
-import type { StandingStops } from "../stopping/standing-stops.ts";
-import type { Pins } from "../writing/pins.ts";
-
-export interface BringUpComponents {
-  readonly pins: Pins;
-  readonly safety: Safety;
-  readonly stops: StandingStops;
-}
 
 /**
  * Makes the pin of a grant what its holder reserved, or leaves it safe while an emergency stop stands.
@@ -15,8 +7,10 @@ export interface BringUpComponents {
  * @returns whether its holder may write now; not when it ended meanwhile, is not safe, or is of another board
  * @throws MeshError as the drivers
  */
-export async function bringUp(components: BringUpComponents, reservation: Reservation): Promise<boolean> {
-  const { pins, safety, stops } = components;
+export async function bringUp(
+  { pins, safety, stops }: Pick<OwnerParts, "pins" | "safety" | "stops">,
+  reservation: Reservation,
+): Promise<boolean> {
   if (!reservation.ownsHardware) return false;
   await pins.makeWay(reservation);
   // From here to the call of the driver nothing is awaited: no stop and no end comes in between.

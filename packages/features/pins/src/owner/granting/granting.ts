@@ -2,252 +2,227 @@ import { canonicalJson } from "@pi-controller/document";
 import { type CallOrigin, otherRequest, requestKeyOf } from "@pi-controller/procedures";
 import { MeshError, type ReservationRecord, type ReservationRequest } from "@pi-controller/schema";
 import { decide } from "../../ledger/decide.ts";
-import type { Limits, ResourceRules } from "../../ledger/ledger.ts";
 import { settleMode } from "../../ledger/settle-mode.ts";
 import { isDriven, keepOf, validateRequest } from "../../ledger/validation.ts";
 import { nextInLine } from "../../ledger/waiting-line.ts";
-import type { GpioEvents, MachineTime } from "../components.ts";
-import type { Endings } from "../leases/endings.ts";
 import { uptimeEndIn } from "../leases/lease-terms.ts";
-import type { Records } from "../records/records.ts";
-import type { Registry } from "../registry.ts";
+import type { OwnerParts } from "../parts.ts";
 import { eventDataOf } from "../reporting/events.ts";
 import { Reservation } from "../reservation.ts";
 import { asHardwareError } from "../writing/hardware-calls.ts";
-import { type BringUpComponents, bringUp } from "./bring-up.ts";
-import type { Tokens } from "./tokens.ts";
+import { bringUp } from "./bring-up.ts";
 
 export type OwnRequest = Omit<ReservationRequest, "node">;
 
-export interface GrantingComponents extends BringUpComponents {
-  readonly registry: Registry;
-  readonly records: Records;
-  readonly endings: Endings;
-  readonly rules: ResourceRules;
-  readonly limits: Limits;
-  readonly tokens: Tokens;
-  readonly events: GpioEvents;
-  readonly machineTime: MachineTime;
-  readonly trustedNow: () => number;
-  /** As `PinOwnerComponents.knowsUser`. */
-  readonly knowsUser: (userName: string) => { readonly userId: string | null } | undefined;
-  /** Ids rise: that is the order in line. */
-  readonly newId: () => string;
-  /** Ends of leases are others than before. The record says the first end. */
-  readonly onTerms: () => void;
-  readonly onUnfinished: () => void;
-  readonly onError: (error: unknown, what: string) => void;
+/** As `PinOwner.reserve`, for somebody who may; in the queue of changes. */
+export async function reserve(
+  parts: OwnerParts,
+  request: OwnRequest,
+  context: CallOrigin,
+): Promise<Reservation> {
+  const { registry, stops, limits, machineTime, trustedNow } = parts;
+  const rules = parts.rules();
+  validateRequest(request);
+  const resource = rules.canonical(request.resource);
+  const repeated = earlierGrant(parts, { ...request, resource }, context);
+  if (repeated !== undefined) return repeated;
+  const mode = settleMode(registry, rules, resource, request.mode);
+  const claims = rules.claims(resource, mode);
+  const refusal = isDriven(mode) ? stops.refusal() : undefined;
+  if (refusal !== undefined) throw refusal;
+  const record = waitingRecord(parts, { ...request, resource, mode }, context);
+  const { preempt, waitMs } = request;
+  const at = { uptimeMs: machineTime.uptimeMs(), wallMs: trustedNow() };
+  const decision = decide(registry, { record, claims, preempt, mayWait: waitMs > 0 }, limits, at);
+  const reservation = new Reservation(record, claims, "waiting");
+  switch (decision.kind) {
+    case "refuse":
+      throw decision.error;
+    case "wait":
+      await putInLine(parts, reservation, waitMs, context);
+      break;
+    case "grant":
+      await takeFrom(parts, decision.preempted, reservation, context);
+      break;
+  }
+  return reservation;
 }
 
-/** Grants reservations. All of it runs in the queue of changes. */
-export class Granting {
-  readonly #components: GrantingComponents;
-
-  constructor(components: GrantingComponents) {
-    this.#components = components;
+/** Gives those in line what has become free; in the queue of changes. */
+export async function grantNext(parts: OwnerParts): Promise<void> {
+  const { registry, limits, stops } = parts;
+  await dismissGone(parts);
+  for (const id of nextInLine(registry, limits)) {
+    const reservation = registry.get(id);
+    if (reservation?.phase !== "waiting") continue;
+    if (stops.current !== undefined && reservation.isDriven) continue;
+    await grantWaiting(parts, reservation);
   }
+}
 
-  /** As `PinOwner.reserve`, for somebody who may. */
-  async reserve(request: OwnRequest, context: CallOrigin): Promise<Reservation> {
-    const { registry, rules, stops, limits, machineTime, trustedNow } = this.#components;
-    validateRequest(request);
-    const resource = rules.canonical(request.resource);
-    const repeated = this.#repeated({ ...request, resource }, context);
-    if (repeated !== undefined) return repeated;
-    const mode = settleMode(registry, rules, resource, request.mode);
-    const claims = rules.claims(resource, mode);
-    const refusal = isDriven(mode) ? stops.refusal() : undefined;
-    if (refusal !== undefined) throw refusal;
-    const record = this.#waitingRecord({ ...request, resource, mode }, context);
-    const { preempt, waitMs } = request;
-    const at = { uptimeMs: machineTime.uptimeMs(), wallMs: trustedNow() };
-    const decision = decide(registry, { record, claims, preempt, mayWait: waitMs > 0 }, limits, at);
-    const reservation = new Reservation(record, claims, "waiting");
-    switch (decision.kind) {
-      case "refuse":
-        throw decision.error;
-      case "wait":
-        await this.#wait(reservation, waitMs, context);
-        break;
-      case "grant":
-        await this.#takeFrom(decision.preempted, reservation, context);
-        break;
+/** Who may not even log in any more gets nothing, and holds up nobody. */
+async function dismissGone(parts: OwnerParts): Promise<void> {
+  const { registry, endings, knowsUser } = parts;
+  const gone = registry
+    .all()
+    .filter(
+      ({ phase, record: { holder } }) =>
+        phase === "waiting" && holder.userId !== null && knowsUser(holder.userName)?.userId !== holder.userId,
+    );
+  if (gone.length === 0) return;
+  await endings.finish(endings.begin(gone, "gave up waiting", "owner"), { correlationId: undefined });
+}
+
+async function putInLine(
+  parts: OwnerParts,
+  reservation: Reservation,
+  waitMs: number,
+  { correlationId }: CallOrigin,
+): Promise<void> {
+  const { registry, records, machineTime, events, notes } = parts;
+  await records.replace([], reservation.record);
+  reservation.endsAtMs = machineTime.uptimeMs() + waitMs;
+  registry.add(reservation);
+  events.emit("gpio.reservation.waiting", eventDataOf(reservation), correlationId);
+  notes.soon();
+}
+
+async function takeFrom(
+  parts: OwnerParts,
+  preempted: readonly string[],
+  reservation: Reservation,
+  context: CallOrigin,
+): Promise<void> {
+  const { registry, records, endings, events, notes } = parts;
+  const { correlationId, requester } = context;
+  const leaving = preempted.flatMap((id) => registry.get(id) ?? []);
+  const record = grantedRecord(parts, reservation);
+  if (leaving.length > 0) {
+    const ending = endings.begin(leaving, "preempted", requester.userName);
+    const unsafe = await endings.finish(ending, { grant: record, correlationId });
+    if (unsafe.length > 0) {
+      const { resource } = reservation.record;
+      throw new MeshError("UNAVAILABLE", `${resource} was taken from its holder, but is not safe yet`);
     }
-    return reservation;
+  } else {
+    await records.replace([], record);
   }
+  beginLease(parts, reservation, record);
+  try {
+    const isUp = await bringUp(parts, reservation);
+    const refusal = parts.stops.refusal();
+    if (!isUp) throw refusal ?? new MeshError("UNAVAILABLE", `Could not set up ${record.resource}`);
+  } catch (error) {
+    await takeBack(parts, reservation, error);
+    // Those behind the holder whom it took it from would wait for somebody else to let go.
+    if (leaving.length > 0) await grantNext(parts);
+    throw asHardwareError(error);
+  }
+  events.emit("gpio.reservation.granted", eventDataOf(reservation), correlationId);
+  notes.soon();
+}
 
-  /** Gives those in line what has become free. */
-  async grantNext(): Promise<void> {
-    const { registry, limits, stops } = this.#components;
-    await this.#dismissGone();
-    for (const id of nextInLine(registry, limits)) {
-      const reservation = registry.get(id);
-      if (reservation?.phase !== "waiting") continue;
-      if (stops.current !== undefined && reservation.isDriven) continue;
-      await this.#grantWaiting(reservation);
-    }
-  }
+/** The record is on the disk: it holds. */
+function beginLease(parts: OwnerParts, reservation: Reservation, record: ReservationRecord): void {
+  const { registry, machineTime } = parts;
+  const nowMs = machineTime.uptimeMs();
+  reservation.record = record;
+  reservation.phase = "setting-up";
+  reservation.endsAtMs = record.ttlMs === null ? null : nowMs + record.ttlMs;
+  reservation.lastWriteMs = nowMs;
+  registry.add(reservation);
+}
 
-  /** Who may not even log in any more gets nothing, and holds up nobody. */
-  async #dismissGone(): Promise<void> {
-    const { registry, endings, knowsUser } = this.#components;
-    const gone = registry
-      .all()
-      .filter(
-        ({ phase, record: { holder } }) =>
-          phase === "waiting" &&
-          holder.userId !== null &&
-          knowsUser(holder.userName)?.userId !== holder.userId,
-      );
-    if (gone.length === 0) return;
-    await endings.finish(endings.begin(gone, "gave up waiting", "owner"), { correlationId: undefined });
+/** A grant that nobody has heard of, and whose pin cannot be set up. */
+async function takeBack(parts: OwnerParts, reservation: Reservation, cause: unknown): Promise<void> {
+  const { safety, registry, records, onUnfinished, onError } = parts;
+  reservation.phase = "ended";
+  reservation.end = { reason: "not restored", by: reservation.record.holder.userName };
+  const unsafe = await safety.makeSafe([reservation], "ended");
+  onError(cause, `Could not set up ${reservation.record.resource}`);
+  // A driver that says no has done nothing; of one that failed nobody knows what it has done.
+  const mayDrive = unsafe.length > 0 && asHardwareError(cause).code === "UNAVAILABLE";
+  if (mayDrive) {
+    onUnfinished();
+    return;
   }
+  try {
+    await records.replace([reservation.id]);
+    registry.forget(reservation);
+  } catch (error) {
+    onError(error, "Could not take back a grant whose pin could not be set up");
+    onUnfinished();
+  }
+}
 
-  async #wait(reservation: Reservation, waitMs: number, { correlationId }: CallOrigin): Promise<void> {
-    const { registry, records, machineTime, events, onTerms } = this.#components;
-    await records.replace([], reservation.record);
-    reservation.endsAtMs = machineTime.uptimeMs() + waitMs;
-    registry.add(reservation);
-    events.emit("gpio.reservation.waiting", eventDataOf(reservation), correlationId);
-    onTerms();
+async function grantWaiting(parts: OwnerParts, reservation: Reservation): Promise<void> {
+  const { records, events, notes, onUnfinished, onError } = parts;
+  const record = grantedRecord(parts, reservation);
+  try {
+    await records.replace([], record);
+  } catch (error) {
+    onError(error, "Could not grant a pin to the next in line");
+    onUnfinished();
+    return;
   }
+  // Gave up while this was on its way to the disk: who ended it takes the record away.
+  if (reservation.phase === "ended") return;
+  beginLease(parts, reservation, record);
+  try {
+    if (!(await bringUp(parts, reservation))) onUnfinished();
+  } catch (error) {
+    // It holds, with a fault: the pin is set up as soon as that is possible.
+    onError(error, `Could not set up ${record.resource}`);
+    onUnfinished();
+  }
+  events.emit("gpio.reservation.granted", eventDataOf(reservation), undefined);
+  notes.soon();
+}
 
-  async #takeFrom(
-    preempted: readonly string[],
-    reservation: Reservation,
-    context: CallOrigin,
-  ): Promise<void> {
-    const { registry, records, endings, events, onTerms } = this.#components;
-    const { correlationId, requester } = context;
-    const leaving = preempted.flatMap((id) => registry.get(id) ?? []);
-    const record = this.#grantedRecord(reservation);
-    if (leaving.length > 0) {
-      const ending = endings.begin(leaving, "preempted", requester.userName);
-      const unsafe = await endings.finish(ending, { grant: record, correlationId });
-      if (unsafe.length > 0) {
-        const { resource } = reservation.record;
-        throw new MeshError("UNAVAILABLE", `${resource} was taken from its holder, but is not safe yet`);
-      }
-    } else {
-      await records.replace([], record);
-    }
-    this.#begin(reservation, record);
-    try {
-      const isUp = await bringUp(this.#components, reservation);
-      const refusal = this.#components.stops.refusal();
-      if (!isUp) throw refusal ?? new MeshError("UNAVAILABLE", `Could not set up ${record.resource}`);
-    } catch (error) {
-      await this.#takeBack(reservation, error);
-      // Those behind the holder whom it took it from would wait for somebody else to let go.
-      if (leaving.length > 0) await this.grantNext();
-      throw asHardwareError(error);
-    }
-    events.emit("gpio.reservation.granted", eventDataOf(reservation), correlationId);
-    onTerms();
-  }
+function grantedRecord(parts: OwnerParts, { record }: Reservation): ReservationRecord {
+  const { tokens, machineTime, trustedNow } = parts;
+  const nowMs = trustedNow();
+  const { uptimeEnd: _, ...asked } = record;
+  return {
+    ...asked,
+    state: "granted",
+    token: tokens.next(),
+    grantedAt: new Date(nowMs).toISOString(),
+    waitsUntil: null,
+    expiresAt: record.ttlMs === null ? null : new Date(nowMs + record.ttlMs).toISOString(),
+    ...uptimeEndIn(record.ttlMs, machineTime),
+  };
+}
 
-  /** The record is on the disk: it holds. */
-  #begin(reservation: Reservation, record: ReservationRecord): void {
-    const { registry, machineTime } = this.#components;
-    const nowMs = machineTime.uptimeMs();
-    reservation.record = record;
-    reservation.phase = "setting-up";
-    reservation.endsAtMs = record.ttlMs === null ? null : nowMs + record.ttlMs;
-    reservation.lastWriteMs = nowMs;
-    registry.add(reservation);
-  }
+function waitingRecord(parts: OwnerParts, request: OwnRequest, context: CallOrigin): ReservationRecord {
+  const { newId, machineTime, trustedNow } = parts;
+  const { waitMs, preempt: _, ...terms } = request;
+  const nowMs = trustedNow();
+  const { userName, userId } = context.requester;
+  return {
+    ...terms,
+    id: newId(),
+    keep: keepOf(request),
+    holder: { userName, userId },
+    state: "waiting",
+    token: null,
+    requestedAt: new Date(nowMs).toISOString(),
+    grantedAt: null,
+    waitsUntil: new Date(nowMs + waitMs).toISOString(),
+    ...uptimeEndIn(waitMs, machineTime),
+    expiresAt: null,
+    desired: null,
+    requestKey: requestKeyOf(context),
+  };
+}
 
-  /** A grant that nobody has heard of, and whose pin cannot be set up. */
-  async #takeBack(reservation: Reservation, cause: unknown): Promise<void> {
-    const { safety, registry, records, onUnfinished, onError } = this.#components;
-    reservation.phase = "ended";
-    reservation.end = { reason: "not restored", by: reservation.record.holder.userName };
-    const unsafe = await safety.makeSafe([reservation], "ended");
-    onError(cause, `Could not set up ${reservation.record.resource}`);
-    // A driver that says no has done nothing; of one that failed nobody knows what it has done.
-    const mayDrive = unsafe.length > 0 && asHardwareError(cause).code === "UNAVAILABLE";
-    if (mayDrive) {
-      onUnfinished();
-      return;
-    }
-    try {
-      await records.replace([reservation.id]);
-      registry.forget(reservation);
-    } catch (error) {
-      onError(error, "Could not take back a grant whose pin could not be set up");
-      onUnfinished();
-    }
-  }
-
-  async #grantWaiting(reservation: Reservation): Promise<void> {
-    const { records, events, onTerms, onUnfinished, onError } = this.#components;
-    const record = this.#grantedRecord(reservation);
-    try {
-      await records.replace([], record);
-    } catch (error) {
-      onError(error, "Could not grant a pin to the next in line");
-      onUnfinished();
-      return;
-    }
-    // Gave up while this was on its way to the disk: who ended it takes the record away.
-    if (reservation.phase === "ended") return;
-    this.#begin(reservation, record);
-    try {
-      if (!(await bringUp(this.#components, reservation))) onUnfinished();
-    } catch (error) {
-      // It holds, with a fault: the pin is set up as soon as that is possible.
-      onError(error, `Could not set up ${record.resource}`);
-      onUnfinished();
-    }
-    events.emit("gpio.reservation.granted", eventDataOf(reservation), undefined);
-    onTerms();
-  }
-
-  #grantedRecord({ record }: Reservation): ReservationRecord {
-    const { tokens, machineTime, trustedNow } = this.#components;
-    const nowMs = trustedNow();
-    const { uptimeEnd: _, ...asked } = record;
-    return {
-      ...asked,
-      state: "granted",
-      token: tokens.next(),
-      grantedAt: new Date(nowMs).toISOString(),
-      waitsUntil: null,
-      expiresAt: record.ttlMs === null ? null : new Date(nowMs + record.ttlMs).toISOString(),
-      ...uptimeEndIn(record.ttlMs, machineTime),
-    };
-  }
-
-  #waitingRecord(request: OwnRequest, context: CallOrigin): ReservationRecord {
-    const { newId, machineTime, trustedNow } = this.#components;
-    const { waitMs, preempt: _, ...terms } = request;
-    const nowMs = trustedNow();
-    const { userName, userId } = context.requester;
-    return {
-      ...terms,
-      id: newId(),
-      keep: keepOf(request),
-      holder: { userName, userId },
-      state: "waiting",
-      token: null,
-      requestedAt: new Date(nowMs).toISOString(),
-      grantedAt: null,
-      waitsUntil: new Date(nowMs + waitMs).toISOString(),
-      ...uptimeEndIn(waitMs, machineTime),
-      expiresAt: null,
-      desired: null,
-      requestKey: requestKeyOf(context),
-    };
-  }
-
-  /** The grant of the same request, from before a restart. @throws MeshError INVALID_ARGUMENT when it is another request */
-  #repeated(request: OwnRequest, context: CallOrigin): Reservation | undefined {
-    const key = requestKeyOf(context);
-    const found = key === null ? undefined : this.#components.registry.findRequest(key);
-    if (found === undefined) return undefined;
-    if (!isOf(found.record, request)) throw otherRequest();
-    return found;
-  }
+/** The grant of the same request, from before a restart. @throws MeshError INVALID_ARGUMENT when it is another request */
+function earlierGrant(parts: OwnerParts, request: OwnRequest, context: CallOrigin): Reservation | undefined {
+  const key = requestKeyOf(context);
+  const found = key === null ? undefined : parts.registry.findRequest(key);
+  if (found === undefined) return undefined;
+  if (!isOf(found.record, request)) throw otherRequest();
+  return found;
 }
 
 /** Whether a record is what came of a request. */

@@ -1,19 +1,19 @@
 import { describe, expect, it } from "vitest";
 import { OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
-import { RisingIds } from "./rising-ids.ts";
+import { risingIds } from "./rising-ids.ts";
 
 describe("ids of reservations", () => {
   it("are new ULIDs, and count on from the highest that there is when those would be lower", () => {
     const ulids = ["01ARZ3NDEKTSV4RRFFQ69G5FAV", "01ARZ3NDEK0000000000000000", "01ARZ3NDEM0000000000000000"];
     const present: string[] = [];
-    const ids = new RisingIds(
+    const newId = risingIds(
       { nextUlid: () => ulids.shift() ?? "", present: () => present },
       { node: "node-0" },
     );
-    const next = () => ids.next().split("-")[1];
+    const next = () => newId().split("-")[1];
     expect(next()).toBe("01ARZ3NDEKTSV4RRFFQ69G5FAV");
     expect(next()).toBe("01ARZ3NDEKTSV4RRFFQ69G5FAW");
-    present.push(ids.next().replace(/.{26}$/, "01ARZ3NDEMZZZZZZZZZZZZZZZZ"));
+    present.push(newId().replace(/.{26}$/, "01ARZ3NDEMZZZZZZZZZZZZZZZZ"));
     expect(next()).toBe("01ARZ3NDEN0000000000000000");
     expect(next()).toBe("01ARZ3NDEN0000000000000001");
   });

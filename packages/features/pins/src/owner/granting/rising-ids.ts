@@ -16,26 +16,20 @@ export interface RisingIdsComponents {
  * Ids of reservations, each higher than all before it: they are the order in line, and nobody gets ahead in it because
  * the wall clock was set back, or was wrong in an earlier life of this peer.
  */
-export class RisingIds {
-  readonly #components: RisingIdsComponents;
-  readonly #node: NodeId;
-  #last = "";
-
-  constructor(components: RisingIdsComponents, options: { readonly node: NodeId }) {
-    this.#components = components;
-    this.#node = options.node;
-  }
-
-  next(): ReservationId {
-    const { nextUlid, present } = this.#components;
+export function risingIds(
+  { nextUlid, present }: RisingIdsComponents,
+  { node }: { readonly node: NodeId },
+): () => ReservationId {
+  let last = "";
+  return () => {
     for (const id of present()) {
       const ulid = ulidOf(id);
-      if (ulid > this.#last) this.#last = ulid;
+      if (ulid > last) last = ulid;
     }
     const fresh = nextUlid();
-    this.#last = fresh > this.#last ? fresh : following(this.#last);
-    return reservationIdOf(this.#node, this.#last);
-  }
+    last = fresh > last ? fresh : following(last);
+    return reservationIdOf(node, last);
+  };
 }
 
 /** The next higher one. */

@@ -1,28 +1,10 @@
-import type { WritableDocument } from "@pi-controller/document";
-import type { Logger, Unsubscribe } from "@pi-controller/runtime";
+import type { Unsubscribe } from "@pi-controller/runtime";
 import type { ReservationId, ReservationRecord } from "@pi-controller/schema";
 import { reservationsCollection } from "../../collections.ts";
-import type { Tokens } from "../granting/tokens.ts";
 import type { Leases } from "../leases/lease-file.ts";
-import type { Registry } from "../registry.ts";
-import type { Records } from "./records.ts";
-import type { Genuine, StoredAtStart } from "./sealing.ts";
-
-export interface RecordReconcilerComponents {
-  readonly own: WritableDocument;
-  readonly stored: StoredAtStart;
-  readonly records: Records;
-  readonly registry: Registry;
-  readonly tokens: Tokens;
-  readonly logger: Logger;
-  /** Whether this node had lost its documents when it started. */
-  readonly wasLost: () => boolean;
-  readonly restore: (records: readonly ReservationRecord[], leases: Leases | undefined) => Promise<void>;
-  /** Runs something in the queue of changes. */
-  readonly enqueue: (change: () => Promise<void>) => void;
-  readonly onTerms: () => void;
-  readonly onFreed: () => Promise<void>;
-}
+import type { OwnerParts } from "../parts.ts";
+import { restore } from "../restoring/restoring.ts";
+import type { Genuine } from "./sealing.ts";
 
 /**
  * Looks after what comes into the own document from elsewhere. A node that was set back, or lost its disk, is given back
@@ -32,31 +14,28 @@ export interface RecordReconcilerComponents {
  * one can be. All else is taken out again.
  */
 export class RecordReconciler {
-  readonly #components: RecordReconcilerComponents;
+  readonly #parts: OwnerParts;
   /** All that were restored or taken over in this life: none of them is a second time, once it has ended. */
   readonly #taken = new Set<ReservationId>();
   #isSetBack = false;
   #hasToldOfOthers = false;
 
-  constructor(components: RecordReconcilerComponents) {
-    this.#components = components;
+  constructor(parts: OwnerParts) {
+    this.#parts = parts;
   }
 
   /** Goes on with what the disk says, and with what has come since it was read. Only then anything may be granted. */
   async start(leases: Leases | undefined): Promise<void> {
-    const { stored, records, restore } = this.#components;
+    const { stored, records } = this.#parts;
     stored.read();
     const own = [...stored.reservations.values()];
     const late = this.#admitted(records.ids().filter((id) => !stored.reservations.has(id)));
-    for (const each of [...own, ...late]) this.#take(each);
-    await restore(
-      [...own, ...late].map(({ record }) => record),
-      leases,
-    );
+    const found = [...own, ...late].map((each) => this.#take(each));
+    await restore(this.#parts, found, leases);
   }
 
   observe(): Unsubscribe {
-    const { own, records, stored, enqueue } = this.#components;
+    const { own, records, stored, enqueue } = this.#parts;
     const look = (ids: readonly ReservationId[]) => {
       const changed = ids.filter((id) => !records.isAsWritten(id));
       if (changed.length > 0) enqueue(() => this.#repair(changed));
@@ -67,19 +46,15 @@ export class RecordReconciler {
   }
 
   async #repair(ids: readonly ReservationId[]): Promise<void> {
-    const { records, registry, restore, onTerms, onFreed } = this.#components;
+    const { records, registry, notes, onFreed } = this.#parts;
     const changed = ids.filter((id) => !records.isAsWritten(id));
     const standing = changed.flatMap((id) => registry.get(id) ?? []);
     const unknown = changed.filter((id) => registry.get(id) === undefined);
-    const admitted = this.#admitted(unknown);
-    for (const each of admitted) this.#take(each);
-    const without = unknown.filter((id) => !admitted.some(({ record }) => record.id === id));
+    const admitted = this.#admitted(unknown).map((each) => this.#take(each));
+    const without = unknown.filter((id) => !admitted.some((record) => record.id === id));
     if (admitted.length > 0) {
-      await restore(
-        admitted.map(({ record }) => record),
-        undefined,
-      );
-      onTerms();
+      await restore(this.#parts, admitted, undefined);
+      notes.soon();
       await onFreed();
     }
     if (standing.length === 0 && without.length === 0) return;
@@ -89,7 +64,7 @@ export class RecordReconciler {
 
   /** Those that came from elsewhere, and are taken over. Who waits in line asks again. */
   #admitted(ids: readonly ReservationId[]): readonly Genuine<ReservationRecord>[] {
-    const { records, tokens, wasLost } = this.#components;
+    const { records, tokens, wasLost } = this.#parts;
     const genuine = ids.flatMap((id) => records.stored(id) ?? []);
     const granted = genuine.filter(({ record: { token } }) => token !== null && !tokens.hasIssued(token));
     this.#isSetBack ||= granted.some(
@@ -99,15 +74,16 @@ export class RecordReconciler {
     return granted.filter(({ record }) => !this.#taken.has(record.id));
   }
 
-  #take(genuine: Genuine<ReservationRecord>): void {
+  #take(genuine: Genuine<ReservationRecord>): ReservationRecord {
     this.#taken.add(genuine.record.id);
-    this.#components.records.adopt(genuine);
+    this.#parts.records.adopt(genuine);
+    return genuine.record;
   }
 
   #tell(reservations: readonly ReservationId[]): void {
     if (this.#hasToldOfOthers) return;
     this.#hasToldOfOthers = true;
-    this.#components.logger.warn(
+    this.#parts.logger.warn(
       { reservations: reservations.slice(0, 10) },
       "Somebody has changed what this node's own document says of its reservations: that is undone",
     );

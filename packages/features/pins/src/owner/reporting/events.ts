@@ -1,6 +1,6 @@
-import { type Clock, type Logger, LogLimiter, RateLimiter } from "@pi-controller/runtime";
+import { LogLimiter, RateLimiter } from "@pi-controller/runtime";
 import type { EventData } from "@pi-controller/schema";
-import type { GpioEvents, GpioEventType } from "../components.ts";
+import type { GpioEvents, PinOwnerComponents } from "../components.ts";
 import type { Reservation } from "../reservation.ts";
 
 export function eventDataOf({ record }: Reservation): EventData<"gpio.reservation.granted"> {
@@ -15,41 +15,28 @@ export function eventDataOf({ record }: Reservation): EventData<"gpio.reservatio
 const BUDGET = { burst: 200, perSecond: 1, maxSenders: 1_024 };
 const LOG_PERIOD_MS = 60_000;
 
-export interface EventBudgetComponents {
-  readonly events: GpioEvents;
-  readonly clock: Pick<Clock, "monotonic">;
-  readonly logger: Logger;
-}
-
 /** Bounds what the owner tells of the reservations of each tenant, and of hardware. Stops are always told. */
-export class EventBudget implements GpioEvents {
-  readonly #components: EventBudgetComponents;
-  readonly #tellers = new RateLimiter(BUDGET);
-  readonly #limiter: LogLimiter;
-
-  constructor(components: EventBudgetComponents) {
-    this.#components = components;
-    this.#limiter = new LogLimiter(components.clock, LOG_PERIOD_MS);
-  }
-
-  emit<Type extends GpioEventType>(
-    type: Type,
-    data: EventData<Type>,
-    correlationId: string | undefined,
-  ): void {
-    const { events, clock, logger } = this.#components;
-    const isStop = type === "gpio.stop.set" || type === "gpio.stop.cleared";
-    // Names of tenants have no colon.
-    const teller = "namespace" in data ? data.namespace : `hardware:${type}`;
-    if (!isStop && this.#tellers.take(teller, clock.monotonic()) > 0) {
-      this.#limiter.limit("budget", (suppressed) =>
-        logger.warn(
-          { type, teller, suppressed },
-          "More happens at pins than is told; some events are left out",
-        ),
-      );
-      return;
-    }
-    events.emit(type, data, correlationId);
-  }
+export function budgetedEvents(
+  components: Pick<PinOwnerComponents, "clock" | "events" | "logger">,
+): GpioEvents {
+  const { events, clock, logger } = components;
+  const tellers = new RateLimiter(BUDGET);
+  const limiter = new LogLimiter(clock, LOG_PERIOD_MS);
+  return {
+    emit(type, data, correlationId) {
+      const isStop = type === "gpio.stop.set" || type === "gpio.stop.cleared";
+      // Names of tenants have no colon.
+      const teller = "namespace" in data ? data.namespace : `hardware:${type}`;
+      if (!isStop && tellers.take(teller, clock.monotonic()) > 0) {
+        limiter.limit("budget", (suppressed) =>
+          logger.warn(
+            { type, teller, suppressed },
+            "More happens at pins than is told; some events are left out",
+          ),
+        );
+        return;
+      }
+      events.emit(type, data, correlationId);
+    },
+  };
 }

@@ -1,22 +1,15 @@
-import { backoffMs, type Clock, type Random, type Timer } from "@pi-controller/runtime";
-import { type BringUpComponents, bringUp } from "../granting/bring-up.ts";
-import type { Endings } from "../leases/endings.ts";
-import type { Registry } from "../registry.ts";
+import { backoffMs, type Timer } from "@pi-controller/runtime";
+import { bringUp } from "../granting/bring-up.ts";
+import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
 
 /** A pin that is not safe has to be as soon as its hardware works again. */
 const BACKOFF = { initialMs: 1_000, maximumMs: 10_000, jitterFraction: 0.2 };
 
-export interface RepairsComponents extends BringUpComponents {
-  readonly registry: Registry;
-  readonly endings: Endings;
-  readonly clock: Clock;
-  readonly random: Random;
-  /** Runs something in the queue of changes. */
-  readonly enqueue: (change: () => Promise<void>) => void;
-  /** Pins have become free. */
-  readonly onFreed: () => Promise<void>;
-}
+type Parts = Pick<
+  OwnerParts,
+  "registry" | "endings" | "pins" | "safety" | "stops" | "clock" | "random" | "enqueue" | "onFreed"
+>;
 
 /**
  * Tries again what hardware or disk did not do: pins of leases that are over and are not safe, outputs that an
@@ -24,20 +17,20 @@ export interface RepairsComponents extends BringUpComponents {
  * it does not.
  */
 export class Repairs {
-  readonly #components: RepairsComponents;
+  readonly #parts: Parts;
   #failures = 0;
   #timer: Timer | undefined;
   #isStopped = false;
 
-  constructor(components: RepairsComponents) {
-    this.#components = components;
+  constructor(parts: Parts) {
+    this.#parts = parts;
   }
 
   /** Something is to be tried again. */
   needed(): void {
     if (this.#isStopped || this.#timer !== undefined) return;
     this.#failures++;
-    const { clock, random, enqueue } = this.#components;
+    const { clock, random, enqueue } = this.#parts;
     this.#timer = clock.setTimer(
       () => {
         this.#timer = undefined;
@@ -56,7 +49,7 @@ export class Repairs {
   /** Hardware first: a disk that still refuses keeps no output from its safe state. */
   async #repair(): Promise<void> {
     if (this.#isStopped) return;
-    const { registry, endings, onFreed } = this.#components;
+    const { registry, endings, onFreed } = this.#parts;
     await this.#stopOutputs();
     for (const reservation of registry.all()) {
       if (reservation.phase === "setting-up") await this.#bringUp(reservation);
@@ -71,7 +64,7 @@ export class Repairs {
   }
 
   async #stopOutputs(): Promise<void> {
-    const { registry, safety, stops } = this.#components;
+    const { registry, safety, stops } = this.#parts;
     if (stops.current === undefined) return;
     const unsafe = registry.driven().filter(({ pin, phase }) => phase === "held" && !pin.isStopped);
     if ((await safety.makeSafe(unsafe, "stopped")).length > 0) this.needed();
@@ -79,7 +72,7 @@ export class Repairs {
 
   async #storeStops(): Promise<void> {
     try {
-      await this.#components.stops.storeLatched();
+      await this.#parts.stops.storeLatched();
     } catch {
       // Whoever set the stop was told; it stands until a restart, and after one, too, once this works.
       this.needed();
@@ -88,8 +81,7 @@ export class Repairs {
 
   async #bringUp(reservation: Reservation): Promise<void> {
     try {
-      if (!(await bringUp(this.#components, reservation)) && reservation.phase === "setting-up")
-        this.needed();
+      if (!(await bringUp(this.#parts, reservation)) && reservation.phase === "setting-up") this.needed();
     } catch {
       // Its fault was told when it was first seen.
       this.needed();

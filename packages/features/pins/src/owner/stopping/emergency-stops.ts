@@ -1,14 +1,10 @@
-import type { CallOrigin, Requester } from "@pi-controller/procedures";
-import { demand } from "@pi-controller/procedures";
-import type { Clock, Logger, Unsubscribe } from "@pi-controller/runtime";
-import { type EmergencyStop, fieldError, type NodeId, type StopRequest } from "@pi-controller/schema";
-import type { AgreedSettings } from "../../settings/agreed-settings.ts";
-import type { AlarmKind, GpioEvents } from "../components.ts";
-import type { Records } from "../records/records.ts";
-import type { Registry } from "../registry.ts";
+import { type CallOrigin, demand, type Requester } from "@pi-controller/procedures";
+import type { Unsubscribe } from "@pi-controller/runtime";
+import { type EmergencyStop, fieldError, type StopRequest } from "@pi-controller/schema";
+import type { AlarmKind } from "../components.ts";
+import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
-import type { Safety } from "./safety.ts";
-import type { StandingStops, StopScope } from "./standing-stops.ts";
+import type { StopScope } from "./standing-stops.ts";
 
 /** Outputs are off already: more records of it would only fill the document. */
 const MAX_STOPS = 32;
@@ -16,30 +12,15 @@ const MAX_STOPS = 32;
 const BY_POLICY = "policy";
 const FORGETTING_FAILED = "Could not write down that stopped outputs have no wanted value any more";
 
-export interface EmergencyStopsComponents {
-  readonly stops: StandingStops;
-  readonly registry: Registry;
-  readonly records: Records;
-  readonly safety: Safety;
-  readonly settings: Pick<AgreedSettings, "observe" | "policy">;
-  readonly events: GpioEvents;
-  readonly logger: Logger;
-  readonly clock: Clock;
-  readonly newId: () => string;
+interface Parts extends OwnerParts {
+  readonly newStopId: () => string;
   /** Notes which stops stand where a kill of this process loses nothing; never throws. */
   readonly note: () => Promise<void>;
-  /** A pin is not safe, or a stop not on the disk: is to be tried again. */
-  readonly onUnfinished: () => void;
-  /** Nothing stands any more. */
-  readonly onCleared: () => void;
-  /** Something in the background failed. */
-  readonly onError: (error: unknown, what: string) => void;
 }
 
 /** Emergency stops: outputs are safe first, then it is written down, then answered. */
 export class EmergencyStops {
-  readonly #components: EmergencyStopsComponents;
-  readonly #node: NodeId;
+  readonly #parts: Parts;
   readonly #alarms = new Set<AlarmKind>();
   /** Stops that the log has told of, by id. */
   readonly #logged = new Map<string, EmergencyStop>();
@@ -49,9 +30,8 @@ export class EmergencyStops {
   #halting: Promise<void> = Promise.resolve();
   #noted: Promise<void> = Promise.resolve();
 
-  constructor(components: EmergencyStopsComponents, options: { readonly node: NodeId }) {
-    this.#components = components;
-    this.#node = options.node;
+  constructor(parts: Parts) {
+    this.#parts = parts;
   }
 
   /** Resolves when what stands now would stand after a kill of this process, too. */
@@ -61,18 +41,18 @@ export class EmergencyStops {
 
   /** Whether there are alarms by which outputs are stopped. */
   get heedsAlarms(): boolean {
-    const { onOverTemperature, onUnderVoltage } = this.#components.settings.policy();
+    const { onOverTemperature, onUnderVoltage } = this.#parts.settings.policy();
     return onOverTemperature === "stop" || onUnderVoltage === "stop";
   }
 
   /** The alarms for which outputs are stopped now. */
   stoppedFor(): readonly AlarmKind[] {
-    return this.#components.stops.of("node").flatMap(({ cause }) => (cause === "user" ? [] : [cause]));
+    return this.#parts.stops.of("node").flatMap(({ cause }) => (cause === "user" ? [] : [cause]));
   }
 
   /** From here on what the documents say of stops and policy is followed. */
   start(): void {
-    const { settings, stops, registry, onError, onUnfinished } = this.#components;
+    const { settings, stops, registry, onError, onUnfinished } = this.#parts;
     const ofStops = stops.observe(() => this.#onDocuments());
     const ofPolicy = settings.observe(() => {
       for (const kind of this.#alarms) this.#onAlarmIsOn(kind);
@@ -101,7 +81,7 @@ export class EmergencyStops {
    */
   async set(request: StopRequest, context: CallOrigin, ofMesh?: EmergencyStop): Promise<void> {
     const { requester, correlationId } = context;
-    const { stops, newId, events } = this.#components;
+    const { stops, newStopId, events } = this.#parts;
     if (ofMesh !== undefined) {
       demand(requester, { verb: "create", resource: "gpio-stops" });
       const { by, cause, reason } = checked(ofMesh, stops.of("mesh"), requester);
@@ -110,18 +90,18 @@ export class EmergencyStops {
       });
       return;
     }
-    demand(requester, { verb: "create", resource: "gpio-stops", name: this.#node });
+    demand(requester, { verb: "create", resource: "gpio-stops", name: this.#parts.node });
     const { userName: by } = requester;
     const { reason } = request;
-    await this.#set({ id: newId(), cause: "user", by, reason, since: this.#now() }, "node", () => {
+    await this.#set({ id: newStopId(), cause: "user", by, reason, since: this.#now() }, "node", () => {
       events.emit("gpio.stop.set", { scope: "node", cause: "user", by, reason }, correlationId);
     });
   }
 
   /** @param ids those that whoever clears has seen; undefined: all that there are */
   async clear(ids: readonly string[] | undefined, { requester, correlationId }: CallOrigin): Promise<void> {
-    demand(requester, { verb: "delete", resource: "gpio-stops", name: this.#node });
-    const { stops } = this.#components;
+    demand(requester, { verb: "delete", resource: "gpio-stops", name: this.#parts.node });
+    const { stops } = this.#parts;
     const present = stops.clearable().map(({ id }) => id);
     await this.#clear(
       present.filter((id) => ids === undefined || ids.includes(id)),
@@ -138,7 +118,7 @@ export class EmergencyStops {
       return;
     }
     this.#alarms.delete(kind);
-    const { stops, settings, onError } = this.#components;
+    const { stops, settings, onError } = this.#parts;
     if (settings.policy().clear !== "with-the-alarm") return;
     const ids = stops.of("node").flatMap(({ id, cause }) => (cause === kind ? [id] : []));
     if (ids.length === 0) return;
@@ -148,7 +128,7 @@ export class EmergencyStops {
   }
 
   #onAlarmIsOn(kind: AlarmKind): void {
-    const { settings, stops, events, onError } = this.#components;
+    const { settings, stops, events, onError } = this.#parts;
     const policy = settings.policy();
     const wanted = kind === "under-voltage" ? policy.onUnderVoltage : policy.onOverTemperature;
     if (wanted !== "stop" || stops.of("node").some(({ cause }) => cause === kind)) return;
@@ -160,8 +140,8 @@ export class EmergencyStops {
   }
 
   /** @param tell what happened, once outputs are safe and if it was not known before */
-  async #set(stop: EmergencyStop, scope: StopScope, tell: () => void = () => {}): Promise<void> {
-    const { stops, onUnfinished } = this.#components;
+  async #set(stop: EmergencyStop, scope: StopScope, tell: () => void): Promise<void> {
+    const { stops, onUnfinished } = this.#parts;
     const present = stops.of(scope);
     const isOneMore = present.length < MAX_STOPS && !present.some(({ id }) => id === stop.id);
     if (isOneMore) stops.latch(stop, scope);
@@ -179,23 +159,23 @@ export class EmergencyStops {
   }
 
   async #clear(ids: readonly string[], by: string, correlationId: string | undefined): Promise<void> {
-    const { stops, events, onCleared } = this.#components;
+    const { stops, events, enqueue, onFreed } = this.#parts;
     if (ids.length === 0) return;
     await this.#halting;
     await stops.remove(ids);
     events.emit("gpio.stop.cleared", { scope: "node", by }, correlationId);
     this.#log(by);
-    if (stops.current === undefined) onCleared();
+    if (stops.current === undefined) enqueue(onFreed);
     // Else it would stand again after a kill, though somebody was told that it is over.
     await this.#noted;
   }
 
   #onDocuments(): void {
-    const { stops, onCleared, onError } = this.#components;
+    const { stops, enqueue, onFreed, onError } = this.#parts;
     const before = stops.current;
     if (stops.look()) this.#halt();
     this.#log();
-    if (before !== undefined && stops.current === undefined) onCleared();
+    if (before !== undefined && stops.current === undefined) enqueue(onFreed);
     if (this.#isRepairing || !stops.isDocumentChanged) return;
     this.#isRepairing = true;
     const repaired = stops.repair().finally(() => {
@@ -214,11 +194,11 @@ export class EmergencyStops {
    * @param by who has cleared it, if that is known
    */
   #log(by?: string): void {
-    const { stops, logger } = this.#components;
+    const { stops, logger } = this.#parts;
     const standing = new Map(stops.all().map((stop) => [stop.id, stop]));
     const isChanged =
       standing.size !== this.#logged.size || [...standing.keys()].some((id) => !this.#logged.has(id));
-    if (isChanged) this.#noted = this.#components.note();
+    if (isChanged) this.#noted = this.#parts.note();
     for (const [id, stop] of standing) {
       if (this.#logged.has(id)) continue;
       this.#logged.set(id, stop);
@@ -233,7 +213,7 @@ export class EmergencyStops {
 
   /** The calls that make plain outputs safe are made before this returns. */
   #halt(): void {
-    const { registry, safety, onUnfinished, onError } = this.#components;
+    const { registry, safety, onUnfinished, onError } = this.#parts;
     const driven = registry.driven();
     for (const reservation of driven) reservation.kept = null;
     const halted = safety.makeSafe(driven, "stopped").then((unsafe) => {
@@ -247,11 +227,11 @@ export class EmergencyStops {
   /** Nothing springs back to what it was before the stop. */
   async #forgetDesired(driven: readonly Reservation[]): Promise<void> {
     if (driven.length === 0) return;
-    await this.#components.records.change(driven, (record) => ({ ...record, desired: null, stopped: true }));
+    await this.#parts.records.change(driven, (record) => ({ ...record, desired: null, stopped: true }));
   }
 
   #now(): string {
-    return new Date(this.#components.clock.now()).toISOString();
+    return new Date(this.#parts.clock.now()).toISOString();
   }
 }
 

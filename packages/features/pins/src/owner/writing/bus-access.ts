@@ -1,4 +1,3 @@
-import type { PinHardware } from "@pi-controller/hardware";
 import type { CallOrigin } from "@pi-controller/procedures";
 import type { SerialQueue } from "@pi-controller/runtime";
 import {
@@ -9,39 +8,30 @@ import {
   type ReservationId,
   type SpiTransaction,
 } from "@pi-controller/schema";
-import type { MachineTime } from "../components.ts";
 import { ownerQueue } from "../owner-queue.ts";
-import type { Registry } from "../registry.ts";
+import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
-import type { StandingStops } from "../stopping/standing-stops.ts";
 import { guarded } from "./guard.ts";
-import type { HardwareCalls } from "./hardware-calls.ts";
 
-export interface BusAccessComponents {
-  readonly hardware: PinHardware;
-  readonly calls: HardwareCalls;
-  readonly registry: Registry;
-  readonly stops: StandingStops;
-  readonly machineTime: MachineTime;
-}
+type Parts = Pick<OwnerParts, "hardware" | "calls" | "registry" | "stops" | "machineTime">;
 
 /**
  * Transactions with devices on buses. Each bus has a line of its own here, so that the lease is looked at when the
  * turn has come, and not when the request came.
  */
 export class BusAccess {
-  readonly #components: BusAccessComponents;
+  readonly #parts: Parts;
   readonly #queues = new Map<string, SerialQueue>();
   /** Buses that have not answered what was asked of them last, however long nobody waits for it any more. */
   readonly #busy = new Set<string>();
 
-  constructor(components: BusAccessComponents) {
-    this.#components = components;
+  constructor(parts: Parts) {
+    this.#parts = parts;
   }
 
   /** As `PinOwner.i2c`. Under an emergency stop devices are still read by register. */
   async i2c(id: ReservationId, transaction: I2cTransaction, context: CallOrigin): Promise<BusResult> {
-    const { hardware } = this.#components;
+    const { hardware } = this.#parts;
     const { token, operations } = transaction;
     const writes = operations.some(({ op }) => op === "write" || op === "write-register");
     const { bus, address } = i2cDeviceOf(this.#check(id, token, "i2c", writes, context));
@@ -54,7 +44,7 @@ export class BusAccess {
 
   /** As `PinOwner.spi`. Nobody knows what a transfer does to a device: none under an emergency stop. */
   async spi(id: ReservationId, transaction: SpiTransaction, context: CallOrigin): Promise<BusResult> {
-    const { hardware } = this.#components;
+    const { hardware } = this.#parts;
     const { token, transfers, ...settings } = transaction;
     const device = this.#check(id, token, "spi", true, context).record.resource.replace("spi-", "");
     const results = await this.#inTurn(`spi-${device}`, () => {
@@ -67,7 +57,7 @@ export class BusAccess {
 
   /** As `PinOwner.scan`, for somebody who may. */
   async scan(bus: number): Promise<readonly number[]> {
-    const { hardware } = this.#components;
+    const { hardware } = this.#parts;
     if (!hardware.i2c.buses().includes(bus)) {
       throw new MeshError("NOT_FOUND", `This node has no I2C bus ${bus}`);
     }
@@ -88,7 +78,7 @@ export class BusAccess {
       this.#busy.add(bus);
       const ended = () => void this.#busy.delete(bus);
       answer.then(ended, ended);
-      return this.#components.calls.answered(answer);
+      return this.#parts.calls.answered(answer);
     });
   }
 
@@ -99,7 +89,7 @@ export class BusAccess {
     writes: boolean,
     { requester }: CallOrigin,
   ): Reservation {
-    const { registry, stops, machineTime } = this.#components;
+    const { registry, stops, machineTime } = this.#parts;
     const nowMs = machineTime.uptimeMs();
     const found = guarded(registry, id, token, requester, nowMs);
     if (found instanceof MeshError) throw found;

@@ -1,11 +1,7 @@
-import type { WritableDocument } from "@pi-controller/document";
-import type { UserEvidence } from "@pi-controller/procedures";
-import { type Clock, RecentMap, type Timer, type Unsubscribe } from "@pi-controller/runtime";
-import { type DesiredRecord, MeshError, type NodeId } from "@pi-controller/schema";
+import { RecentMap, type Timer, type Unsubscribe } from "@pi-controller/runtime";
+import { type DesiredRecord, MeshError } from "@pi-controller/schema";
 import { desiredCollection, desiredDigest } from "../../collections.ts";
-import type { GpioEvents } from "../components.ts";
-import type { Records } from "../records/records.ts";
-import type { Registry } from "../registry.ts";
+import type { OwnerParts } from "../parts.ts";
 import { eventDataOf } from "../reporting/events.ts";
 import type { Writes } from "./writes.ts";
 
@@ -14,25 +10,19 @@ const MAX_REMEMBERED = 1_024;
 /** Hardware or disk that does not work now may work again before the value is too late. */
 const TRY_AGAIN_MS = 10_000;
 
-export interface DesiredWatchComponents {
-  readonly mesh: WritableDocument;
-  readonly evidence: Pick<UserEvidence, "verifyIntent">;
-  readonly registry: Registry;
-  readonly records: Records;
+type Parts = Pick<
+  OwnerParts,
+  "node" | "mesh" | "evidence" | "registry" | "records" | "events" | "clock" | "trustedNow" | "onError"
+> & {
   readonly writes: Writes;
-  readonly events: GpioEvents;
-  readonly clock: Clock;
-  readonly trustedNow: () => number;
-  readonly onError: (error: unknown, what: string) => void;
-}
+};
 
 /**
  * Writes what users left in the mesh document for this node while it was away. Any member can put something there, so
  * only what a user has signed counts, and it has to pass the checks that any write does.
  */
 export class DesiredWatch {
-  readonly #components: DesiredWatchComponents;
-  readonly #node: NodeId;
+  readonly #parts: Parts;
   /**
    * What some user did sign, and was looked at last for each reservation. Whoever puts it, or an older one, into the
    * document again, does not bring it back over what was written since.
@@ -44,13 +34,12 @@ export class DesiredWatch {
   #isStopped = false;
   #timer: Timer | undefined;
 
-  constructor(components: DesiredWatchComponents, options: { readonly node: NodeId }) {
-    this.#components = components;
-    this.#node = options.node;
+  constructor(parts: Parts) {
+    this.#parts = parts;
   }
 
   start(): void {
-    this.#unsubscribe = this.#components.mesh.collection(desiredCollection).observe(() => this.#look());
+    this.#unsubscribe = this.#parts.mesh.collection(desiredCollection).observe(() => this.#look());
     this.#look();
   }
 
@@ -72,7 +61,7 @@ export class DesiredWatch {
   }
 
   async #work(): Promise<void> {
-    const { mesh, onError } = this.#components;
+    const { mesh, onError } = this.#parts;
     const collection = mesh.collection(desiredCollection);
     while (this.#isDirty && !this.#isStopped) {
       this.#isDirty = false;
@@ -80,7 +69,7 @@ export class DesiredWatch {
         if (this.#isStopped) return;
         // The key that it is under is not its own: a hostile record, and not to be found again by its id.
         const isItself = collection.get(desired.id)?.signature === desired.signature;
-        if (desired.node !== this.#node || !isItself) continue;
+        if (desired.node !== this.#parts.node || !isItself) continue;
         try {
           await this.#take(desired);
         } catch (error) {
@@ -98,7 +87,7 @@ export class DesiredWatch {
       if (reason !== undefined) this.#discard(desired, reason);
     }
     await this.#writeDown(desired);
-    const { mesh } = this.#components;
+    const { mesh } = this.#parts;
     await mesh.transact((transaction) => {
       // One that was written over it meanwhile stays to be looked at.
       const current = transaction.get(desiredCollection, id);
@@ -108,7 +97,7 @@ export class DesiredWatch {
 
   /** So that a restart does not make it new to this node. Never of what nobody has signed. */
   async #writeDown({ id, signature, writtenAt }: DesiredRecord): Promise<void> {
-    const { registry, records } = this.#components;
+    const { registry, records } = this.#parts;
     const reservation = registry.get(id);
     if (reservation === undefined || this.#done.get(id)?.signature !== signature) return;
     if (writtenAt <= (reservation.record.desiredAt ?? "")) return;
@@ -117,7 +106,7 @@ export class DesiredWatch {
 
   /** @returns why it was not written. @throws MeshError when that may be otherwise later */
   async #refusal(desired: DesiredRecord): Promise<string | undefined> {
-    const { evidence, registry, writes, trustedNow } = this.#components;
+    const { evidence, registry, writes, trustedNow } = this.#parts;
     const { id, token, value, signature, writtenAt, applyBefore } = desired;
     if (trustedNow() >= Date.parse(applyBefore)) return "too late";
     try {
@@ -134,7 +123,7 @@ export class DesiredWatch {
       if (refused !== undefined && isTransient(refused.code)) {
         throw new MeshError("UNAVAILABLE", refused.detail);
       }
-      this.#done.set(desired.id, { signature: desired.signature, writtenAt: desired.writtenAt });
+      this.#done.set(id, { signature, writtenAt });
       return refused?.detail;
     } catch (error) {
       if (error instanceof MeshError && !isTransient(error.code)) return error.message;
@@ -143,7 +132,7 @@ export class DesiredWatch {
   }
 
   #discard({ id }: DesiredRecord, reason: string): void {
-    const { registry, events } = this.#components;
+    const { registry, events } = this.#parts;
     const reservation = registry.get(id);
     const data =
       reservation === undefined
@@ -155,7 +144,7 @@ export class DesiredWatch {
   #tryAgain(): void {
     if (this.#isStopped) return;
     this.#timer?.cancel();
-    this.#timer = this.#components.clock.setTimer(() => this.#look(), TRY_AGAIN_MS);
+    this.#timer = this.#parts.clock.setTimer(() => this.#look(), TRY_AGAIN_MS);
   }
 }
 

@@ -3,35 +3,25 @@ import type { CallOrigin } from "@pi-controller/procedures";
 import { RateLimiter } from "@pi-controller/runtime";
 import { type GpioValue, MeshError } from "@pi-controller/schema";
 import { valueFits } from "../../ledger/validation.ts";
-import type { MachineTime } from "../components.ts";
+import type { OwnerParts } from "../parts.ts";
 import type { PinWrite, WriteResult } from "../pin-owner.ts";
-import type { Records } from "../records/records.ts";
-import type { Registry } from "../registry.ts";
 import type { Reservation } from "../reservation.ts";
-import type { StandingStops } from "../stopping/standing-stops.ts";
 import { guarded } from "./guard.ts";
 import { asHardwareError } from "./hardware-calls.ts";
-import { type Pins, type PinValue, pwmSetting } from "./pins.ts";
+import { type PinValue, pwmSetting } from "./pins.ts";
 
 /** Each kept value is a write to the disk, and memory cards wear out. */
 const KEPT_WRITES = { burst: 20, perSecond: 2, maxSenders: 1_024 };
 
-export interface WritesComponents {
-  readonly registry: Registry;
-  readonly stops: StandingStops;
-  readonly pins: Pins;
-  readonly records: Records;
-  readonly machineTime: MachineTime;
-  readonly trustedNow: () => number;
-}
+type Parts = Pick<OwnerParts, "registry" | "stops" | "pins" | "records" | "machineTime" | "trustedNow">;
 
 /** Writes to pins. From the check of the token to the call of the driver nothing is awaited. */
 export class Writes {
-  readonly #components: WritesComponents;
+  readonly #parts: Parts;
   readonly #keptWrites = new RateLimiter(KEPT_WRITES);
 
-  constructor(components: WritesComponents) {
-    this.#components = components;
+  constructor(parts: Parts) {
+    this.#parts = parts;
   }
 
   /**
@@ -42,9 +32,9 @@ export class Writes {
   async write(
     writes: readonly PinWrite[],
     { requester }: CallOrigin,
-    writtenMs = this.#components.trustedNow(),
+    writtenMs = this.#parts.trustedNow(),
   ): Promise<readonly WriteResult[]> {
-    const { registry, machineTime, pins } = this.#components;
+    const { registry, machineTime, pins } = this.#parts;
     const nowMs = machineTime.uptimeMs();
     const values: PinValue[] = [];
     const admitted = writes.map(({ id, token, value }) => {
@@ -79,7 +69,7 @@ export class Writes {
 
   #refusal(reservation: Reservation, value: GpioValue, nowMs: number): MeshError | undefined {
     const { record, id } = reservation;
-    const refusal = valueFits(record.mode, value) ?? this.#components.stops.refusal();
+    const refusal = valueFits(record.mode, value) ?? this.#parts.stops.refusal();
     if (refusal !== undefined || !record.keep || isSame(keptValue(reservation, value), record.desired)) {
       return refusal;
     }
@@ -94,7 +84,7 @@ export class Writes {
 
   /** A value that is kept is acknowledged when it is on the disk. */
   async #keep({ reservation, value: asked }: PinValue): Promise<void> {
-    const { records, stops } = this.#components;
+    const { records, stops } = this.#parts;
     if (stops.current !== undefined) return;
     const value = keptValue(reservation, asked);
     reservation.kept = value;

@@ -65,7 +65,7 @@ export class HardwareMonitor implements Service {
         for (const alarm of alarms) this.#alarms = { ...this.#alarms, [alarm]: true };
       },
       () => {
-        // Whoever could not say has told why.
+        // The source of the alarms has logged why it failed.
       },
     );
     const { clock, random } = this.#components;

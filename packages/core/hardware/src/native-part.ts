@@ -35,7 +35,7 @@ export function whatBuildsIt(inCheckout: boolean): string {
 }
 
 /**
- * What an error of the kernel means to whoever used a device; one that says so already stays as it is.
+ * What an error of the kernel means to the user of a device; one that says so already stays as it is.
  *
  * @param meaningOf its code, as `EBUSY`: empty for none
  */

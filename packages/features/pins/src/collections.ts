@@ -49,7 +49,7 @@ export const desiredCollection = defineCollection({ name: "gpio-desired", schema
 
 /**
  * What a user signs who leaves a value for an owner that is away: exactly what is to be done, to what, until when; and
- * when he did, so that nobody puts an older one in the place of a newer one.
+ * when they signed, so that nobody puts an older one in the place of a newer one.
  *
  * @returns SHA-256 as 64 hexadecimal digits
  */

@@ -173,7 +173,7 @@ function isNoBus(error: unknown): boolean {
 
 /**
  * @param at where it happened; left out for what concerns the whole bus
- * @returns what an error of the kernel means to who used the bus
+ * @returns what an error of the kernel means to the user of the bus
  *   (Linux, Documentation/i2c/fault-codes.rst)
  */
 function i2cError(

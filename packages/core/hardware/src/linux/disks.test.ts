@@ -32,7 +32,7 @@ const k3s: Files = {
 };
 
 describe("readDiskCounters", () => {
-  it("counts what went to the card with the system, by whom as far as the kernel knows", async () => {
+  it("counts what went to the card with the system, and who wrote it as far as the kernel knows", async () => {
     expect(await countersOf({ ...card, ...k3s })).toMatchObject({
       disk: { name: "mmcblk0", type: "sd-card", root: true },
       uptimeSeconds: 35_123.45,

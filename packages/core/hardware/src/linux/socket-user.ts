@@ -8,7 +8,7 @@ const CREDENTIALS_BYTES = 12;
 const USER_ID_AT = 4;
 
 /**
- * Who has opened a connection over a Unix socket, as the kernel knows it: nobody can say to be somebody else. Node cannot ask.
+ * The user at the other end of a Unix socket, as the kernel knows it, so it cannot be forged. Node cannot ask.
  *
  * @returns the name of the user, or the number of one that has no name
  * @throws Error when the connection is gone

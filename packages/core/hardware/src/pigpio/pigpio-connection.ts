@@ -30,7 +30,7 @@ export interface PigpioConnectionOptions {
 /** Sends one command; see `DaemonSocket.request`. */
 export type Request = (which: Command, gpio?: number, second?: number, extension?: number) => Promise<number>;
 
-/** Who has set something up in the daemon that is to be there again after it was started anew. */
+/** An adapter whose set-up has to be restored when the daemon was restarted. */
 export interface PigpioUser {
   /** Sets all of it up over a new connection, before anybody else may use that. */
   restore(request: Request): Promise<void>;
@@ -110,7 +110,7 @@ export class PigpioConnection implements Service {
     this.#lost = new MeshError("FAILED_PRECONDITION", "The connection to pigpiod is not started");
   }
 
-  /** Whoever is added is restored with each new connection from then on. */
+  /** A user that is added is restored with each new connection from then on. */
   addUser(user: PigpioUser): void {
     this.#users.push(user);
   }

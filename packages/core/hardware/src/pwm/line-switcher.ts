@@ -58,7 +58,7 @@ export function phaseAt({ originMs, periodMs, onMs }: Waveform, nowMs: number): 
 }
 
 /**
- * Begins a signal, or changes one within its turn: whoever changes it often does not make it stay on, as beginning a
+ * Begins a signal, or changes one within its turn: frequent changes do not make it stay on, as beginning a
  * new turn with each change would.
  *
  * @param before undefined: there was none

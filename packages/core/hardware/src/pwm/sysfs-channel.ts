@@ -123,7 +123,7 @@ export class SysfsChannel {
   }
 }
 
-/** @returns what an error of the kernel means to who asked for a signal */
+/** @returns what an error of the kernel means to the caller */
 function sysfsError(error: unknown, path: string, value?: string): MeshError {
   return deviceError(error, (code) => {
     switch (code) {

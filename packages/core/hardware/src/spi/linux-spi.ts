@@ -94,7 +94,7 @@ export interface NativeSpi {
   open(bus: number, chipSelect: number, done: Done): NativeSpiDevice;
 }
 
-/** @returns what an error of the kernel means to who used the device (Linux, drivers/spi/spidev.c) */
+/** @returns what an error of the kernel means to the user of the device (Linux, drivers/spi/spidev.c) */
 function spiError(error: unknown, device: string, settings: SpiSettings): MeshError {
   return deviceError(error, (code) => {
     switch (code) {

@@ -106,7 +106,7 @@ export const listPinQuotas = procedure({
 });
 
 /**
- * To set a quota takes a right to quotas as such, and not one in the tenant's namespace: whoever may do everything in
+ * To set a quota takes a right to quotas as such, and not one in the tenant's namespace: a user who may do everything in
  * there must not be able to lift their own limit.
  */
 export const setPinQuota = procedure({

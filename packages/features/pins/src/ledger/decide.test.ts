@@ -76,7 +76,7 @@ describe("decide, about what is taken", () => {
     );
   });
 
-  it("puts one who may wait behind those of his priority and above, and before all others", () => {
+  it("puts one who may wait behind those of the same priority and above, and before all others", () => {
     const ledger = ledgerOf(held(), entryOf(2, { priority: 5 }), entryOf(3), entryOf(4, { priority: -5 }));
     const waiter = asked(5, { priority: 0 }, { mayWait: true });
     expect(decide(ledger, waiter, noLimits)).toEqual({ kind: "wait", position: 3 });
@@ -182,7 +182,7 @@ describe("limits", () => {
     );
   });
 
-  it("do not keep from him who is over one what it does not concern", () => {
+  it("let a tenant that is over one quota have what that quota does not concern", () => {
     const ledger = ledgerOf(held({ ...garden, powerMilliwatts: 50 }));
     const limits = quota({ powerMilliwatts: 20 });
     expect(decide(ledger, asked(2, { ...garden, ...other }), limits).kind).toBe("grant");
@@ -208,7 +208,7 @@ describe("limits", () => {
     expect(decide(ledger, asked(2, change, { preempt: true }), limits).kind).toBe("grant");
   });
 
-  it("hold up nobody but the one whom they concern", () => {
+  it("hold up nobody but the tenant they concern", () => {
     const ledger = ledgerOf(entryOf(1, { ...garden, priority: 9 }));
     const limits = quota({ pins: 0 });
     expect(decide(ledger, asked(2), limits)).toEqual({ kind: "grant", preempted: [] });
@@ -239,7 +239,7 @@ describe("bounds", () => {
     });
   });
 
-  it("leave each tenant as much room as he takes from the others", () => {
+  it("leave each tenant as much room as it takes from the others", () => {
     const entries = [held({ namespace: "other" })];
     /** Lets tenants ask until they are refused, and says how much each of them got. */
     const fill = (namespaces: readonly string[], resource: (number: number) => string) =>

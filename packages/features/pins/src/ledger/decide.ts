@@ -52,7 +52,7 @@ function yields({ record }: Entry, asked: Asked): boolean {
 
 /**
  * Bounds of what a node keeps. A tenant gets no more of either than is left for others, so that none can fill them
- * alone: half when there is nobody else, half of the rest when one other has his half.
+ * alone: half when there is nobody else, half of the rest when one other has its half.
  */
 function outOfRoom(
   ledger: Ledger,

@@ -62,7 +62,7 @@ export interface Entry {
   readonly lastWriteMs: number;
 }
 
-/** All reservations of this node. Immutable to whoever decides; the owner replaces entries. */
+/** All reservations of this node. Decisions only read it; the owner replaces entries. */
 export interface Ledger {
   readonly entries: ReadonlyMap<ReservationId, Entry>;
 }

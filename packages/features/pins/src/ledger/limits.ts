@@ -29,7 +29,7 @@ export function addUsage(one: Usage, other: Usage): Usage {
 }
 
 /**
- * What is held; who waits holds nothing.
+ * What is held; a request in line holds nothing.
  *
  * @param namespace of one tenant; null: of all together
  */
@@ -49,7 +49,7 @@ const quotaNames = ["pins", "pwm", "i2cDevices", "spiDevices", "powerMilliwatts"
 
 /**
  * Whether a grant would go over a quota of its tenant or over the board's power budget. What is asked for none of is
- * not looked at: a tenant whose quota was lowered below what he holds can still have what it does not concern.
+ * not looked at: a tenant whose quota was lowered below what it holds can still have what it does not concern.
  *
  * @param held what is held at this node, without what would go for this grant
  * @returns RESOURCE_EXHAUSTED that names quota, limit, what is used and what is asked; undefined when all fits
@@ -104,8 +104,8 @@ function rounded(value: number): number {
  * Why one could not have what it asks for even if those who hold it let go of it: a quota or the power budget.
  * What those in the way use does not count, as it is theirs no more when the turn comes.
  *
- * Whoever a limit keeps from something keeps his place in line, and holds nobody up: else a tenant could keep free
- * pins from all others by standing in line for more than he may have.
+ * A request that a limit holds back keeps its place in line, and holds nobody up: else a tenant could keep free
+ * pins from all others by standing in line for more than it may have.
  */
 export function heldUpBy(ledger: Ledger, asked: Pick<Entry, "record" | "claims">, limits: Limits) {
   const goes = new Set(holdersInTheWay(ledger, asked.claims));

@@ -14,7 +14,7 @@ describe("overdue", () => {
     expect(overdue(ledger, Number.MAX_SAFE_INTEGER)).toEqual({ ended: [], nextMs: null });
   });
 
-  it("says of one who waited too long that he gave up", () => {
+  it("reports a request that waited too long as given up", () => {
     const ledger = ledgerOf(entryOf(1, {}, { endsAtMs: 500 }));
     expect(overdue(ledger, 500).ended).toEqual([{ id: idOf(1), reason: "gave up waiting" }]);
   });

@@ -8,7 +8,7 @@ interface Deadline {
 }
 
 /**
- * Whose time is over, and when to look again (ms of the same clock; null: no need). A term of which nothing is left is over:
+ * Which reservations are overdue, and when to look again (ms of the same clock; null: no need). A term of which nothing is left is over:
  * it stands while `nowMs < endsAtMs`.
  */
 export function overdue(ledger: Ledger, nowMs: number) {

@@ -24,7 +24,7 @@ describe("settleMode", () => {
     }
   });
 
-  it("waits for hardware behind whoever has the pin with its channel", () => {
+  it("waits for hardware behind the reservation that has the pin with its channel", () => {
     const ledger = ledgerOf(entryOf(1, { state: "granted" }, { claims: claimsOf("gpio:18", "pwm:pwm0") }));
     expect(methodOf(settleMode(ledger, rules, "GPIO18", auto))).toBe("hardware");
   });

@@ -14,7 +14,7 @@ export function settleMode(ledger: Ledger, rules: ResourceRules, resource: strin
   const [best, ...rest] = methods;
   if (best === undefined || rest.length === 0) return best === undefined ? mode : { ...mode, method: best };
   const claimsOf = (method: PwmMethod) => rules.claims(resource, { ...mode, method });
-  // Whoever has the pin itself is in the way of each method, and leaves the channel together with the pin.
+  // A reservation of the pin itself is in the way of each method, and leaves the channel together with the pin.
   const others = [...ledger.entries.values()].filter(({ claims }) =>
     methods.some((method) => conflictOf(claimsOf(method), claims) === undefined),
   );

@@ -32,7 +32,7 @@ describe("nextInLine", () => {
     expect(nextInLine(ledger, noLimits)).toEqual([idOf(1), idOf(3), idOf(4)]);
   });
 
-  it("keeps for the first what is free already, until he can have all of it", () => {
+  it("keeps for the first what is free already, until it can have all of it", () => {
     const ledger = ledgerOf(
       entryOf(1, { state: "granted" }),
       entryOf(2, {}, { claims: claimsOf("gpio:18", "pwm:pwm0") }),
@@ -43,7 +43,7 @@ describe("nextInLine", () => {
     expect(nextInLine(ledger, noLimits)).toEqual([idOf(5)]);
   });
 
-  it("lets one whom his tenant's quota keeps from it hold up neither the others in his line nor other lines", () => {
+  it("lets a request that its tenant's quota holds back hold up neither its own line nor others", () => {
     const ledger = ledgerOf(
       entryOf(1, { state: "granted", namespace: "garden", resource: "GPIO4" }),
       entryOf(2, { namespace: "garden", priority: 5 }),
@@ -69,7 +69,7 @@ describe("nextInLine", () => {
     expect(nextInLine(ledger, limitOf(9, 165))).toEqual([idOf(3)]);
   });
 
-  it("asks once for what each tenant holds elsewhere, however many of his wait", () => {
+  it("asks once for what each tenant holds elsewhere, however many of its requests wait", () => {
     const asked: string[] = [];
     const limits: Limits = {
       quotaOf: (namespace) => ({ namespace, pins: 1 }),

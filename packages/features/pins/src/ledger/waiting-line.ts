@@ -31,7 +31,7 @@ export function positionOf(ledger: Ledger, id: ReservationId): number | null {
 }
 
 /**
- * Who of those in line gets what he waits for now: higher priority first, then who came first. Nobody passes one that waits
+ * Which requests in line are granted now: higher priority first, then the older one. Nobody passes one that waits
  * for the same claims, unless it is a quota or the power budget that keeps that one from them. Looks at each in turn as if
  * those before it had already been granted theirs.
  */

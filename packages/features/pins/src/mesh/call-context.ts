@@ -38,7 +38,7 @@ export interface ChangeFilter {
 
 /**
  * Which changes somebody hears of: those that they asked for and may watch. A pin that nobody holds belongs to no tenant:
- * only who may watch all of them sees it.
+ * only users who may watch all tenants see it.
  */
 export function wantedChanges(
   { namespace, id }: ChangeFilter,

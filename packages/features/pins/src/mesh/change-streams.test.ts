@@ -117,7 +117,7 @@ describe("following the pins of a node", () => {
     expect(changes()).toMatchObject([{ gpio: 17, level: "high" }]);
   });
 
-  it("tells nobody of pins that he may not watch, nor of others than he asked for", async () => {
+  it("tells nobody of pins that they may not watch, nor of others than they asked for", async () => {
     const toms = follow(0, { node: nodeIdOf(1) }, "tom");
     const one = follow(0, { node: nodeIdOf(1), id: buttons[1]?.id ?? "" });
     const home = follow(0, { node: nodeIdOf(1), namespace: "home" });

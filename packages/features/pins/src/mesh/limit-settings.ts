@@ -30,7 +30,7 @@ export function limitSettings({ documents, nodes, settings }: Components): Limit
     },
 
     /**
-     * What is held already stays held. It takes a right to quotas as such: whoever may do
+     * What is held already stays held. It takes a right to quotas as such: a user who may do
      * everything in a namespace must not be able to lift its limit.
      */
     async setQuota(quota, context) {

@@ -26,7 +26,7 @@ import {
 import { isIdOf } from "../reservation-id.ts";
 
 const id = reservationIdSchema;
-/** What an owner keeps at most, in hand and in line: see its limits. */
+/** What an owner keeps at most, granted and in line: see its limits. */
 const MAX_RESERVATIONS = 4_096;
 const stops = z.array(emergencyStopSchema).max(1_024).readonly();
 /** Something that one node is asked for on the way, by the names of `PinOwner`. Who may is the owner's to say. */

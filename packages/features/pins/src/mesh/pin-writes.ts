@@ -72,7 +72,7 @@ async function written(
   return views.ofOwner(node, owned);
 }
 
-/** What one node takes of the time: whoever asks still hears what became of the other nodes' pins. */
+/** The share of the time that one node gets: the caller still hears what became of the other nodes' pins. */
 const TIME_FRACTION = 0.9;
 
 /**

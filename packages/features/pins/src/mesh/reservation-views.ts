@@ -51,7 +51,7 @@ export class ReservationViews {
     demand(requester, { verb: "list", resource: "gpio", namespace: query.namespace ?? { any: true } });
     const isShown = mayIn(requester, { verb: "list", resource: "gpio" });
     const { nodes } = this.#components;
-    // Once for each node, as what is in line with whom is looked up there for each that is shown.
+    // Once for each node, since the place in line of each reservation shown is looked up there.
     const recordsOf = new Map(nodes.all().map((node) => [node, this.#recordsOf(node)]));
     const all = [...recordsOf].flatMap(([node, records]) =>
       records.flatMap((record) => (isShown(record.namespace) ? [{ node, record }] : [])),
@@ -139,7 +139,7 @@ export class ReservationViews {
     return new Map(found.map((owned) => [owned.record.id, owned]));
   }
 
-  /** Asks the owners of a page, some at a time, all within one time. Who does not answer is not in the result. */
+  /** Asks the owners of a page, some at a time, all within one time. An owner that does not answer is not in the result. */
   async #askOwners(
     page: readonly Placed[],
     context: CallContext,

@@ -149,7 +149,7 @@ describe("the list of reservations", () => {
     expect(items.every(({ remainingMs }) => remainingMs !== null && remainingMs > 0)).toBe(true);
   });
 
-  it("is found by what is asked for, and shows nobody what he may not see", async () => {
+  it("is found by what is asked for, and shows nobody what they may not see", async () => {
     const { list } = await filled();
     const resources = async (query: object, context?: CallContext) =>
       (await list(query, context)).items.map(({ resource }) => resource).sort();

@@ -35,14 +35,14 @@ describe("quotas", () => {
     expect(await mesh.finish(refusalOf(gpio.removeQuota("plant", contextOf())))).toContain("NOT_FOUND");
   });
 
-  it("are seen by those who may, in their own namespace, and set by nobody for his namespace alone", async () => {
+  it("are seen by those who may, in their own namespace, and set by nobody for their namespace alone", async () => {
     mesh = await startGpioMesh({ nodes: 1 });
     const { gpio } = mesh.peer(0);
     const set = (namespace: string, name: string) =>
       mesh.finish(refusalOf(gpio.setQuota({ namespace, pins: 1 }, contextOf(name))));
     expect(await set("home", "ada")).toBe("done");
     expect(await set("plant", "ada")).toBe("done");
-    // Who may do everything in there must not lift his own limit.
+    // A user who may do everything in there must not lift their own limit.
     expect(await set("plant", "tom")).toContain("PERMISSION_DENIED");
     expect(await set("home", "tom")).toContain("PERMISSION_DENIED");
     expect(await set("plant", "mona")).toContain("PERMISSION_DENIED");

@@ -61,7 +61,7 @@ describe("a stop of all nodes", () => {
     expect(levels()).toEqual(["high", "high", "high"]);
   });
 
-  it("names who has not confirmed it, who stops as soon as he hears of it", async () => {
+  it("names the node that has not confirmed it, which stops as soon as it hears of it", async () => {
     mesh.hub.partition([[nodeIdOf(0), nodeIdOf(1)], [nodeIdOf(2)]]);
     await mesh.run(30_000);
     const answer = await stopAll();
@@ -155,7 +155,7 @@ describe("a stop of all nodes", () => {
     expect(await write(0)).toBe("done");
   });
 
-  it("goes everywhere though who asks can prove himself here alone", async () => {
+  it("goes everywhere though the user can be authenticated here alone", async () => {
     const context = contextOf("ada", {
       evidence: async () => {
         throw new Error("good for this node alone");

@@ -14,7 +14,7 @@ type Components = Pick<
 
 /** What a node has not confirmed by then it hears from the mesh document. */
 const CONFIRMED_WITHIN_MS = 2_000;
-/** And in this part of the time of whoever asks, who is to hear who has not confirmed. */
+/** And within this share of the caller's time, so that the caller hears which nodes have not confirmed. */
 const CONFIRMED_FRACTION = 0.75;
 /** Everything is off already: more records of it would only fill the document. */
 const MAX_STOPS = 32;
@@ -63,7 +63,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
   function recordOf({ reason }: StopRequest, { requester, idempotencyKey }: CallContext): EmergencyStop {
     const since = new Date(now()).toISOString();
     const { userName } = requester;
-    // Who asks again, perhaps another peer, sets no second stop.
+    // A repeated request, perhaps to another peer, sets no second stop.
     const id =
       idempotencyKey === undefined ? randomUUID() : hash("sha256", `${userName}\0${idempotencyKey}`, "hex");
     return { id, cause: "user", by: userName, reason, since };
@@ -105,7 +105,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
       if (node === null) {
         demand(context.requester, { verb: "delete", resource: "gpio-stops" });
         const cleared = await settings.clearStops(context);
-        // Told here, once: each node sees it in the document, and cannot tell by whom it is.
+        // Told here, once: each node sees it in the document, and cannot tell who cleared it.
         const { userName: by } = context.requester;
         if (cleared > 0) events.emit("gpio.stop.cleared", { scope: "mesh", by }, context.correlationId);
         return list();

@@ -21,7 +21,7 @@ export interface GpioEvents {
 export type AlarmKind = "under-voltage" | "over-temperature";
 
 export interface PinOwnerComponents {
-  /** Started before the owner and stopped after it, by whoever made it. */
+  /** Started before the owner and stopped after it, by the code that made it. */
   readonly hardware: PinHardware;
   /** This node's own document: what is granted, and its stops. */
   readonly own: WritableDocument;
@@ -39,7 +39,7 @@ export interface PinOwnerComponents {
   readonly otherNodes: () => Iterable<{ readonly node: NodeId; readonly document: ReadonlyDocument }>;
   readonly events: GpioEvents;
   readonly evidence: Pick<UserEvidence, "verifyIntent">;
-  /** @returns undefined when the mesh has no such user, or he is disabled */
+  /** @returns undefined when the mesh has no such user, or the user is disabled */
   readonly knowsUser: (userName: string) => { readonly userId: string | null } | undefined;
   readonly machineTime: MachineTime;
   /** Measures what the machine suffers from: asked at a start, before anything is driven, where outputs stop for it. */

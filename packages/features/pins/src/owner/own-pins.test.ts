@@ -43,7 +43,7 @@ describe("the pins of a peer", () => {
     expect(done).toEqual(["hardware starts", "owner starts", "owner stops", "hardware stops"]);
   });
 
-  it("are left safe when their owner cannot start, and whoever asks is told why", async () => {
+  it("are left safe when their owner cannot start, and callers are told why", async () => {
     const { done, pins } = opened(async () => {
       throw new MeshError("UNAVAILABLE", "The disk is broken");
     });

@@ -122,7 +122,7 @@ export class OwnPins implements Service {
     },
   };
 
-  /** For who was suspended before the start. @throws the reason, once outputs are in their safe states */
+  /** For pins that were suspended before the start. @throws the reason, once outputs are in their safe states */
   async #leaveSafe(reason: MeshError): Promise<never> {
     const { signal } = new AbortController();
     const { hardware, service } = await this.#components.open();

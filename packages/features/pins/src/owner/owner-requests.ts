@@ -161,7 +161,7 @@ export class OwnerRequests implements PinOwner {
     if (!this.isReady) throw new MeshError("UNAVAILABLE", "The pins of this node are not ready yet");
   }
 
-  /** Whoever is told that outputs are stopped can rely on it, also when this process is killed in the next moment. */
+  /** A caller who is told that outputs are stopped can rely on it, also when this process is killed in the next moment. */
   async #reliably<T>(work: Promise<T>): Promise<T> {
     const { emergency, stops } = this.#parts;
     try {

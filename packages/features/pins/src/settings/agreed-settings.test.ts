@@ -134,7 +134,7 @@ describe("settings of all nodes", () => {
     }
   });
 
-  it("can be a stop by whoever has no signature, which a member witnesses", async () => {
+  it("can be a stop by a user who cannot sign, which a member witnesses", async () => {
     const unable = contextOf("ada", {
       signIntent: () => Promise.reject(new Error("A stop pass signs nothing")),
     });

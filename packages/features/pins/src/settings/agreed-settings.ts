@@ -58,7 +58,7 @@ export interface AgreedSettingsComponents {
   readonly logger: Logger;
 }
 
-/** Who sets something: he signs it. */
+/** The user who sets something, and signs it. */
 export interface Author {
   readonly requester: Requester;
   /** As `CallContext.signIntent`. */
@@ -67,8 +67,8 @@ export interface Author {
 
 /**
  * Emergency stops of all nodes, quotas and the policy, as far as this node obeys them. Any member can write into the mesh
- * document: so a user signs each of them, and this node keeps the latest one that it has verified. Whoever deletes one there,
- * or puts an older one in its place, changes nothing: it is written again.
+ * document: so a user signs each of them, and this node keeps the latest one that it has verified. Deleting one there,
+ * or putting an older one in its place, changes nothing: it is written again.
  */
 export class AgreedSettings implements Service {
   readonly name = "gpio settings";
@@ -183,8 +183,8 @@ export class AgreedSettings implements Service {
   }
 
   /**
-   * Has all nodes stop, those that are away as soon as they are back. Whoever asks with something that cannot sign, as a stop
-   * pass, has this node as a witness: it is the safe side. A stop that is asked for anew under the id of an earlier one
+   * Has all nodes stop, those that are away as soon as they are back. For credentials that cannot sign, such as a stop
+   * pass, this node signs as a witness: it is the safe side. A stop that is asked for anew under the id of an earlier one
    * stands, though that one was cleared.
    *
    * @param author left out where this node was told of the stop by another one
@@ -292,7 +292,7 @@ export class AgreedSettings implements Service {
     const stored = mesh.collection(settingsCollection);
     const lost = this.#obeyed.all().filter((setting) => {
       const found = stored.get(setting.id);
-      // Cleared stops are not missed: they are there for whoever puts an older version in their place.
+      // Cleared stops are not missed: they are only needed when somebody puts an older version in their place.
       if (found === undefined) return setting.version > 0 && !isCleared(setting.value);
       return found.version < setting.version;
     });

@@ -80,7 +80,7 @@ export function retiredStops(
 ): readonly Pick<Setting, "id" | "version">[] {
   return cleared.filter(({ id, version }, index) => {
     const known = others.map((versionOf) => versionOf(id));
-    // Whoever still obeys the stop would bring it back; that can be no more of them than stood at one time.
+    // A member that still obeys the stop would bring it back; that can be no more of them than stood at one time.
     const isObeyed = known.some((theirs) => theirs !== undefined && theirs < version);
     const isOld = index < cleared.length - MAX_PUBLISHED;
     return (isOld && !isObeyed) || known.every((theirs = 0) => theirs >= version);

@@ -185,7 +185,7 @@ export class OwnerFixture {
         mesh: wire.document(this.documents.mesh),
         own,
         seal: testSeal,
-        // Whoever is named before the digest has signed it.
+        // The user named before the digest has signed it.
         evidence: {
           verifyIntent: async (signature, digest) => {
             const [name = "", signed] = signature.split("/");
@@ -361,7 +361,7 @@ export class OwnerFixture {
     for (let line = 0; line < 28; line++) await this.hardware.gpio.release(line, "as-is");
   }
 
-  /** What is on a pin by this machine's doing: `input` when whoever is outside can move it. */
+  /** What is on a pin by this machine's doing: `input` when it can be moved from outside. */
   drives(line: number): "low" | "high" | "input" {
     const { pins } = this.simulation;
     pins.set(line, "low");

@@ -109,7 +109,7 @@ function open(name: string): number {
 }
 
 /**
- * What an error number of the kernel means to whoever asked.
+ * What an error number of the kernel means to the caller.
  *
  * @param what was tried, as `set up GPIO18`
  */

@@ -74,7 +74,7 @@ describe("the loop that switches lines", () => {
     fail(19);
     expect(loop.change(17, at(0), servo)).toBe(19);
     run(1_300);
-    // Whoever changed it knows already.
+    // The caller who changed it knows already.
     expect(failures).toHaveLength(1);
     expect(edges.length).toBeGreaterThan(25);
   });

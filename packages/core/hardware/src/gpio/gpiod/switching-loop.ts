@@ -1,6 +1,6 @@
 import { changed, type LineSignal, phaseAt, type Waveform } from "../../pwm/line-switcher.ts";
 
-/** Where an output is for whoever drives it past the driver. */
+/** Where an output is, for a thread that drives it past the driver. */
 export interface LineAccess {
   /** Of the kernel's request that the line belongs to. */
   readonly descriptor: number;

@@ -2,7 +2,7 @@ import type { Clock, Timer } from "@pi-controller/runtime";
 import type { Level } from "@pi-controller/schema";
 import type { Edge } from "../gpio-driver.ts";
 
-/** What may wait for whoever fetches: a Linux line request keeps 1,024 at most (linux/gpio.h, event_buffer_size). */
+/** How many edges may wait to be fetched: a Linux line request keeps 1,024 at most (linux/gpio.h, event_buffer_size). */
 const MAX_WAITING = 1_024;
 
 /** Edges until they are fetched. When there are too many the oldest go, and are counted, as in the kernel. */

@@ -60,7 +60,7 @@ export async function grantNext(parts: OwnerParts): Promise<void> {
   }
 }
 
-/** Who may not even log in any more gets nothing, and holds up nobody. */
+/** A user who may not even log in any more gets nothing, and holds up nobody. */
 async function dismissGone(parts: OwnerParts): Promise<void> {
   const { registry, endings, knowsUser } = parts;
   const gone = registry
@@ -114,7 +114,7 @@ async function takeFrom(
     if (!isUp) throw refusal ?? new MeshError("UNAVAILABLE", `Could not set up ${record.resource}`);
   } catch (error) {
     await takeBack(parts, reservation, error);
-    // Those behind the holder whom it took it from would wait for somebody else to let go.
+    // Else those in line behind the preempted holder would wait for somebody else to let go.
     if (leaving.length > 0) await grantNext(parts);
     throw asHardwareError(error);
   }

@@ -5,7 +5,7 @@ import type { PinOwnerComponents } from "../components.ts";
 
 /**
  * Quotas and the power budget as they are now. What tenants hold on other nodes is what the documents here say of it:
- * while nodes are apart, a tenant may get more in all than his quota. A node speaks of its own pins alone, and only what
+ * while nodes are apart, a tenant may get more in all than its quota. A node speaks of its own pins alone, and only what
  * lists show is counted.
  */
 export function tenantLimits(

@@ -54,7 +54,7 @@ describe("who gets a pin", () => {
     expect(await states()).toEqual([["ada", "granted", null]]);
   });
 
-  it("gives nothing to who was removed while he waited, and goes on with the next", async () => {
+  it("gives nothing to a user who was removed while waiting, and goes on with the next", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
     await machine.reserve({ resource: "GPIO18", waitMs: 60_000, ttlMs: null }, originOf("bob"));
     await machine.reserve({ resource: "GPIO18", waitMs: 60_000 }, originOf("eve"));

@@ -140,7 +140,7 @@ export async function release(
   );
 }
 
-/** Who gives up his place in line has no token yet, and needs none. */
+/** A request that leaves the line has no token yet, and needs none. */
 function refusalOf(
   reservation: Reservation,
   token: FencingToken | undefined,

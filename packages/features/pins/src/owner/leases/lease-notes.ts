@@ -6,7 +6,7 @@ import type { Expiry } from "./expiry.ts";
 import type { LeaseFile, Leases } from "./lease-file.ts";
 import { ulidOf } from "./lease-terms.ts";
 
-/** How long the file may lag behind grants: whoever grants and releases a lot writes it four times a second. */
+/** How long the file may lag behind grants: under many grants and releases it is written four times a second. */
 const NOTED_WITHIN_MS = 250;
 
 export interface LeaseNotesComponents {

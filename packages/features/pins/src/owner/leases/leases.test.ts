@@ -44,7 +44,7 @@ describe("leases of pins", () => {
     expect(next.record.token).toBe("1.2");
   });
 
-  it("refuses a holder who was paused past his lease before any timer has gone off", async () => {
+  it("refuses a holder who was paused past their lease before any timer has gone off", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: 1_000, onExpire: "low" });
     // Time passes for the machine while nothing of this process runs.
     const uptimeMs = machine.uptimeMs.bind(machine);
@@ -77,7 +77,7 @@ describe("leases of pins", () => {
     expect(await machine.list()).toEqual([]);
   });
 
-  it("ends a lease whose holder does not write for as long as he has agreed to", async () => {
+  it("ends a lease whose holder does not write for as long as they agreed to", async () => {
     const held = await machine.reserve({
       resource: "GPIO18",
       ttlMs: 60_000,

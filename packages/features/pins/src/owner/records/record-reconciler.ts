@@ -62,7 +62,7 @@ export class RecordReconciler {
     await records.repair(standing, without);
   }
 
-  /** Those that came from elsewhere, and are taken over. Who waits in line asks again. */
+  /** Those that came from elsewhere, and are taken over. Requests in line have to be made again. */
   #admitted(ids: readonly ReservationId[]): readonly Genuine<ReservationRecord>[] {
     const { records, tokens, wasLost } = this.#parts;
     const genuine = ids.flatMap((id) => records.stored(id) ?? []);

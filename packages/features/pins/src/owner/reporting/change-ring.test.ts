@@ -18,7 +18,7 @@ const change = (gpio: number, n: number): GpioChange => ({
 });
 
 describe("the ring of changes", () => {
-  it("gives each reader what came after his cursor, in order, as much as he takes", () => {
+  it("gives each reader what came after its cursor, in order, as much as it takes", () => {
     const ring = new ChangeRing("1");
     const cursor = ring.cursor();
     for (let number = 0; number < 5; number++) ring.add(change(4, number));
@@ -29,7 +29,7 @@ describe("the ring of changes", () => {
     expect([first.coalesced, rest.coalesced]).toEqual([0, 0]);
   });
 
-  it("tells a slow reader how many he missed, and the last change of each pin among them", () => {
+  it("tells a slow reader how many it missed, and the last change of each pin among them", () => {
     const ring = new ChangeRing("1", 4);
     const cursor = ring.cursor();
     ring.add(change(4, 0));
@@ -76,7 +76,7 @@ describe("the ring of changes", () => {
     expect(calls).toBe(2);
   });
 
-  it("accounts for every change, whoever reads when and how much", () => {
+  it("accounts for every change, no matter who reads when and how much", () => {
     for (let seed = 1; seed <= 50; seed++) {
       const random = seededRandom(seed);
       const ring = new ChangeRing("1", 8);

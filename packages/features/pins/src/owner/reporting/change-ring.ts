@@ -3,7 +3,7 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 import type { GpioChange } from "@pi-controller/schema";
 
 export type ChangeBatch = Batch<GpioChange>;
-/** The last changes at this node's pins. Who missed some gets the last one of each pin among them. */
+/** The last changes at this node's pins. A reader that missed some gets the last one of each pin among them. */
 export type ChangeFeed = Feed<GpioChange>;
 
 /** Changes that are kept: four seconds of the most that is asked of a board (1,000 edges a second). */

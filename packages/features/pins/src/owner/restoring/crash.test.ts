@@ -171,7 +171,7 @@ async function survives(machine: OwnerFixture, scenario: Scenario, steps: number
   }
   const [holder] = holders;
   const isNew = holder !== undefined && !before.some(({ record }) => record.token === holder.token);
-  // It was on the disk, and nobody has heard of it: whoever asks again gets that one.
+  // It was on the disk, and nobody has heard of it: a repeated request gets that one.
   if (isNew && isOwned(again)) expect(again.record).toEqual(holder);
   await scenario.after(machine, before, again);
 

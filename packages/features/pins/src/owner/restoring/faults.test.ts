@@ -62,7 +62,7 @@ describe("hardware that fails", () => {
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("ok");
   });
 
-  it("keeps no peer from starting, and nobody from his lease", async () => {
+  it("keeps no peer from starting, and nobody from their lease", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null });
     await machine.write(held, "high");
     await machine.kill();

@@ -74,7 +74,7 @@ export class Repairs {
     try {
       await this.#parts.stops.storeLatched();
     } catch {
-      // Whoever set the stop was told; it stands until a restart, and after one, too, once this works.
+      // The user who set the stop was told; it stands until a restart, and after one, too, once this works.
       this.needed();
     }
   }

@@ -241,7 +241,7 @@ describe("emergency stops", () => {
     expect(await machine.write(held, "high")).toBe("ok");
   });
 
-  it("do not end the lease of a holder who goes on writing, by his watchdog", async () => {
+  it("do not end the lease of a holder who goes on writing, by its watchdog", async () => {
     const held = await machine.reserve({ resource: "GPIO17", watchdogMs: 500 });
     await stop();
     for (let times = 0; times < 5; times++) {

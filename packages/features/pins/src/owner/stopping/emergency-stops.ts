@@ -98,7 +98,7 @@ export class EmergencyStops {
     });
   }
 
-  /** @param ids those that whoever clears has seen; undefined: all that there are */
+  /** @param ids those that the user has seen; undefined: all that there are */
   async clear(ids: readonly string[] | undefined, { requester, correlationId }: CallOrigin): Promise<void> {
     demand(requester, { verb: "delete", resource: "gpio-stops", name: this.#parts.node });
     const { stops } = this.#parts;

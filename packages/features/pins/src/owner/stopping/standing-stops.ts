@@ -5,7 +5,7 @@ import { stopsCollection } from "../../collections.ts";
 import type { AgreedSettings } from "../../settings/agreed-settings.ts";
 import type { Sealed, StoredAtStart } from "../records/sealing.ts";
 
-/** Stops that were cleared are remembered, this many: nobody brings one back that he kept. */
+/** Stops that were cleared are remembered, this many: so that nobody can bring back a copy of one. */
 const MAX_CLEARED = 1_024;
 /** Any one of them stops all outputs: of more than this the lease file has no need. */
 const MAX_NOTED = 32;
@@ -27,8 +27,8 @@ export interface StandingStop {
 
 /**
  * The emergency stops that stand for this node: its own, those of all nodes, and those that are on their way to the
- * disk. Whoever writes asks here each time, so the answer is kept ready. The node's own end here alone: that one is not
- * in the own document any more, or something in there that this node did not write, means nothing.
+ * disk. Every write asks here, so the answer is kept ready. The node's own stops end only here: it means
+ * nothing when one is missing from its document, or when that has one that this node did not write.
  */
 export class StandingStops {
   readonly #components: StandingStopsComponents;

@@ -24,8 +24,8 @@ type Parts = Pick<
 export class DesiredWatch {
   readonly #parts: Parts;
   /**
-   * What some user did sign, and was looked at last for each reservation. Whoever puts it, or an older one, into the
-   * document again, does not bring it back over what was written since.
+   * What some user did sign, and was looked at last for each reservation. Putting it, or an older one, into the
+   * document again does not bring it back over what was written since.
    */
   readonly #done = new RecentMap<string, Pick<DesiredRecord, "signature" | "writtenAt">>(MAX_REMEMBERED);
   #unsubscribe: Unsubscribe | undefined;

@@ -82,7 +82,7 @@ export class HardwareCalls {
   }
 }
 
-/** What a driver threw, as whoever asked is told it. */
+/** What a driver threw, as the caller is told it. */
 export function asHardwareError(error: unknown): MeshError {
   if (error instanceof MeshError) return error;
   return new MeshError("UNAVAILABLE", "The hardware has a fault", { cause: error });

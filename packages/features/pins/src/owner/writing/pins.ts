@@ -6,7 +6,7 @@ import type { PinChanges } from "../reporting/pin-changes.ts";
 import type { LineUse, Reservation } from "../reservation.ts";
 import { asHardwareError, type HardwareCalls, isRequestsFault } from "./hardware-calls.ts";
 
-/** Who asks what a pin shows is told what was seen last when the hardware takes longer. */
+/** When the hardware takes longer to read a pin, the answer is what was seen last. */
 const LOOK_TIMEOUT_MS = 300;
 
 export interface PinsComponents {

@@ -41,7 +41,7 @@ export class Writes {
       const found = guarded(registry, id, token, requester, nowMs);
       if (found instanceof MeshError) return found;
       const refusal = this.#refusal(found, value, nowMs);
-      // Whoever an emergency stop keeps from driving is there nevertheless: his watchdog does not take the pin from him.
+      // A holder that is refused by an emergency stop is still there: the watchdog must not take the pin away.
       if (refusal === undefined || refusal.code === "FAILED_PRECONDITION") found.lastWriteMs = nowMs;
       if (refusal !== undefined) return refusal;
       found.valueOfMs = Math.max(found.valueOfMs, writtenMs);

@@ -395,9 +395,6 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../schema
-      '@pi-controller/telemetry':
-        specifier: workspace:*
-        version: link:../telemetry
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -802,9 +799,6 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
-      '@pi-controller/telemetry':
-        specifier: workspace:*
-        version: link:../../core/telemetry
       zod:
         specifier: 4.6.7
         version: 4.6.7

@@ -7,7 +7,7 @@ import type { Api } from "@pi-controller/http";
 import type { IdentityFeature } from "@pi-controller/identity";
 import type { RecentLines } from "@pi-controller/logs";
 import { announcementsCollection, boardsCollection } from "@pi-controller/nodes";
-import { ulidFactory } from "@pi-controller/telemetry";
+import { ulidFactory } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
 import type { LogComponent } from "../config/options.ts";
 import { isSimulated } from "../machine/board.ts";

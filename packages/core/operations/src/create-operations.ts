@@ -7,9 +7,8 @@ import {
   type UserEvidence,
   whileThere,
 } from "@pi-controller/procedures";
-import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
+import { type Clock, type Logger, type Random, type Service, ulidFactory } from "@pi-controller/runtime";
 import { type NodeId, parseInput } from "@pi-controller/schema";
-import { ulidFactory } from "@pi-controller/telemetry";
 import { Coordinators } from "./coordinator/coordinators.ts";
 import type { OperationsOptions } from "./coordinator/drive.ts";
 import { MeshOperations, type OperationEvents } from "./mesh-operations.ts";

@@ -16,4 +16,5 @@ export { type Service, startAll, stopAll } from "./service.ts";
 export { MachineClock } from "./testing/machine-clock.ts";
 export { VirtualClock } from "./testing/virtual-clock.ts";
 export { decodeTyped, typedValue, withoutQuotes } from "./typed-text.ts";
+export { ulidFactory } from "./ulid.ts";
 export { decodePage, encodePage, type UnsyncedPage, unsyncedPageFile } from "./unsynced-page.ts";

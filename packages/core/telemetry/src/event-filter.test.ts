@@ -1,10 +1,9 @@
-import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger, ulidFactory, VirtualClock } from "@pi-controller/runtime";
 import type { MeshEvent } from "@pi-controller/schema";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type EventFilter, eventFilter, matchesFilter } from "./event-filter.ts";
 import { EventLog } from "./event-log.ts";
-import { ulidFactory } from "./ulid.ts";
 
 const types = ["a.b", "a.bc", "a.b.c", "b.c", "a"];
 const nodes = ["node-aaaa", "node-bbbb"];

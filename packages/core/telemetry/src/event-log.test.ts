@@ -11,12 +11,11 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { type Logger, seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { type Logger, seededRandom, silentLogger, ulidFactory, VirtualClock } from "@pi-controller/runtime";
 import type { MeshError, MeshEvent } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { EventLog, type EventLogOptions } from "./event-log.ts";
 import type { LoggedEvent } from "./event-store.ts";
-import { ulidFactory } from "./ulid.ts";
 
 let folder: string;
 let logs: EventLog[];

@@ -18,11 +18,11 @@ import {
   type Service,
   type Timer,
   type Unsubscribe,
+  ulidFactory,
 } from "@pi-controller/runtime";
 import { MeshError, type MeshEvent } from "@pi-controller/schema";
 import type { EventFilter } from "./event-filter.ts";
 import { EventStore, type LoggedEvent, type StoredEvent } from "./event-store.ts";
-import { ulidFactory } from "./ulid.ts";
 
 export interface EventLogComponents {
   readonly clock: Clock;

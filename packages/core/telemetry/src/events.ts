@@ -8,6 +8,7 @@ import {
   type Service,
   type Timer,
   type Unsubscribe,
+  ulidFactory,
 } from "@pi-controller/runtime";
 import {
   type EventData,
@@ -18,7 +19,6 @@ import {
 } from "@pi-controller/schema";
 import { decodeEvents, encodeEvents } from "./event-codec.ts";
 import type { EventLog } from "./event-log.ts";
-import { ulidFactory } from "./ulid.ts";
 
 export interface EventsComponents {
   readonly gossip: Gossip;

@@ -4,4 +4,3 @@ export type { LoggedEvent } from "./event-store.ts";
 export { Events } from "./events.ts";
 export { publishIntervalMs } from "./metrics/metrics-budget.ts";
 export { MetricsExchange } from "./metrics/metrics-exchange.ts";
-export { ulidFactory } from "./ulid.ts";

@@ -1,6 +1,6 @@
 import { Idempotency } from "@pi-controller/procedures";
+import { ulidFactory } from "@pi-controller/runtime";
 import type { MeshError } from "@pi-controller/schema";
-import { ulidFactory } from "@pi-controller/telemetry";
 import type { ResourceRules } from "../ledger/ledger.ts";
 import { boardRules } from "../resources/resource-rules.ts";
 import type { PinOwnerComponents, PinOwnerOptions } from "./components.ts";

@@ -1,6 +1,6 @@
-import { seededRandom, VirtualClock } from "@pi-controller/runtime";
-import { ulidSchema } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
+import { seededRandom } from "./random.ts";
+import { VirtualClock } from "./testing/virtual-clock.ts";
 import { ulidFactory } from "./ulid.ts";
 
 describe("ulidFactory", () => {
@@ -14,7 +14,7 @@ describe("ulidFactory", () => {
     ids.push(next());
     expect(ids.toSorted()).toEqual(ids);
     expect(new Set(ids).size).toBe(ids.length);
-    for (const id of ids) ulidSchema.parse(id);
+    for (const id of ids) expect(id).toMatch(/^[0-7][0-9A-HJKMNP-TV-Z]{25}$/);
   });
 
   it("puts the time in front as the specification's example does", () => {

@@ -1,4 +1,5 @@
-import { type Clock, type Random, randomInteger } from "@pi-controller/runtime";
+import type { Clock } from "./clock.ts";
+import { type Random, randomInteger } from "./random.ts";
 
 /** Crockford's base 32, as the ULID specification (github.com/ulid/spec) asks for. */
 const ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";

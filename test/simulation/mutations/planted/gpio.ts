@@ -88,7 +88,7 @@ export const gpioMutations: readonly Mutation[] = [
   {
     name: "gpio-writes-under-a-stop",
     file: `${folder}/owner/writing/writes.ts`,
-    find: "const refusal = valueFits(record.mode, value) ?? this.#components.stops.refusal();",
+    find: "const refusal = valueFits(record.mode, value) ?? this.#parts.stops.refusal();",
     replace: "const refusal = valueFits(record.mode, value);",
     why: "Nothing is driven while an emergency stop stands.",
     invariant: "gpio",

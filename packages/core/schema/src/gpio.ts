@@ -259,7 +259,7 @@ export const desiredRecordSchema = z.object({
   writtenAt: timestampSchema,
   /** Not applied after this. */
   applyBefore: timestampSchema,
-  /** Signed by the user: see `GpioEvidence`. */
+  /** Signed by the user: see `UserEvidence`. */
   signature: z.string().max(8_192),
 });
 export type DesiredRecord = z.infer<typeof desiredRecordSchema>;

@@ -1,6 +1,6 @@
 ---
 # Source: pi-controller/templates/account.yaml
-# As whom the nodes ask the cluster's API: what they need to fulfil GPIOPin and the like, and claims of pods.
+# The account with which the nodes use the cluster's API: what they need to fulfil GPIOPin and the like, and claims of pods.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -11,7 +11,7 @@ export interface Log {
   /** What was written lately, as lines of JSON; nothing of what was shown to a person. */
   readonly recent: RecentLines;
   component(name: LogComponent): Logger;
-  /** Tells something to whoever stands at the console: as text there, as an entry with these fields in a log. */
+  /** Tells something to the person at the console: as text there, as an entry with these fields in a log. */
   showPerson(fields: object, text: string): void;
 }
 

@@ -24,7 +24,7 @@ describe("the usage of a command", () => {
     expect(procedureHelp(tryFirewall)).toContain("unless the firewall is confirmed within --within-seconds,");
   });
 
-  it("is told to whoever forgets something", async () => {
+  it("is shown when an argument is missing", async () => {
     const { notes, terminal } = testTerminal();
     expect(await run(["join-tokens", "create", "--uses", "1"], { terminal, env: {} })).toBe(2);
     expect(notes.join("")).toBe(`EXPIRES-IN-HOURS is missing\n${usageOf(createJoinToken)}\n`);

@@ -3,7 +3,7 @@ export class UsageError extends Error {
   override readonly name: string = "UsageError";
 }
 
-/** A command got other arguments than it takes: whoever typed them is shown its usage, too. */
+/** A command got other arguments than it takes: its usage is shown, too. */
 export class ArgumentsError extends UsageError {
   override readonly name = "ArgumentsError";
 }

@@ -190,7 +190,7 @@ export const optionDefinitions = [
     placeholder: "FILE",
     help: "file with the set-up code of a new peer; without one, a code is generated at the first start",
     schema: z.string("must be a file"),
-    // Where whoever flashes a card can write: it shows as a drive.
+    // People who flash a card can write here: it shows as a drive.
     defaultValue: "/boot/firmware/setup-code",
   },
   {

@@ -108,7 +108,7 @@ export function podHost(env: Readonly<Record<string, string | undefined>>): PodH
       nodeKubeconfig: kubeconfig,
       async offerDevices(names) {
         const text = JSON.stringify(deviceSpecification(podDevices, names), undefined, 2);
-        // Whole at any time, for whoever reads it just now.
+        // Whole at any time, for a runtime that reads it just now.
         writeFileSync(`${DEVICES_FILE}.new`, text);
         renameSync(`${DEVICES_FILE}.new`, DEVICES_FILE);
       },

@@ -11,7 +11,7 @@ export interface ForgetRevokedComponents {
   readonly logger: Logger;
 }
 
-/** Takes whoever was revoked or has left out of the roster. Every member sees to it: the first may be gone. */
+/** Takes nodes that were revoked or have left out of the roster. Every member sees to it: the first may be gone. */
 export class ForgetRevoked implements Service {
   readonly name = "forget revoked";
   readonly #components: ForgetRevokedComponents;

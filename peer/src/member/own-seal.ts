@@ -8,7 +8,7 @@ const SEED_BYTES = 32;
 
 /**
  * What this node proves by that it wrote a record of its pins itself: HMAC-SHA-256 (RFC 2104), under a key that is made
- * of its identity by HKDF (RFC 5869) and is used for nothing else. Whoever has the card has it.
+ * of its identity by HKDF (RFC 5869) and is used for nothing else. Anyone with the card has it.
  */
 export function sealOf(privateKey: { readonly raw: Uint8Array }): Seal {
   // As a key object: to make one of bytes for each MAC takes ten times as long as the MAC.

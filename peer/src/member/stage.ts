@@ -445,7 +445,7 @@ export async function createMemberStage(
       names,
       evidence: userEvidence(made.useCases, verifyOther),
       callAudit: callAudit(made.useCases),
-      // Whom mDNS takes a second to answer: after the pins, which float until then, and before the certificates.
+      // Finding the machine's names takes mDNS a second: after the pins, which float until then, and before the certificates.
       early: [machineNames, ...made.early],
     };
   }

@@ -11,17 +11,17 @@ const facts: WitnessFacts = {
 };
 const idsOf = (changed: Partial<WitnessFacts>) => witnessesOf({ ...facts, ...changed }).map(({ id }) => id);
 
-describe("whom a peer asks whether it was revoked", () => {
+describe("the members that a peer asks whether it was revoked", () => {
   it("is nobody while it is connected to all, or is all there is", () => {
     expect(idsOf({})).toEqual([]);
     expect(idsOf({ members: ["self"], connected: [] })).toEqual([]);
   });
 
-  it("is nobody of whom it only has no connection of its own, as in a large mesh", () => {
+  it("are not those that it merely has no connection to, as in a large mesh", () => {
     expect(idsOf({ connected: ["one"] })).toEqual([]);
   });
 
-  it("is whoever is not known to live", () => {
+  it("are those that are not known to be alive", () => {
     for (const state of ["suspect", "dead", "left", "unknown", undefined] as const) {
       expect(idsOf({ connected: ["one"], stateOf: () => state })).toEqual(["other"]);
     }

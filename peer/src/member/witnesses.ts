@@ -14,8 +14,8 @@ export interface WitnessFacts {
 }
 
 /**
- * Pure: whom a peer asks whether it was revoked. In a large mesh it is connected to some members only: the others are in
- * reach as long as membership says that they live, unless there is nobody left whom membership could have it from.
+ * Pure: which members a peer asks whether it was revoked. In a large mesh it is connected to some members only: the others are in
+ * reach as long as membership says that they live, unless no connection is left over which membership could know that.
  */
 export function witnessesOf(facts: WitnessFacts): readonly Witness[] {
   const { apiUrlsOf, joinOrigins, members, self, stateOf } = facts;

@@ -58,7 +58,7 @@ function certificateFingerprint(config: Config): Promise<string | undefined> {
   });
 }
 
-/** Asks the peer as whoever has no login. @returns undefined when nobody answers as a peer does */
+/** Asks the peer without a login. @returns undefined when nobody answers as a peer does */
 async function ask<Answer>(
   config: Config,
   path: string,
@@ -90,7 +90,7 @@ async function stateOfUnit(): Promise<string | undefined> {
   return /ActiveState=(\S+)/.exec(shown)?.[1];
 }
 
-/** What the log says last that went wrong; undefined when whoever asks may not read it. */
+/** What the log says last that went wrong; undefined when this user may not read it. */
 async function lastError(): Promise<string | undefined> {
   const log = await output("journalctl", ["--unit", UNIT, "--output=cat", "--lines=50", "--quiet"]);
   const lines = log.trim().split("\n");

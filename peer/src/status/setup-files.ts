@@ -23,7 +23,7 @@ export interface SetupFilesOptions {
   readonly urls: () => readonly string[];
 }
 
-/** Tells whoever is at the machine, with or without a login, how to set the node up while it waits for that. */
+/** Tells anyone at the machine, with or without a login, how to set the node up while it waits for that. */
 export class SetupFiles implements Service {
   readonly name = "setup-files";
   readonly #components: SetupFilesComponents;

@@ -10,7 +10,7 @@ export interface PeerStatus {
   readonly health: Health | undefined;
   /** SHA-256 of what the page is served with, as browsers show it. */
   readonly certificateFingerprint: string | undefined;
-  /** Of a peer that waits to be set up; null when whoever asks may not know it. */
+  /** Of a peer that waits to be set up; null when this user may not know it. */
   readonly setupCode: string | null | undefined;
   /** Of systemd's unit, as `active`, `activating`, `failed`, `inactive`; undefined when there is none. */
   readonly unitState: string | undefined;

@@ -18,7 +18,7 @@ export async function diskProblem(directory: string): Promise<"full" | "read-onl
   return freeBlocks * bsize < NEEDED_BYTES ? "full" : undefined;
 }
 
-/** What whoever wants something to last is told. */
+/** The answer to each request that would have to be stored. */
 export function diskError(problem: StorageProblem, directory: string): MeshError {
   const { is, remedy } = storageAdvice[problem];
   const code = problem === "full" ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";

@@ -74,7 +74,7 @@ export async function mendDataDirectory(
       const remedy = `${otherwise} start once with --recover: this node then waits to be admitted again`;
       throw new MeshError("DATA_LOSS", `${lost}. ${remedy}`);
     }
-    // It comes back as a new node: a mesh admits nobody twice, and whoever is somebody else can open nothing of this.
+    // It comes back as a new node: a mesh admits nobody twice, and a new identity can open nothing of this.
     for (const name of KEPT) await setAside(name);
     logger.warn(
       {},
@@ -189,7 +189,7 @@ async function problemOfPath(path: string, expected: "file" | "directory"): Prom
     await file.read(Buffer.alloc(1), 0, 1, 0);
     return undefined;
   } catch (error) {
-    // Not damaged: it belongs to somebody else, and whoever opens it says what to do.
+    // Not damaged: it belongs to somebody else, and opening it ends with an error that says what to do.
     const code = error instanceof Error && "code" in error ? String(error.code) : "";
     if (code === "EACCES" || code === "EPERM") return undefined;
     return error instanceof Error ? error.message : String(error);

@@ -218,7 +218,7 @@ export async function createUnclaimedStage(config: Config, context: StageContext
   }
 
   /**
-   * On purpose the one secret that is shown: whoever sees the console or the log of a node that belongs to nobody is
+   * On purpose the one secret that is shown: anyone who sees the console or the log of a node that belongs to nobody is
    * taken for its owner.
    */
   function showSetupNotice(): void {

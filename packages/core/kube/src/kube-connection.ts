@@ -39,7 +39,7 @@ export class KubeConnection {
     this.interrupt();
   }
 
-  /** Ends what is being asked; whoever asks next begins anew. */
+  /** Ends what is being asked; the next request begins anew. */
   interrupt(): void {
     this.#client?.then(
       (kube) => kube.close(),

@@ -9,7 +9,7 @@ interface KubeServer {
   readonly authority: string;
 }
 
-/** What a kubeconfig of K3s holds: the way to one API as somebody whom a certificate names. A secret. */
+/** What a kubeconfig of K3s holds: the way to one API as the user that a certificate names. A secret. */
 export interface KubeAdmin extends KubeServer {
   readonly certificate: string;
   readonly key: string;

@@ -13,7 +13,7 @@ import type { BackupNodes } from "./ports.ts";
 
 /** For the record alone: what a signature is worth later is decided by `isSigned`. */
 const SIGNED_FOR_MS = 1_000;
-/** Whoever was away for longer keeps what it has until it needs the room. */
+/** A node that was away for longer keeps what it has until it needs the room. */
 const KEPT_MS = 366 * 24 * 3_600_000;
 
 /**

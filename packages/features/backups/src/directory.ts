@@ -45,7 +45,7 @@ export class Directory {
           return { listed: { ...record, node }, madeAtMs: madeAtMs > latestMs ? 0 : madeAtMs };
         }),
     );
-    // Two nodes can take over the list of a third one at the same moment. Whoever lists another one's file otherwise hides nothing.
+    // Two nodes can take over the list of a third one at the same moment. A node that describes another one's file differently hides nothing.
     const seen = new Set<string>();
     return found
       .sort((one, other) => other.madeAtMs - one.madeAtMs || (one.listed.id > other.listed.id ? -1 : 1))

@@ -26,7 +26,7 @@ KEEP THIS PAGE ON PAPER, AWAY FROM YOUR RASPBERRY PIS.
 
 What the key opens
   All backups that this mesh has made since the date above. It does not log
-  anybody in, and changes nothing in a mesh that runs. Whoever has this page
+  anybody in, and changes nothing in a mesh that runs. Anyone with this page
   and a backup can make a copy of the mesh, with its users and their tokens.
 
 If you lose this page
@@ -35,7 +35,7 @@ If you lose this page
   be opened by anybody. If the page was stolen, also delete earlier backups.
 
 To get your mesh back when all Pis are lost
-  1. Have a backup at hand: a file that ends in .age, from a copy that you
+  1. Get a backup: a file that ends in .age, from a copy that you
      downloaded or from where the mesh copied its backups to.
   2. Install Pi-Controller on a Raspberry Pi, and open its page.
   3. Choose "Restore from a backup", and enter the set-up code that the Pi

@@ -17,7 +17,7 @@ import { savedNodeSchema, savedReservationSchema } from "./format/mesh-content.t
 export const MESH = "mesh";
 
 /**
- * For whom backups are encrypted, signed by the authority of the mesh: any member could write another recipient here, and read
+ * The recipient that backups are encrypted for, signed by the authority of the mesh: any member could write another recipient here, and read
  * all that is backed up from then on.
  */
 export const kitRecordSchema = z.object({ ...kitViewSchema.shape, signature: z.string().max(8_192) });

@@ -210,7 +210,7 @@ it("deletes a backup on a node that was off until the token for it was revoked, 
   const back = { ...late, upkeep: late.startUpkeep() };
   await expect.poll(() => late.directory.all().map(({ id }) => id), SOON).toEqual([idOf(2)]);
   await expect.poll(() => left(back), SOON).toEqual([1]);
-  // Whoever has stolen it can date it back.
+  // A thief of it can date it back.
   if (second !== undefined) await other.deleted.delete(second, byAda);
   expect(await left(maker, other, back)).toEqual([1, 1, 1]);
 });

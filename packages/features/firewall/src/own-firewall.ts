@@ -78,7 +78,7 @@ export class OwnFirewall implements Service {
     return "trying";
   }
 
-  /** Whoever asks again, since it took too long, waits for the same. */
+  /** A caller that asks again, since it took too long, waits for the same result. */
   keep(): Promise<FirewallResult["state"]> {
     this.#keeping ??= this.#keep().finally(() => {
       this.#keeping = undefined;

@@ -38,7 +38,7 @@ export interface IdentityFeature {
   readonly introduction: Introduction;
   /** To be called before the network starts. */
   serve(network: Network): void;
-  /** Names this run of the peer: whoever announces another one is another machine. */
+  /** Names this run of the peer: a peer that announces another one runs on another machine. */
   readonly run: string;
   /** Whether it has been in doubt since before this start which machine is this node. */
   readonly isContested: boolean;

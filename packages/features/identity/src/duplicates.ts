@@ -22,7 +22,7 @@ import { overlapOf } from "./sign-of-life.ts";
 
 /** Records that are checked in one go: some 30 ms of a Pi. */
 const CHECKED_IN_ONE_TURN = 50;
-/** The decision is used at once; it counts for as long as whoever made it may make it. */
+/** The decision is used at once; it counts for as long as its signer has the right to make it. */
 const SIGNED_FOR_MS = 1_000;
 
 /** A node that runs on several machines at once. */

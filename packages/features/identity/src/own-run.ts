@@ -26,7 +26,7 @@ export class OwnRun {
     return makeQuestion(this.#signer, challenge);
   }
 
-  /** @param challenge 64 hexadecimal digits, of whoever asks */
+  /** @param challenge 64 hexadecimal digits, from the caller */
   answer(challenge: string): SignOfLife {
     const machine = { run: this.id, ...this.#describe() };
     return makeSign(this.#signer, { node: this.node, challenge, machine });

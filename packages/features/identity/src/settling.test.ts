@@ -157,7 +157,7 @@ describe("two machines with one identity that only see each other", () => {
     expect((await start("original")).identity.isContested).toBe(false);
   });
 
-  it("obey nobody who has not signed the decision, or not with his password", async () => {
+  it("obey nobody who has not signed the decision, or not with their password", async () => {
     const [original, copy] = await startBoth();
     await expect(keep(copy, copy.identity.run, "wrong")).rejects.toThrow("Wrong password");
     await expect(keep(copy, "0".repeat(32))).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });

@@ -25,7 +25,7 @@ const contentSchema = z.object({
 /** What a machine said of itself, verified. */
 export interface ReadSign extends z.infer<typeof contentSchema> {
   readonly sign: SignOfLife;
-  /** SHA-256, hexadecimal: whoever signs it as a challenge has signed later than this. */
+  /** SHA-256, hexadecimal: a signature of it as a challenge was made later than this. */
   readonly digest: string;
 }
 

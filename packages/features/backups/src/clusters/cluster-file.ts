@@ -129,7 +129,7 @@ export async function openClusterFile(
     const gunzip = createGunzip();
     const unpacked = pipeline(await openStream(createReadStream(path), key), gunzip, { signal });
     const decoded = (Readable.toWeb(gunzip) as ReadableStream<Uint8Array>).pipeTo(writable, { signal });
-    // Whoever reads the entries hears of it.
+    // The reader of the entries gets the error.
     for (const work of [unpacked, decoded]) work.catch(() => undefined);
     for await (const { body, header } of readable) {
       const isData = header.name === "state.db" || header.name === "snapshot";

@@ -67,7 +67,7 @@ export class ClusterRestores {
 
   /**
    * Reads the keys, and drops what a restore has left in clear that was cut off: its step unpacks it again. That step may go on
-   * before the features of this peer have started, so whoever needs it first does it.
+   * before the features of this peer have started, so the first caller that needs it does it.
    */
   prepare(): Promise<void> {
     this.#prepared ??= (async () => {

@@ -41,7 +41,7 @@ export type FirewallResult = z.infer<typeof firewallResultSchema>;
 const resultsSchema = z.object({ items: z.array(firewallResultSchema) });
 
 export const firewallPreviewSchema = z.object({
-  /** What stays open, and for whom. */
+  /** What stays open, and to which addresses. */
   openings: z.array(openingSchema),
   /** Programs that others reach now, and would not reach any more. */
   closes: z.array(

@@ -92,11 +92,11 @@ export class NodePins {
   async #ask(): Promise<void> {
     const { context, logger, onChange, pins } = this.#components;
     this.#touched = new Set();
-    const asking = context();
+    const call = context();
     try {
-      const found = await pins.list(this.#node, asking);
+      const found = await pins.list(this.#node, call);
       if (this.#isStopped) return;
-      const own = found.filter(({ record }) => record.holder.userName === asking.requester.userName);
+      const own = found.filter(({ record }) => record.holder.userName === call.requester.userName);
       const names = new Set(own.map(({ record }) => record.name ?? ""));
       for (const name of this.#held.keys()) {
         if (!names.has(name) && !this.#touched.has(name)) this.#held.delete(name);

@@ -30,11 +30,11 @@ export class OrphanedPins {
   /** Releases those that were found the last time, too: what the mesh and the cluster say may be some seconds apart. */
   async release(): Promise<void> {
     const { context, demandTerm, isWanted, logger, nodes, pins } = this.#components;
-    const asking = context();
+    const call = context();
     const found = nodes().flatMap(({ kubeName, node }) =>
       pins.recordsOf(node).flatMap((record) => {
         const uid = claimUidOf(record.name);
-        const isOwn = record.holder.userName === asking.requester.userName && uid !== undefined;
+        const isOwn = record.holder.userName === call.requester.userName && uid !== undefined;
         return isOwn && !isWanted(uid, kubeName) ? [{ node, record }] : [];
       }),
     );
@@ -45,7 +45,7 @@ export class OrphanedPins {
       found
         .filter(({ record }) => before.has(record.id))
         .map(({ node, record }) =>
-          pins.release(node, record, asking).catch((error: unknown) => {
+          pins.release(node, record, call).catch((error: unknown) => {
             logger.debug({ error, node }, "A pin that Kubernetes holds no more is not free yet");
           }),
         ),

@@ -187,7 +187,7 @@ export class PinController implements Service {
     );
   }
 
-  /** What is under way at the API ends here: whoever leads next finishes it. */
+  /** What is under way at the API ends here: the next leader finishes it. */
   async stop(): Promise<void> {
     for (const timer of this.#timers) timer.cancel();
     this.#close();
@@ -197,7 +197,7 @@ export class PinController implements Service {
     await Promise.all(this.#services.map((service) => service.stop()));
   }
 
-  /** Whoever was stopped in the middle of something ends it here. */
+  /** A controller that was stopped in the middle of something ends it here. */
   #demandTerm(): void {
     if (!this.#options.isLeading()) throw new Error("Another peer controls pins for Kubernetes now");
   }

@@ -20,7 +20,7 @@ const collections: Readonly<Record<string, string>> = {
 
 /**
  * Teaches a cluster the custom resources of pins, with their roles. Those of this program, or of one that was built later, stay as
- * they are: peers of two versions may lead in turns while a mesh is upgraded, and whoever takes over has no time to lose.
+ * they are: peers of two versions may lead in turns while a mesh is upgraded, and a new leader has no time to lose.
  *
  * @throws KubeError
  */

@@ -59,7 +59,7 @@ export class KubeletServer implements Service {
           return {};
         }),
     });
-    // Last: whoever is told of the driver asks it at once.
+    // Last: the kubelet asks a driver as soon as it is told of it.
     await this.#serve(registration, registrationService, {
       GetInfo: async () => ({
         type: "DRAPlugin",

@@ -22,7 +22,7 @@ export interface TakenPinsComponents extends UpkeepComponents {
 
 interface Loss {
   readonly sinceMs: number;
-  /** Whoever has the pod has to decide whether it goes on. */
+  /** The pod's owner has to decide whether it goes on. */
   isFinal: boolean;
 }
 

@@ -101,7 +101,7 @@ function notAccepted(reason: string): MeshError {
   );
 }
 
-/** Of a JSON web token, whoever has signed it. */
+/** Of a JSON web token, without checking its signature. */
 function claimsOf(token: string): { readonly aud: readonly unknown[]; readonly exp: number | undefined } {
   try {
     const claims = JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString()) as {

@@ -5,7 +5,7 @@ import type { ServiceAccount } from "../ports.ts";
 
 /** The shortest that Kubernetes gives. */
 const LIFETIME_SECONDS = 600;
-/** Renewed with so much left: whoever gets one has time to use it. */
+/** Renewed with so much left: the caller has time to use it. */
 const SPARE_MS = 120_000;
 
 interface Token {
@@ -14,7 +14,7 @@ interface Token {
   readonly usableUntilMs: number;
 }
 
-/** For whom a token is good that is to convince this node, and no other one. */
+/** The audience of a token that is meant for this node alone. */
 export function audienceOf(node: NodeId): string {
   return `pi-controller:${node}`;
 }

@@ -47,7 +47,7 @@ export const restartNode = procedure({
   name: "nodes.restart",
   summary: "Restart a node's machine",
   description:
-    "All that runs there ends, in good order. Its pins are inputs until whoever has reserved them sets them again.",
+    "All that runs there ends, in good order. Its pins are inputs until their holders set them again.",
   input: z.strictObject({ id: nodeIdSchema, password }),
   output: z.null(),
   right,

@@ -47,7 +47,7 @@ export class AddPackages {
     sha256: string | undefined,
     author: CallContext,
   ): Promise<PeerPackage> {
-    // Whoever cannot sign hears it before they have sent it all.
+    // A user who cannot sign is told before they have sent it all.
     await author.signIntent("0".repeat(64), SIGNED_FOR_MS);
     const expected = {
       maxBytes: MAX_PACKAGE_BYTES,
@@ -95,7 +95,7 @@ export class AddPackages {
       .then(({ path, sha256 }) =>
         this.#store(createReadStream(path), { maxBytes: MAX_PACKAGE_BYTES, sha256 }),
       );
-    // Whoever asks again is told.
+    // The next caller gets the error.
     packing.catch(() => undefined);
     return packing;
   }

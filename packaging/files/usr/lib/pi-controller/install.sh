@@ -7,7 +7,7 @@ set -eu
 repository=
 signed_by=
 made=0
-# The same of a node of a mesh, which gives this script to whoever has a join token.
+# The same of a node of a mesh, which gives this script to anyone with a join token.
 member=
 member_key=
 member_token=

@@ -8,7 +8,7 @@ import type { GpioStreamQuery, MeshEvent } from "@pi-controller/schema";
 import { allPages } from "./all-pages.ts";
 import { interruptible } from "./interruptible.ts";
 import { showLogs } from "./logs/show-logs.ts";
-import { eventLine } from "./output/event-line.ts";
+import { eventLine } from "./output/cells.ts";
 import { type Format, outputText } from "./output/show.ts";
 import { patient } from "./patient.ts";
 import type { Terminal } from "./terminal.ts";

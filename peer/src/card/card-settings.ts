@@ -1,10 +1,10 @@
 // pi-controller.yaml: what people write onto a card's boot partition for the Pi that starts from it.
+
 import { isIP } from "node:net";
 import { decodeTyped, withoutQuotes } from "@pi-controller/runtime";
 import { parseJoinToken, parseSetupCode } from "@pi-controller/trust";
 import yaml, { type Node } from "yaml";
 import { plainYaml } from "../config/plain-yaml.ts";
-import { isPublicKey } from "./public-key.ts";
 
 /** Stands in the place of a secret that the Pi has taken off the card. */
 export const TAKEN = "taken";
@@ -280,4 +280,22 @@ class Reader {
 /** A setting whose value was left out. */
 function isEmpty(node: Node): boolean {
   return yaml.isScalar(node) && node.value === "" && node.tag === undefined && node.anchor === undefined;
+}
+
+const PUBLIC_KEY =
+  /^((?:ssh-(?:ed25519|rsa)|ecdsa-sha2-nistp(?:256|384|521)|sk-(?:ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com)) ([A-Za-z0-9+/]+={0,2})(?: [^\p{Cc}]*)?$/u;
+
+/** Whether this is a whole public key as OpenSSH writes it, in one line, without options. */
+export function isPublicKey(text: string): boolean {
+  const [, type = "", encoded = ""] = PUBLIC_KEY.exec(text) ?? [];
+  const blob = Buffer.from(encoded, "base64");
+  const fields: string[] = [];
+  // Each field follows its length; a key that was cut ends too early.
+  let offset = 0;
+  while (offset + 4 <= blob.length) {
+    const end = offset + 4 + blob.readUInt32BE(offset);
+    fields.push(blob.toString("latin1", offset + 4, end));
+    offset = end;
+  }
+  return fields.length > 1 && offset === blob.length && fields[0] === type;
 }

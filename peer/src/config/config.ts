@@ -6,7 +6,6 @@ import type * as z from "zod";
 import { placeOfData } from "../storage/data-place.ts";
 import { parseArguments } from "./arguments.ts";
 import { readSettings, type Setting } from "./config-file.ts";
-import { splitListen } from "./listen-port.ts";
 import { type OptionDefinition, optionDefinitions } from "./options.ts";
 
 type CamelCase<Text extends string> = Text extends `${infer Head}-${infer Tail}`
@@ -157,4 +156,13 @@ function fromEnvironment(env: ConfigSources["env"], problems: FieldProblem[]): M
 
 function variableOf(key: string): string {
   return `${ENVIRONMENT_PREFIX}${key.replaceAll("-", "_").toUpperCase()}`;
+}
+
+/** `[::]`, `[::]:8443` or `0.0.0.0:8443`; an address of IPv6 without brackets has no port. */
+const WITH_PORT = /^(?:\[([0-9a-fA-F:.]+)\]|([0-9.]+))(?::(\d{1,5}))?$/;
+
+/** An entry of `listen` as address and port; what is neither stays as it is. */
+export function splitListen(entry: string): { readonly address: string; readonly port: string | undefined } {
+  const [, bracketed, plain, port] = WITH_PORT.exec(entry) ?? [];
+  return { address: bracketed ?? plain ?? entry, port };
 }

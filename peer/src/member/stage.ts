@@ -52,7 +52,7 @@ import { listensOn, meshHosts, reachableNames } from "../network/reachable-names
 import type { Ports, Stage, StageEnd } from "../stage.ts";
 import { nextBootEpoch } from "../storage/boot-epoch.ts";
 import { DOCUMENT_CLOCKS, DOCUMENTS, GPIO_LEASES, markForgetting } from "../storage/data-directory.ts";
-import { refusingWrites } from "../storage/refusing-writes.ts";
+import { refusingWrites } from "../storage/disk-problem.ts";
 import { enrolmentSecretsOptions } from "../unclaimed/stage.ts";
 import { buildDateMs } from "../version.ts";
 import { type CoreParts, createMemberCore } from "./core.ts";

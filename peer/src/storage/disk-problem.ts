@@ -1,4 +1,5 @@
 import { readFile, realpath, statfs } from "node:fs/promises";
+import type { Store } from "@pi-controller/document";
 import { MeshError, type StorageProblem, storageAdvice } from "@pi-controller/schema";
 
 /** What a start needs: a log and a table of LevelDB, and logs of four databases. */
@@ -42,4 +43,16 @@ export function isReadOnly(mounts: string, path: string): boolean {
     readOnly = [fields[5], ofDisk.split(" ")[2]].some((options = "") => options.split(",").includes("ro"));
   }
   return readOnly;
+}
+
+/** The same store, except that it refuses writes where there is a reason to. */
+export function refusingWrites(store: Store, reason: MeshError | undefined): Store {
+  if (reason === undefined) return store;
+  return {
+    open: () => store.open(),
+    read: () => store.read(),
+    write: () => Promise.reject(reason),
+    setAside: (suffix) => store.setAside(suffix),
+    close: () => store.close(),
+  };
 }

@@ -1,11 +1,10 @@
-import { readFile, rename, rm, writeFile } from "node:fs/promises";
+import { access, constants, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { makeDirectory } from "@pi-controller/runtime";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import { UsageError } from "../usage-error.ts";
-import { ownNode } from "./own-node.ts";
 
 /** A mesh that somebody has logged in to. */
 const contextSchema = z.object({
@@ -87,4 +86,19 @@ function chosenContext({ contexts, current }: Settings, wanted: string | undefin
     throw new UsageError("You are not logged in: pictl login https://NODE.local:8080");
   const known = Object.keys(contexts).join(", ") || "none";
   throw new UsageError(`There is no context “${wanted}”. There are: ${known}`);
+}
+
+/** Where the Debian package has the peer listen for members of the Unix group `pi-controller-admin`. */
+const SOCKET = "/run/pi-controller/pictl.sock";
+
+/** This machine's own node, which takes the Unix user for a login; undefined where there is none, or this user may not. */
+export async function ownNode({
+  PICTL_SOCKET: path = SOCKET,
+}: NodeJS.ProcessEnv): Promise<Connection | undefined> {
+  const isOpen = await access(path, constants.W_OK).then(
+    () => true,
+    () => false,
+  );
+  if (!isOpen) return undefined;
+  return { urls: ["http://localhost"], rootCertificate: null, userName: "", token: null, socketPath: path };
 }

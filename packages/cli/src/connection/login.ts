@@ -8,8 +8,7 @@ import { UsageError } from "../usage-error.ts";
 import { type Login, logInByBrowser } from "./browser-login.ts";
 import { type Context, readSettings, settingsFile, writeSettings } from "./contexts.ts";
 import { chooseAddress } from "./discover.ts";
-import { quickFetch } from "./quick-fetch.ts";
-import { transportOf, trustIn } from "./transport.ts";
+import { quickFetch, transportOf, trustIn } from "./transport.ts";
 import { rootCertificateOf } from "./trust-on-first-use.ts";
 
 type ApiTokenTerms = Pick<ApiTokenRequest, "name" | "expiresInDays">;

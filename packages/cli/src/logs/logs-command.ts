@@ -1,7 +1,7 @@
 import { logLevels, logSources } from "@pi-controller/logs/contract";
 import { allPages } from "../all-pages.ts";
 import { parseWords } from "../command-line.ts";
-import { withMesh } from "../connection/with-mesh.ts";
+import { withMesh } from "../connection/connect.ts";
 import { MeshNames } from "../mesh-names.ts";
 import { formatOf } from "../output/show.ts";
 import type { Environment } from "../terminal.ts";

@@ -17,8 +17,7 @@ import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { GpioView, Observed } from "@pi-controller/schema";
 import { listSystems, listUpgrades } from "@pi-controller/upgrades/contract";
 import type * as z from "zod";
-import { ageText } from "./durations.ts";
-import { dataText } from "./event-line.ts";
+import { ageText, dataText } from "./cells.ts";
 import type { Column } from "./table.ts";
 
 export interface Table {

@@ -1,4 +1,4 @@
-export { KubeClient, KubeError, type KubeEvent, unlessNotFound } from "./kube-client.ts";
+export { KubeClient, KubeError, type KubeEvent, unlessNotFound, withKube } from "./kube-client.ts";
 export { KubeConnection } from "./kube-connection.ts";
 export { type KubeObject, KubeWatch, type KubeWatchComponents } from "./kube-watch.ts";
 export {
@@ -8,4 +8,3 @@ export {
   parseKubeAccess,
   parseKubeconfig,
 } from "./kubeconfig.ts";
-export { withKube } from "./with-kube.ts";

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import { createInterface } from "node:readline";
-import type { KubeAccess } from "./kubeconfig.ts";
+import { type KubeAccess, parseKubeAccess } from "./kubeconfig.ts";
 
 /** Answers of the API that are longer are of no use to us. */
 const MAX_ANSWER_BYTES = 32 * 1024 ** 2;
@@ -185,5 +185,23 @@ function messageIn(text: string): string | undefined {
     return typeof message === "string" ? message.slice(0, 500) : undefined;
   } catch {
     return undefined;
+  }
+}
+
+/**
+ * Uses the API of the server on a machine, as its admin, for one piece of work.
+ *
+ * @param host as the port `Host`
+ * @throws MeshError as `Host.kubeconfig`; what `work` throws
+ */
+export async function withKube<T>(
+  host: { kubeconfig(): Promise<string> },
+  work: (kube: KubeClient) => Promise<T>,
+): Promise<T> {
+  const kube = new KubeClient(parseKubeAccess(await host.kubeconfig()));
+  try {
+    return await work(kube);
+  } finally {
+    kube.close();
   }
 }

@@ -40,8 +40,7 @@ import { restorePart } from "./restore-part.ts";
 import { TakeRestored, type TakeRestoredComponents } from "./restored.ts";
 import { Schedule } from "./schedule.ts";
 import type { Vault } from "./sealed-map.ts";
-import { TargetSecrets } from "./targets/target-secrets.ts";
-import { Targets } from "./targets/targets.ts";
+import { TargetSecrets, Targets } from "./targets/targets.ts";
 import { Upkeep } from "./upkeep.ts";
 import { problemOf } from "./upkeep-rules.ts";
 

@@ -18,8 +18,7 @@ import { DeletedBackups } from "./deleted-backups.ts";
 import { Directory } from "./directory.ts";
 import { EmergencyKit } from "./emergency-kit.ts";
 import { type BackupRecord, backupsCollection, kitCollection, MESH, targetsCollection } from "./records.ts";
-import { TargetSecrets } from "./targets/target-secrets.ts";
-import { Targets } from "./targets/targets.ts";
+import { TargetSecrets, Targets } from "./targets/targets.ts";
 import { Upkeep } from "./upkeep.ts";
 
 const KIT = { recipient: "age1", createdAt: new Date().toISOString(), createdBy: "ada" };

@@ -10,13 +10,12 @@ import {
   type Timer,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { ClusterDirectory } from "./clusters/cluster-directory.ts";
+import type { ClusterDirectory, ListedCluster } from "./clusters/cluster-directory.ts";
 import { clusterBackupsCollection } from "./clusters/records.ts";
 import type { DeletedBackups } from "./deleted-backups.ts";
-import type { Directory } from "./directory.ts";
+import type { Directory, Listed } from "./directory.ts";
 import type { EmergencyKit } from "./emergency-kit.ts";
-import { type BackupFile, fileOfMesh, filesOfCluster } from "./kept-files.ts";
-import type { MakeBackups } from "./make-backups.ts";
+import { ended, type MakeBackups } from "./make-backups.ts";
 import type { BackupNodes } from "./ports.ts";
 import { backupsCollection } from "./records.ts";
 import type { Schedule } from "./schedule.ts";
@@ -189,4 +188,30 @@ export class Upkeep implements Service {
       logger.debug({ backup: id, error }, "Could not get a copy of a backup yet");
     }
   }
+}
+
+/** A file that some node has made a backup of, whatever is in it. */
+export interface BackupFile extends StoredFile {
+  /** Of its record. */
+  readonly id: string;
+  /** Which lists it. */
+  readonly node: NodeId;
+  /** Lists it in the document of this node. */
+  list(own: WritableDocument): Promise<void>;
+}
+
+export function fileOfMesh(backup: Listed): BackupFile {
+  const { bytes, id, node, sha256, trial } = backup;
+  const record = { ...backup, trial: ended(trial) };
+  return { bytes, id, node, sha256, list: (own) => own.collection(backupsCollection).put(id, record) };
+}
+
+/** @returns none for a backup that could not be made */
+export function filesOfCluster(backup: ListedCluster): readonly BackupFile[] {
+  const { file, id, node } = backup;
+  if (file === null) return [];
+  const { bytes, sha256 } = file;
+  return [
+    { bytes, id, node, sha256, list: (own) => own.collection(clusterBackupsCollection).put(id, backup) },
+  ];
 }

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import {
   decodeJson,
   encodeJson,
@@ -5,13 +6,12 @@ import {
   type Network,
   type SelfReportSigner,
 } from "@pi-controller/mesh";
-import type { Clock, Logger, Service, Timer } from "@pi-controller/runtime";
-import { MeshError, type NodeId, parseInput, signOfLifeSchema } from "@pi-controller/schema";
+import { type Clock, type Logger, RecentMap, type Service, type Timer } from "@pi-controller/runtime";
+import { MeshError, type NodeId, parseInput, type SignOfLife, signOfLifeSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { Duplicates } from "./duplicates.ts";
 import type { OwnRun } from "./own-run.ts";
-import { Sightings } from "./sightings.ts";
-import { readSign } from "./sign-of-life.ts";
+import { type ReadSign, readSign } from "./sign-of-life.ts";
 
 const KIND = "sign-of-life";
 const METHOD = "identity.sign-of-life";
@@ -121,5 +121,42 @@ export class DuplicateWatch implements Introduction, Service {
       }, delayMs);
       this.#timers.add(timer);
     }
+  }
+}
+
+/** Nodes whose runs are remembered: a peer is connected to far fewer. */
+const MAX_NODES = 1_000;
+
+/**
+ * Which runs of other nodes this peer has met, each challenged with the first sign of the run before. Where an earlier run
+ * answers such a challenge, the node runs twice.
+ */
+export class Sightings {
+  /** The first sign of each run, the last two runs of a node. */
+  readonly #runs = new RecentMap<NodeId, readonly ReadSign[]>(MAX_NODES);
+
+  /** What the node has to sign next. */
+  challengeFor(node: NodeId): string {
+    return this.#runs.get(node)?.at(-1)?.digest ?? randomBytes(32).toString("hex");
+  }
+
+  /**
+   * Takes an answer to `challengeFor`.
+   *
+   * @returns `another` run than last time; three signs when they prove that both run now
+   */
+  note(sign: ReadSign): "known" | "another" | readonly SignOfLife[] {
+    const { challenge, machine, node } = sign;
+    const runs = this.#runs.get(node) ?? [];
+    const last = runs.at(-1);
+    if (last === undefined) {
+      this.#runs.set(node, [sign]);
+      return "known";
+    }
+    // An answer to an earlier challenge has been on its way for too long to prove anything.
+    if (last.machine.run === machine.run || challenge !== last.digest) return "known";
+    const [before] = runs.length > 1 ? runs : [];
+    this.#runs.set(node, [last, sign]);
+    return before?.machine.run === machine.run ? [before.sign, last.sign, sign.sign] : "another";
   }
 }

@@ -1,5 +1,6 @@
+import { createHash } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
-import type { WritableDocument } from "@pi-controller/document";
+import { canonicalJson, defineCollection, type WritableDocument } from "@pi-controller/document";
 import type { SelfReportSigner } from "@pi-controller/mesh";
 import {
   type Clock,
@@ -11,13 +12,16 @@ import {
 } from "@pi-controller/runtime";
 import {
   type Dismissal,
+  dismissalSchema,
   fieldError,
   MeshError,
   type NodeId,
   type NodeMachine,
+  nodeIdSchema,
   type SignOfLife,
+  signOfLifeSchema,
 } from "@pi-controller/schema";
-import { dismissalDigest, dismissedMachinesCollection, duplicatedIdentitiesCollection } from "./records.ts";
+import * as z from "zod";
 import { overlapOf } from "./sign-of-life.ts";
 
 /** Records that are checked in one go: some 30 ms of a Pi. */
@@ -209,4 +213,28 @@ function countPlaced(machines: readonly NodeMachine[] = []): number {
 
 function isSame(signs: readonly SignOfLife[], others: readonly SignOfLife[]): boolean {
   return signs.every(({ signature }, index) => signature === others[index]?.signature);
+}
+
+/** Proof that several machines run as one node: key `duplicated-identities/<node>` of the mesh document. */
+const duplicatedIdentitySchema = z.object({
+  id: nodeIdSchema,
+  /** See `overlapOf`. */
+  signs: z.array(signOfLifeSchema).length(3),
+});
+
+export const duplicatedIdentitiesCollection = defineCollection({
+  name: "duplicated-identities",
+  schema: duplicatedIdentitySchema,
+});
+
+/** What was decided about them: key `dismissed-machines/<run>` of the mesh document. */
+export const dismissedMachinesCollection = defineCollection({
+  name: "dismissed-machines",
+  schema: dismissalSchema,
+});
+
+/** What an admin signs who decides it. @returns SHA-256 as 64 hexadecimal digits */
+export function dismissalDigest({ run, node, keep, decidedAt }: Omit<Dismissal, "signature">): string {
+  const signed = canonicalJson({ kind: "dismissed machine", run, node, keep, decidedAt });
+  return createHash("sha256").update(signed).digest("hex");
 }

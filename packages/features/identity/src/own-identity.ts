@@ -1,4 +1,6 @@
 import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import type { SelfReportSigner } from "@pi-controller/mesh";
 import {
   type Clock,
@@ -7,9 +9,16 @@ import {
   type Service,
   type Timer,
   type Unsubscribe,
+  writePrivateFile,
 } from "@pi-controller/runtime";
-import { type NodeMachine, type SignOfLifeQuestion, signOfLifeAnswerSchema } from "@pi-controller/schema";
-import type { ContestFile } from "./contest-file.ts";
+import {
+  type NodeMachine,
+  runIdSchema,
+  type SignOfLifeQuestion,
+  signOfLifeAnswerSchema,
+  signOfLifeSchema,
+} from "@pi-controller/schema";
+import * as z from "zod";
 import type { Duplicate, Duplicates } from "./duplicates.ts";
 import type { OwnRun } from "./own-run.ts";
 import { readSign } from "./sign-of-life.ts";
@@ -186,5 +195,40 @@ export class OwnIdentity implements Service {
       "It was decided that another machine stays this node: this one forgets its identity and can be set up anew",
     );
     this.#timers.push(clock.setTimer(() => onSettled("dismissed"), FAREWELL_MS));
+  }
+}
+
+const contestSchema = z.object({
+  /** Of this machine, since it became known that there is another one. */
+  runs: z.array(runIdSchema),
+  signs: z.array(signOfLifeSchema),
+});
+/** That this machine's identity is another one's, too, and nobody has decided yet whose it is. */
+export type Contest = z.infer<typeof contestSchema>;
+
+/** Keeps that over restarts: a node that starts in doubt drives nothing from the first moment. */
+export class ContestFile {
+  readonly #path: string;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** @returns undefined when there is none, or none that can be read: then the other machine is found again */
+  read(): Contest | undefined {
+    try {
+      const parsed = contestSchema.safeParse(JSON.parse(readFileSync(this.#path, "utf8")));
+      return parsed.success ? parsed.data : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+
+  async write(contest: Contest): Promise<void> {
+    await writePrivateFile(this.#path, JSON.stringify(contest));
+  }
+
+  async remove(): Promise<void> {
+    await rm(this.#path, { force: true });
   }
 }

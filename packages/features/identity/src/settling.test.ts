@@ -10,8 +10,8 @@ import { seededRandom, silentLogger, startAll, stopAll, VirtualClock } from "@pi
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { keepMachine } from "./contract/index.ts";
-import { createIdentity, type IdentityFeature } from "./create-identity.ts";
-import { dismissedMachinesCollection } from "./records.ts";
+import { dismissedMachinesCollection } from "./duplicates.ts";
+import { createIdentity, type IdentityFeature } from "./feature.ts";
 
 const NODE = "12D3KooWNode";
 

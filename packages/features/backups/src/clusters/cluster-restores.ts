@@ -6,10 +6,10 @@ import { pipeline } from "node:stream/promises";
 import type { FileStore } from "@pi-controller/files";
 import type { K3sRestore } from "@pi-controller/hosts";
 import { type CallContext, type Implementation, implement, type Procedures } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { procedure } from "@pi-controller/procedures/contract";
+import { MeshError, type NodeId, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type FileKey, fileKeyOf, readAgeKey } from "../format/age.ts";
-import { keepClusterKey } from "../node-procedures.ts";
 import { SealedMap, type Vault } from "../sealed-map.ts";
 import { checkDatastore } from "./check-datastore.ts";
 import type { ClusterDirectory, ListedCluster } from "./cluster-directory.ts";
@@ -150,3 +150,18 @@ export class ClusterRestores {
     if (this.#keys.get(id) !== undefined) await this.#keys.set(id, undefined);
   }
 }
+
+/** Gives a node what opens one backup of a cluster and no other, for it to restore it. No edge offers this. */
+export const keepClusterKey = procedure({
+  name: "backups.keep-cluster-key",
+  summary: "Keep the key of one backup of a cluster, to restore it",
+  input: z.strictObject({
+    node: nodeIdSchema,
+    backup: ulidSchema,
+    fileKey: z.string().regex(/^[A-Za-z0-9+/]{22}==$/, "must be the key of a file"),
+  }),
+  output: z.null(),
+  right: { verb: "create", resource: "clusters" },
+  at: ({ node }) => node,
+  effect: "write",
+});

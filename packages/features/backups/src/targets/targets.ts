@@ -4,13 +4,13 @@ import { fetchHostKey } from "@pi-controller/hosts/ssh";
 import { type Logger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { ListedCluster } from "../clusters/cluster-directory.ts";
-import type { TargetView } from "../contract/target.ts";
+import { type TargetView, targetAdditionSchema } from "../contract/target.ts";
 import type { Listed } from "../directory.ts";
 import type { BackupNodes } from "../ports.ts";
 import { type TargetRecord, targetsCollection } from "../records.ts";
+import { SealedMap, type Vault } from "../sealed-map.ts";
 import { type CopyTarget, openTarget, type TargetSettings } from "./copy-target.ts";
 import { sshPlace } from "./ssh-target.ts";
-import type { TargetSecrets } from "./target-secrets.ts";
 
 const TRY_OUT = "pi-controller-test";
 const FORGOTTEN = "this node has lost its login there: remove the place, and add it again";
@@ -222,5 +222,14 @@ async function tryOut(settings: TargetSettings): Promise<void> {
     await target.remove(TRY_OUT);
   } finally {
     target.close();
+  }
+}
+
+const schema = targetAdditionSchema.omit({ node: true });
+
+/** What this node needs to write to its targets. */
+export class TargetSecrets extends SealedMap<TargetSettings> {
+  constructor(components: { readonly vault: Vault }, { path }: { readonly path: string }) {
+    super(components, { path, schema });
   }
 }

@@ -1,6 +1,20 @@
 import type { MeshEvent, NodeId } from "@pi-controller/schema";
 import { plainText } from "./plain-text.ts";
 
+const UNITS = [
+  ["d", 86_400],
+  ["h", 3_600],
+  ["m", 60],
+] as const;
+
+/** How long ago something was, as `5m`. */
+export function ageText(timestamp: string | null, nowMs = Date.now()): string {
+  if (timestamp === null) return "never";
+  const seconds = Math.max(0, Math.round((nowMs - Date.parse(timestamp)) / 1_000));
+  const [unit, size] = UNITS.find(([, each]) => seconds >= each * 2) ?? ["s", 1];
+  return `${Math.floor(seconds / size)}${unit}`;
+}
+
 /** An event in one line. @param names of nodes by their ids */
 export function eventLine(
   { data, node, timestamp, type }: Pick<MeshEvent, "data" | "node" | "timestamp" | "type">,

@@ -9,11 +9,10 @@ import {
   type SignOfLifeAnswer,
   type SignOfLifeQuestion,
 } from "@pi-controller/schema";
-import { ContestFile } from "./contest-file.ts";
 import { keepMachine } from "./contract/index.ts";
 import { DuplicateWatch } from "./duplicate-watch.ts";
 import { Duplicates, type DuplicatesComponents } from "./duplicates.ts";
-import { OwnIdentity, type OwnIdentityComponents } from "./own-identity.ts";
+import { ContestFile, OwnIdentity, type OwnIdentityComponents } from "./own-identity.ts";
 import { OwnRun } from "./own-run.ts";
 import { isAskedBy } from "./sign-of-life.ts";
 

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { Vault } from "../sealed-map.ts";
-import { TargetSecrets } from "./target-secrets.ts";
+import { TargetSecrets } from "./targets.ts";
 
 let directory: string;
 beforeEach(() => {

@@ -26,16 +26,16 @@ export interface AuthorityKey extends SigningKey {
   wipe(): void;
 }
 
+/** A user by id, or by the name that they log in with. */
+export type UserReference = { readonly id: UserId } | { readonly userName: string };
+
 /** What a password opens. Passwords are checked one at a time, with a bounded number waiting. */
 export interface Keyring {
   /**
    * @throws MeshError UNAUTHENTICATED when the user is unknown, disabled, or the password is wrong (which of them is
    *   not told, nor by the time it takes); RESOURCE_EXHAUSTED when too many wait
    */
-  unlockUser(
-    name: { readonly id: UserId } | { readonly userName: string },
-    password: string,
-  ): Promise<UserKey>;
+  unlockUser(name: UserReference, password: string): Promise<UserKey>;
   /** @throws MeshError as `unlockUser`; PERMISSION_DENIED when the user is no keeper of the authority */
   unlockAuthority(user: UserId, password: string): Promise<AuthorityKey>;
 }

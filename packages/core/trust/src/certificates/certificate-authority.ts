@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import type { Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { NodeKey } from "../crypto/signing-keys.ts";
+import type { NodeKey } from "../crypto/index.ts";
 import type { AuthorityKey } from "../keys.ts";
 import { addressFilter } from "../limits/address.ts";
 import type { FoundedMesh } from "../statements/building/mesh.ts";
@@ -45,12 +45,7 @@ export async function createRoot(
 export function rootIssuer(
   view: Pick<TrustView, "rootCertificate">,
   authority: Pick<AuthorityKey, "rootKey">,
-): {
-  readonly commonName: string;
-  readonly privateKey: KeyObject;
-  readonly publicKey: KeyObject;
-  readonly notAfterMs: number;
-} {
+): Certifier["root"] {
   const { commonName, notAfterMs } = readCertificate(view.rootCertificate);
   const privateKey = createPrivateKey({
     key: Buffer.from(authority.rootKey),
@@ -83,13 +78,13 @@ export class CertificateAuthority {
    * Answers the requests of all valid members that wait. What a node may not have is left out of its certificate, and
    * logged; one that may have nothing gets none and waits on.
    *
-   * @returns certificates to publish
+   * @throws MeshError as `Trust.publish`
    */
-  async signWaitingRequests(authority: AuthorityKey): Promise<readonly Envelope[]> {
+  async publishWaiting(authority: AuthorityKey): Promise<void> {
     const { trust, logger, sharedAddresses = () => [] } = this.#components;
     const { view } = trust;
     const waiting = waitingRequests(view);
-    if (waiting.length === 0) return [];
+    if (waiting.length === 0) return;
     const claims = this.#claims(view);
     const certifier = {
       root: rootIssuer(view, authority),
@@ -102,28 +97,15 @@ export class CertificateAuthority {
       if (claim === undefined) continue;
       try {
         const certificate = await certifyRequest(request, claim, [...claims.values()], certifier);
-        if (certificate !== undefined) envelopes.push(this.#state(request, certificate, authority));
+        if (certificate === undefined) continue;
+        const { node, version: requestVersion } = request;
+        envelopes.push(trust.sign({ kind: "certificate", node, requestVersion, certificate }, [authority]));
       } catch (error) {
         // As one for so many long names that no statement holds it: nobody else waits because of that.
         logger.warn({ node: request.node, error }, "A node's certificate request cannot be answered");
       }
     }
-    return envelopes;
-  }
-
-  /** As `signWaitingRequests`, and tells the mesh. @throws MeshError as `Trust.publish` */
-  async publishWaiting(authority: AuthorityKey): Promise<void> {
-    const envelopes = await this.signWaitingRequests(authority);
-    if (envelopes.length > 0) await this.#components.trust.publish(envelopes);
-  }
-
-  #state(
-    { node, version: requestVersion }: StatementOf<"certificate-request">,
-    certificate: string,
-    authority: AuthorityKey,
-  ): Envelope {
-    const statement = { kind: "certificate", node, requestVersion, certificate } as const;
-    return this.#components.trust.sign(statement, [authority]);
+    if (envelopes.length > 0) await trust.publish(envelopes);
   }
 
   #claims(view: TrustView): ReadonlyMap<NodeId, Claim> {
@@ -166,18 +148,15 @@ export async function firstCertificate(
   const { node } = nodeKey;
   const envelope = await certificates.certificateRequest(node, nodeKey);
   const request = readEnvelope(envelope).statement;
-  const genesis = mesh.envelopes.map((each) => readEnvelope(each).statement).find(isGenesis);
+  const genesis = mesh.envelopes
+    .map((each) => readEnvelope(each).statement)
+    .find((each) => each.kind === "genesis");
   if (request.kind !== "certificate-request" || genesis === undefined) {
     throw new MeshError("INTERNAL", "A mesh is founded without a genesis");
   }
-  const none = { dnsNames: [], ipAddresses: [] };
-  const claim = { node, name: nodeName, requested: normalNames(request), certified: none };
-  const root = rootIssuer(genesis, mesh.authority);
-  const certificate = await certifyRequest(request, claim, [], {
-    root,
-    policy: policyOf(options),
-    logger,
-  });
+  const claim = { node, name: nodeName, requested: normalNames(request), certified: NO_NAMES };
+  const certifier = { root: rootIssuer(genesis, mesh.authority), policy: policyOf(options), logger };
+  const certificate = await certifyRequest(request, claim, [], certifier);
   if (certificate === undefined) return [envelope];
   const statement = {
     kind: "certificate",
@@ -188,12 +167,6 @@ export async function firstCertificate(
     certificate,
   } as const;
   return [envelope, signStatement(statement, [mesh.authority])];
-}
-
-type Read = ReturnType<typeof readEnvelope>["statement"];
-
-function isGenesis(statement: Read): statement is Extract<Read, { kind: "genesis" }> {
-  return statement.kind === "genesis";
 }
 
 export interface AuthorityOptions {
@@ -210,7 +183,7 @@ export interface Certifier {
 }
 
 /** @throws MeshError INVALID_ARGUMENT when a network is none */
-export function policyOf({ domains = [], networks = [] }: AuthorityOptions): ReviewPolicy {
+function policyOf({ domains = [], networks = [] }: AuthorityOptions): ReviewPolicy {
   return { domains, allowsAddress: addressFilter([...privateNetworks, ...networks]) };
 }
 
@@ -221,8 +194,8 @@ export function policyOf({ domains = [], networks = [] }: AuthorityOptions): Rev
  * @param others of all members
  * @returns PEM; undefined when it may have nothing, or asks for what is no key
  */
-export async function certifyRequest(
-  request: Pick<StatementOf<"certificate-request">, "node" | "request">,
+async function certifyRequest(
+  request: StatementOf<"certificate-request">,
   claim: Claim,
   others: readonly Claim[],
   { root, policy, logger }: Certifier,
@@ -240,7 +213,7 @@ export async function certifyRequest(
 }
 
 async function keyOf(
-  { node, request }: Pick<StatementOf<"certificate-request">, "node" | "request">,
+  { node, request }: StatementOf<"certificate-request">,
   logger: Logger,
 ): Promise<KeyObject | undefined> {
   try {

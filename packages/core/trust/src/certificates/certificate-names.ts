@@ -18,7 +18,7 @@ const MAX_IP_ADDRESSES = 32;
  * a machine needs no certificate to deceive who sits at it. And so there is always a permitted subtree for IPv4 and
  * one for IPv6, which shuts out all other addresses of both (RFC 5280 section 4.2.1.10).
  */
-export const loopbackNames: CertificateNames = {
+const loopbackNames: CertificateNames = {
   dnsNames: ["localhost"],
   ipAddresses: ["127.0.0.1", "::1"],
 };

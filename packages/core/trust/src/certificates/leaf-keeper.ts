@@ -58,10 +58,7 @@ export class LeafKeeper {
   async update(situation: LeafSituation): Promise<void> {
     const plan = planLeaf(stateOf(situation, this.#served));
     if (plan === undefined) return;
-    this.#components.logger.info(
-      { kind: plan.kind, reason: plan.reason, names: plan.names },
-      "Making a certificate",
-    );
+    this.#components.logger.info({ ...plan }, "Making a certificate");
     await this.#replace(situation, plan);
   }
 
@@ -70,7 +67,7 @@ export class LeafKeeper {
     await this.#replace(situation, targetOf(stateOf(situation, this.#served)));
   }
 
-  async #replace(situation: LeafSituation, target: Pick<LeafTarget, "kind" | "names">): Promise<void> {
+  async #replace(situation: LeafSituation, target: LeafContent): Promise<void> {
     const { files, onRenewed } = this.#components;
     const isFirst = this.#served === undefined;
     const served = await makeLeaf(situation, target);
@@ -81,10 +78,7 @@ export class LeafKeeper {
   }
 }
 
-async function makeLeaf(
-  situation: LeafSituation,
-  { kind, names }: Pick<LeafTarget, "kind" | "names">,
-): Promise<ServedLeaf> {
+async function makeLeaf(situation: LeafSituation, { kind, names }: LeafContent): Promise<ServedLeaf> {
   const { buildCertificate } = await import("./x509-builder.ts");
   const { privateKey, publicKey } = newKeyPair();
   const { nodeName, nowMs, authority, authorityKey } = situation;
@@ -102,15 +96,12 @@ async function makeLeaf(
 }
 
 function stateOf({ nowMs, names, authority }: LeafSituation, served: ServedLeaf | undefined): LeafState {
+  const leaf = served && { ...served.leaf, authority: served.authority?.fingerprint ?? null };
   return {
     nowMs,
     names,
-    ...(served === undefined
-      ? {}
-      : { leaf: { ...served.leaf, authority: served.authority?.fingerprint ?? null } }),
-    ...(authority === undefined
-      ? {}
-      : { authority: { ...authority, permitted: normalNames(authority.names) } }),
+    leaf,
+    authority: authority && { ...authority, permitted: normalNames(authority.names) },
   };
 }
 
@@ -119,25 +110,32 @@ export interface LeafState {
   readonly nowMs: number;
   /** What the node is called now, besides the loopback. */
   readonly names: CertificateNames;
-  readonly leaf?: {
-    /** Fingerprint of the authority's certificate; null when self-signed. */
-    readonly authority: string | null;
-    readonly names: CertificateNames;
-    readonly notBeforeMs: number;
-    readonly notAfterMs: number;
-  };
+  readonly leaf?:
+    | {
+        /** Fingerprint of the authority's certificate; null when self-signed. */
+        readonly authority: string | null;
+        readonly names: CertificateNames;
+        readonly notBeforeMs: number;
+        readonly notAfterMs: number;
+      }
+    | undefined;
   /** This node's own, as the mesh's authority has certified it last. */
-  readonly authority?: {
-    readonly fingerprint: string;
-    readonly permitted: CertificateNames;
-    readonly notAfterMs: number;
-  };
+  readonly authority?:
+    | {
+        readonly fingerprint: string;
+        readonly permitted: CertificateNames;
+        readonly notAfterMs: number;
+      }
+    | undefined;
 }
 
-export interface NewLeaf {
+interface LeafContent {
   readonly kind: "leaf" | "self-signed";
   /** Besides the loopback. */
   readonly names: CertificateNames;
+}
+
+interface NewLeaf extends LeafContent {
   readonly reason: "first" | "renewal" | "other names" | "other authority" | "clock";
 }
 
@@ -157,11 +155,11 @@ export function planLeaf(state: LeafState): NewLeaf | undefined {
   return reason === undefined ? undefined : { kind: target.kind, names: target.names, reason };
 }
 
-export interface LeafTarget extends Pick<NewLeaf, "kind" | "names"> {
+export interface LeafTarget extends LeafContent {
   readonly authority: string | null;
 }
 
-export function targetOf({ nowMs, names, authority }: LeafState): LeafTarget {
+function targetOf({ nowMs, names, authority }: LeafState): LeafTarget {
   const selfSigned = { kind: "self-signed", names, authority: null } as const;
   if (authority === undefined || nowMs >= authority.notAfterMs) return selfSigned;
   const covered = {

@@ -28,6 +28,13 @@ export interface NodeNames {
   observe(listener: () => void): Unsubscribe;
 }
 
+export interface CertificateMembership {
+  readonly node: NodeId;
+  /** Of the node itself. */
+  readonly key: SigningKey;
+  readonly trust: Pick<Trust, "view" | "observe" | "sign" | "nextVersion" | "publish" | "now">;
+}
+
 export interface NodeCertificatesComponents {
   readonly clock: Clock;
   readonly logger: Logger;
@@ -47,8 +54,6 @@ export interface NodeCertificatesOptions {
   readonly keys?: KeyCipher;
   /** How often it is looked whether something is due: the wall clock may be set at any time. */
   readonly checkIntervalMs?: number;
-  /** For how long the node's names must be the same before it asks for a certificate for them. */
-  readonly settleMs?: number;
 }
 
 export interface ServedCertificates {
@@ -59,6 +64,10 @@ export interface ServedCertificates {
 }
 
 const CHECK_INTERVAL_MS = 60_000;
+/**
+ * For how long the node's names must be the same before it asks for a certificate for other ones. Every request is kept by
+ * all nodes, so addresses that come and go are waited for.
+ */
 const SETTLE_MS = 60_000;
 /** A leaf for new names is made after this time: several addresses change together. */
 const NAMES_DELAY_MS = 2_000;
@@ -81,7 +90,7 @@ export class NodeCertificates implements Service {
     | { readonly statement: StatementOf<"certificate">; readonly authority: CertificateFacts | string }
     | undefined;
   #names: { readonly value: CertificateNames; readonly sinceMs: number } | undefined;
-  #timers: Timer[] = [];
+  #checks: Timer | undefined;
   #soon: Timer | undefined;
   #subscriptions: Unsubscribe[] = [];
   readonly #queue = new SerialQueue();
@@ -104,30 +113,25 @@ export class NodeCertificates implements Service {
     const { clock, names, membership } = this.#components;
     this.#authorityKey = await this.#files.authorityKey();
     await this.#keeper.load();
-    await this.#keeper.update(this.#situation(this.#authorityKey));
+    await this.#keeper.update(this.#situation());
     this.#subscriptions = [
       names.observe(() => this.#checkSoon()),
       ...(membership === undefined ? [] : [membership.trust.observe(() => this.#check())]),
     ];
     const intervalMs = this.#options.checkIntervalMs ?? CHECK_INTERVAL_MS;
-    this.#timers = [
-      repeat(
-        clock,
-        () => intervalMs,
-        () => this.#check(),
-        () => undefined,
-      ),
-    ];
+    this.#checks = repeat(
+      clock,
+      () => intervalMs,
+      () => this.#check(),
+      () => undefined,
+    );
     this.#check();
   }
 
   async stop(): Promise<void> {
-    for (const unsubscribe of this.#subscriptions) unsubscribe();
-    for (const timer of this.#timers) timer.cancel();
+    for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
+    this.#checks?.cancel();
     this.#soon?.cancel();
-    this.#subscriptions = [];
-    this.#timers = [];
-    this.#soon = undefined;
     await this.#queue.drained();
   }
 
@@ -157,7 +161,7 @@ export class NodeCertificates implements Service {
 
   /** Makes a new leaf now. @throws MeshError FAILED_PRECONDITION when it cannot be written */
   renew(): Promise<void> {
-    return this.#queue.run(async () => this.#keeper.renew(this.#situation(this.#key())));
+    return this.#queue.run(async () => this.#keeper.renew(this.#situation()));
   }
 
   /** Resolves when all that is under way has ended. */
@@ -208,7 +212,7 @@ export class NodeCertificates implements Service {
     this.#queue
       .run(async () => {
         this.#checkWaits = false;
-        await this.#keeper.update(this.#situation(this.#key()));
+        await this.#keeper.update(this.#situation());
         await this.#askWhenDue();
       })
       .catch((error: unknown) => {
@@ -229,9 +233,10 @@ export class NodeCertificates implements Service {
     if (!trust.view.members.has(node)) return;
     const { value: names, sinceMs } = this.#currentNames();
     const request = trust.view.certificateRequests.get(node);
-    const requested = this.#isAnsweredWrongly() ? undefined : requestedNames(request, this.#key());
-    const unchangedForMs = clock.monotonic() - sinceMs;
-    if (!isRequestDue({ names, unchangedForMs, requested }, this.#options.settleMs ?? SETTLE_MS)) return;
+    const requested = this.#isAnsweredWrongly(membership) ? undefined : requestedNames(request, this.#key());
+    const isSettled = clock.monotonic() - sinceMs >= SETTLE_MS;
+    const isDue = requested === undefined || (!isSameNames(names, requested) && isSettled);
+    if (isEmpty(names) || !isDue) return;
     const version = trust.nextVersion(`certificate-request/${node}`);
     const statement = await this.#requestStatement(node, version, names);
     await trust.publish([trust.sign(statement, [key])]);
@@ -242,39 +247,32 @@ export class NodeCertificates implements Service {
    * Whether an earlier release has answered the last request: with a certificate that is not valid yet, as its clock was
    * ahead, or without the name that all nodes answer for.
    */
-  #isAnsweredWrongly(): boolean {
-    const { membership, now } = this.#components;
-    if (membership === undefined) return false;
-    const { node, trust } = membership;
+  #isAnsweredWrongly({ node, trust }: CertificateMembership): boolean {
     const answered = trust.view.certificates.get(node)?.requestVersion;
     const request = trust.view.certificateRequests.get(node);
-    const authority = this.#authority(this.#key());
+    const authority = this.#authority();
     if (request === undefined || authority === undefined || answered !== request.version) return false;
     const lacks = (name: string) =>
       request.dnsNames.includes(name) && !authority.names.dnsNames.includes(name);
-    return authority.notBeforeMs > now() || lacks(MESH_HOST_NAME);
+    return authority.notBeforeMs > this.#components.now() || lacks(MESH_HOST_NAME);
   }
 
-  #situation(authorityKey: KeyObject): LeafSituation {
-    const { names, now } = this.#components;
-    const authority = this.#authority(authorityKey);
-    return {
-      nowMs: now(),
-      nodeName: names.nodeName(),
-      names: this.#currentNames().value,
-      authority,
-      authorityKey,
-    };
+  #situation(): LeafSituation {
+    const authorityKey = this.#key();
+    const authority = this.#authority();
+    const nowMs = this.#components.now();
+    const nodeName = this.#components.names.nodeName();
+    return { nowMs, nodeName, names: this.#currentNames().value, authority, authorityKey };
   }
 
-  #authority(authorityKey: KeyObject): CertificateFacts | undefined {
+  #authority(): CertificateFacts | undefined {
     const { membership, logger } = this.#components;
     if (membership === undefined) return undefined;
     const { view } = membership.trust;
     const statement = view.certificates.get(membership.node);
     if (statement === undefined) return undefined;
     if (this.#judged?.statement !== statement) {
-      this.#judged = { statement, authority: ownAuthority(statement, view.rootCertificate, authorityKey) };
+      this.#judged = { statement, authority: ownAuthority(statement, view.rootCertificate, this.#key()) };
     }
     const { authority } = this.#judged;
     if (typeof authority !== "string") return authority;
@@ -303,22 +301,6 @@ export class NodeCertificates implements Service {
 
 const notStarted = () => new MeshError("FAILED_PRECONDITION", "The certificates are not loaded yet");
 
-interface RequestState {
-  /** What the node is called now, besides the loopback. */
-  readonly names: CertificateNames;
-  /** For how long it has been called so, ms. */
-  readonly unchangedForMs: number;
-  /** What it asked for last; undefined when it never did, or with a key that it has no more. */
-  readonly requested: CertificateNames | undefined;
-}
-
-export interface CertificateMembership {
-  readonly node: NodeId;
-  /** Of the node itself. */
-  readonly key: SigningKey;
-  readonly trust: Pick<Trust, "view" | "observe" | "sign" | "nextVersion" | "publish" | "now">;
-}
-
 /**
  * Judges the certificate that the mesh has issued to this node's own authority.
  *
@@ -326,7 +308,7 @@ export interface CertificateMembership {
  * @param authorityKey that the node has: a certificate for another one is of no use
  * @returns the certificate, or why it cannot be used, for the log
  */
-export function ownAuthority(
+function ownAuthority(
   statement: StatementOf<"certificate">,
   rootCertificate: string,
   authorityKey: KeyObject,
@@ -343,7 +325,7 @@ export function ownAuthority(
 }
 
 /** What a node asked for last with the key that it has; undefined when it did not. */
-export function requestedNames(
+function requestedNames(
   request: StatementOf<"certificate-request"> | undefined,
   authorityKey: KeyObject,
 ): CertificateNames | undefined {
@@ -352,16 +334,4 @@ export function requestedNames(
   const publicKey = createPublicKey(authorityKey).export({ type: "spki", format: "der" });
   // It is this node's own and signed by it: that the key is somewhere in it is enough to know that it was made with it.
   return Buffer.from(body, "base64").includes(publicKey) ? normalNames(request) : undefined;
-}
-
-/**
- * Pure: whether the node should ask for another certificate for its authority. Every request is kept by all nodes, so
- * that addresses which come and go are waited for.
- *
- * @param settleMs how long names must have been the same
- */
-export function isRequestDue({ names, unchangedForMs, requested }: RequestState, settleMs: number): boolean {
-  if (isEmpty(names)) return false;
-  if (requested === undefined) return true;
-  return !isSameNames(names, requested) && unchangedForMs >= settleMs;
 }

@@ -11,7 +11,7 @@ const BACKDATE_MS = DAY_MS;
  */
 const AUTHORITIES_BEGIN_MS = Date.UTC(2026, 0, 1);
 const ROOT_LIFE_DAYS = 3_652;
-export const LEAF_LIFE_MS = 30 * DAY_MS;
+const LEAF_LIFE_MS = 30 * DAY_MS;
 
 export const rootCommonName = (meshName: string) => `${meshName.slice(0, 45)} Pi-Controller root`;
 

@@ -10,7 +10,7 @@ const FINGERPRINT_DIGITS = 16;
 const FINGERPRINT_GROUP = 4;
 
 /** The first `digits` times five bits of `bytes`. */
-export function toCrockford(bytes: Uint8Array, digits: number): string {
+function toCrockford(bytes: Uint8Array, digits: number): string {
   let text = "";
   for (let digit = 0; digit < digits; digit++) {
     let value = 0;
@@ -42,7 +42,7 @@ export function normaliseCrockford(text: string): string {
 }
 
 /** True for digits alone, as `normaliseCrockford` leaves them. */
-export function isCrockford(text: string): boolean {
+function isCrockford(text: string): boolean {
   return /^[0-9A-HJKMNP-TV-Z]+$/.test(text);
 }
 

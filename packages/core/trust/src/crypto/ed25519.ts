@@ -1,4 +1,5 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from "node:crypto";
+import { fromBase64Url } from "./encoding.ts";
 
 export const SEED_BYTES = 32;
 export const SIGNATURE_BYTES = 64;
@@ -47,6 +48,16 @@ export function verifySignature(
   } catch {
     return false;
   }
+}
+
+/** As `verifySignature`, for a signature in base64url. @param publicKey undefined when there is none: nothing verifies */
+export function verifyEncodedSignature(
+  publicKey: Uint8Array | KeyObject | undefined,
+  bytes: Uint8Array,
+  signature: string,
+): boolean {
+  const value = fromBase64Url(signature, SIGNATURE_BYTES);
+  return publicKey !== undefined && value !== undefined && verifySignature(publicKey, bytes, value);
 }
 
 /**

@@ -16,6 +16,7 @@ export {
   publicKeyOfSeed,
   SIGNATURE_BYTES,
   signWith,
+  verifyEncodedSignature,
   verifySignature,
 } from "./ed25519.ts";
 export { fromBase64Url, toBase64Url, utf8 } from "./encoding.ts";

@@ -23,15 +23,6 @@ export interface PasswordKeys {
   readonly wrapKey: Uint8Array;
 }
 
-export interface PasswordHasherComponents {
-  readonly clock: Pick<Clock, "monotonic">;
-}
-
-export interface PasswordHasherOptions {
-  /** How many may wait for their turn. */
-  readonly maxWaiting: number;
-}
-
 /** Works passwords out, one at a time: each takes much memory and a core for a good part of a second. */
 export class PasswordHasher {
   readonly #clock: Pick<Clock, "monotonic">;
@@ -39,10 +30,8 @@ export class PasswordHasher {
   /** How long the last one took; a guess before the first. */
   #lastMs = 500;
 
-  constructor(
-    { clock }: PasswordHasherComponents,
-    { maxWaiting }: PasswordHasherOptions = { maxWaiting: 8 },
-  ) {
+  /** @param options.maxWaiting how many may wait for their turn */
+  constructor({ clock }: { readonly clock: Pick<Clock, "monotonic"> }, { maxWaiting } = { maxWaiting: 8 }) {
     this.#clock = clock;
     const refusal = () => {
       const retryAfterMs = Math.ceil((maxWaiting + 1) * this.#lastMs);

@@ -3,7 +3,7 @@ import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type KeyCipher, type Logger, plainKeys } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { seal, unseal } from "../crypto/symmetric.ts";
+import { seal, unseal } from "../crypto/index.ts";
 import { readPrivateFile, writePrivateFile } from "./secret-files.ts";
 import { hasTpm, openInTpm, sealInTpm, type TpmSealed, tpmSealedSchema } from "./tpm.ts";
 

@@ -94,14 +94,10 @@ async function wipe(path: string): Promise<void> {
 }
 
 async function overwrite(path: string, length: number): Promise<void> {
-  const file = await open(path, "r+");
-  try {
-    for (let offset = 0; offset < length; offset += CHUNK_BYTES) {
-      const chunk = randomBytes(Math.min(CHUNK_BYTES, length - offset));
-      await file.write(chunk, 0, chunk.byteLength, offset);
-    }
-    await file.sync();
-  } finally {
-    await file.close();
+  await using file = await open(path, "r+");
+  for (let offset = 0; offset < length; offset += CHUNK_BYTES) {
+    const chunk = randomBytes(Math.min(CHUNK_BYTES, length - offset));
+    await file.write(chunk, 0, chunk.byteLength, offset);
   }
+  await file.sync();
 }

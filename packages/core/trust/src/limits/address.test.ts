@@ -1,8 +1,8 @@
 import type { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { addressFilter, allowsAddress } from "./address.ts";
+import { addressFilter } from "./address.ts";
 
-describe("allowsAddress", () => {
+describe("addressFilter", () => {
   const cidrs = ["192.168.0.0/16", "10.1.2.3", "fd00::/8"];
 
   it.each([
@@ -16,11 +16,11 @@ describe("allowsAddress", () => {
     ["", false],
     ["no address", false],
   ])("of %s: %s", (address, allowed) => {
-    expect(allowsAddress(cidrs, address)).toBe(allowed);
+    expect(addressFilter(cidrs)(address)).toBe(allowed);
   });
 
   it("allows all where no network is named", () => {
-    expect(allowsAddress([], "203.0.113.9")).toBe(true);
+    expect(addressFilter([])("203.0.113.9")).toBe(true);
   });
 
   it.each(["192.168.0.0/33", "fd00::/129", "192.168.0/16", "10.0.0.0/8/8", "10.0.0.0/", "", "example.com/8"])(

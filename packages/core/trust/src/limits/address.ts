@@ -19,11 +19,6 @@ export function addressFilter(cidrs: readonly string[]): (address: string) => bo
   };
 }
 
-/** As `addressFilter`, for one look: whether `address` is in one of the networks. */
-export function allowsAddress(cidrs: readonly string[], address: string): boolean {
-  return addressFilter(cidrs)(address);
-}
-
 function add(list: BlockList, cidr: string): void {
   const [address = "", prefix, ...rest] = cidr.split("/");
   const family = isIPv4(address) ? "ipv4" : isIPv6(address) ? "ipv6" : undefined;

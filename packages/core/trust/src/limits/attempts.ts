@@ -1,4 +1,11 @@
-import { type Clock, RecentMap, senderOf } from "@pi-controller/runtime";
+import {
+  type Clock,
+  RateLimiter,
+  type RateLimiterOptions,
+  RecentMap,
+  senderOf,
+} from "@pi-controller/runtime";
+import { requireNoWait } from "@pi-controller/schema";
 
 /** How patience runs out with whoever fails again and again. */
 export interface AttemptPolicy {
@@ -78,4 +85,23 @@ export class AddressLimit {
   get size(): number {
     return this.#senders.size;
   }
+}
+
+type Rate = Pick<RateLimiterOptions, "perSecond" | "burst">;
+
+/**
+ * Limits what strangers may ask: by sender, and over all senders.
+ *
+ * @returns counts one request; throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs` when it is one too many
+ */
+export function requestLimit(
+  ofSender: Rate,
+  ofAll: Rate,
+  refusal: string,
+): (address: string, nowMs: number) => void {
+  const senders = new RateLimiter({ ...ofSender, maxSenders: 1_000 });
+  const all = new RateLimiter({ ...ofAll, maxSenders: 1 });
+  // A sender's own share first, so that one who is beyond it takes nothing from the others'.
+  return (address, nowMs) =>
+    requireNoWait(senders.take(senderOf(address), nowMs) || all.take("all", nowMs), refusal);
 }

@@ -1,6 +1,6 @@
 import { type Clock, plainAddress, RecentMap, senderOf } from "@pi-controller/runtime";
 import { MeshError, requireNoWait } from "@pi-controller/schema";
-import type { AuthorityKey, Keyring, UserKey } from "../keys.ts";
+import type { AuthorityKey, Keyring, UserKey, UserReference } from "../keys.ts";
 import type { UserId } from "../statements/statements.ts";
 import {
   type AttemptPolicy,
@@ -11,20 +11,18 @@ import {
   retryAfterMs,
 } from "./attempts.ts";
 
-export interface LoginLimitOptions {
-  readonly sender: AttemptPolicy;
-  /** Whatever a user name's failures come to, nobody waits longer for them than `maximumMs`. */
-  readonly userName: AttemptPolicy;
-  readonly maxSenders: number;
-  readonly maxUserNames: number;
-}
-
-export const defaultLoginLimits: LoginLimitOptions = {
-  sender: { free: 5, initialMs: 1_000, maximumMs: 15 * 60_000, forgetAfterMs: 60 * 60_000 },
-  userName: { free: 10, initialMs: 1_000, maximumMs: 30_000, forgetAfterMs: 60 * 60_000 },
-  maxSenders: 4_096,
-  maxUserNames: 1_024,
+const senderPolicy: AttemptPolicy = {
+  free: 5,
+  initialMs: 1_000,
+  maximumMs: 15 * 60_000,
+  forgetAfterMs: 60 * 60_000,
 };
+/** Whatever a user name's failures come to, nobody waits longer for them than `maximumMs`. */
+const userNamePolicy: AttemptPolicy = { ...senderPolicy, free: 10, maximumMs: 30_000 };
+const keyringPolicy: AttemptPolicy = { ...senderPolicy, maximumMs: 5 * 60_000 };
+const MAX_SENDERS = 4_096;
+const MAX_USER_NAMES = 1_024;
+const MAX_USERS = 256;
 
 /** An attempt that was let through: it counts as failed until it is told otherwise, so that many at once count. */
 export interface LoginAttempt {
@@ -51,38 +49,26 @@ export interface LoginAttempt {
  */
 export class LoginLimit {
   readonly #clock: Pick<Clock, "monotonic">;
-  readonly #options: LoginLimitOptions;
-  readonly #senders: RecentMap<string, Attempts>;
-  readonly #userNames: RecentMap<string, Attempts>;
+  readonly #senders = new RecentMap<string, Attempts>(MAX_SENDERS);
+  readonly #userNames = new RecentMap<string, Attempts>(MAX_USER_NAMES);
   /** Addresses with the user names that have logged in from there. */
-  readonly #known: RecentMap<string, true>;
+  readonly #known = new RecentMap<string, true>(MAX_USER_NAMES);
 
-  constructor(
-    components: { readonly clock: Pick<Clock, "monotonic"> },
-    options: LoginLimitOptions = defaultLoginLimits,
-  ) {
+  constructor(components: { readonly clock: Pick<Clock, "monotonic"> }) {
     this.#clock = components.clock;
-    this.#options = options;
-    this.#senders = new RecentMap(options.maxSenders);
-    this.#userNames = new RecentMap(options.maxUserNames);
-    this.#known = new RecentMap(options.maxUserNames);
   }
 
   /** @returns the attempt, or after how many ms one may be made */
   attempt(address: string, userName: string): LoginAttempt | { readonly retryAfterMs: number } {
-    const { sender: senderPolicy, userName: userNamePolicy } = this.#options;
     const nowMs = this.#clock.monotonic();
     const owner = `${userName} at ${plainAddress(address)}`;
     const sender = this.#known.get(owner) === true ? owner : senderOf(address);
     const ofSender = this.#senders.get(sender);
     const ofUserName = this.#userNames.get(userName);
+    const forUserNameMs = penaltyMs(failuresAt(ofUserName, userNamePolicy, nowMs), userNamePolicy);
     const waitMs = Math.max(
       retryAfterMs(ofSender, senderPolicy, nowMs),
-      ofSender === undefined
-        ? 0
-        : ofSender.lastAtMs +
-            penaltyMs(failuresAt(ofUserName, userNamePolicy, nowMs), userNamePolicy) -
-            nowMs,
+      ofSender === undefined ? 0 : ofSender.lastAtMs + forUserNameMs - nowMs,
     );
     if (waitMs > 0) return { retryAfterMs: Math.ceil(waitMs) };
 
@@ -122,32 +108,19 @@ export interface LimitedKeyringComponents {
   readonly keyring: Keyring;
 }
 
-const keyringPolicy: AttemptPolicy = {
-  free: 5,
-  initialMs: 1_000,
-  maximumMs: 5 * 60_000,
-  forgetAfterMs: 60 * 60_000,
-};
-const MAX_USERS = 256;
-
 /**
  * Limits how often a known user's password may be tried where it is asked for again: whoever has somebody's session
  * or token must not find out the password behind it. A login, by name, is limited where it is made: `LoginLimit`.
  */
 export class LimitedKeyring implements Keyring {
   readonly #components: LimitedKeyringComponents;
-  readonly #policy: AttemptPolicy;
   readonly #users = new RecentMap<UserId, Attempts>(MAX_USERS);
 
-  constructor(components: LimitedKeyringComponents, policy: AttemptPolicy = keyringPolicy) {
+  constructor(components: LimitedKeyringComponents) {
     this.#components = components;
-    this.#policy = policy;
   }
 
-  unlockUser(
-    name: { readonly id: UserId } | { readonly userName: string },
-    password: string,
-  ): Promise<UserKey> {
+  unlockUser(name: UserReference, password: string): Promise<UserKey> {
     const unlock = () => this.#components.keyring.unlockUser(name, password);
     return "id" in name ? this.#limited(name.id, unlock) : unlock();
   }
@@ -159,23 +132,16 @@ export class LimitedKeyring implements Keyring {
   async #limited<Key>(user: UserId, unlock: () => Promise<Key>): Promise<Key> {
     const nowMs = this.#components.clock.monotonic();
     const attempts = this.#users.get(user);
-    requireNoWait(retryAfterMs(attempts, this.#policy, nowMs), "Too many wrong passwords: wait a moment");
+    requireNoWait(retryAfterMs(attempts, keyringPolicy, nowMs), "Too many wrong passwords: wait a moment");
     // Counts as wrong until it was found right, so that many at once count.
-    this.#users.set(user, afterFailure(attempts, this.#policy, nowMs));
+    this.#users.set(user, afterFailure(attempts, keyringPolicy, nowMs));
     try {
       const key = await unlock();
       this.#users.delete(user);
       return key;
     } catch (error) {
-      if (!(error instanceof MeshError) || error.code !== "UNAUTHENTICATED") this.#forgetOne(user);
+      if (!(error instanceof MeshError) || error.code !== "UNAUTHENTICATED") takeBack(this.#users, user);
       throw error;
     }
-  }
-
-  #forgetOne(user: UserId): void {
-    const attempts = this.#users.get(user);
-    if (attempts === undefined) return;
-    if (attempts.failures <= 1) this.#users.delete(user);
-    else this.#users.set(user, { ...attempts, failures: attempts.failures - 1 });
   }
 }

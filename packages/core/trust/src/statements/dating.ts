@@ -31,13 +31,7 @@ export function isToken(statement: SignedStatement["statement"]): statement is T
   return statement.kind === "join-token" || statement.kind === "api-token";
 }
 
-function lifeOf({
-  createdAt,
-  expiresAt,
-}: {
-  readonly createdAt: string;
-  readonly expiresAt: string;
-}): number {
+function lifeOf({ createdAt, expiresAt }: Pick<Token, "createdAt" | "expiresAt">): number {
   return Date.parse(expiresAt) - Date.parse(createdAt);
 }
 
@@ -118,12 +112,11 @@ export class Redating {
 
 /** It lasts as long as it was meant to. */
 function datingOf(token: Token, node: NodeId, createdMs: number): StatementDraft {
-  const lifeMs = Date.parse(token.expiresAt) - Date.parse(token.createdAt);
   return {
     kind: "dating",
     node,
     token: token.id,
     createdAt: new Date(createdMs).toISOString(),
-    expiresAt: new Date(createdMs + lifeMs).toISOString(),
+    expiresAt: new Date(createdMs + lifeOf(token)).toISOString(),
   };
 }

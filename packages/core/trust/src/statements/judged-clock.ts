@@ -3,7 +3,7 @@ import { isByAuthority } from "./precedence.ts";
 import type { SignedStatement } from "./signed-statement.ts";
 
 /** Five years. Evidence that lies further beyond the making of this program says nothing. */
-export const MAX_AHEAD_MS = 5 * 365 * 86_400_000;
+const MAX_AHEAD_MS = 5 * 365 * 86_400_000;
 /**
  * Time goes on also while nobody knows it: else a token for minutes would be good for years. Slower, so that the
  * clock catches up when it is set.

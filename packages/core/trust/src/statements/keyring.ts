@@ -9,7 +9,14 @@ import {
   SALT_BYTES,
 } from "../crypto/password.ts";
 import { unseal } from "../crypto/symmetric.ts";
-import { type AuthorityKey, type Keyring, type UserKey, unpackAuthority, unsealedUser } from "../keys.ts";
+import {
+  type AuthorityKey,
+  type Keyring,
+  type UserKey,
+  type UserReference,
+  unpackAuthority,
+  unsealedUser,
+} from "../keys.ts";
 import { authorityContext } from "./building/authority.ts";
 import { seedSubject } from "./building/users.ts";
 import type { StatementOf, UserId } from "./statements.ts";
@@ -31,14 +38,11 @@ export class PasswordKeyring implements Keyring {
     this.#components = components;
   }
 
-  async unlockUser(
-    name: { readonly id: UserId } | { readonly userName: string },
-    password: string,
-  ): Promise<UserKey> {
-    const { view } = this.#components.trust;
+  async unlockUser(name: UserReference, password: string): Promise<UserKey> {
+    const { hasher, trust } = this.#components;
+    const { view } = trust;
     const user = "id" in name ? view.users.get(name.id) : userByName(view, name.userName);
     const credential = user === undefined ? undefined : view.credentials.get(user.id);
-    const { hasher } = this.#components;
     const salt = credential === undefined ? undefined : fromBase64Url(credential.salt, SALT_BYTES);
     // For nobody, too: the time that it takes tells nothing.
     const keys = await hasher.derive(password, salt ?? newSalt(), credential?.argon2 ?? usualCost(view));

@@ -1,9 +1,7 @@
 import type { NetworkKeys } from "@pi-controller/mesh";
 import { Emitter, type Logger, type Service, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { fromBase64Url, toBase64Url } from "../crypto/encoding.ts";
-import type { NodeKey } from "../crypto/signing-keys.ts";
-import { seal, unseal } from "../crypto/symmetric.ts";
+import { fromBase64Url, type NodeKey, seal, toBase64Url, unseal } from "../crypto/index.ts";
 import { MESH_SECRET_BYTES, meshSecretContext } from "./building/mesh-secrets.ts";
 import {
   diallingOrder,

@@ -1,6 +1,5 @@
 import type { NodeId } from "@pi-controller/schema";
-import { toBase64Url } from "../crypto/encoding.ts";
-import { deriveKey } from "../crypto/symmetric.ts";
+import { deriveKey, toBase64Url } from "../crypto/index.ts";
 import type { MeshSecret } from "./building/mesh-secrets.ts";
 
 /** Each costs a trial on every inbound connection; who was away for longer is enrolled anew. */

@@ -9,9 +9,13 @@ import {
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { inDomain, SIGNATURE_BYTES, verifySignature } from "../crypto/ed25519.ts";
-import { fromBase64Url, toBase64Url } from "../crypto/encoding.ts";
-import { type NodeKey, publicKeyOfNode } from "../crypto/signing-keys.ts";
+import {
+  inDomain,
+  type NodeKey,
+  publicKeyOfNode,
+  toBase64Url,
+  verifyEncodedSignature,
+} from "../crypto/index.ts";
 import { meshSecretStatements } from "./building/mesh-secrets.ts";
 import type { MeshSecrets } from "./mesh-secrets.ts";
 import type { SecretName } from "./secret-ring.ts";
@@ -158,11 +162,7 @@ export class SecretRollover implements Service {
   }
 
   #isGenuine(record: Acknowledgement): boolean {
-    const key = publicKeyOfNode(record.id);
-    const signature = fromBase64Url(record.signature, SIGNATURE_BYTES);
-    return (
-      key !== undefined && signature !== undefined && verifySignature(key, this.#text(record), signature)
-    );
+    return verifyEncodedSignature(publicKeyOfNode(record.id), this.#text(record), record.signature);
   }
 
   #text({ id, epoch, tag }: Omit<Acknowledgement, "signature">): Uint8Array {

@@ -1,8 +1,12 @@
-import { createHash } from "node:crypto";
-import { MeshError, parseInput } from "@pi-controller/schema";
-import { inDomain, SIGNATURE_BYTES, verifySignature } from "../crypto/ed25519.ts";
-import { fromBase64Url, toBase64Url } from "../crypto/encoding.ts";
-import { publicKeyOfNode } from "../crypto/signing-keys.ts";
+import { createHash, type KeyObject } from "node:crypto";
+import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
+import {
+  fromBase64Url,
+  inDomain,
+  publicKeyOfNode,
+  toBase64Url,
+  verifyEncodedSignature,
+} from "../crypto/index.ts";
 import {
   type Envelope,
   envelopeSchema,
@@ -50,32 +54,23 @@ export class SignedStatement<S extends Statement = Statement> {
 
   /** @param publicKey 32 bytes in base64url */
   isSignedByKey(signer: Exclude<Signer, { kind: "node" }>, publicKey: string): boolean {
-    return this.#check(nameOf(signer), publicKey, (bytes, signature) => {
-      const key = fromBase64Url(publicKey, 32);
-      return key !== undefined && verifySignature(key, bytes, signature);
-    });
+    return this.#check(nameOf(signer), publicKey, () => fromBase64Url(publicKey, 32));
   }
 
   /** The key of a node is its id. */
   isSignedByNode(node: string): boolean {
-    return this.#check(nameOf({ kind: "node", node }), "", (bytes, signature) => {
-      const key = publicKeyOfNode(node);
-      return key !== undefined && verifySignature(key, bytes, signature);
-    });
+    return this.#check(nameOf({ kind: "node", node }), "", () => publicKeyOfNode(node));
   }
 
-  #check(
-    signer: string,
-    publicKey: string,
-    verify: (bytes: Uint8Array, signature: Uint8Array) => boolean,
-  ): boolean {
+  #check(signer: string, publicKey: string, key: () => Uint8Array | KeyObject | undefined): boolean {
     const name = `${signer} ${publicKey}`;
     const known = this.#checked.get(name);
     if (known !== undefined) return known;
-    const result = this.envelope.signatures.some(({ by, value }) => {
-      const signature = nameOf(by) === signer ? fromBase64Url(value, SIGNATURE_BYTES) : undefined;
-      return signature !== undefined && verify(inDomain(DOMAIN, this.envelope.statement), signature);
-    });
+    const { signatures, statement } = this.envelope;
+    const result = signatures.some(
+      ({ by, value }) =>
+        nameOf(by) === signer && verifyEncodedSignature(key(), inDomain(DOMAIN, statement), value),
+    );
     this.#checked.set(name, result);
     return result;
   }
@@ -116,22 +111,24 @@ export function sameEnvelope(one: Envelope, other: Envelope): boolean {
  */
 export function signStatement(statement: Statement, keys: readonly SigningKey[]): Envelope {
   const text = JSON.stringify(parseInput(statementSchema, statement, "statement"));
-  const bytes = inDomain(DOMAIN, text);
-  const envelope = {
-    statement: text,
-    signatures: keys.map((key) => ({ by: key.signer, value: toBase64Url(key.sign(bytes)) })),
-  };
-  return parseInput(envelopeSchema, envelope, "envelope");
+  return signed({ statement: text, signatures: [] }, keys);
 }
 
 /** Adds a signature to what others have signed already: of a sponsor to an entry made with a join token. */
 export function coSign(envelope: Envelope, key: SigningKey): Envelope {
-  const signature = { by: key.signer, value: toBase64Url(key.sign(inDomain(DOMAIN, envelope.statement))) };
-  return parseInput(
-    envelopeSchema,
-    { ...envelope, signatures: [...envelope.signatures, signature] },
-    "envelope",
-  );
+  return signed(envelope, [key]);
+}
+
+function signed({ statement, signatures }: Envelope, keys: readonly SigningKey[]): Envelope {
+  const bytes = inDomain(DOMAIN, statement);
+  const added = keys.map((key) => ({ by: key.signer, value: toBase64Url(key.sign(bytes)) }));
+  return parseInput(envelopeSchema, { statement, signatures: [...signatures, ...added] }, "envelope");
+}
+
+/** The key that an envelope's statement claims, unverified; undefined when it holds no statement. */
+export function claimedKey({ statement }: Envelope): string | undefined {
+  const parsed = statementSchema.safeParse(parseJson(statement));
+  return parsed.success ? keyOf(parsed.data) : undefined;
 }
 
 /** The id of the mesh that a genesis founds: 128 bits of SHA-256 of its text. */

@@ -1,8 +1,9 @@
+import type { Resolution } from "./resolve.ts";
 import type { SignedStatement } from "./signed-statement.ts";
 import type { Statement, StatementKind, StatementOf } from "./statements.ts";
 
 /** By how much the clocks of an admin and a sponsor may disagree on whether a join token was still good. */
-export const TOKEN_TOLERANCE_MS = 10 * 60_000;
+const TOKEN_TOLERANCE_MS = 10 * 60_000;
 
 /**
  * Highest version of what others than the authority state. The authority may go beyond it: whatever somebody states,
@@ -69,10 +70,7 @@ export function whyNotSigned(signed: SignedStatement, foundation: Foundation): s
  */
 export function checkSignatures(
   signed: SignedStatement,
-  {
-    genesis,
-    standing,
-  }: { readonly genesis: Signed<"genesis">; readonly standing: ReadonlyMap<string, SignedStatement> },
+  { genesis, standing }: Pick<Resolution, "genesis" | "standing">,
 ): void {
   for (const { by } of signed.envelope.signatures) {
     if (by.kind === "node") signed.isSignedByNode(by.node);

@@ -108,7 +108,7 @@ interface Account {
  * @param before what stood, by key: it stays, whatever it takes
  * @param after what would stand instead; all of it is genuine
  */
-export function beyondLimits(
+function beyondLimits(
   before: ReadonlyMap<string, SignedStatement>,
   after: ReadonlyMap<string, SignedStatement>,
   limits: SetLimits,

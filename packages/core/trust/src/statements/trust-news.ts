@@ -2,8 +2,8 @@ import { decodeJson, encodeJson, type Network } from "@pi-controller/mesh";
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import { utf8 } from "../crypto/encoding.ts";
-import { type Envelope, envelopeSchema, keyOf, statementSchema } from "./statements.ts";
+import { claimedKey } from "./signed-statement.ts";
+import { type Envelope, envelopeSchema } from "./statements.ts";
 import type { Trust } from "./trust.ts";
 
 export interface TrustNewsComponents {
@@ -39,12 +39,12 @@ export class TrustNews implements Service {
     const { network, trust } = this.#components;
     this.#subscriptions = [
       network.handle(METHOD, async ({ from, payload }) => {
-        const { envelopes } = parseNews(payload);
+        const { envelopes } = parseInput(newsSchema, decodeJson(payload), "news of the trust");
         const { accepted } = await trust.merge(envelopes);
         // The document may be slow, or so full of junk that it takes nothing: whom the first one does not reach hears
         // of it all the same. Each member passes it on once, when it is new to it, and with it what came with it:
         // without the entries that no longer stand on whom it revokes, others would be cut off.
-        if (accepted.some(isRevocation)) void this.#passOn(keysOf(envelopes), from);
+        if (accepted.some(isRevocation)) void this.#passOn(envelopes, from);
         return new Uint8Array();
       }),
       trust.onPublish(async (keys) => {
@@ -72,10 +72,11 @@ export class TrustNews implements Service {
   }
 
   /** Never rejects. */
-  async #passOn(keys: readonly string[], from: NodeId): Promise<void> {
+  async #passOn(envelopes: readonly Envelope[], from: NodeId): Promise<void> {
     const { network, trust } = this.#components;
+    const keys = envelopes.flatMap((envelope) => claimedKey(envelope) ?? []);
     // First what matters most: of a long list the end is left to the document.
-    const inOrder = [...keys].sort((one, other) => rankOf(one) - rankOf(other));
+    const inOrder = keys.sort((one, other) => rankOf(one) - rankOf(other));
     const payload = encodeNews(trust.envelopes(inOrder));
     const others = network.status().connections.filter(({ peer }) => peer !== from);
     const told = others.map(({ peer }) => network.request(peer, METHOD, payload, { timeoutMs: TIMEOUT_MS }));
@@ -87,7 +88,9 @@ export class TrustNews implements Service {
    *
    * @param envelopes what was published last, when left out
    */
-  async spread(envelopes: readonly Envelope[] = this.#last()): Promise<void> {
+  async spread(
+    envelopes: readonly Envelope[] = this.#components.trust.envelopes(this.#published),
+  ): Promise<void> {
     const { network } = this.#components;
     const payload = encodeNews(envelopes);
     const told = network
@@ -98,10 +101,6 @@ export class TrustNews implements Service {
       // Nobody is there, or nobody answers: they hear of it from whoever hears of it.
       if (!(error instanceof AggregateError)) throw error;
     });
-  }
-
-  #last(): readonly Envelope[] {
-    return this.#components.trust.envelopes(this.#published);
   }
 }
 
@@ -115,18 +114,6 @@ function rankOf(key: string): number {
   return isRevocation(key) ? 0 : key.startsWith("member/") ? 1 : 2;
 }
 
-/** Of what is a statement. */
-function keysOf(envelopes: readonly Envelope[]): string[] {
-  return envelopes.flatMap((envelope) => {
-    const parsed = statementSchema.safeParse(decodeJson(utf8(envelope.statement)));
-    return parsed.success ? [keyOf(parsed.data)] : [];
-  });
-}
-
 function encodeNews(envelopes: readonly Envelope[]): Uint8Array {
   return encodeJson({ envelopes: envelopes.slice(0, MAX_ENVELOPES) });
-}
-
-function parseNews(payload: Uint8Array): z.infer<typeof newsSchema> {
-  return parseInput(newsSchema, decodeJson(payload), "news of the trust");
 }

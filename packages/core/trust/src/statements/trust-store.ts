@@ -110,15 +110,6 @@ export class TrustStore {
     return TrustStore.#openFile(file);
   }
 
-  /** Forgets the mesh: for a node that has left. The store must be closed. */
-  static remove(dataDirectory: string): void {
-    const file = join(dataDirectory, FILE_NAME);
-    describingFailures(trustFile(file), () => {
-      removeFiles(file);
-      syncDirectory(file);
-    });
-  }
-
   static #openFile(path: string, refusal?: MeshError): TrustStore {
     const file = trustFile(path);
     const read = (database: DatabaseSync) => {

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { removeFiles } from "@pi-controller/database";
 import { randomInteger, seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
 import { afterEach, describe, expect, it } from "vitest";
 import { toBase64Url } from "../crypto/encoding.ts";
@@ -438,7 +439,7 @@ describe("the store", () => {
     expect(() => TrustStore.open(path)).toThrow(expect.objectContaining({ code: "DATA_LOSS" }));
     writeFileSync(join(path, "trust.db"), "");
     expect(() => TrustStore.open(path)).toThrow(expect.objectContaining({ code: "DATA_LOSS" }));
-    TrustStore.remove(path);
+    removeFiles(join(path, "trust.db"));
     expect(TrustStore.open(path)).toBeUndefined();
   });
 

@@ -26,6 +26,9 @@ import { type TrustView, viewOf } from "./view.ts";
 const LOG_PERIOD_MS = 60_000;
 /** Statements that are verified in one go: some 30 ms of a Pi. */
 const READ_IN_ONE_TURN = 100;
+/** How many refused statements are kept, and how long each may be: some megabytes together. */
+const MAX_REFUSED = 1_000;
+const MAX_REFUSED_LENGTH = 4_096;
 
 export interface MergeResult {
   /** Keys of statements that were new. */
@@ -63,7 +66,8 @@ export class Trust {
   readonly #limits: SetLimits;
   readonly #changed: Emitter<TrustView>;
   readonly #publishers = new Set<(keys: readonly string[]) => Promise<void>>();
-  readonly #recent = new RecentStatements();
+  /** Refused lately, by the JSON of their envelope: sending one again and again does not have it checked each time. */
+  readonly #refused = new RecentMap<string, SignedStatement>(MAX_REFUSED);
   readonly #limitedLogger: Logger;
   /** What time it is, for all that is dated or judged by date. */
   readonly clock: JudgedClock;
@@ -166,7 +170,8 @@ export class Trust {
     const addition = this.#add(incoming);
     this.#commit(addition, { mustLast: false });
     for (const [signed, reason] of addition.refused) {
-      this.#recent.remember(signed);
+      const json = JSON.stringify(signed.envelope);
+      if (json.length <= MAX_REFUSED_LENGTH) this.#refused.set(json, signed);
       rejected.push({ key: signed.key, reason });
     }
     for (const { key, reason } of rejected) {
@@ -239,7 +244,7 @@ export class Trust {
     for (const [index, envelope] of envelopes.entries()) {
       if (index > 0 && index % READ_IN_ONE_TURN === 0) yield;
       try {
-        const signed = this.#recent.read(envelope);
+        const signed = this.#refused.get(JSON.stringify(envelope)) ?? readEnvelope(envelope);
         const held = this.statement(signed.key)?.envelope;
         if (held !== undefined && sameEnvelope(held, signed.envelope)) continue;
         checkSignatures(signed, this.#set.resolution);
@@ -288,30 +293,4 @@ export class Trust {
       return false;
     }
   }
-}
-
-const MAX_KEPT = 1_000;
-const MAX_KEPT_LENGTH = 4_096;
-
-/**
- * Statements that were refused lately, as they were read: whoever sends them again and again does not have their
- * signatures checked again and again. Bounded to some megabytes.
- */
-export class RecentStatements {
-  readonly #kept = new RecentMap<string, SignedStatement>(MAX_KEPT);
-
-  /** @throws MeshError INVALID_ARGUMENT when it is no envelope */
-  read(envelope: Envelope): SignedStatement {
-    return this.#kept.get(nameOf(envelope)) ?? readEnvelope(envelope);
-  }
-
-  remember(signed: SignedStatement): void {
-    const name = nameOf(signed.envelope);
-    if (name.length > MAX_KEPT_LENGTH) return;
-    this.#kept.set(name, signed);
-  }
-}
-
-function nameOf(envelope: Envelope): string {
-  return JSON.stringify(envelope);
 }

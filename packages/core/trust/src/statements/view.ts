@@ -1,10 +1,10 @@
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { fromBase64Url } from "../crypto/encoding.ts";
+import { fromBase64Url } from "../crypto/index.ts";
 import { dated } from "./dating.ts";
 import { type Resolution, resolve } from "./resolve.ts";
 import { readEnvelope, type SignedStatement } from "./signed-statement.ts";
-import { isKind, isRevoked } from "./signer-rules.ts";
-import type { Envelope, StatementOf, UserId } from "./statements.ts";
+import { isRevoked } from "./signer-rules.ts";
+import type { Envelope, StatementKind, StatementOf, UserId } from "./statements.ts";
 import type { MergeResult } from "./trust.ts";
 
 /**
@@ -44,42 +44,27 @@ export interface TrustView {
 /** What a program sees of what stands: see `TrustView` for what is left out. */
 export function viewOf(resolution: Resolution, meshId: string): TrustView {
   const { genesis, standing } = resolution;
-  const members = new Map<string, StatementOf<"member">>();
-  const departures = new Map<string, StatementOf<"revocation">>();
-  const revocations = new Map<string, StatementOf<"revocation">>();
-  const requests = new Map<string, StatementOf<"certificate-request">>();
-  const certificates = new Map<string, StatementOf<"certificate">>();
-  const meshSecrets = new Map<string, StatementOf<"mesh-secret">>();
-  const users = new Map<string, StatementOf<"user">>();
-  const credentials = new Map<string, StatementOf<"credential">>();
-  const roles = new Map<string, StatementOf<"role">>();
-  const joinTokens = new Map<string, StatementOf<"join-token">>();
-  const apiTokens = new Map<string, StatementOf<"api-token">>();
-  const clientCertificates = new Map<string, StatementOf<"client-certificate">>();
-  const uses = new Map<string, number>();
-  let authorityBoxes: StatementOf<"authority"> | undefined;
-
-  const all = [...standing.values()];
   const find = (key: string) => standing.get(key);
-  for (const signed of all) {
-    const { statement } = signed;
-    if (statement.kind === "revocation" && statement.by === statement.node) {
-      departures.set(statement.node, statement);
-    } else if (statement.kind === "user" && !statement.deleted) users.set(statement.id, statement);
-  }
-  for (const signed of all) {
-    if (!isKind(signed, "member")) continue;
-    const { statement } = signed;
-    const revoked = isRevoked(statement, resolution);
-    const departure = departures.get(statement.node);
-    if (revoked) {
-      const revocation = resolution.revocations.get(statement.node)?.statement;
-      if (revocation !== undefined) revocations.set(statement.node, revocation);
-    } else if (departure?.memberVersion === statement.version) revocations.set(statement.node, departure);
+  const byKind = Map.groupBy(
+    [...standing.values()].map(({ statement }) => statement),
+    ({ kind }) => kind,
+  );
+  const all = <Kind extends StatementKind>(kind: Kind) => (byKind.get(kind) ?? []) as StatementOf<Kind>[];
+
+  const members = new Map<NodeId, StatementOf<"member">>();
+  const revocations = new Map<NodeId, StatementOf<"revocation">>();
+  const uses = new Map<string, number>();
+  const departures = indexed(all("revocation"), "node", ({ by, node }) => by === node);
+  for (const member of all("member")) {
+    const { admittedBy, node, version } = member;
+    const departure = departures.get(node);
+    if (isRevoked(member, resolution)) {
+      const revocation = resolution.revocations.get(node)?.statement;
+      if (revocation !== undefined) revocations.set(node, revocation);
+    } else if (departure?.memberVersion === version) revocations.set(node, departure);
     else {
-      members.set(statement.node, statement);
-      const token = statement.admittedBy.token;
-      if (token !== undefined) uses.set(token, (uses.get(token) ?? 0) + 1);
+      members.set(node, member);
+      if (admittedBy.token !== undefined) uses.set(admittedBy.token, (uses.get(admittedBy.token) ?? 0) + 1);
     }
   }
   for (const { statement } of resolution.revocations.values()) {
@@ -88,45 +73,14 @@ export function viewOf(resolution: Resolution, meshId: string): TrustView {
       revocations.set(statement.node, statement);
     }
   }
-  for (const { statement } of all) {
-    switch (statement.kind) {
-      case "authority":
-        authorityBoxes = statement;
-        break;
-      case "certificate-request":
-        if (members.has(statement.node)) requests.set(statement.node, statement);
-        break;
-      case "certificate":
-        if (members.has(statement.node)) certificates.set(statement.node, statement);
-        break;
-      case "mesh-secret":
-        if (members.has(statement.node)) meshSecrets.set(statement.node, statement);
-        break;
-      case "credential":
-        credentials.set(statement.user, statement);
-        break;
-      case "role":
-        if (!statement.deleted) roles.set(statement.name, statement);
-        break;
-      case "join-token":
-        joinTokens.set(statement.id, dated(statement, find));
-        break;
-      case "api-token":
-        if (users.has(statement.user) && !isOfRevokedNode(statement, resolution)) {
-          apiTokens.set(statement.id, dated(statement, find));
-        }
-        break;
-      case "client-certificate":
-        if (users.has(statement.user)) clientCertificates.set(statement.fingerprint, statement);
-        break;
-      case "dating":
-      case "genesis":
-      case "member":
-      case "revocation":
-      case "user":
-        break;
-    }
-  }
+  const isOfMember = ({ node }: { readonly node: NodeId }) => members.has(node);
+
+  const [authorityBoxes] = all("authority");
+  const users = indexed(all("user"), "id", ({ deleted }) => !deleted);
+  const apiTokens = all("api-token")
+    .filter((token) => users.has(token.user) && !isOfRevokedNode(token, resolution))
+    .map((token) => dated(token, find));
+  const joinTokens = all("join-token").map((token) => dated(token, find));
   const keepers = lastKeepers(users, authorityBoxes);
   for (const user of keepers) users.set(user.id, user);
   return {
@@ -138,18 +92,29 @@ export function viewOf(resolution: Resolution, meshId: string): TrustView {
     members,
     revocations,
     authorityBoxes,
-    certificateRequests: requests,
-    certificates,
-    meshSecrets,
+    certificateRequests: indexed(all("certificate-request"), "node", isOfMember),
+    certificates: indexed(all("certificate"), "node", isOfMember),
+    meshSecrets: indexed(all("mesh-secret"), "node", isOfMember),
     users,
     lastKeepers: new Set(keepers.map(({ id }) => id)),
-    credentials,
-    roles,
-    joinTokens,
-    apiTokens,
-    clientCertificates,
+    credentials: indexed(all("credential"), "user"),
+    roles: indexed(all("role"), "name", ({ deleted }) => !deleted),
+    joinTokens: indexed(joinTokens, "id"),
+    apiTokens: indexed(apiTokens, "id"),
+    clientCertificates: indexed(all("client-certificate"), "fingerprint", ({ user }) => users.has(user)),
     usesOf: (joinToken) => uses.get(joinToken) ?? 0,
   };
+}
+
+/** The statements that count, by one of their fields. */
+function indexed<S, Field extends keyof S>(
+  statements: readonly S[],
+  field: Field,
+  counts: (statement: S) => boolean = () => true,
+): Map<S[Field], S> {
+  const index = new Map<S[Field], S>();
+  for (const statement of statements) if (counts(statement)) index.set(statement[field], statement);
+  return index;
 }
 
 /** Whoever had the node may have kept what was shown on it; what was made there after it was enrolled anew is good. */

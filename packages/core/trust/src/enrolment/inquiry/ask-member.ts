@@ -57,11 +57,7 @@ async function get(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
     rejectUnauthorized: false,
     signal,
   };
-  return new Promise((resolve, reject) => {
-    const asking = request(url, options, resolve);
-    asking.on("error", reject);
-    asking.end();
-  });
+  return new Promise((resolve, reject) => request(url, options, resolve).on("error", reject).end());
 }
 
 /** @throws when nobody listens there */

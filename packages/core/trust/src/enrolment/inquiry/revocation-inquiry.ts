@@ -1,4 +1,3 @@
-import { decodeJson } from "@pi-controller/mesh";
 import {
   backoffMs,
   type Clock,
@@ -10,8 +9,9 @@ import {
 } from "@pi-controller/runtime";
 import { MeshError, parseInput, type RevocationQuestion } from "@pi-controller/schema";
 import * as z from "zod";
-import { type NodeKey, toBase64Url, utf8 } from "../../crypto/index.ts";
-import { type Envelope, envelopeSchema, statementSchema } from "../../statements/statements.ts";
+import { type NodeKey, toBase64Url } from "../../crypto/index.ts";
+import { claimedKey } from "../../statements/signed-statement.ts";
+import { type Envelope, envelopeSchema } from "../../statements/statements.ts";
 import type { Trust } from "../../statements/trust.ts";
 import { revocationQuestionBytes } from "../protocol/transcript.ts";
 import { askMember } from "./ask-member.ts";
@@ -136,7 +136,8 @@ export class RevocationInquiry implements Service {
     }
     this.#note(id, isUnknown === true);
     // Nothing else is taken from somebody who has not proven who he is.
-    const own = envelopes.filter((envelope) => isOf(envelope, nodeKey.node));
+    const keys = ["revocation", "departure", "mesh-secret"].map((kind) => `${kind}/${nodeKey.node}`);
+    const own = envelopes.filter((envelope) => keys.includes(claimedKey(envelope) ?? ""));
     if (own.length > 0) await trust.merge(own);
     return true;
   }
@@ -159,14 +160,6 @@ export class RevocationInquiry implements Service {
     const bytes = revocationQuestionBytes(trust.view.meshId, nodeKey.node);
     return { node: nodeKey.node, signature: toBase64Url(nodeKey.sign(bytes)) };
   }
-}
-
-/** Whether it says that a node was revoked, or holds its mesh secret; who says it, the trust finds out. */
-function isOf({ statement }: Envelope, node: string): boolean {
-  const parsed = statementSchema.safeParse(decodeJson(utf8(statement)));
-  if (!parsed.success) return false;
-  const { data } = parsed;
-  return (data.kind === "revocation" || data.kind === "mesh-secret") && data.node === node;
 }
 
 /** When somebody out of reach is to be asked. Monotonic ms. */

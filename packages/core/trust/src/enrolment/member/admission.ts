@@ -3,9 +3,9 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { AuthorityKey } from "../../keys.ts";
 import { overdueStatements } from "../../statements/building/authority.ts";
 import { type MeshSecret, meshSecretStatement } from "../../statements/building/mesh-secrets.ts";
+import { claimedKey } from "../../statements/signed-statement.ts";
 import {
   type Envelope,
-  keyOf,
   memberSchema,
   type SigningKey,
   type Statement,
@@ -13,13 +13,24 @@ import {
   statementSchema,
 } from "../../statements/statements.ts";
 import type { Application } from "../protocol/messages.ts";
+import type { Conversation } from "../protocol/transcript.ts";
+import type { Contact, Contacts } from "./contacts.ts";
 import type { EnrolmentComponents } from "./enrolment.ts";
+import { admit } from "./exchange.ts";
+import type { PendingList } from "./pending-list.ts";
 
 /** What this node knows of the mesh secrets: `MeshSecrets`. */
 export interface KnownSecrets {
   readonly newest: MeshSecret | undefined;
   /** Whether others have another one of the same epoch. */
   readonly contested: boolean;
+}
+
+/** What approval and joining by token both work with. */
+export interface AdmitterComponents extends EnrolmentComponents {
+  readonly contacts: Contacts;
+  readonly pending: PendingList;
+  readonly admission: Admission;
 }
 
 export interface AdmissionInput {
@@ -52,11 +63,11 @@ export class Admission {
     return this.#turns.run(async () => {
       const { trust } = this.#components;
       const { node, application } = input;
-      this.checkMember();
+      this.#checkMember();
       // An entry for other keys is of a life before, which the node has forgotten.
       const known = trust.view.members.get(node);
       const entry = known?.boxKey === application.boxKey ? undefined : input.entry();
-      const member = entry === undefined ? known : memberOf(entry);
+      const member = entry === undefined ? known : memberSchema.parse(JSON.parse(entry.statement));
       const envelopes = entry === undefined ? [] : [entry];
       if (member !== undefined) envelopes.push(...(await this.#secretFor(member, input.signer, entry)));
       if (envelopes.length > 0) {
@@ -69,12 +80,14 @@ export class Admission {
     });
   }
 
-  /**
-   * To be called last thing before a node hears that it is a member.
-   *
-   * @throws MeshError FAILED_PRECONDITION when this node was revoked or has left: nobody would hear of it from here
-   */
-  checkMember(): void {
+  /** Tells a node that was entered that it is a member. @throws MeshError as `enter` and `admit` */
+  complete(contact: Contact, conversation: Conversation): Promise<void> {
+    this.#checkMember();
+    return admit(contact, conversation, bundleFor(contact.pending, this.#components.trust.envelopes()));
+  }
+
+  /** @throws MeshError FAILED_PRECONDITION when this node was revoked or has left: nobody would hear of it from here */
+  #checkMember(): void {
     const { nodeKey, trust } = this.#components;
     if (trust.view.members.has(nodeKey.node)) return;
     throw new MeshError(
@@ -87,13 +100,8 @@ export class Admission {
   catchUp(authority: AuthorityKey): Promise<void> {
     return this.#turns.run(async () => {
       const { secrets, trust } = this.#components;
-      const overdue = await overdueStatements(
-        trust,
-        trust.view,
-        authority,
-        secrets.newest,
-        secrets.contested,
-      );
+      const { newest, contested } = secrets;
+      const overdue = await overdueStatements(trust, trust.view, authority, newest, contested);
       if (overdue.length > 0) await trust.publish(overdue);
     });
   }
@@ -118,38 +126,15 @@ export class Admission {
     const { logger, trust } = this.#components;
     if (request === null) return;
     try {
-      if (statementKey(request) !== `certificate-request/${node}`) throw notARequest();
+      if (claimedKey(request) !== `certificate-request/${node}`) {
+        throw new MeshError("INVALID_ARGUMENT", "That is no request for this node's certificate");
+      }
       await trust.publish([request]);
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
       logger.warn({ node, reason: error.message }, "The certificate request of a new member was not taken");
     }
   }
-}
-
-function statementKey(envelope: Envelope): string {
-  try {
-    return keyOf(statementSchema.parse(JSON.parse(envelope.statement)));
-  } catch (error) {
-    throw notARequest(error);
-  }
-}
-
-function memberOf(entry: Envelope): StatementOf<"member"> {
-  return memberSchema.parse(JSON.parse(entry.statement));
-}
-
-function notARequest(cause?: unknown): MeshError {
-  return new MeshError("INVALID_ARGUMENT", "That is no request for this node's certificate", { cause });
-}
-
-/** A member's entry before it is signed. */
-export function memberDraft(
-  node: NodeId,
-  boxKey: string,
-  admittedBy: StatementOf<"member">["admittedBy"],
-): Omit<StatementOf<"member">, "version" | "issuedAt"> {
-  return { kind: "member", node, boxKey, admittedBy };
 }
 
 /** Characters of all texts taken together: what a request may hold, with room for signatures and quoting. */

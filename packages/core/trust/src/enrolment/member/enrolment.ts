@@ -1,4 +1,4 @@
-import { type LookUpHost, lookUpHost, type Network, type PendingDiscovery } from "@pi-controller/mesh";
+import type { Network, PendingDiscovery } from "@pi-controller/mesh";
 import type { Clock, Logger, Random, Service, Unsubscribe } from "@pi-controller/runtime";
 import type {
   Approval,
@@ -21,10 +21,10 @@ import type { Envelope } from "../../statements/statements.ts";
 import type { Trust } from "../../statements/trust.ts";
 import type { TrustView } from "../../statements/view.ts";
 import type { ActingUser, RequestOrigin } from "../use-cases.ts";
-import { Admission, type KnownSecrets } from "./admission.ts";
-import { Approvals, type NodeWish } from "./approvals.ts";
+import { Admission, type AdmitterComponents, type KnownSecrets } from "./admission.ts";
+import { approve, type NodeWish } from "./approvals.ts";
 import { Contacts } from "./contacts.ts";
-import { JoinTokens } from "./join-tokens.ts";
+import { createJoinToken, isGoodJoinToken, listJoinTokens, revokeJoinToken } from "./join-tokens.ts";
 import { Knocks, lookUpPending, PendingList } from "./pending-list.ts";
 import { Departure, RevocationAnswers, Revocations } from "./revocations.ts";
 import { TokenAdmission } from "./token-admission.ts";
@@ -77,17 +77,12 @@ export interface EnrolmentComponents {
   readonly wipe: () => Promise<void>;
   /** Called once when this node is no member any more, and has nothing left: the process stops, or starts anew. */
   readonly onGone: (reason: "left" | "revoked") => void;
-  readonly lookUpHost?: LookUpHost;
 }
 
 /** Who comes into the mesh and who goes, as any member serves it. */
 export class Enrolment implements Service {
   readonly name = "enrolment";
-  readonly #components: EnrolmentComponents;
-  readonly #contacts: Contacts;
-  readonly #pending: PendingList;
-  readonly #approvals: Approvals;
-  readonly #joinTokens: JoinTokens;
+  readonly #components: AdmitterComponents;
   readonly #tokenAdmission: TokenAdmission;
   readonly #knocks: Knocks;
   readonly #revocations: Revocations;
@@ -98,20 +93,11 @@ export class Enrolment implements Service {
   readonly #overused = new Map<string, number>();
 
   constructor(components: EnrolmentComponents) {
-    this.#components = components;
-    const { discovery, openPendingNetwork } = components;
-    this.#contacts = new Contacts({ openPendingNetwork });
-    this.#pending = new PendingList({ ...components, discovery });
-    const shared = {
-      ...components,
-      pending: this.#pending,
-      admission: new Admission(components),
-    };
-    this.#approvals = new Approvals({ ...shared, contacts: this.#contacts });
-    this.#joinTokens = new JoinTokens(components);
-    // Ones of its own: whoever makes many nodes up that say to carry a token keeps no person waiting.
-    const contacts = new Contacts({ openPendingNetwork });
-    this.#tokenAdmission = new TokenAdmission({ ...shared, contacts });
+    const pending = new PendingList(components);
+    const admission = new Admission(components);
+    this.#components = { ...components, pending, admission, contacts: new Contacts(components) };
+    // Contacts of its own: made-up nodes that claim to carry a token must keep no person waiting.
+    this.#tokenAdmission = new TokenAdmission({ ...this.#components, contacts: new Contacts(components) });
     this.#knocks = new Knocks(components);
     this.#revocations = new Revocations(components);
     this.#revocationAnswers = new RevocationAnswers(components);
@@ -119,14 +105,14 @@ export class Enrolment implements Service {
   }
 
   async start(): Promise<void> {
-    const { discovery, trust } = this.#components;
+    const { discovery, pending, trust } = this.#components;
     this.#unsubscribe.push(
-      this.#pending.follow(),
+      pending.follow(),
       trust.observe((view) => this.#tellOveruse(view)),
     );
     this.#tokenAdmission.start();
     this.#departure.start();
-    for (const node of this.#pending.all()) this.#tokenAdmission.consider(node);
+    for (const node of pending.all()) this.#tokenAdmission.consider(node);
     if (discovery === undefined) return;
     const stop = discovery.observe(({ kind, peer }) => {
       const joinToken = peer.joinToken ?? null;
@@ -144,17 +130,14 @@ export class Enrolment implements Service {
 
   /** A node that is a member and alive may still be announced for a moment; one that is not alive was interrupted. */
   pending(): readonly PendingNode[] {
-    const { aliveMembers, trust } = this.#components;
+    const { aliveMembers, pending, trust } = this.#components;
     const alive = new Set(aliveMembers());
-    return this.#pending.all().filter(({ id }) => !(trust.view.members.has(id) && alive.has(id)));
+    return pending.all().filter(({ id }) => !(trust.view.members.has(id) && alive.has(id)));
   }
 
   /** @throws MeshError NOT_FOUND when no pending node answers there */
   async lookUp({ address }: PendingNodeLookup): Promise<PendingNode> {
-    const { clock, trust } = this.#components;
-    const components = { clock, trust, contacts: this.#contacts, pending: this.#pending };
-    const lookUp = this.#components.lookUpHost ?? lookUpHost;
-    const node = await lookUpPending({ ...components, lookUpHost: lookUp }, address);
+    const node = await lookUpPending(this.#components, address);
     this.#tokenAdmission.consider(node, 0);
     return node;
   }
@@ -166,7 +149,7 @@ export class Enrolment implements Service {
    * @throws MeshError PERMISSION_DENIED when no good token has signed it, RESOURCE_EXHAUSTED
    */
   knock(knock: EnrolmentKnock, origin: Pick<RequestOrigin, "address">): void {
-    const node = this.#pending.add(this.#knocks.believe(knock, origin.address));
+    const node = this.#components.pending.add(this.#knocks.believe(knock, origin.address));
     // No other member has heard it.
     this.#tokenAdmission.consider(node, 0);
   }
@@ -181,24 +164,24 @@ export class Enrolment implements Service {
    *   RESOURCE_EXHAUSTED while the node or this peer locks further attempts out, UNAVAILABLE when it cannot be reached
    */
   approve(node: NodeId, approval: Approval, acting: ActingUser): Promise<PendingNode> {
-    return this.#approvals.approve(node, approval, acting);
+    return approve(this.#components, node, approval, acting);
   }
 
   joinTokens(): readonly JoinTokenView[] {
-    return this.#joinTokens.list();
+    return listJoinTokens(this.#components);
   }
 
   createJoinToken(request: JoinTokenRequest, acting: ActingUser): Promise<NewJoinToken> {
-    return this.#joinTokens.create(request, acting);
+    return createJoinToken(this.#components, request, acting);
   }
 
   /** Whether somebody shows a join token that is good now. Nobody learns why one is not. */
   isGoodJoinToken(token: string): boolean {
-    return this.#joinTokens.isGood(token);
+    return isGoodJoinToken(this.#components, token);
   }
 
   revokeJoinToken(id: string, confirmation: Confirmation, acting: ActingUser): Promise<void> {
-    return this.#joinTokens.revoke(id, confirmation, acting);
+    return revokeJoinToken(this.#components, id, confirmation, acting);
   }
 
   /** Cuts a node off and changes what it knew. Revoking this very node is answered first; then it goes. @throws MeshError NOT_FOUND */

@@ -2,7 +2,13 @@ import { randomBytes } from "node:crypto";
 import { type Clock, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
-import { equalBytes, fromBase64Url, inDomain, toBase64Url, verifySignature } from "../../crypto/index.ts";
+import {
+  equalBytes,
+  fromBase64Url,
+  inDomain,
+  toBase64Url,
+  verifyEncodedSignature,
+} from "../../crypto/index.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import {
   ADMIT_METHOD,
@@ -51,7 +57,7 @@ export interface Greeted {
  */
 export async function greet(
   clock: Clock,
-  { network, pending }: Contact,
+  contact: Contact,
   meshId: string,
   joinToken?: Hello["joinToken"],
 ): Promise<Greeted> {
@@ -62,9 +68,8 @@ export async function greet(
     nonce: toBase64Url(memberNonce),
     ...(joinToken === undefined ? {} : { joinToken }),
   };
-  const answer = await patiently(clock, () =>
-    ask({ network, pending }, HELLO_METHOD, hello, helloAnswerSchema),
-  );
+  const answer = await patiently(clock, () => ask(contact, HELLO_METHOD, hello, helloAnswerSchema));
+  const { network, pending } = contact;
   const pendingNonce = Buffer.from(answer.nonce, "base64url");
   return { conversation: { meshId, member: network.self, pending, memberNonce, pendingNonce }, answer };
 }
@@ -101,14 +106,13 @@ export async function proveCode(
  * @throws MeshError PERMISSION_DENIED when the node has not proven that it carries the token
  */
 export function presentedBy({ conversation, answer }: Greeted, publicKey: string) {
-  const key = fromBase64Url(publicKey);
-  const { token } = answer;
-  if (key === undefined || token === null) throw notCarried();
-  const { proof, member, ...application } = token;
-  const said = transcriptOf(conversation, "pending", applicationBytes(application));
-  if (!verifySignature(key, inDomain(TOKEN_PROOF_DOMAIN, said), Buffer.from(proof, "base64url"))) {
-    throw notCarried();
-  }
+  if (answer.token === null) throw notCarried();
+  const { proof, member, ...application } = answer.token;
+  const said = inDomain(
+    TOKEN_PROOF_DOMAIN,
+    transcriptOf(conversation, "pending", applicationBytes(application)),
+  );
+  if (!verifyEncodedSignature(fromBase64Url(publicKey), said, proof)) throw notCarried();
   return { application, member };
 }
 

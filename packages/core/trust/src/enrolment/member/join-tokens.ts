@@ -22,83 +22,86 @@ import type { EnrolmentComponents } from "./enrolment.ts";
 
 const HOUR_MS = 3_600_000;
 
-/** Makes and ends the keys with which nodes are admitted without a click. */
-export class JoinTokens {
-  readonly #components: EnrolmentComponents;
+/** The newest first. */
+export function listJoinTokens({ trust }: EnrolmentComponents): JoinTokenView[] {
+  return [...trust.view.joinTokens.values()]
+    .map((token) => viewOf(token, trust.view, trust.now()))
+    .sort((one, other) => other.createdAt.localeCompare(one.createdAt));
+}
 
-  constructor(components: EnrolmentComponents) {
-    this.#components = components;
-  }
+/**
+ * Makes a key with which nodes are admitted without a click.
+ *
+ * @returns it with the token itself, which nobody can show again
+ * @throws MeshError as `Keyring`
+ */
+export function createJoinToken(
+  { keyring, nodeKey, trust }: EnrolmentComponents,
+  request: JoinTokenRequest,
+  acting: ActingUser,
+): Promise<NewJoinToken> {
+  return withAuthority(keyring, acting, request.password, async (authority) => {
+    const { meshId } = trust.view;
+    const secret = { id: newTokenId(), seed: newSeed(), meshId };
+    const nowMs = trust.now();
+    const createdAt = new Date(nowMs).toISOString();
+    const statement: StatementOf<"join-token"> = {
+      kind: "join-token",
+      version: 1,
+      issuedAt: createdAt,
+      id: secret.id,
+      publicKey: toBase64Url(publicKeyOfSeed(secret.seed)),
+      label: request.label ?? "",
+      createdAt,
+      createdBy: authority.user.user.id,
+      expiresAt: new Date(nowMs + request.expiresInHours * HOUR_MS).toISOString(),
+      uses: request.uses,
+      revoked: false,
+      ...datedBy(trust.clock, nodeKey.node),
+    };
+    await trust.publish([trust.sign(statement, [authority])]);
+    return { ...viewOf(statement, trust.view, nowMs), token: formatJoinToken(secret) };
+  });
+}
 
-  /** The newest first. */
-  list(): JoinTokenView[] {
-    const { trust } = this.#components;
-    return [...trust.view.joinTokens.values()]
-      .map((token) => viewOf(token, trust.view, trust.now()))
-      .sort((one, other) => other.createdAt.localeCompare(one.createdAt));
-  }
+/** @param text the token itself, which the mesh knows the public half of */
+export function isGoodJoinToken({ trust }: EnrolmentComponents, text: string): boolean {
+  const secret = parseJoinToken(text);
+  const token = secret && trust.view.joinTokens.get(secret.id);
+  if (secret === undefined || token === undefined) return false;
+  return (
+    toBase64Url(publicKeyOfSeed(secret.seed)) === token.publicKey &&
+    joinTokenState(token, trust.view.usesOf(token.id), trust.now()) === "valid"
+  );
+}
 
-  /** @returns it with the token itself, which nobody can show again. @throws MeshError as `Keyring` */
-  create(request: JoinTokenRequest, acting: ActingUser): Promise<NewJoinToken> {
-    const { keyring, nodeKey, trust } = this.#components;
-    return withAuthority(keyring, acting, request.password, async (authority) => {
-      const { meshId } = trust.view;
-      const secret = { id: newTokenId(), seed: newSeed(), meshId };
-      const nowMs = trust.now();
-      const createdAt = new Date(nowMs).toISOString();
-      const statement: StatementOf<"join-token"> = {
-        kind: "join-token",
-        version: 1,
-        issuedAt: createdAt,
-        id: secret.id,
-        publicKey: toBase64Url(publicKeyOfSeed(secret.seed)),
-        label: request.label ?? "",
-        createdAt,
-        createdBy: authority.user.user.id,
-        expiresAt: new Date(nowMs + request.expiresInHours * HOUR_MS).toISOString(),
-        uses: request.uses,
-        revoked: false,
-        ...datedBy(trust.clock, nodeKey.node),
-      };
-      await trust.publish([trust.sign(statement, [authority])]);
-      return { ...viewOf(statement, trust.view, nowMs), token: formatJoinToken(secret) };
-    });
-  }
-
-  /** @param text the token itself, which the mesh knows the public half of */
-  isGood(text: string): boolean {
-    const { trust } = this.#components;
-    const secret = parseJoinToken(text);
-    const token = secret && trust.view.joinTokens.get(secret.id);
-    if (secret === undefined || token === undefined) return false;
-    return (
-      toBase64Url(publicKeyOfSeed(secret.seed)) === token.publicKey &&
-      joinTokenState(token, trust.view.usesOf(token.id), trust.now()) === "valid"
-    );
-  }
-
-  /** Those that it has admitted stay members. @throws MeshError NOT_FOUND, and as `Keyring` */
-  revoke(id: string, { password }: Confirmation, acting: ActingUser): Promise<void> {
-    const { keyring, trust } = this.#components;
-    if (!trust.view.joinTokens.has(id)) throw new MeshError("NOT_FOUND", "Join token not found");
-    return withAuthority(keyring, acting, password, async (authority) => {
-      const token = trust.view.joinTokens.get(id);
-      if (token === undefined || token.revoked) return;
-      const { version: _version, issuedAt: _issuedAt, ...rest } = token;
-      await trust.publish([trust.sign({ ...rest, revoked: true }, [authority])]);
-    });
-  }
+/** Those that it has admitted stay members. @throws MeshError NOT_FOUND, and as `Keyring` */
+export function revokeJoinToken(
+  { keyring, trust }: EnrolmentComponents,
+  id: string,
+  { password }: Confirmation,
+  acting: ActingUser,
+): Promise<void> {
+  if (!trust.view.joinTokens.has(id)) throw new MeshError("NOT_FOUND", "Join token not found");
+  return withAuthority(keyring, acting, password, async (authority) => {
+    const token = trust.view.joinTokens.get(id);
+    if (token === undefined || token.revoked) return;
+    const { version: _version, issuedAt: _issuedAt, ...rest } = token;
+    await trust.publish([trust.sign({ ...rest, revoked: true }, [authority])]);
+  });
 }
 
 function viewOf(token: StatementOf<"join-token">, view: TrustView, nowMs: number): JoinTokenView {
-  const used = view.usesOf(token.id);
+  const { id, label, createdAt, expiresAt, uses } = token;
+  const createdBy = view.users.get(token.createdBy)?.name ?? token.createdBy;
+  const used = view.usesOf(id);
   return {
-    id: token.id,
-    label: token.label,
-    createdAt: token.createdAt,
-    createdBy: view.users.get(token.createdBy)?.name ?? token.createdBy,
-    expiresAt: token.expiresAt,
-    uses: token.uses,
+    id,
+    label,
+    createdAt,
+    createdBy,
+    expiresAt,
+    uses,
     used,
     state: joinTokenState(token, used, nowMs),
   };

@@ -1,22 +1,17 @@
 import {
   addressesOf,
   type JoinTarget,
-  type LookUpHost,
+  lookUpHost,
   type PendingDiscovery,
   parseJoinTarget,
 } from "@pi-controller/mesh";
-import { type Clock, RateLimiter, RecentMap, senderOf, type Unsubscribe } from "@pi-controller/runtime";
-import {
-  type EnrolmentKnock,
-  MeshError,
-  type NodeId,
-  type PendingNode,
-  requireNoWait,
-} from "@pi-controller/schema";
-import { fingerprintOf, fromBase64Url, verifySignature } from "../../crypto/index.ts";
+import { type Clock, RecentMap, type Unsubscribe } from "@pi-controller/runtime";
+import { type EnrolmentKnock, MeshError, type NodeId, type PendingNode } from "@pi-controller/schema";
+import { fingerprintOf, fromBase64Url, verifyEncodedSignature } from "../../crypto/index.ts";
+import { requestLimit } from "../../limits/attempts.ts";
 import type { Trust } from "../../statements/trust.ts";
 import { knockBytes } from "../protocol/transcript.ts";
-import type { Contacts } from "./contacts.ts";
+import type { AdmitterComponents } from "./admission.ts";
 import { greet } from "./exchange.ts";
 import { joinTokenState } from "./join-tokens.ts";
 
@@ -29,7 +24,7 @@ export type PendingNodeReport = Pick<PendingNode, "id" | "name" | "addresses" | 
 
 interface Components {
   /** Undefined where there is no multicast: nodes are looked up by address then. */
-  readonly discovery: PendingDiscovery | undefined;
+  readonly discovery?: PendingDiscovery | undefined;
   readonly clock: Pick<Clock, "now" | "monotonic">;
 }
 
@@ -61,22 +56,10 @@ export class PendingList {
     this.#dropExpired();
     const reports = new Map<NodeId, PendingNodeReport>();
     for (const { report } of this.#lookedUp.values()) reports.set(report.id, report);
-    for (const {
-      peer,
-      name,
-      addresses,
-      joinToken,
-      macAddresses = [],
-    } of this.#components.discovery?.pending() ?? []) {
-      const known = reports.get(peer)?.addresses ?? [];
-      const merged = [...new Set([...addresses, ...known])];
-      reports.set(peer, {
-        id: peer,
-        name,
-        addresses: merged,
-        joinToken: joinToken ?? null,
-        macAddresses: [...macAddresses],
-      });
+    for (const found of this.#components.discovery?.pending() ?? []) {
+      const { peer: id, name, joinToken = null, macAddresses = [] } = found;
+      const addresses = [...new Set([...found.addresses, ...(reports.get(id)?.addresses ?? [])])];
+      reports.set(id, { id, name, addresses, joinToken, macAddresses: [...macAddresses] });
     }
     return [...reports.values()].map((report) => this.#shown(report));
   }
@@ -91,12 +74,8 @@ export class PendingList {
     this.#lookedUp.delete(report.id);
     const expiresMs = this.#components.clock.monotonic() + LOOKED_UP_FOR_MS;
     this.#lookedUp.set(report.id, { report, expiresMs });
-    if (this.#lookedUp.size > MAX_LOOKED_UP) {
-      for (const oldest of this.#lookedUp.keys()) {
-        this.#forget(oldest);
-        break;
-      }
-    }
+    const [oldest] = this.#lookedUp.keys();
+    if (oldest !== undefined && this.#lookedUp.size > MAX_LOOKED_UP) this.#forget(oldest);
     return this.get(report.id) ?? this.#shown(report);
   }
 
@@ -136,24 +115,15 @@ export class PendingList {
   }
 }
 
-interface LookUpComponents {
-  readonly contacts: Contacts;
-  readonly pending: PendingList;
-  readonly trust: Pick<Trust, "view">;
-  readonly clock: Clock;
-  /** Asks DNS, mDNS included where the system does. */
-  readonly lookUpHost: LookUpHost;
-}
-
 /**
  * Looks for a pending node where somebody says that it is.
  *
  * @param address multiaddr, host or host:port of its mesh port
  * @throws MeshError INVALID_ARGUMENT naming `address`, NOT_FOUND when no pending node answers there
  */
-export async function lookUpPending(components: LookUpComponents, address: string): Promise<PendingNode> {
+export async function lookUpPending(components: AdmitterComponents, address: string): Promise<PendingNode> {
   const { clock, contacts, pending, trust } = components;
-  const addresses = await resolve(components, address);
+  const addresses = await resolve(address);
   try {
     return await contacts.reach({ addresses }, async (contact) => {
       const { answer } = await greet(clock, contact, trust.view.meshId);
@@ -167,7 +137,8 @@ export async function lookUpPending(components: LookUpComponents, address: strin
   }
 }
 
-async function resolve({ lookUpHost }: LookUpComponents, address: string): Promise<readonly string[]> {
+/** Asks DNS, mDNS included where the system does. */
+async function resolve(address: string): Promise<readonly string[]> {
   const target = parse(address.trim());
   try {
     const addresses = addressesOf(target, target.kind === "host" ? await lookUpHost(target.host) : []);
@@ -199,18 +170,16 @@ interface KnocksComponents {
   readonly clock: Pick<Clock, "monotonic">;
 }
 
-const ALL = "all";
-const MAX_SENDERS = 1_000;
 /** Nodes whose last knock is remembered; the one that knocked longest ago is forgotten when there are more. */
 const MAX_NODES = 256;
 /** A node whose clock was set back is heard again after this. */
 const REMEMBERED_MS = 10 * 60_000;
+const TOO_MANY = "There are too many knocks";
 
 /** Decides which knocks of nodes that carry a join token are believed, and so cost this member a dial. */
 export class Knocks {
   readonly #components: KnocksComponents;
-  readonly #limit = new RateLimiter({ perSecond: 0.2, burst: 5, maxSenders: MAX_SENDERS });
-  readonly #limitOfAll = new RateLimiter({ perSecond: 2, burst: 20, maxSenders: 1 });
+  readonly #limit = requestLimit({ perSecond: 0.2, burst: 5 }, { perSecond: 2, burst: 20 }, TOO_MANY);
   readonly #last = new RecentMap<NodeId, { readonly atMs: number; readonly heardMs: number }>(MAX_NODES);
 
   constructor(components: KnocksComponents) {
@@ -224,8 +193,7 @@ export class Knocks {
    */
   believe(knock: EnrolmentKnock, address: string): PendingNodeReport {
     const nowMs = this.#components.clock.monotonic();
-    const waitMs = this.#limit.take(senderOf(address), nowMs) || this.#limitOfAll.take(ALL, nowMs);
-    requireNoWait(waitMs, "There are too many knocks");
+    this.#limit(address, nowMs);
     if (!this.#isGenuine(knock) || !this.#isNew(knock, nowMs)) {
       throw new MeshError("PERMISSION_DENIED", "This is no knock of a node with a join token that is good");
     }
@@ -236,13 +204,12 @@ export class Knocks {
   #isGenuine(knock: EnrolmentKnock): boolean {
     const { trust } = this.#components;
     const token = trust.view.joinTokens.get(knock.joinToken);
-    const key = fromBase64Url(token?.publicKey ?? "", 32);
-    const signature = fromBase64Url(knock.signature, 64);
-    if (token === undefined || key === undefined || signature === undefined) return false;
+    if (token === undefined) return false;
+    const key = fromBase64Url(token.publicKey, 32);
     const state = joinTokenState(token, trust.view.usesOf(token.id), trust.now());
     // A node whose admission was cut short has used its token up itself.
     const isItsOwn = trust.view.members.get(knock.node)?.admittedBy.token === token.id;
-    return (state === "valid" || isItsOwn) && verifySignature(key, knockBytes(knock), signature);
+    return (state === "valid" || isItsOwn) && verifyEncodedSignature(key, knockBytes(knock), knock.signature);
   }
 
   #isNew({ at, node }: EnrolmentKnock, nowMs: number): boolean {

@@ -1,23 +1,17 @@
-import {
-  type Clock,
-  RateLimiter,
-  SerialQueue,
-  senderOf,
-  type Timer,
-  type Unsubscribe,
-} from "@pi-controller/runtime";
+import { type Clock, SerialQueue, type Timer, type Unsubscribe } from "@pi-controller/runtime";
 import {
   MeshError,
   type NodeId,
   type RevocationAnswer,
   type RevocationQuestion,
   type RevocationRequest,
-  requireNoWait,
 } from "@pi-controller/schema";
-import { fromBase64Url, publicKeyOfNode, SIGNATURE_BYTES, verifySignature } from "../../crypto/index.ts";
+import { publicKeyOfNode, verifyEncodedSignature } from "../../crypto/index.ts";
 import { type AuthorityKey, withAuthority } from "../../keys.ts";
+import { requestLimit } from "../../limits/attempts.ts";
 import { departureStatement, revocationStatements } from "../../statements/building/revocation.ts";
-import { type Envelope, memberSchema, statementSchema } from "../../statements/statements.ts";
+import { claimedKey } from "../../statements/signed-statement.ts";
+import { type Envelope, memberSchema } from "../../statements/statements.ts";
 import type { Trust } from "../../statements/trust.ts";
 import type { TrustView } from "../../statements/view.ts";
 import { revocationQuestionBytes } from "../protocol/transcript.ts";
@@ -70,20 +64,14 @@ export class Revocations {
   async #tell(node: NodeId, statements: readonly Envelope[]): Promise<void> {
     const { nodeKey, tellBeforeCut } = this.#components;
     if (node === nodeKey.node) return;
-    const read = statements.map((envelope) => ({
-      envelope,
-      statement: statementSchema.parse(JSON.parse(envelope.statement)),
-    }));
-    const rank = ({ statement }: (typeof read)[number]) => {
-      if (statement.kind === "revocation") return 0;
-      if (statement.kind !== "member") return undefined;
-      return statement.node === nodeKey.node ? 1 : 2;
-    };
-    const told = [0, 1, 2].flatMap((wanted) => read.filter((one) => rank(one) === wanted));
-    await tellBeforeCut(
-      node,
-      told.map(({ envelope }) => envelope),
-    );
+    const having = (wanted: (key: string) => boolean) =>
+      statements.filter((envelope) => wanted(claimedKey(envelope) ?? ""));
+    const own = `member/${nodeKey.node}`;
+    await tellBeforeCut(node, [
+      ...having((key) => key.startsWith("revocation/")),
+      ...having((key) => key === own),
+      ...having((key) => key !== own && key.startsWith("member/")),
+    ]);
   }
 
   /**
@@ -106,8 +94,7 @@ interface Components {
   readonly clock: Pick<Clock, "monotonic">;
 }
 
-const ALL = "all";
-const MAX_SENDERS = 1_000;
+const TOO_MANY = "There are too many questions";
 const NOTHING: RevocationAnswer = { envelopes: [] };
 const UNKNOWN: RevocationAnswer = { envelopes: [], isUnknown: true };
 
@@ -118,8 +105,7 @@ const UNKNOWN: RevocationAnswer = { envelopes: [], isUnknown: true };
  */
 export class RevocationAnswers {
   readonly #components: Components;
-  readonly #limit = new RateLimiter({ perSecond: 0.2, burst: 10, maxSenders: MAX_SENDERS });
-  readonly #limitOfAll = new RateLimiter({ perSecond: 5, burst: 50, maxSenders: 1 });
+  readonly #limit = requestLimit({ perSecond: 0.2, burst: 10 }, { perSecond: 5, burst: 50 }, TOO_MANY);
 
   constructor(components: Components) {
     this.#components = components;
@@ -133,24 +119,16 @@ export class RevocationAnswers {
    */
   answer({ node, signature }: RevocationQuestion, address: string): RevocationAnswer {
     const { clock, trust } = this.#components;
-    const nowMs = clock.monotonic();
-    const waitMs = this.#limit.take(senderOf(address), nowMs) || this.#limitOfAll.take(ALL, nowMs);
-    requireNoWait(waitMs, "There are too many questions");
-    if (!this.#isItself(node, signature)) return NOTHING;
-    const { members, revocations } = trust.view;
+    this.#limit(address, clock.monotonic());
+    const { members, meshId, revocations } = trust.view;
+    const question = revocationQuestionBytes(meshId, node);
+    if (!verifyEncodedSignature(publicKeyOfNode(node), question, signature)) return NOTHING;
     // It takes itself for a member of this mesh, or it could not have signed that.
     if (!revocations.has(node) && !members.has(node)) return UNKNOWN;
     const keys = revocations.has(node)
       ? [`revocation/${node}`, `departure/${node}`]
       : [`mesh-secret/${node}`];
     return { envelopes: [...trust.envelopes(keys)] };
-  }
-
-  #isItself(node: string, signature: string): boolean {
-    const key = publicKeyOfNode(node);
-    const value = fromBase64Url(signature, SIGNATURE_BYTES);
-    if (key === undefined || value === undefined) return false;
-    return verifySignature(key, revocationQuestionBytes(this.#components.trust.view.meshId, node), value);
   }
 }
 

@@ -1,20 +1,12 @@
 import { canonicalJson } from "@pi-controller/document";
 import { backoffMs, rendezvousOrder, type Timer, type Unsubscribe } from "@pi-controller/runtime";
-import { MeshError, type NodeId, type PendingNode } from "@pi-controller/schema";
+import { MeshError, type NodeId, type PendingNode, parseJson } from "@pi-controller/schema";
 import { coSign } from "../../statements/signed-statement.ts";
 import type { StatementOf } from "../../statements/statements.ts";
-import { type Admission, bundleFor, memberDraft } from "./admission.ts";
-import type { Contact, Contacts } from "./contacts.ts";
-import type { EnrolmentComponents } from "./enrolment.ts";
-import { admit, greet, presentedBy } from "./exchange.ts";
+import type { AdmitterComponents } from "./admission.ts";
+import type { Contact } from "./contacts.ts";
+import { greet, presentedBy } from "./exchange.ts";
 import { joinTokenProblem, joinTokenState } from "./join-tokens.ts";
-import type { PendingList } from "./pending-list.ts";
-
-interface Components extends EnrolmentComponents {
-  readonly contacts: Contacts;
-  readonly pending: PendingList;
-  readonly admission: Admission;
-}
 
 /** After an attempt that came to nothing: the others have had their turn by then. */
 const AGAIN = { initialMs: 15_000, maximumMs: 5 * 60_000, jitterFraction: 0.2 };
@@ -34,12 +26,12 @@ interface Waiting {
  * this member signs is its own word that the token was good: its limits are looked at last thing before.
  */
 export class TokenAdmission {
-  readonly #components: Components;
+  readonly #components: AdmitterComponents;
   readonly #waiting = new Map<NodeId, Waiting>();
   #stopped = true;
   #unsubscribe: Unsubscribe | undefined;
 
-  constructor(components: Components) {
+  constructor(components: AdmitterComponents) {
     this.#components = components;
   }
 
@@ -130,15 +122,9 @@ export class TokenAdmission {
   /** Why its token does not do; null when it does. An entry that was made before needs no token any more. */
   #problemOf({ id, joinToken }: PendingNode): string | null {
     const { trust } = this.#components;
-    const member = trust.view.members.get(id);
+    const by = trust.view.members.get(id)?.admittedBy;
     const token = joinToken === null ? undefined : trust.view.joinTokens.get(joinToken);
-    if (
-      token !== undefined &&
-      member?.admittedBy.kind === "join-token" &&
-      member.admittedBy.token === token.id
-    ) {
-      return null;
-    }
+    if (token !== undefined && by?.kind === "join-token" && by.token === token.id) return null;
     return joinTokenProblem(token && joinTokenState(token, trust.view.usesOf(token.id), trust.now()));
   }
 
@@ -184,11 +170,19 @@ export class TokenAdmission {
       entry: () => {
         const problem = this.#problemOf(node);
         if (problem !== null) throw refused(problem);
-        const by = { kind: "join-token", token: token.id, sponsor: nodeKey.node } as const;
-        const { memberVersion: version, issuedAt } = wanted;
-        const draft = { ...memberDraft(node.id, application.boxKey, by), version, issuedAt };
-        if (!saysTheSame(member.statement, draft))
+        const expected: StatementOf<"member"> = {
+          kind: "member",
+          version: wanted.memberVersion,
+          issuedAt: wanted.issuedAt,
+          node: node.id,
+          boxKey: application.boxKey,
+          admittedBy: { kind: "join-token", token: token.id, sponsor: nodeKey.node },
+        };
+        // It has to say that and nothing else, in whatever order.
+        const said = parseJson(member.statement);
+        if (said === undefined || canonicalJson(said) !== canonicalJson(expected)) {
           throw refused("It signed another entry than it was asked to");
+        }
         return coSign(member, nodeKey);
       },
     });
@@ -197,19 +191,7 @@ export class TokenAdmission {
       events.emit("security.node.admitted", { node: node.id, data });
     }
     await enterNode(node.id, { ownName: node.name, addresses: node.addresses });
-    admission.checkMember();
-    await admit(contact, greeted.conversation, bundleFor(node.id, trust.envelopes()));
-  }
-}
-
-/** Whether a statement's text says what it should and nothing else, in whatever order. */
-function saysTheSame(text: string, expected: StatementOf<"member">): boolean {
-  try {
-    const said = JSON.parse(text) as unknown;
-    return canonicalJson(said) === canonicalJson(expected);
-  } catch (error) {
-    if (error instanceof SyntaxError) return false;
-    throw error;
+    await admission.complete(contact, greeted.conversation);
   }
 }
 

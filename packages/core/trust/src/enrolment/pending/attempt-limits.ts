@@ -14,11 +14,12 @@ import {
   type Attempts,
   afterFailure,
   penaltyMs,
+  requestLimit,
   retryAfterMs,
 } from "../../limits/attempts.ts";
 
 /** Four wrong codes cost nothing; the fifth costs a minute, each one after it twice as much, up to an hour. */
-export const codePolicy: AttemptPolicy = {
+const codePolicy: AttemptPolicy = {
   free: 5,
   initialMs: 60_000,
   maximumMs: 3_600_000,
@@ -39,7 +40,7 @@ interface Components {
 
 /** Sources of which anything is remembered; whose last attempt is longest ago is forgotten when there are more. */
 const MAX_SOURCES = 1_000;
-const ALL = "all";
+const TOO_MANY = "Too many attempts to enrol this node";
 
 /**
  * How often the set-up code of this node may be tried, over the mesh port and the set-up page together.
@@ -53,8 +54,7 @@ const ALL = "all";
 export class AttemptLimits {
   readonly #components: Components;
   readonly #failures = new RecentMap<string, Attempts>(MAX_SOURCES);
-  readonly #greetings = new RateLimiter({ perSecond: 2, burst: 20, maxSenders: MAX_SOURCES });
-  readonly #allGreetings = new RateLimiter({ perSecond: 20, burst: 60, maxSenders: 1 });
+  readonly #greetings = requestLimit({ perSecond: 2, burst: 20 }, { perSecond: 20, burst: 60 }, TOO_MANY);
   readonly #allProofs = new RateLimiter({ perSecond: 1, burst: 20, maxSenders: 1 });
   readonly #saving = new SerialQueue();
 
@@ -78,16 +78,13 @@ export class AttemptLimits {
 
   /** Counts somebody who begins an attempt. @throws MeshError RESOURCE_EXHAUSTED when there are too many */
   greet(address: string): void {
-    const nowMs = this.#components.clock.monotonic();
-    // His own share first, so that somebody beyond it takes nothing from the others'.
-    const waitMs = this.#greetings.take(senderOf(address), nowMs) || this.#allGreetings.take(ALL, nowMs);
-    requireNoWait(waitMs, "Too many attempts to enrol this node");
+    this.#greetings(address, this.#components.clock.monotonic());
   }
 
   /** To be called before a code is looked at. @throws MeshError RESOURCE_EXHAUSTED: not even a right one counts */
   tryCode(address: string): void {
     requireNoWait(this.lockedMs(address), "Too many wrong set-up codes from this address");
-    const waitMs = this.#allProofs.take(ALL, this.#components.clock.monotonic());
+    const waitMs = this.#allProofs.take("all", this.#components.clock.monotonic());
     requireNoWait(waitMs, "Too many wrong set-up codes on this node");
   }
 
@@ -133,8 +130,7 @@ export function lockOutFile(components: { readonly logger: Logger }, path: strin
         const text = await readSmallFile(path);
         return new Map(Object.entries(lockOutsSchema.parse(JSON.parse(text ?? "{}"))));
       } catch (error) {
-        const { message } = error instanceof Error ? error : new Error(String(error));
-        components.logger.warn({ path, reason: message }, "Stored lock-outs cannot be read: there are none");
+        components.logger.warn({ path, error }, "Stored lock-outs cannot be read: there are none");
         return new Map();
       }
     },

@@ -23,7 +23,7 @@ import {
   type Hello,
   type HelloAnswer,
   helloSchema,
-  maxBytesOf,
+  MAX_ADMIT_BYTES,
   PROVE_METHOD,
   proveSchema,
   TOKEN_PROOF_DOMAIN,
@@ -188,7 +188,7 @@ export class EnrolmentAnswerer {
     // A bundle is large: it is read only from somebody who has come so far.
     if (!this.#attempts.some(from, ({ awaits }) => awaits !== "proof", clock.monotonic()))
       throw attemptOver();
-    const message = decodeMessage(admitSchema, payload, "admission", maxBytesOf[ADMIT_METHOD]);
+    const message = decodeMessage(admitSchema, payload, "admission", MAX_ADMIT_BYTES);
     const attempt = this.#find(from, message.attempt);
     const { source, state } = attempt;
     if (state.awaits === "proof") throw attemptOver();

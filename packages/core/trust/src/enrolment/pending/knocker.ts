@@ -4,7 +4,6 @@ import { type LookUpHost, lookUpHost } from "@pi-controller/mesh";
 import { backoffMs, type Clock, type Logger, type Random, sleep } from "@pi-controller/runtime";
 import { type EnrolmentKnock, MeshError, type NodeId } from "@pi-controller/schema";
 import { type JoinTokenSecret, joinTokenSigningKey, toBase64Url } from "../../crypto/index.ts";
-import type { SigningKey } from "../../statements/statements.ts";
 import { knockBytes } from "../protocol/transcript.ts";
 
 interface Components {
@@ -13,7 +12,7 @@ interface Components {
   readonly logger: Logger;
   /** Where this node can be dialled. */
   readonly addresses: () => readonly string[];
-  readonly send?: typeof httpsKnock;
+  readonly sendKnock?: typeof httpsKnock;
 }
 
 interface Options {
@@ -34,64 +33,39 @@ const AGAIN = { initialMs: 2_000, maximumMs: 5 * 60_000, jitterFraction: 0.2 };
 /** As many as a knock may hold. */
 const MAX_ADDRESSES = 16;
 
-/** Tells members that multicast does not reach that a node with a join token waits here. */
-export class Knocker {
-  readonly #components: Components;
-  readonly #options: Options;
-  readonly #key: SigningKey;
-  #stopping = new AbortController();
-  #knocking: Promise<void> = Promise.resolve();
+/** Tells members that multicast does not reach that a node with a join token waits here, until it is aborted. Never rejects. */
+export async function keepKnocking(
+  components: Components,
+  options: Options,
+  signal: AbortSignal,
+): Promise<void> {
+  const { clock, logger, random, sendKnock = httpsKnock } = components;
+  const { buildDateMs, name, origins, self, token } = options;
+  const key = joinTokenSigningKey(token);
 
-  constructor(components: Components, options: Options) {
-    this.#components = components;
-    this.#options = options;
-    this.#key = joinTokenSigningKey(options.token);
-  }
-
-  start(): void {
-    this.#stopping = new AbortController();
-    this.#knocking = this.#knock(this.#stopping.signal);
-  }
-
-  async stop(): Promise<void> {
-    this.#stopping.abort();
-    await this.#knocking;
-  }
-
-  /** Never rejects. */
-  async #knock(signal: AbortSignal): Promise<void> {
-    const { clock, logger, random } = this.#components;
-    for (let count = 1; !signal.aborted; count++) {
-      for (const origin of this.#options.origins) await this.#knockAt(origin, signal);
-      try {
-        await sleep(clock, backoffMs(count, AGAIN, random), signal);
-      } catch (error) {
-        if (!signal.aborted)
-          logger.error({ error }, "This node knocks no more at the members it was told of");
-        return;
-      }
-    }
-  }
-
-  async #knockAt(origin: string, signal: AbortSignal): Promise<void> {
-    const { logger, send = httpsKnock } = this.#components;
-    const addresses = this.#components.addresses().slice(0, MAX_ADDRESSES);
+  const tell = async (origin: string) => {
+    const addresses = components.addresses().slice(0, MAX_ADDRESSES);
     if (addresses.length === 0 || signal.aborted) return;
     try {
-      await send(origin, this.#signed(addresses), signal);
+      const at = new Date(Math.max(clock.now(), buildDateMs)).toISOString();
+      const knock = { node: self, name, joinToken: token.id, addresses, at };
+      await sendKnock(origin, { ...knock, signature: toBase64Url(key.sign(knockBytes(knock))) }, signal);
       logger.info({ origin }, "Told a member that this node waits to be admitted with its join token");
     } catch (error) {
       if (signal.aborted) return;
       const reason = error instanceof MeshError ? error.message : String(error);
       logger.info({ origin, reason }, "A member could not be told that this node waits");
     }
-  }
+  };
 
-  #signed(addresses: readonly string[]): EnrolmentKnock {
-    const { buildDateMs, name, self, token } = this.#options;
-    const at = new Date(Math.max(this.#components.clock.now(), buildDateMs)).toISOString();
-    const knock = { node: self, name, joinToken: token.id, addresses: [...addresses], at };
-    return { ...knock, signature: toBase64Url(this.#key.sign(knockBytes(knock))) };
+  for (let count = 1; !signal.aborted; count++) {
+    for (const origin of origins) await tell(origin);
+    try {
+      await sleep(clock, backoffMs(count, AGAIN, random), signal);
+    } catch (error) {
+      if (!signal.aborted) logger.error({ error }, "This node knocks no more at the members it was told of");
+      return;
+    }
   }
 }
 

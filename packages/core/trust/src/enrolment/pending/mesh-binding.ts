@@ -59,7 +59,7 @@ export class MeshBinding {
   }
 }
 
-function alreadyMember(): MeshError {
+export function alreadyMember(): MeshError {
   return new MeshError("FAILED_PRECONDITION", "This node is already a member of a mesh");
 }
 
@@ -79,27 +79,19 @@ export async function verifyAdmission(
   token: TokenBearer | undefined,
 ): Promise<readonly Envelope[]> {
   const { view, envelopes: standing } = verifyAll(envelopes, meshId);
-  checkMember(view, nodeKey);
-  if (token !== undefined) checkToken(view, token, nodeKey);
+  const member = view.members.get(nodeKey.node);
+  if (member === undefined) throw refused("it has no entry for this node that verifies");
+  if (member.boxKey !== toBase64Url(nodeKey.box.publicKey))
+    throw refused("its entry is for another key of this node");
+  if (token !== undefined) {
+    if (view.joinTokens.get(token.id)?.publicKey !== toBase64Url(token.publicKey)) {
+      throw refused("its authority has not signed this node's join token");
+    }
+    if (member.admittedBy.token !== token.id)
+      throw refused("it is not this node's join token that admits it");
+  }
   await ownMeshSecret(view, nodeKey);
   return standing;
-}
-
-function checkMember(view: TrustView, { box, node }: NodeKey): void {
-  const member = view.members.get(node);
-  if (member === undefined) throw refused("it has no entry for this node that verifies");
-  if (member.boxKey !== toBase64Url(box.publicKey))
-    throw refused("its entry is for another key of this node");
-}
-
-function checkToken(view: TrustView, token: TokenBearer, { node }: NodeKey): void {
-  const known = view.joinTokens.get(token.id);
-  if (known?.publicKey !== toBase64Url(token.publicKey)) {
-    throw refused("its authority has not signed this node's join token");
-  }
-  if (view.members.get(node)?.admittedBy.token !== token.id) {
-    throw refused("it is not this node's join token that admits it");
-  }
 }
 
 function refused(why: string): MeshError {

@@ -13,7 +13,7 @@ import { type FoundedMesh, newMesh } from "../../statements/building/mesh.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import type { RequestOrigin, SetupUseCases } from "../use-cases.ts";
 import type { AttemptLimits } from "./attempt-limits.ts";
-import type { MeshBinding } from "./mesh-binding.ts";
+import { alreadyMember, type MeshBinding } from "./mesh-binding.ts";
 
 export interface SetupComponents {
   readonly nodeKey: NodeKey;
@@ -104,9 +104,7 @@ export class Setup implements Omit<SetupUseCases, "restore"> {
 
   checkCode(typed: string, origin: Pick<RequestOrigin, "address">): void {
     const { binding, limits } = this.#components;
-    if (binding.meshId !== undefined) {
-      throw new MeshError("FAILED_PRECONDITION", "This node is already a member of a mesh");
-    }
+    if (binding.meshId !== undefined) throw alreadyMember();
     const code = parseSetupCode(typed);
     // What can be no code is a slip of the pen and no guess.
     if (code === undefined) throw wrongCode("must be 20 letters and digits, as in XXXXX-XXXXX-XXXXX-XXXXX");

@@ -10,7 +10,7 @@ import {
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import type { NodeId, SessionStatus, SetupRequest, SetupResult } from "@pi-controller/schema";
-import { fingerprintOf, type JoinTokenSecret, type NodeKey, toBase64Url } from "../../crypto/index.ts";
+import { fingerprintOf, type NodeKey, type PasswordCost, toBase64Url } from "../../crypto/index.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import type { RequestOrigin, SetupUseCases } from "../use-cases.ts";
 import { AttemptLimits, type LockOutStore, lockOutFile } from "./attempt-limits.ts";
@@ -21,7 +21,7 @@ import {
   LOCK_OUT_FILE,
   wipeEnrolmentSecrets,
 } from "./enrolment-secrets.ts";
-import { type httpsKnock, Knocker } from "./knocker.ts";
+import { type httpsKnock, keepKnocking } from "./knocker.ts";
 import { MeshBinding, verifyAdmission } from "./mesh-binding.ts";
 import { type Founding, Setup, type SetupComponents } from "./setup.ts";
 
@@ -56,7 +56,7 @@ export interface UnclaimedNodeOptions extends EnrolmentSecretsOptions {
   readonly buildDateMs: number;
   /** Origins of members' APIs, as `https://192.168.1.20:8080`, to tell of this node when it carries a join token. */
   readonly knockAt?: readonly string[];
-  readonly passwordCost?: ConstructorParameters<typeof Setup>[1]["passwordCost"];
+  readonly passwordCost?: PasswordCost | undefined;
 }
 
 /** How this node came to belong to a mesh. */
@@ -76,17 +76,17 @@ const ANSWER_MS = 500;
  */
 export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
   readonly name = "unclaimed-node";
+  readonly #enrolled = Promise.withResolvers<Enrolled>();
   /** Never rejects. */
-  readonly enrolled: Promise<Enrolled>;
+  readonly enrolled: Promise<Enrolled> = this.#enrolled.promise;
   readonly #components: UnclaimedNodeComponents;
   readonly #options: UnclaimedNodeOptions;
-  readonly #resolveEnrolled: (enrolled: Enrolled) => void;
-  readonly #binding = new MeshBinding();
   readonly #limits: AttemptLimits;
   readonly #setup: Setup;
   readonly #answerer: EnrolmentAnswerer;
-  readonly #knocker: Knocker | undefined;
   readonly #unsubscribe: Unsubscribe[] = [];
+  #stopping = new AbortController();
+  #knocking: Promise<void> | undefined;
   #timer: Timer | undefined;
   #done: Enrolled | undefined;
   #member: NodeId | undefined;
@@ -95,12 +95,9 @@ export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
     this.#components = components;
     this.#options = options;
     const { clock, logger, nodeKey, secrets } = components;
-    const { promise, resolve } = Promise.withResolvers<Enrolled>();
-    this.enrolled = promise;
-    this.#resolveEnrolled = resolve;
     const store = components.lockOuts ?? lockOutFile({ logger }, join(options.dataDirectory, LOCK_OUT_FILE));
     this.#limits = new AttemptLimits({ clock, logger, store });
-    const shared = { ...components, binding: this.#binding, limits: this.#limits };
+    const shared = { ...components, binding: new MeshBinding(), limits: this.#limits };
     const { setupCode, joinToken } = secrets;
     this.#setup = new Setup(
       {
@@ -126,24 +123,6 @@ export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
         onAdmitted: ({ by, meshId, member }) => this.#onEnrolled({ meshId, by, nodeName: undefined }, member),
       },
       { setupCode, name: options.name, board: options.board },
-    );
-    const isToKnock = (options.knockAt ?? []).length > 0;
-    this.#knocker = joinToken && isToKnock ? this.#knockerOf(joinToken) : undefined;
-  }
-
-  /** Says where it waits, where multicast does not reach. */
-  #knockerOf(token: JoinTokenSecret): Knocker {
-    const { clock, logger, network, random, sendKnock } = this.#components;
-    const { buildDateMs, knockAt = [], name } = this.#options;
-    return new Knocker(
-      {
-        clock,
-        logger,
-        random: random ?? systemRandom(),
-        addresses: () => network.status().addresses,
-        ...(sendKnock === undefined ? {} : { send: sendKnock }),
-      },
-      { self: network.self, name, token, origins: knockAt, buildDateMs },
     );
   }
 
@@ -177,13 +156,15 @@ export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
       }),
     );
     announcer?.announce(network.status().addresses);
-    this.#knocker?.start();
+    this.#stopping = new AbortController();
+    this.#knocking = this.#knock();
   }
 
   async stop(): Promise<void> {
     this.#timer?.cancel();
     for (const unsubscribe of this.#unsubscribe.splice(0)) unsubscribe();
-    await this.#knocker?.stop();
+    this.#stopping.abort();
+    await this.#knocking;
     await this.#limits.saved();
   }
 
@@ -204,6 +185,18 @@ export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
     return this.#setup.found(founding, origin);
   }
 
+  /** Says where it waits, where multicast does not reach. */
+  #knock(): Promise<void> | undefined {
+    const { network, random = systemRandom(), secrets } = this.#components;
+    const { buildDateMs, knockAt: origins = [], name } = this.#options;
+    if (secrets.joinToken === undefined || origins.length === 0) return undefined;
+    return keepKnocking(
+      { ...this.#components, random, addresses: () => network.status().addresses },
+      { self: network.self, name, token: secrets.joinToken, origins, buildDateMs },
+      this.#stopping.signal,
+    );
+  }
+
   #onEnrolled(enrolled: Enrolled, member: NodeId | undefined): void {
     const { clock, logger } = this.#components;
     logger.info({ ...enrolled }, "This node belongs to a mesh now");
@@ -220,6 +213,6 @@ export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
     this.#timer?.cancel();
     const { forgetSecrets, logger } = this.#components;
     const forgotten = forgetSecrets?.() ?? wipeEnrolmentSecrets(this.#options, logger);
-    void forgotten.then(() => this.#resolveEnrolled(enrolled));
+    void forgotten.then(() => this.#enrolled.resolve(enrolled));
   }
 }

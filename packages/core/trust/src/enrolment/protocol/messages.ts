@@ -20,7 +20,7 @@ export const ADMIT_METHOD = "enrolment.admit";
 /** Nothing but a bundle of statements is larger. */
 const MAX_SMALL_BYTES = 128 * 1024;
 /** The statements of 1,000 members, with their certificates, are 5 MB. */
-const MAX_ADMIT_BYTES = 12 * 1024 * 1024;
+export const MAX_ADMIT_BYTES = 12 * 1024 * 1024;
 const MAX_ENVELOPES = 20_000;
 /** A version is counted up by one at each enrolment of the same node. */
 const MAX_MEMBER_VERSION = 2 ** 32;
@@ -76,8 +76,7 @@ const application = {
   /** For a certificate authority of its own, signed by the node; null when it wants none. */
   certificateRequest: envelopeSchema.nullable(),
 };
-export const applicationSchema = z.strictObject(application);
-export type Application = z.infer<typeof applicationSchema>;
+export type Application = z.infer<z.ZodObject<typeof application>>;
 
 /** The bytes of an application that its node's proof covers. */
 export function applicationBytes({ boxKey, certificateRequest }: Application): Uint8Array {
@@ -116,12 +115,6 @@ export const admitSchema = z.strictObject({
 });
 
 export const admitAnswerSchema = z.object({ meshId: meshIdSchema });
-
-export const maxBytesOf: Readonly<Record<string, number>> = {
-  [HELLO_METHOD]: MAX_SMALL_BYTES,
-  [PROVE_METHOD]: MAX_SMALL_BYTES,
-  [ADMIT_METHOD]: MAX_ADMIT_BYTES,
-};
 
 export function encodeMessage(message: object): Uint8Array {
   return encodeJson(message);

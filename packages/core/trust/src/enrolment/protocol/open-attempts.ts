@@ -1,3 +1,4 @@
+import { RecentMap } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { toBase64Url } from "../../crypto/index.ts";
 import type { Conversation } from "./transcript.ts";
@@ -21,17 +22,17 @@ export interface OpenAttempt<State> {
 /** The attempts that are open, in bounded memory: who opens too many loses his own oldest one first. */
 export class OpenAttempts<State> {
   /** By nonce; in the order of their last step, longest ago first. */
-  readonly #open = new Map<string, OpenAttempt<State>>();
+  readonly #open = new RecentMap<string, OpenAttempt<State>>(MAX_ATTEMPTS);
 
   get size(): number {
     return this.#open.size;
   }
 
   open(conversation: Conversation, source: string, state: State, nowMs: number): void {
-    this.#dropExpired(nowMs);
-    const ofSource = [...this.#open].filter(([, attempt]) => attempt.source === source);
-    if (ofSource.length >= MAX_ATTEMPTS_PER_SOURCE) this.#dropFirst(ofSource);
-    if (this.#open.size >= MAX_ATTEMPTS) this.#dropFirst(this.#open);
+    for (const [key, { expiresMs }] of this.#open) if (nowMs >= expiresMs) this.#open.delete(key);
+    const ofSource = [...this.#open.values()].filter((attempt) => attempt.source === source);
+    const [oldest] = ofSource;
+    if (oldest !== undefined && ofSource.length >= MAX_ATTEMPTS_PER_SOURCE) this.close(oldest.conversation);
     this.#put(conversation, source, state, nowMs);
   }
 
@@ -52,7 +53,6 @@ export class OpenAttempts<State> {
 
   /** Takes an attempt one step on. */
   advance({ conversation, source }: OpenAttempt<State>, state: State, nowMs: number): void {
-    this.close(conversation);
     this.#put(conversation, source, state, nowMs);
   }
 
@@ -67,18 +67,5 @@ export class OpenAttempts<State> {
   #put(conversation: Conversation, source: string, state: State, nowMs: number): void {
     const attempt = { conversation, source, state, expiresMs: nowMs + STEP_TIMEOUT_MS };
     this.#open.set(toBase64Url(conversation.pendingNonce), attempt);
-  }
-
-  #dropExpired(nowMs: number): void {
-    for (const [key, attempt] of this.#open) {
-      if (nowMs >= attempt.expiresMs) this.#open.delete(key);
-    }
-  }
-
-  #dropFirst(among: Iterable<readonly [string, unknown]>): void {
-    for (const [key] of among) {
-      this.#open.delete(key);
-      return;
-    }
   }
 }

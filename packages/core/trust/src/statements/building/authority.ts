@@ -55,7 +55,7 @@ export async function authorityStatement(
 }
 
 /** Whether some keeper cannot open the authority, as after a partition in which two admins made others admins. */
-export function lacksKeepers(view: Pick<TrustView, "users" | "authorityBoxes">): boolean {
+function lacksKeepers(view: Pick<TrustView, "users" | "authorityBoxes">): boolean {
   return keepersOf(view).some(({ id }) => view.authorityBoxes?.boxes[id] === undefined);
 }
 

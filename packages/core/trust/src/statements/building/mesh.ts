@@ -1,8 +1,12 @@
-import { publicKeyOfSeed } from "../../crypto/ed25519.ts";
-import { toBase64Url } from "../../crypto/encoding.ts";
-import type { PasswordCost, PasswordHasher } from "../../crypto/password.ts";
-import { type NodeKey, signingKey } from "../../crypto/signing-keys.ts";
-import { newSeed } from "../../crypto/tokens.ts";
+import {
+  type NodeKey,
+  newSeed,
+  type PasswordCost,
+  type PasswordHasher,
+  publicKeyOfSeed,
+  signingKey,
+  toBase64Url,
+} from "../../crypto/index.ts";
 import { type AuthorityKey, type UserKey, unsealedAuthority } from "../../keys.ts";
 import { meshIdOf, signStatement } from "../signed-statement.ts";
 import type { Envelope, SigningKey, StatementOf, StatementSigner } from "../statements.ts";
@@ -71,15 +75,12 @@ export async function newMesh(
 }
 
 /** Begins a mesh. @throws MeshError INVALID_ARGUMENT for a name that is none */
-export function newFoundation({
-  meshName,
-  meshDisplayName: displayName,
-  rootCertificate,
-  rootKey,
-  node,
-  nowMs,
-}: NewFoundation): Foundation {
-  const signer = firstVersions(nowMs);
+export function newFoundation(mesh: NewFoundation): Foundation {
+  const { meshName, meshDisplayName: displayName, rootCertificate, rootKey, node } = mesh;
+  const issuedAt = new Date(mesh.nowMs).toISOString();
+  const signer: StatementSigner = {
+    sign: (draft, keys) => signStatement({ version: 1, issuedAt, ...draft }, keys),
+  };
   const seed = newSeed();
   const authorityKey = signingKey({ kind: "authority" }, seed);
   const authorityPublicKey = toBase64Url(publicKeyOfSeed(seed));
@@ -121,13 +122,5 @@ export function newFoundation({
         authority,
       };
     },
-  };
-}
-
-/** Signs what nobody has stated before. */
-function firstVersions(nowMs: number): StatementSigner {
-  const issuedAt = new Date(nowMs).toISOString();
-  return {
-    sign: (draft, keys) => signStatement({ version: 1, issuedAt, ...draft }, keys),
   };
 }

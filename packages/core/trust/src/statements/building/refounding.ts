@@ -1,7 +1,8 @@
-import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { PasswordCost, PasswordHasher } from "../../crypto/password.ts";
+import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
+import type { PasswordCost, PasswordHasher } from "../../crypto/index.ts";
 import type { UserKey } from "../../keys.ts";
 import { PasswordKeyring } from "../keyring.ts";
+import { claimedKey } from "../signed-statement.ts";
 import type { Envelope, Statement, StatementOf } from "../statements.ts";
 import type { Trust } from "../trust.ts";
 import { type VerifiedMesh, verifyAll } from "../view.ts";
@@ -70,7 +71,7 @@ export async function refoundMesh(
   const { view } = saved;
   const before = adminOf(saved, restorer.userName);
   const { authority, complete, signer } = newFoundation(mesh);
-  const standing = new Map(saved.envelopes.map((envelope) => [keyOfSaved(envelope), envelope]));
+  const standing = new Map(saved.envelopes.map((envelope) => [claimedKey(envelope), envelope]));
   const envelopes: Envelope[] = [];
   const users = new Map<string, StatementOf<"user">>();
   let admin: UserKey | undefined;
@@ -111,7 +112,8 @@ function adminOf({ view }: VerifiedMesh, userName: string): StatementOf<"user"> 
   const admins = keepersOf(view);
   const found = admins.find(({ name }) => name === userName);
   if (found !== undefined) return found;
-  throw wrong("userName", `must be an admin of the mesh: ${admins.map(({ name }) => name).join(", ")}`);
+  const message = `must be an admin of the mesh: ${admins.map(({ name }) => name).join(", ")}`;
+  throw fieldError("Cannot restore the mesh: userName", "userName", message);
 }
 
 async function unlock(
@@ -123,17 +125,7 @@ async function unlock(
     return await new PasswordKeyring({ ...components, trust: { view } }).unlockUser({ userName }, password);
   } catch (error) {
     if (!(error instanceof MeshError) || error.code !== "UNAUTHENTICATED") throw error;
-    throw wrong("password", "is wrong: it was another one when the backup was made, or choose a new one");
+    const message = "is wrong: it was another one when the backup was made, or choose a new one";
+    throw fieldError("Cannot restore the mesh: password", "password", message);
   }
-}
-
-function wrong(field: string, message: string): MeshError {
-  return new MeshError("INVALID_ARGUMENT", `Cannot restore the mesh: ${field}: ${message}`, {
-    fields: [{ field, message }],
-  });
-}
-
-function keyOfSaved({ statement }: Envelope): string {
-  const { id, kind, user } = JSON.parse(statement) as { kind: string; id?: string; user?: string };
-  return `${kind}/${kind === "credential" ? user : id}`;
 }

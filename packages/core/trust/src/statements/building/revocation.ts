@@ -1,5 +1,5 @@
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { NodeKey } from "../../crypto/signing-keys.ts";
+import type { NodeKey } from "../../crypto/index.ts";
 import type { AuthorityKey } from "../../keys.ts";
 import type { Envelope, StatementSigner } from "../statements.ts";
 import type { TrustView } from "../view.ts";

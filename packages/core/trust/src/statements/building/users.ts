@@ -68,13 +68,7 @@ export function resetUser(
   authority: SigningKey,
   cost?: PasswordCost,
 ): Promise<BuiltUser> {
-  const {
-    version: _version,
-    issuedAt: _issuedAt,
-    signingKey: _signingKey,
-    boxKey: _boxKey,
-    ...fields
-  } = user;
+  const { version: _, issuedAt: __, ...fields } = user;
   return withNewKeys(components, fields, password, authority, cost);
 }
 

@@ -65,8 +65,11 @@ export interface CertificateUseCases {
   rootCertificate(): string;
   /** Renews this node's leaf now. */
   renew(acting: Acting): Promise<CertificateList>;
+  /** Certificates that programs of users prove themselves with: those of the acting user, or all; newest first. */
   clientCertificates(acting: Acting, all: boolean): readonly ClientCertificateView[];
+  /** Certifies a key for a user. @throws MeshError INVALID_ARGUMENT naming `request` or `userId`, UNAUTHENTICATED, PERMISSION_DENIED */
   issueClientCertificate(request: ClientCertificateRequest, acting: Acting): Promise<NewClientCertificate>;
+  /** @throws MeshError NOT_FOUND, UNAUTHENTICATED, PERMISSION_DENIED */
   revokeClientCertificate(fingerprint: string, confirmation: Confirmation, acting: Acting): Promise<void>;
 }
 

@@ -15,13 +15,7 @@ import {
   type Service,
   type Timer,
 } from "@pi-controller/runtime";
-import {
-  type AuditPage,
-  type AuditQuery,
-  type AuditRecord,
-  MeshError,
-  type NodeId,
-} from "@pi-controller/schema";
+import { type AuditPage, type AuditQuery, MeshError, type NodeId } from "@pi-controller/schema";
 import type { AuditEntry } from "../use-cases.ts";
 import { bounded, parseRecord, type UnchainedRecord } from "./audit-record.ts";
 import { type AuditRetention, AuditStore, BLOCK, cutUpTo } from "./audit-store.ts";
@@ -49,7 +43,7 @@ export interface AuditCounters {
 
 type Waiting = Omit<UnchainedRecord, "sequence">;
 
-export const defaultAuditRetention: AuditRetention = {
+const defaultAuditRetention: AuditRetention = {
   maxRecords: 50_000,
   maxAgeMs: 365 * 24 * 3_600_000,
   minRecords: 1_000,
@@ -153,28 +147,19 @@ export class AuditLog implements Service {
    */
   async query(query: Omit<AuditQuery, "node">): Promise<AuditPage> {
     this.#flush();
-    const chain = await this.#readChain();
-    const { rows, nextCursor } = readPage(query, (before, limit) =>
-      this.#read((store) => store.list(query, before, limit)),
-    );
-    const items = rows.flatMap((row): AuditRecord[] => {
-      const record = parseRecord(row);
-      return record === undefined ? [] : [record];
+    const chain = await this.chain().catch((error: unknown) => {
+      throw describeFailure(error, this.#file);
     });
+    const { rows, nextCursor } = readPage(query, (before, limit) =>
+      describingFailures(this.#file, () => this.#opened().list(query, before, limit)),
+    );
+    const items = rows.flatMap((row) => parseRecord(row) ?? []);
     return { node: this.#options.node, items, nextCursor, chain };
   }
 
   /** Whether the chain is whole: checked at the start, and again when that was long ago. */
   chain(): Promise<ChainState> {
     return this.#watch.state();
-  }
-
-  async #readChain(): Promise<ChainState> {
-    try {
-      return await this.chain();
-    } catch (error) {
-      throw describeFailure(error, this.#file);
-    }
   }
 
   #tellProblem(problem: string): void {
@@ -184,16 +169,8 @@ export class AuditLog implements Service {
   }
 
   #recordOwn(action: string, detail: string): void {
-    const { node } = this.#options;
-    const entry = {
-      actor: node,
-      userId: null,
-      via: "none",
-      address: "",
-      target: "audit log",
-      correlationId: "",
-    };
-    this.record({ ...entry, action, outcome: "failed", detail });
+    const own = { actor: this.#options.node, userId: null, via: "none", address: "", correlationId: "" };
+    this.record({ ...own, action, target: "audit log", outcome: "failed", detail });
   }
 
   #writeSoon(delayMs: number): void {
@@ -280,9 +257,5 @@ export class AuditLog implements Service {
   #opened(): AuditStore {
     if (this.#store === undefined) throw new MeshError("UNAVAILABLE", "The audit log is not open");
     return this.#store;
-  }
-
-  #read<T>(work: (store: AuditStore) => T): T {
-    return describingFailures(this.#file, () => work(this.#opened()));
   }
 }

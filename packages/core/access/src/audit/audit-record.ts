@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type AuditRecord, auditRecordSchema } from "@pi-controller/schema";
+import { type AuditRecord, auditRecordSchema, parseJson } from "@pi-controller/schema";
 import type { AuditEntry } from "../use-cases.ts";
 
 /** A record as it is chained: its text, byte for byte, and the hash over the hash before and this text. */
@@ -76,15 +76,6 @@ export function parseRecord({ text, hash }: ChainedText): AuditRecord | undefine
   const fields = Object.fromEntries(FIELDS.map((field, index): [string, unknown] => [field, values[index]]));
   const result = auditRecordSchema.safeParse({ ...fields, hash });
   return result.success ? result.data : undefined;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }
 
 /** Control characters and line ends could make one record look like two where it is shown. */

@@ -30,7 +30,9 @@ export class AuditStore {
 
   /** @throws as `openDatabase` */
   static open(file: DatabaseFile, maxBytes: number): AuditStore {
-    return openDatabase(file, auditTables(maxBytes), (database) => new AuditStore(database));
+    const create = (database: DatabaseSync) => database.exec(newTables());
+    const tables: Tables = { version: 1, sync: "commit", maxBytes, cacheBytes: 2 ** 20, create };
+    return openDatabase(file, tables, (database) => new AuditStore(database));
   }
 
   close(): void {
@@ -102,16 +104,6 @@ export class AuditStore {
       this.#database.prepare("DELETE FROM records WHERE sequence <= ?").run(anchor.sequence);
     });
   }
-}
-
-function auditTables(maxBytes: number): Tables {
-  return {
-    version: 1,
-    sync: "commit",
-    maxBytes,
-    cacheBytes: 2 ** 20,
-    create: (database) => database.exec(newTables()),
-  };
 }
 
 /** What is searched for is taken out of the chained text itself: a copy of it could be changed unseen. */

@@ -8,11 +8,11 @@ import {
   type Trust,
   type TrustView,
 } from "@pi-controller/trust";
-import { principalOfSession } from "../sessions/session.ts";
+import { nowOf, principalOfSession, type Session, sessionExpired } from "../sessions/session.ts";
 import type { SessionStore } from "../sessions/session-store.ts";
 import type { PresentedCredentials, Principal } from "../use-cases.ts";
 import { type Bearer, findBearer } from "./bearer.ts";
-import { clientCertificateState, principalOf, principalOfUnixUser } from "./principal.ts";
+import { credentialState, principalOf, principalOfUnixUser } from "./principal.ts";
 
 export interface AuthenticatorComponents {
   readonly clock: Pick<Clock, "monotonic">;
@@ -83,13 +83,13 @@ export class CredentialAuthenticator {
 
   #ofSession(secret: string): Principal {
     const session = this.#components.sessions.find(secret);
-    if (session === undefined) throw endedSession();
+    if (session === undefined) throw sessionExpired();
     const { view } = this.#freshView();
     const nowMs = this.#components.clock.monotonic();
     const kept = this.#sessions.get(session.id);
     if (kept !== undefined && nowMs < kept.untilMs) return kept.principal;
-    const principal = principalOfSession(session, view, this.#components.sessions.limits, this.#now());
-    if (principal === undefined) throw endedSession();
+    const principal = this.#principalOf(session, view);
+    if (principal === undefined) throw sessionExpired();
     this.#sessions.set(session.id, { principal, untilMs: nowMs + KEEP_SESSION_MS });
     return principal;
   }
@@ -141,8 +141,7 @@ export class CredentialAuthenticator {
       case "session":
       case "oidc": {
         const session = this.#components.sessions.get(credentialId);
-        if (session === undefined) return undefined;
-        return principalOfSession(session, view, this.#components.sessions.limits, this.#now());
+        return session && this.#principalOf(session, view);
       }
       case "client-certificate":
         return principalOfCertificate(credentialId, view, nowMs);
@@ -165,8 +164,8 @@ export class CredentialAuthenticator {
     return { view, nowMs: this.#components.trust.now() };
   }
 
-  #now() {
-    return { wallMs: this.#components.trust.now(), monotonicMs: this.#components.clock.monotonic() };
+  #principalOf(session: Session, view: TrustView): Principal | undefined {
+    return principalOfSession(session, view, this.#components.sessions.limits, nowOf(this.#components));
   }
 }
 
@@ -174,15 +173,11 @@ function principalOfCertificate(fingerprint: string, view: TrustView, nowMs: num
   const certificate = view.clientCertificates.get(fingerprint);
   const user = certificate === undefined ? undefined : view.users.get(certificate.user);
   if (certificate === undefined || user === undefined) return undefined;
-  if (clientCertificateState(certificate, view, nowMs) !== "valid") return undefined;
+  if (credentialState(certificate, view, nowMs) !== "valid") return undefined;
   const expiresAtMs = Date.parse(certificate.expiresAt);
   return principalOf(user, view, { via: "client-certificate", credentialId: fingerprint, expiresAtMs });
 }
 
 function isOver({ expiresAt }: Principal, nowMs: number): boolean {
   return expiresAt !== null && nowMs >= Date.parse(expiresAt);
-}
-
-function endedSession(): MeshError {
-  return new MeshError("UNAUTHENTICATED", "Your session has expired: log in again");
 }

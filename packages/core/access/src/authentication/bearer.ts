@@ -9,7 +9,7 @@ import {
 import { isStopPass, stopPassScope, verifyJwt, verifyStopPass } from "../tokens/access-jwt.ts";
 import type { VerifiedJwt } from "../tokens/user-jwt.ts";
 import type { Principal } from "../use-cases.ts";
-import { type ApiToken, apiTokenState, principalOf } from "./principal.ts";
+import { type ApiToken, credentialState, principalOf } from "./principal.ts";
 
 const API_TOKEN_PREFIX = "pic_";
 
@@ -26,7 +26,7 @@ export interface Bearer {
  */
 export async function findBearer(text: string, view: TrustView, nowMs: number): Promise<Bearer> {
   if (text.startsWith(API_TOKEN_PREFIX)) {
-    const { id } = findApiToken(text, view, nowMs);
+    const { id } = findApiToken(text, view, nowMs).token;
     const renewed = (later: TrustView, laterMs: number) => principalOfApiToken(id, later, laterMs);
     return { principal: renewed(view, nowMs) ?? refuse(), renewed };
   }
@@ -47,17 +47,21 @@ export async function findBearer(text: string, view: TrustView, nowMs: number): 
  *
  * @throws MeshError UNAUTHENTICATED
  */
-export function findApiToken(text: string, view: TrustView, nowMs: number): ApiToken {
+export function findApiToken(
+  text: string,
+  view: TrustView,
+  nowMs: number,
+): { readonly token: ApiToken; readonly seed: Uint8Array } {
   const secret = parseApiToken(text);
   const token = secret === undefined ? undefined : view.apiTokens.get(secret.id);
   const publicKey = token === undefined ? undefined : fromBase64Url(token.publicKey);
   if (secret === undefined || token === undefined || publicKey === undefined) refuse();
   if (!equalBytes(publicKeyOfSeed(secret.seed), publicKey)) refuse();
-  const state = apiTokenState(token, view, nowMs);
+  const state = credentialState(token, view, nowMs);
   // Only who has the token itself is told more.
   if (state === "expired") throw new MeshError("UNAUTHENTICATED", "The API token has expired");
   if (state === "revoked") throw new MeshError("UNAUTHENTICATED", "The API token was revoked");
-  return token;
+  return { token, seed: secret.seed };
 }
 
 /** For whom a verified token speaks, by what is known later; undefined when it does not any more. */
@@ -78,7 +82,7 @@ function principalOfApiToken(id: string, view: TrustView, nowMs: number): Princi
   const token = view.apiTokens.get(id);
   const user = token === undefined ? undefined : view.users.get(token.user);
   if (token === undefined || user === undefined) return undefined;
-  if (apiTokenState(token, view, nowMs) !== "valid") return undefined;
+  if (credentialState(token, view, nowMs) !== "valid") return undefined;
   return principalOf(user, view, {
     via: "api-token",
     credentialId: token.id,

@@ -7,7 +7,7 @@ import * as z from "zod";
 import type { PendingLogin } from "./oidc.ts";
 
 /** The OpenID provider that a node lets people log in through; each node may have its own, or none. */
-export const oidcOptionsSchema = z.strictObject({
+const oidcOptionsSchema = z.strictObject({
   /** As its discovery document names it; `https`, or `http` on this very machine. */
   issuer: z.url().refine(isSafe, "must be an https address (http only for loopback addresses)"),
   clientId: z.string().min(1).max(255),
@@ -35,7 +35,7 @@ export function parseOidcOptions(input: unknown): OidcOptions {
 }
 
 /** Whether an address is on this very machine: what is sent there crosses no network. */
-export function isLoopback(url: string): boolean {
+function isLoopback(url: string): boolean {
   const { hostname } = new URL(url);
   return (
     hostname === "localhost" || hostname === "[::1]" || (isIPv4(hostname) && hostname.startsWith("127."))

@@ -1,18 +1,11 @@
 import { MeshError } from "@pi-controller/schema";
-import {
-  type NodeKey,
-  parseApiToken,
-  privateKeyOfSeed,
-  signWith,
-  type Trust,
-  type TrustView,
-} from "@pi-controller/trust";
+import { type NodeKey, privateKeyOfSeed, signWith, type Trust } from "@pi-controller/trust";
 import { decodeJwt } from "jose";
 import { findApiToken } from "../authentication/bearer.ts";
 import { needsLogin } from "../authentication/principal.ts";
 import type { JwtFacts, JwtSource } from "../tokens/user-jwt.ts";
 import type { Acting, PresentedCredentials } from "../use-cases.ts";
-import type { Session } from "./session.ts";
+import { type Session, sessionExpired } from "./session.ts";
 import type { SessionStore } from "./session-store.ts";
 
 export interface JwtSourceComponents {
@@ -62,14 +55,16 @@ export function jwtSource(
   });
   if (principal.via === "session" || principal.via === "oidc") {
     const session = store.get(principal.credentialId);
-    if (session === undefined)
-      throw new MeshError("UNAUTHENTICATED", "Your session has expired: log in again");
+    if (session === undefined) throw sessionExpired();
     const { delegation, endsAtMs } = delegationOf(session, nowMs, unable);
     const { userId, id: sessionId } = session;
     return found({ via: "session", userId, sessionId, delegation, nodeKey }, endsAtMs);
   }
   if (principal.via === "api-token" && credentials.bearer !== undefined) {
-    const { token, source } = ofApiToken(credentials.bearer, view, nowMs);
+    // Only the API token itself can sign: the mesh knows its public half alone.
+    const { token, seed } = findApiToken(credentials.bearer, view, nowMs);
+    const key = privateKeyOfSeed(seed);
+    const source: JwtSource = { via: "api-token", token, key: { sign: (bytes) => signWith(key, bytes) } };
     return found(source, Date.parse(token.expiresAt));
   }
   throw principal.via === "unix-group" ? needsLogin() : new MeshError("PERMISSION_DENIED", unable.other);
@@ -86,17 +81,4 @@ function delegationOf({ delegation }: Session, nowMs: number, unable: UnableToSi
     );
   }
   return { delegation, endsAtMs };
-}
-
-/**
- * @param text the API token itself: only with it can be signed
- * @throws MeshError UNAUTHENTICATED when it is not valid
- */
-function ofApiToken(text: string, view: TrustView, nowMs: number) {
-  const token = findApiToken(text, view, nowMs);
-  const seed = parseApiToken(text)?.seed;
-  if (seed === undefined) throw new MeshError("UNAUTHENTICATED", "The API token is not valid");
-  const key = privateKeyOfSeed(seed);
-  const source: JwtSource = { via: "api-token", token, key: { sign: (bytes) => signWith(key, bytes) } };
-  return { token, source };
 }

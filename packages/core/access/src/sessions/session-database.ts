@@ -7,6 +7,7 @@ import {
   removeFiles,
   type Tables,
 } from "@pi-controller/database";
+import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import { type Session, type StoredTimes, sessionSchema } from "./session.ts";
 
@@ -93,11 +94,6 @@ function parseRow(row: unknown): StoredSession | undefined {
   const parsed = rowSchema.safeParse(row);
   if (!parsed.success) return undefined;
   const { used_at_ms: usedAtMs, age_ms: ageMs, body } = parsed.data;
-  try {
-    const session = sessionSchema.safeParse(JSON.parse(body));
-    return session.success ? { ...session.data, usedAtMs, ageMs } : undefined;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  const session = sessionSchema.safeParse(parseJson(body));
+  return session.success ? { ...session.data, usedAtMs, ageMs } : undefined;
 }

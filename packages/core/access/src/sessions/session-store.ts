@@ -2,7 +2,15 @@ import { hash, randomBytes } from "node:crypto";
 import { type Clock, type Logger, limitedLogger, type Service, type Timer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { deriveKey, seal, unseal, utf8 } from "@pi-controller/trust";
-import { fromStored, hasEnded, type Now, type Session, type SessionLimits, toStored } from "./session.ts";
+import {
+  fromStored,
+  hasEnded,
+  type Now,
+  nowOf,
+  type Session,
+  type SessionLimits,
+  toStored,
+} from "./session.ts";
 import { SessionDatabase, type StoredSession } from "./session-database.ts";
 
 export interface SessionStoreComponents {
@@ -71,7 +79,7 @@ export class SessionStore implements Service {
         "The file of sessions is damaged; all have to log in again.",
       );
     });
-    const now = this.#now();
+    const now = nowOf(this.#components);
     for (const { usedAtMs, ageMs, ...stored } of this.#database.all()) {
       const session = { ...stored, delegation: null, times: fromStored({ usedAtMs, ageMs }, now) };
       if (hasEnded(session.times, this.#options, now)) this.#unwritten.add(session.id);
@@ -96,7 +104,7 @@ export class SessionStore implements Service {
   /** @returns the session, and the secret that finds it: shown once */
   create(fields: NewSession): { readonly secret: string; readonly session: Session } {
     const secret = randomBytes(SECRET_BYTES).toString("base64url");
-    const { monotonicMs } = this.#now();
+    const { monotonicMs } = nowOf(this.#components);
     const id = randomBytes(8).toString("hex");
     const key = delegationKey(secret);
     const session: Session = {
@@ -121,7 +129,7 @@ export class SessionStore implements Service {
     const found = this.#bySecret.get(hashOf(secret));
     if (found === undefined) return undefined;
     const session = this.#delegationKeys.has(found.id) ? found : this.#opened(found, secret);
-    const now = this.#now();
+    const now = nowOf(this.#components);
     if (hasEnded(session.times, this.#options, now)) {
       this.end([session.id]);
       return undefined;
@@ -131,12 +139,14 @@ export class SessionStore implements Service {
 
   get(id: string): Session | undefined {
     const session = this.#byId.get(id);
-    return session === undefined || hasEnded(session.times, this.#options, this.#now()) ? undefined : session;
+    return session === undefined || hasEnded(session.times, this.#options, nowOf(this.#components))
+      ? undefined
+      : session;
   }
 
   /** All that have not ended. */
   list(): readonly Session[] {
-    const now = this.#now();
+    const now = nowOf(this.#components);
     return [...this.#byId.values()].filter((session) => !hasEnded(session.times, this.#options, now));
   }
 
@@ -205,7 +215,7 @@ export class SessionStore implements Service {
   /** Ends what has ended by itself, and, where there are too many, what was not used for longest. */
   #makeRoom(userId: string): void {
     const { maxPerUser, maxSessions } = this.#options;
-    const now = this.#now();
+    const now = nowOf(this.#components);
     const over = new Set<Session>();
     for (const session of this.#byId.values()) {
       if (hasEnded(session.times, this.#options, now)) over.add(session);
@@ -235,7 +245,7 @@ export class SessionStore implements Service {
 
   #write(): void {
     if (this.#database === undefined || (this.#unwritten.size === 0 && !this.#rewriteAll)) return;
-    const now = this.#now();
+    const now = nowOf(this.#components);
     const ids = this.#rewriteAll ? [...this.#byId.keys()] : [...this.#unwritten];
     const put = ids.flatMap((id): StoredSession[] => {
       const session = this.#byId.get(id);
@@ -257,10 +267,6 @@ export class SessionStore implements Service {
       this.#writeLater();
     }
   }
-
-  #now(): Now {
-    return { wallMs: this.#components.trust.now(), monotonicMs: this.#components.clock.monotonic() };
-  }
 }
 
 function hashOf(secret: string): string {
@@ -271,17 +277,17 @@ function hashOf(secret: string): string {
  * The key under which the delegation of a session lies on the disk. It follows from the session's secret, which the
  * browser alone keeps: whoever takes the card finds nothing to speak for those with who are logged in.
  */
-export function delegationKey(secret: string): Uint8Array {
+function delegationKey(secret: string): Uint8Array {
   return deriveKey(utf8(secret), "session delegation");
 }
 
 /** @param session its id: a delegation opens as that of its own session alone */
-export function sealDelegation(key: Uint8Array, session: string, delegation: string | null): string | null {
+function sealDelegation(key: Uint8Array, session: string, delegation: string | null): string | null {
   return delegation === null ? null : seal(key, utf8(delegation), subject(session));
 }
 
 /** @throws MeshError DATA_LOSS when it was not sealed for this session with this key */
-export function openDelegation(key: Uint8Array, session: string, sealed: string | null): string | null {
+function openDelegation(key: Uint8Array, session: string, sealed: string | null): string | null {
   return sealed === null ? null : new TextDecoder().decode(unseal(key, sealed, subject(session)));
 }
 

@@ -1,5 +1,6 @@
-import { nodeIdSchema, roleNameSchema } from "@pi-controller/schema";
-import { type TrustView, userIdSchema } from "@pi-controller/trust";
+import type { Clock } from "@pi-controller/runtime";
+import { MeshError, nodeIdSchema, roleNameSchema } from "@pi-controller/schema";
+import { type Trust, type TrustView, userIdSchema } from "@pi-controller/trust";
 import * as z from "zod";
 import { principalOf } from "../authentication/principal.ts";
 import type { Principal } from "../use-cases.ts";
@@ -51,6 +52,10 @@ export function loginHolds(
   );
 }
 
+export function sessionExpired(): MeshError {
+  return new MeshError("UNAUTHENTICATED", "Your session has expired: log in again");
+}
+
 /** @returns who has this session, or undefined when the login behind it does not hold any more */
 export function principalOfSession(
   session: Session,
@@ -98,6 +103,11 @@ export interface StoredTimes {
 export interface Now {
   readonly wallMs: number;
   readonly monotonicMs: number;
+}
+
+/** @param trust has the wall clock of the mesh */
+export function nowOf({ clock, trust }: { clock: Pick<Clock, "monotonic">; trust: Pick<Trust, "now"> }): Now {
+  return { wallMs: trust.now(), monotonicMs: clock.monotonic() };
 }
 
 export function hasEnded(times: SessionTimes, limits: SessionLimits, { monotonicMs }: Now): boolean {

@@ -31,12 +31,13 @@ import {
   endsAt,
   loginHolds,
   type Now,
+  nowOf,
   principalOfSession,
   type Session,
   type SessionLimits,
   wallTime,
 } from "./session.ts";
-import type { SessionStore } from "./session-store.ts";
+import type { NewSession, SessionStore } from "./session-store.ts";
 
 export interface SessionsComponents {
   readonly clock: Pick<Clock, "monotonic">;
@@ -96,14 +97,8 @@ export class Sessions implements Service {
     const { id: userId, version: userVersion } = key.user;
     const credentialVersion = view.credentials.get(userId)?.version ?? 0;
     const delegation = this.#delegate(key, credentialVersion);
-    const login = {
-      userId,
-      userVersion,
-      credentialVersion,
-      via: "password",
-      roles: null,
-      delegation,
-    } as const;
+    const versions = { userVersion, credentialVersion };
+    const login = { userId, ...versions, via: "password", roles: null, delegation } as const;
     const begun = beginSession(this.#components, login, origin, this.#components.nodeKey.node);
     this.#useAuthority(key);
     return begun;
@@ -125,8 +120,8 @@ export class Sessions implements Service {
 
   /** One's own sessions on this node; with the right to list sessions, everybody's. */
   list(acting: Acting, all: boolean): readonly SessionView[] {
-    const { store, trust, clock } = this.#components;
-    const now = { wallMs: trust.now(), monotonicMs: clock.monotonic() };
+    const { store, trust } = this.#components;
+    const now = nowOf(this.#components);
     return store
       .list()
       .filter(({ userId }) => all || userId === acting.principal.userId)
@@ -293,17 +288,6 @@ function sessionView(
   };
 }
 
-export interface BeginSessionComponents {
-  readonly clock: Pick<Clock, "monotonic">;
-  readonly trust: Pick<Trust, "view" | "now">;
-  readonly store: Pick<SessionStore, "create" | "end" | "limits">;
-}
-
-export type Login = Pick<
-  Session,
-  "userId" | "userVersion" | "credentialVersion" | "via" | "roles" | "delegation"
->;
-
 /**
  * Begins a session.
  *
@@ -312,14 +296,17 @@ export type Login = Pick<
  * @throws MeshError UNAUTHENTICATED when the user was disabled or reset in this very moment
  */
 export function beginSession(
-  { clock, trust, store }: BeginSessionComponents,
-  login: Login,
+  {
+    clock,
+    trust,
+    store,
+  }: Pick<SessionsComponents, "clock" | "store"> & { readonly trust: Pick<Trust, "view" | "now"> },
+  login: Omit<NewSession, "node" | "address" | "userAgent">,
   { address, userAgent }: RequestOrigin,
   node: NodeId,
 ): { readonly secret: string; readonly principal: Principal } {
   const { secret, session } = store.create({ ...login, node, address, userAgent });
-  const now = { wallMs: trust.now(), monotonicMs: clock.monotonic() };
-  const principal = principalOfSession(session, trust.view, store.limits, now);
+  const principal = principalOfSession(session, trust.view, store.limits, nowOf({ clock, trust }));
   if (principal !== undefined) return { secret, principal };
   store.end([session.id]);
   throw new MeshError("UNAUTHENTICATED", "The user was changed in the meantime: log in again");

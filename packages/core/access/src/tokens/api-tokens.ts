@@ -19,7 +19,7 @@ import {
   toBase64Url,
   withAuthority,
 } from "@pi-controller/trust";
-import { type ApiToken, apiTokenState } from "../authentication/principal.ts";
+import { type ApiToken, credentialState } from "../authentication/principal.ts";
 import type { Acting } from "../use-cases.ts";
 
 export interface ApiTokensComponents {
@@ -114,7 +114,7 @@ export class ApiTokens {
     const nowMs = this.#components.trust.now();
     const maximum = this.#options.maxPerUser ?? DEFAULT_MAX_PER_USER;
     const valid = [...view.apiTokens.values()].filter(
-      (token) => token.user === userId && apiTokenState(token, view, nowMs) === "valid",
+      (token) => token.user === userId && credentialState(token, view, nowMs) === "valid",
     );
     if (valid.length < maximum) return;
     throw new MeshError(
@@ -135,7 +135,7 @@ export class ApiTokens {
       createdAt,
       expiresAt,
       node,
-      state: apiTokenState(token, trust.view, trust.now()),
+      state: credentialState(token, trust.view, trust.now()),
     };
   }
 }

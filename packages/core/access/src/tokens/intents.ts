@@ -14,14 +14,14 @@ import {
   verifyUserJwt,
 } from "./user-jwt.ts";
 
-export const INTENT_LIFETIME_MS = 7 * 86_400_000;
+const INTENT_LIFETIME_MS = 7 * 86_400_000;
 const intent: UserJwtKind = { type: INTENT_TYPE, lifetimeMs: INTENT_LIFETIME_MS };
 
 /**
  * Signs that a user wants one thing done later, when he may not be there: as a JWT does, but good for nothing else
  * than what has this digest, and no bearer token.
  */
-export function makeIntent(digest: string, validForMs: number, source: JwtSource, facts: JwtFacts): Jwt {
+function makeIntent(digest: string, validForMs: number, source: JwtSource, facts: JwtFacts): Jwt {
   const lifetimeMs = Math.min(validForMs, intent.lifetimeMs);
   return makeUserJwt({ ...intent, lifetimeMs }, source, facts, { digest });
 }
@@ -152,27 +152,17 @@ export interface FirstIntentsComponents {
  * What an admin wants all nodes to go by, in the moment in which they found a mesh: there is no session yet that could sign
  * it later. @returns signs a digest as `Intents.sign`
  */
-export function firstIntents({
-  admin,
-  envelopes,
-  meshId,
-  nodeKey,
-  nowMs,
-}: FirstIntentsComponents): (digest: string) => string {
+export function firstIntents(components: FirstIntentsComponents): (digest: string) => string {
+  const { admin, envelopes, meshId, nodeKey, nowMs } = components;
   const { id: userId, version: userVersion } = admin.user;
   const credential = envelopes
     .map(({ statement }) => JSON.parse(statement) as StatementOf<"credential">)
     .find(({ kind, user }) => kind === "credential" && user === userId);
   const endsAtMs = nowMs + 60_000;
+  const versions = { userVersion, credentialVersion: credential?.version ?? 1 };
+  const exp = Math.floor(endsAtMs / 1_000);
   const delegation = signDelegation(
-    {
-      sub: userId,
-      iss: meshId,
-      node: nodeKey.node,
-      userVersion,
-      credentialVersion: credential?.version ?? 1,
-      exp: Math.floor(endsAtMs / 1_000),
-    },
+    { sub: userId, iss: meshId, node: nodeKey.node, ...versions, exp },
     admin,
   );
   const source = { via: "session", userId, sessionId: "founding", delegation, nodeKey } as const;

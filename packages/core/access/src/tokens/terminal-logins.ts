@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { type Clock, senderOf } from "@pi-controller/runtime";
 import {
+  fieldError,
   MeshError,
   type NewTerminalLogin,
   requireNoWait,
@@ -134,9 +135,7 @@ export class TerminalLogins {
     if (found !== undefined) return found;
     this.#wrongCodes.failed(address);
     const message = "no terminal waits with this code: it is good for five minutes, on this node alone";
-    throw new MeshError("INVALID_ARGUMENT", `Invalid request: code: ${message}`, {
-      fields: [{ field: "code", message }],
-    });
+    throw fieldError("Invalid request: code", "code", message);
   }
 
   #forgetOld(): void {

@@ -11,7 +11,7 @@ import {
 } from "@pi-controller/trust";
 import { errors, type JWTHeaderParameters, type JWTPayload, jwtVerify } from "jose";
 import * as z from "zod";
-import { type ApiToken, apiTokenState } from "../authentication/principal.ts";
+import { type ApiToken, credentialState } from "../authentication/principal.ts";
 import { loginHolds } from "../sessions/session.ts";
 import { JWS_ALGORITHM, signCompact, verifyDelegation } from "./jws.ts";
 
@@ -159,7 +159,7 @@ function keyOf(header: JWTHeaderParameters, view: TrustView, nowMs: number) {
   const { kid = "" } = header;
   const token = view.apiTokens.get(kid);
   const raw = token === undefined ? undefined : fromBase64Url(token.publicKey, 32);
-  if (token !== undefined && raw !== undefined && apiTokenState(token, view, nowMs) === "valid") {
+  if (token !== undefined && raw !== undefined && credentialState(token, view, nowMs) === "valid") {
     return publicKeyFromRaw(raw);
   }
   const key = view.members.has(kid) ? publicKeyOfNode(kid) : undefined;
@@ -209,7 +209,7 @@ function ofApiToken(
     expiresAtMs: Math.min((claims.exp + TOLERANCE_SECONDS) * 1_000, Date.parse(apiToken.expiresAt)),
     holds: (later, laterMs) => {
       const token = later.apiTokens.get(apiToken.id);
-      return token?.publicKey === apiToken.publicKey && apiTokenState(token, later, laterMs) === "valid";
+      return token?.publicKey === apiToken.publicKey && credentialState(token, later, laterMs) === "valid";
     },
   };
 }

@@ -8,7 +8,7 @@ import {
   type RoleView,
   roleNameSchema,
 } from "@pi-controller/schema";
-import type { Keyring, Trust } from "@pi-controller/trust";
+import type { Keyring, Trust, TrustView } from "@pi-controller/trust";
 import { isBuiltIn, rulesOfRole } from "../authorize.ts";
 import type { Acting } from "../use-cases.ts";
 import { withOwnAuthority } from "./user-rules.ts";
@@ -22,64 +22,63 @@ const MAX_ROLES = 200;
 /** How many users are named who have a role that is to go. */
 const MAX_NAMED = 5;
 
-/** Custom roles. However much one allows, it makes nobody a keeper of the authority: the built-in `admin` alone does. */
-export class Roles {
-  readonly #components: RolesComponents;
+export function listRoles({ roles }: Pick<TrustView, "roles">): RoleView[] {
+  const builtIn = Object.entries(builtInRoles).map(([name, { description }]) => ({
+    name,
+    description,
+    ...partRules(rulesOfRole(name, roles) ?? []),
+    builtIn: true,
+  }));
+  const custom = [...roles.values()]
+    .filter(({ name }) => !isBuiltIn(name))
+    .toSorted((one, other) => (one.name < other.name ? -1 : 1))
+    .map(({ name, description, rules }) => ({ name, description, ...partRules(rules), builtIn: false }));
+  return [...builtIn, ...custom];
+}
 
-  constructor(components: RolesComponents) {
-    this.#components = components;
-  }
-
-  list(): RoleView[] {
-    const { roles } = this.#components.trust.view;
-    const builtIn = Object.entries(builtInRoles).map(([name, { description }]) => ({
-      name,
-      description,
-      ...partRules(rulesOfRole(name, roles) ?? []),
-      builtIn: true,
-    }));
-    const custom = [...roles.values()]
-      .filter(({ name }) => !isBuiltIn(name))
-      .toSorted((one, other) => (one.name < other.name ? -1 : 1))
-      .map(({ name, description, rules }) => ({ name, description, ...partRules(rules), builtIn: false }));
-    return [...builtIn, ...custom];
-  }
-
-  async put(name: string, change: RoleChange, acting: Acting): Promise<RoleView> {
-    const { trust, keyring } = this.#components;
-    requireCustom(parseInput(roleNameSchema, name, "role name"));
-    const before = trust.view.roles.get(name);
-    if (before === undefined && trust.view.roles.size >= MAX_ROLES) {
-      throw new MeshError(
-        "RESOURCE_EXHAUSTED",
-        `There are already ${MAX_ROLES} roles: remove one that is no longer needed`,
-      );
-    }
-    const description = change.description ?? before?.description ?? "";
-    const role = { kind: "role", name, description, rules: change.rules, deleted: false } as const;
-    await withOwnAuthority(keyring, acting, change.password, (authority) =>
-      trust.publish([trust.sign(role, [authority])]),
-    );
-    return { name, description, ...partRules(change.rules), builtIn: false };
-  }
-
-  async remove(name: string, { password }: Confirmation, acting: Acting): Promise<void> {
-    const { trust, keyring } = this.#components;
-    requireCustom(name);
-    const before = trust.view.roles.get(name);
-    if (before === undefined) throw new MeshError("NOT_FOUND", `Role ${name} not found`);
-    const users = [...trust.view.users.values()].filter(({ roles }) => roles.includes(name));
-    if (users.length > 0) {
-      const named = users.slice(0, MAX_NAMED).map((user) => user.name);
-      const rest = users.length > MAX_NAMED ? ` and ${users.length - MAX_NAMED} more` : "";
-      throw new MeshError("FAILED_PRECONDITION", `Role ${name} is still used by ${named.join(", ")}${rest}`);
-    }
-    const { description } = before;
-    const role = { kind: "role" as const, name, description, rules: [], deleted: true };
-    await withOwnAuthority(keyring, acting, password, (authority) =>
-      trust.publish([trust.sign(role, [authority])]),
+/** However much a custom role allows, it makes nobody a keeper of the authority: the built-in `admin` alone does. */
+export async function putRole(
+  { trust, keyring }: RolesComponents,
+  name: string,
+  change: RoleChange,
+  acting: Acting,
+): Promise<RoleView> {
+  requireCustom(parseInput(roleNameSchema, name, "role name"));
+  const before = trust.view.roles.get(name);
+  if (before === undefined && trust.view.roles.size >= MAX_ROLES) {
+    throw new MeshError(
+      "RESOURCE_EXHAUSTED",
+      `There are already ${MAX_ROLES} roles: remove one that is no longer needed`,
     );
   }
+  const description = change.description ?? before?.description ?? "";
+  const role = { kind: "role", name, description, rules: change.rules, deleted: false } as const;
+  await withOwnAuthority(keyring, acting, change.password, (authority) =>
+    trust.publish([trust.sign(role, [authority])]),
+  );
+  return { name, description, ...partRules(change.rules), builtIn: false };
+}
+
+export async function removeRole(
+  { trust, keyring }: RolesComponents,
+  name: string,
+  { password }: Confirmation,
+  acting: Acting,
+): Promise<void> {
+  requireCustom(name);
+  const before = trust.view.roles.get(name);
+  if (before === undefined) throw new MeshError("NOT_FOUND", `Role ${name} not found`);
+  const users = [...trust.view.users.values()].filter(({ roles }) => roles.includes(name));
+  if (users.length > 0) {
+    const named = users.slice(0, MAX_NAMED).map((user) => user.name);
+    const rest = users.length > MAX_NAMED ? ` and ${users.length - MAX_NAMED} more` : "";
+    throw new MeshError("FAILED_PRECONDITION", `Role ${name} is still used by ${named.join(", ")}${rest}`);
+  }
+  const { description } = before;
+  const role = { kind: "role" as const, name, description, rules: [], deleted: true };
+  await withOwnAuthority(keyring, acting, password, (authority) =>
+    trust.publish([trust.sign(role, [authority])]),
+  );
 }
 
 function requireCustom(name: string): void {

@@ -23,7 +23,7 @@ import {
 } from "@pi-controller/trust";
 import { keepsAuthority } from "../authentication/principal.ts";
 import type { Acting } from "../use-cases.ts";
-import { Roles } from "./roles.ts";
+import { listRoles, putRole, removeRole } from "./roles.ts";
 import {
   changedUser,
   describeChange,
@@ -67,12 +67,10 @@ export class Users {
   readonly #components: UsersComponents;
   readonly #options: UsersOptions;
   readonly #serial = new SerialQueue();
-  readonly #roles: Roles;
 
   constructor(components: UsersComponents, options: UsersOptions = {}) {
     this.#components = components;
     this.#options = options;
-    this.#roles = new Roles(components);
   }
 
   list(acting: Acting): readonly UserView[] {
@@ -103,16 +101,10 @@ export class Users {
       requireFreeName(name, trust.view);
       requireFreeSubject(oidcSubject, trust.view);
       const user = await withOwnAuthority(keyring, acting, password, async (authority) => {
+        const fields = { name, displayName, roles: [...new Set(roles)], oidcSubject, createdMs: trust.now() };
         const { envelopes, key } = await newUser(
           { signer: trust, hasher },
-          {
-            name,
-            displayName,
-            roles: [...new Set(roles)],
-            oidcSubject,
-            password: newPassword,
-            createdMs: trust.now(),
-          },
+          { ...fields, password: newPassword },
           authority,
           this.#options.passwordCost,
         );
@@ -160,17 +152,17 @@ export class Users {
   }
 
   roles(): readonly RoleView[] {
-    return this.#roles.list();
+    return listRoles(this.#components.trust.view);
   }
 
   /** @throws MeshError FAILED_PRECONDITION for a built-in role */
   putRole(name: string, change: RoleChange, acting: Acting): Promise<RoleView> {
-    return this.#serial.run(() => this.#roles.put(name, change, acting));
+    return this.#serial.run(() => putRole(this.#components, name, change, acting));
   }
 
   /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION while users have it, or for a built-in one */
   removeRole(name: string, confirmation: Confirmation, acting: Acting): Promise<void> {
-    return this.#serial.run(() => this.#roles.remove(name, confirmation, acting));
+    return this.#serial.run(() => removeRole(this.#components, name, confirmation, acting));
   }
 
   /** Signs a user's next statement; with a new password, with new keys, so that all he had before is void. */

@@ -3,7 +3,7 @@ import { type Access, builtInRoles, laterRulesOf, type Rule, rulesAllow } from "
 /**
  * The one decision of who may do what: pure, and called for every request, stream and message.
  *
- * @param principal who asks, with all that his roles and the scope of his credential leave him
+ * @param principal who asks, with all that their roles and the scope of their credential allow
  * @param nameOf what people call something that the access names by an id
  * @returns undefined when it is allowed, else why not, for people
  */
@@ -37,7 +37,7 @@ const MAX_RULES = 1_024;
 export type CustomRoles = ReadonlyMap<string, { readonly rules: readonly Rule[] }>;
 
 /**
- * What somebody may do: all that his roles allow, and of that only what the scope of his credential allows, too.
+ * What somebody may do: all that their roles allow, and of that only what the scope of their credential allows, too.
  *
  * @param roles names; one that does not exist (any more) gives nothing
  * @param customRoles those of the mesh, by name; none of them stands in for a built-in one

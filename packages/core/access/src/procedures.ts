@@ -118,7 +118,7 @@ export class LocalRequester implements Requester {
   }
 }
 
-/** @throws MeshError PERMISSION_DENIED to whom another node speaks for: their login is there */
+/** @throws MeshError PERMISSION_DENIED for a call that another node forwarded: the login is on that node */
 function localRequesterOf({ requester }: Pick<CallContext, "requester">): LocalRequester {
   if (requester instanceof LocalRequester) return requester;
   throw new MeshError("PERMISSION_DENIED", "This takes a login at the node that does it");

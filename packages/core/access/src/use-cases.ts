@@ -22,9 +22,9 @@ import type { Intents } from "./tokens/intents.ts";
 import type { TerminalLogins } from "./tokens/terminal-logins.ts";
 import type { Users } from "./users/users.ts";
 
-/** Somebody who has proven who he is, with what he may do by the credential that he showed. */
+/** Somebody who has proven who they are, with what they may do by the credential that they showed. */
 export interface Principal {
-  /** Null for somebody whom an OpenID provider alone knows, or this machine. */
+  /** Null for somebody known only to an OpenID provider, or to this machine. */
   readonly userId: UserId | null;
   readonly userName: string;
   readonly roles: readonly string[];

@@ -8,7 +8,7 @@ import type { Box, SigningKey, StatementOf, UserId } from "./statements/statemen
 /** A user's key while it is unsealed: for one request, never kept. */
 export interface UserKey extends SigningKey {
   readonly user: StatementOf<"user">;
-  /** What his keys follow from: 32 bytes; to be sealed under another password, and shown to nobody. */
+  /** What their keys follow from: 32 bytes; to be sealed under another password, and shown to nobody. */
   readonly seed: Uint8Array;
   /** Opens what was sealed to the user's box key. @throws MeshError DATA_LOSS when it was not */
   open(box: Box, context: BoxContext): Promise<Uint8Array>;
@@ -97,7 +97,7 @@ export async function withAuthority<Result>(
   }
 }
 
-/** Makes sure that it is the acting user himself. @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED, PERMISSION_DENIED */
+/** Makes sure that the acting user knows their password. @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED, PERMISSION_DENIED */
 export async function unlockUser(
   keyring: Pick<Keyring, "unlockUser">,
   acting: ActingUser,

@@ -61,7 +61,7 @@ const RETENTION_INTERVAL_MS = 10 * 60_000;
 const LOG_PERIOD_MS = 60_000;
 
 /**
- * What this node was asked to do, by whom, and what came of it: append-only, each record chained to the one before.
+ * What this node was asked to do, who asked, and what came of it: append-only, each record chained to the one before.
  * What somebody changed afterwards is found and told, in the log itself too, and never mended.
  */
 export class AuditLog implements Service {

@@ -66,7 +66,7 @@ describe("CredentialAuthenticator", () => {
     expect(error.message).toContain("Send only one");
   });
 
-  it("takes an API token until it expires or is revoked, whoever presents it", async () => {
+  it("takes an API token until it expires or is revoked, no matter who presents it", async () => {
     const { token, id } = await newToken();
     expect(await ask({ bearer: token })).toMatchObject({
       userName: "ada",
@@ -164,7 +164,7 @@ describe("CredentialAuthenticator", () => {
     expect(Date.parse(found?.expiresAt ?? "") - mesh.clock.now()).toBe(7 * 86_400_000 - 3_600_000);
   });
 
-  it("hears who has a known token or certificate, whatever else is presented from his address", async () => {
+  it("accepts a known token or certificate, whatever else is presented from its address", async () => {
     await certify(new Date(mesh.clock.now() + 60_000).toISOString());
     const { token } = await newToken();
     for (let count = 0; count < 50; count++) await failure(ask({ bearer: `pic_${count}` }));

@@ -20,7 +20,7 @@ export interface AuthenticatorComponents {
   readonly sessions: Pick<SessionStore, "find" | "get" | "limits">;
   /** This one. */
   readonly node: NodeId;
-  /** How often an address may present what is wrong. */
+  /** Limits invalid credentials by address. */
   readonly limit?: AddressLimit;
 }
 
@@ -100,7 +100,7 @@ export class CredentialAuthenticator {
     const kept = this.#bearers.get(key);
     if (kept !== undefined && !isOver(kept, nowMs)) return kept;
     const find = () => findBearer(text, view, nowMs);
-    // Whoever guesses knows no token's id: those who have one are heard, whoever shares their address.
+    // A guesser knows no token's id, so clients that have one are heard even from a guesser's address.
     const id = parseApiToken(text)?.id;
     const isKnown = id !== undefined && view.apiTokens.has(id);
     const found = await (isKnown ? find() : this.#limited(address, find));
@@ -118,7 +118,7 @@ export class CredentialAuthenticator {
       if (principal !== undefined) return principal;
       throw new MeshError("UNAUTHENTICATED", "The client certificate is unknown, expired or revoked");
     };
-    // TLS has shown that the client has its key: who has one that is known is heard, as with tokens.
+    // TLS has shown that the client has its key: a known certificate is always looked at, as with tokens.
     return view.clientCertificates.has(fingerprint) ? find() : this.#limited(address, find);
   }
 
@@ -133,7 +133,7 @@ export class CredentialAuthenticator {
     }
   }
 
-  /** Who a principal would be if he showed the same credential now. */
+  /** Who a principal would be if they showed the same credential now. */
   #renewed(principal: Principal): Principal | undefined {
     const { view, nowMs } = this.#freshView();
     const { credentialId } = principal;

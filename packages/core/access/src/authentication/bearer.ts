@@ -58,13 +58,13 @@ export function findApiToken(
   if (secret === undefined || token === undefined || publicKey === undefined) refuse();
   if (!equalBytes(publicKeyOfSeed(secret.seed), publicKey)) refuse();
   const state = credentialState(token, view, nowMs);
-  // Only who has the token itself is told more.
+  // Only the holder of the token itself is told more.
   if (state === "expired") throw new MeshError("UNAUTHENTICATED", "The API token has expired");
   if (state === "revoked") throw new MeshError("UNAUTHENTICATED", "The API token was revoked");
   return { token, seed: secret.seed };
 }
 
-/** For whom a verified token speaks, by what is known later; undefined when it does not any more. */
+/** The user that a verified token speaks for, by what is known later; undefined when it is no longer valid. */
 export function principalOfJwt(
   jwt: Pick<VerifiedJwt, "userId" | "credentialId" | "apiToken" | "expiresAtMs" | "holds">,
   view: TrustView,

@@ -23,7 +23,7 @@ export interface CredentialFacts {
   readonly expiresAtMs: number;
 }
 
-/** A user as he stands in a view, with what is left of his rights by the credential that he showed. */
+/** A user as a view has them, with the rights that their credential leaves them. */
 export function principalOf(user: StatementOf<"user">, view: TrustView, facts: CredentialFacts): Principal {
   const { via, credentialId, scope = null, onlyRoles = null, idleExpiresAtMs, expiresAtMs } = facts;
   const roles = onlyRoles === null ? user.roles : user.roles.filter((role) => onlyRoles.includes(role));
@@ -67,7 +67,7 @@ export function credentialState(
 }
 
 /**
- * Somebody whom the kernel of this machine knows as a user in the group for it. Their word for that is this node's alone, and
+ * A Unix user of this machine who is in the group that may use the peer. Their word for that is this node's alone, and
  * a stolen one could give it for anybody: so they see what every member sees, and do what the node decides by itself. There is
  * nothing that could prove them to another node.
  *
@@ -112,7 +112,7 @@ export interface SessionStatusFacts {
   readonly oidcLabel: string | undefined;
 }
 
-/** What a member tells anybody of itself, and whoever is logged in of himself. */
+/** What a member tells anybody about itself, and a logged-in user about their login. */
 export function sessionStatus(
   principal: Principal | undefined,
   { node, nodeName, oidcLabel, trust }: SessionStatusFacts,

@@ -105,7 +105,7 @@ describe("client certificates", () => {
   const body = (mesh: CertificateMesh) => ({
     userId: mesh.authorityKey.user.user.id,
     name: "robot",
-    request: buildRequest("whoever", newKeyPair()),
+    request: buildRequest("anybody", newKeyPair()),
     expiresInDays: 90,
     password: PASSWORD,
   });

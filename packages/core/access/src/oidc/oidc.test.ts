@@ -71,7 +71,7 @@ async function failure(run: Promise<unknown>): Promise<MeshError> {
 }
 
 describe("OidcLogins, with a real provider", () => {
-  it("logs in whom an admin has linked, with his rights, good for this node alone", async () => {
+  it("logs in a linked user, with their rights, good for this node alone", async () => {
     const { secret, principal } = await login(make(), "ada-monitor");
     expect(principal).toMatchObject({
       userName: "ada",
@@ -106,13 +106,13 @@ describe("OidcLogins, with a real provider", () => {
     await secretive.stop();
   });
 
-  it("refuses somebody whom nobody has linked, and tells what an admin has to link", async () => {
+  it("refuses an account that nobody has linked, and tells what an admin has to link", async () => {
     const error = await failure(login(make(), "eve"));
     expect(error.code).toBe("PERMISSION_DENIED");
     expect(error.message).toContain("the subject eve");
   });
 
-  it("refuses a user who is disabled, and ends his session when he is", async () => {
+  it("refuses a user who is disabled, and ends their session when they become so", async () => {
     await addAdmin(mesh);
     const { principal } = await login(make(), "ada-monitor");
     const [user] = mesh.trust.view.users.values();

@@ -27,7 +27,7 @@ const BEGIN_LIMIT = { perSecond: 0.2, burst: 10, maxSenders: 1_024 };
 const rolesSchema = z.union([z.array(z.string()), z.string().transform((role) => [role])]);
 
 /**
- * Logins through the node's OpenID provider, for users whom an admin has linked to who they are there. They are good
+ * Logins through the node's OpenID provider, for users that an admin has linked to their account there. They are good
  * for this node alone and unseal nothing: no password of ours was there to do it.
  */
 export class OidcLogins {

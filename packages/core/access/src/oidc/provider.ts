@@ -16,7 +16,7 @@ const oidcOptionsSchema = z.strictObject({
   /** What people call it: on the button of the login page. */
   label: z.string().min(1).max(64),
   /**
-   * Claim of the ID token that names roles, one or a list. Takes from a user those of his roles that it does not
+   * Claim of the ID token that names roles, one or a list. Takes from a user those of their roles that it does not
    * name; it never gives one.
    */
   roleClaim: z.string().min(1).max(255).optional(),

@@ -18,7 +18,7 @@ const tables: Tables = {
   // A session has about 1 kB.
   maxBytes: 32 * 2 ** 20,
   cacheBytes: 256 * 1024,
-  // Whoever takes the card shall not find who logged in last year.
+  // A stolen card must not show who logged in last year.
   overwriteDeleted: true,
   create: (database) =>
     database.exec(`

@@ -275,7 +275,7 @@ function hashOf(secret: string): string {
 
 /**
  * The key under which the delegation of a session lies on the disk. It follows from the session's secret, which the
- * browser alone keeps: whoever takes the card finds nothing to speak for those with who are logged in.
+ * browser alone keeps: a stolen card holds nothing that could speak for the users who are logged in.
  */
 function delegationKey(secret: string): Uint8Array {
   return deriveKey(utf8(secret), "session delegation");

@@ -17,7 +17,7 @@ export const sessionSchema = z.object({
   userVersion: z.int(),
   credentialVersion: z.int(),
   via: z.enum(["password", "oidc"]),
-  /** Of the user's roles, those that the OpenID provider leaves him; null for all. */
+  /** Of the user's roles, those that the OpenID provider leaves them; null for all. */
   roles: z.array(roleNameSchema).nullable(),
   address: z.string(),
   userAgent: z.string(),
@@ -27,14 +27,14 @@ export const sessionSchema = z.object({
 export type Session = z.infer<typeof sessionSchema> & {
   readonly times: SessionTimes;
   /**
-   * What the user's key signed at the login: that this node may speak for him. Never on the disk; after a restart it
+   * What the user's key signed at the login: that this node may speak for them. Never on the disk; after a restart it
    * is there again when the session is used.
    */
   readonly delegation: string | null;
 };
 
 /**
- * Whether what somebody proved at a login still holds: his account is there and enabled, was not disabled or reset
+ * Whether what somebody proved at a login still holds: their account is there and enabled, was not disabled or reset
  * since, nor has another password. A login that is ahead of this view was made by what has not arrived yet.
  */
 export function loginHolds(

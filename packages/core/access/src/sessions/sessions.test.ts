@@ -126,7 +126,7 @@ describe("Sessions", () => {
     expect(here.authenticator.stillValid(principal)).toBe(false);
   });
 
-  it("ends all other sessions of a user who changes his password, here and on other nodes", async () => {
+  it("ends all other sessions of a user who changes their password, here and on other nodes", async () => {
     const there = await testLogins(mesh.another(), mesh.clock, mesh.node.key);
     const current = await login();
     const other = await login();
@@ -160,7 +160,7 @@ describe("Sessions", () => {
         "UNAUTHENTICATED",
       );
     }
-    // Whoever has the session alone does not find the password out.
+    // The session alone is not enough to find the password out.
     const error = await failure(here.sessions.changePassword(change, acting(principal)));
     expect(error.code).toBe("RESOURCE_EXHAUSTED");
     await mesh.clock.advance(1_000);

@@ -137,7 +137,7 @@ export class Sessions implements Service {
     if (session === undefined || !(all || session.userId === userId)) {
       throw new MeshError("NOT_FOUND", "Session not found on this node");
     }
-    // A token whose scope was narrowed must not throw its user out wherever he is logged in.
+    // A token whose scope was narrowed must not throw its user out wherever they are logged in.
     if (!all && via !== "session" && via !== "oidc") {
       throw new MeshError(
         "PERMISSION_DENIED",
@@ -153,7 +153,7 @@ export class Sessions implements Service {
     return makeJwt(source, facts);
   }
 
-  /** For an emergency stop at any other node, and nothing else. @throws MeshError PERMISSION_DENIED to who has no session */
+  /** For an emergency stop at any other node, and nothing else. @throws MeshError PERMISSION_DENIED without a session */
   async stopPass(acting: Acting, credentials: PresentedCredentials): Promise<Jwt> {
     const { source, facts } = jwtSource(acting, credentials, this.#components);
     if (source.via !== "session") {
@@ -172,7 +172,7 @@ export class Sessions implements Service {
     if (principal.userId === null) {
       throw new MeshError("PERMISSION_DENIED", "Change your password at the OpenID provider");
     }
-    // Limited as a login is: whoever has somebody's session must not find his password out here.
+    // Limited as a login is: a stolen session must not help to guess its user's password.
     const key = await this.#unlock({ id: principal.userId }, principal.userName, password, address);
     const { user, seed } = key;
     const { passwordCost } = this.#options;
@@ -233,7 +233,7 @@ export class Sessions implements Service {
     return signDelegation({ iss, sub: id, node: nodeKey.node, userVersion, credentialVersion, exp }, key);
   }
 
-  /** In the background: nobody waits with his login for what others wait for. */
+  /** In the background: a login does not wait for work that is done for others. */
   #useAuthority(key: UserKey): void {
     const { onAuthorityUnlocked, trust, logger } = this.#components;
     if (onAuthorityUnlocked === undefined) return;

@@ -19,7 +19,7 @@ export interface TestProvider {
 }
 
 /**
- * A real OpenID provider on a loopback port: whoever gives a name at its login page is that person there.
+ * A real OpenID provider on a loopback port: its login page takes any name without a password.
  *
  * @param options.redirectUris to which it sends people back
  */
@@ -83,8 +83,8 @@ function closeServer(server: Server): Promise<void> {
 /**
  * What a person does in a browser: follows the way to the provider, logs in there, agrees, and is sent back.
  *
- * @param name who he is there; undefined for somebody who declines
- * @returns the address that he is sent back to
+ * @param name their name there; undefined for somebody who declines
+ * @returns the address that they are sent back to
  */
 export async function goThere(location: string, name: string | undefined): Promise<string> {
   const cookies = new Map<string, string>();

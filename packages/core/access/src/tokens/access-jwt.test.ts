@@ -145,13 +145,13 @@ describe("a JWT of a session", () => {
     const thief = await admit(1);
     const token = await sessionJwt();
     const thiefs = { kid: thief.node };
-    // His node's name over the delegation to another one.
+    // The attacker's node's name over the delegation to another one.
     const renamed = forged(token, (claims) => void (claims["node"] = thief.node), thief.key, thiefs);
     expect(await reason(verify(renamed))).toContain("has not logged in on the node");
-    // The other node's name under his own signature.
+    // The other node's name under the attacker's signature.
     expect(await reason(verify(forged(token, () => undefined, thief.key, thiefs)))).toContain("another node");
     expect(await reason(verify(forged(token, () => undefined, thief.key)))).toContain("signature");
-    // A delegation that he signs himself.
+    // A delegation that the attacker signs.
     const exp = Math.floor(here.trust.now() / 1_000) + 3_600;
     const { id: sub, version: userVersion } = ada();
     const iss = mesh.trust.view.meshId;
@@ -168,7 +168,7 @@ describe("a JWT of a session", () => {
     expect(await reason(verify(own))).toContain("signature");
   });
 
-  it("is good no longer than the user has allowed the node to speak for him", async () => {
+  it("is good no longer than the user has allowed the node to speak for them", async () => {
     const token = await sessionJwt();
     const key = await here.keyring.unlockUser({ id: ada().id }, TEST_PASSWORD);
     const nowSeconds = Math.floor(here.trust.now() / 1_000);
@@ -222,7 +222,7 @@ describe("a JWT of a session", () => {
     expect(await reason(verify(token))).toContain("log in again");
   });
 
-  it("dies when the user is disabled, and stays dead when he is enabled again", async () => {
+  it("dies when the user is disabled, and stays dead when they are enabled again", async () => {
     await addAdmin(mesh);
     const token = await sessionJwt();
     await changeAda({ disabled: true, sessionsSince: 2 });
@@ -358,7 +358,7 @@ describe("a JWT of an API token", () => {
 });
 
 describe("makeJwt", () => {
-  it("cannot be signed by whoever holds no key that the mesh knows", async () => {
+  it("cannot be signed without a key that the mesh knows", async () => {
     const stranger = signingKey({ kind: "node", node: testNode(9).node }, testSeed("stranger"));
     const { token } = makeJwt(
       { via: "session", userId: ada().id, sessionId: "x", delegation: "x", nodeKey: stranger },

@@ -11,7 +11,7 @@ import {
   verifyUserJwt,
 } from "./user-jwt.ts";
 
-/** What any node takes as a bearer token: for minutes, since whoever has it can do all that its user may. */
+/** What any node takes as a bearer token: for minutes, since its holder can do all that its user may. */
 const access: UserJwtKind = { type: ACCESS_TYPE, lifetimeMs: 5 * 60_000 };
 
 /**
@@ -23,7 +23,7 @@ const stopPass: UserJwtKind = { type: STOP_PASS_TYPE, lifetimeMs: 15 * 60_000 };
 /** What is left of its user's rights. */
 export const stopPassScope: readonly Rule[] = [{ verbs: ["create"], resources: ["gpio-stops"] }];
 
-/** Makes one, as `makeUserJwt`. It is a secret: whoever has it is its user. */
+/** Makes one, as `makeUserJwt`. It is a secret: its holder acts as its user. */
 export function makeJwt(source: JwtSource, facts: JwtFacts): Jwt {
   return makeUserJwt(access, source, facts);
 }

@@ -100,7 +100,7 @@ describe("ApiTokens", () => {
     expect(here.apiTokens.list(ada, true)).toMatchObject([{ userName: "bob" }]);
   });
 
-  it("is revoked by its user with his password, by an admin with the authority, and by nobody else", async () => {
+  it("is revoked by its user with their password, by an admin with the authority, and by nobody else", async () => {
     const [own, others, adas] = [
       await here.apiTokens.create(request, bob),
       await here.apiTokens.create(request, bob),

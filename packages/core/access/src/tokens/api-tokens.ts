@@ -37,7 +37,7 @@ export interface ApiTokensOptions {
 const DAY_MS = 86_400_000;
 const DEFAULT_MAX_PER_USER = 100;
 
-/** API tokens: made by a user for himself, valid on every node, known to the mesh by their public half alone. */
+/** API tokens: made by users for themselves, valid on every node, known to the mesh by their public half alone. */
 export class ApiTokens {
   readonly #components: ApiTokensComponents;
   readonly #options: ApiTokensOptions;
@@ -55,7 +55,7 @@ export class ApiTokens {
       .map((token) => this.#viewOf(token));
   }
 
-  /** For the acting user himself. */
+  /** For the acting user. */
   async create(request: ApiTokenRequest, acting: Acting): Promise<NewApiToken> {
     const seed = newSeed();
     const view = await this.register(request, toBase64Url(publicKeyOfSeed(seed)), acting);

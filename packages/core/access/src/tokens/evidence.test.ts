@@ -47,7 +47,7 @@ describe("Evidence", () => {
     }
   });
 
-  it("is believed by nobody but whom it was made for, and from nobody but who made it", async () => {
+  it("is believed only by the node that it was made for, and only from the node that made it", async () => {
     const { secret, principal } = await login();
     const text = await evidence.of(acting(principal), { session: secret }, THERE.node);
     const third = await elsewhere(testNode(2).key);

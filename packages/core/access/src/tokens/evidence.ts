@@ -23,7 +23,7 @@ const MAX_KEPT = 1_024;
 
 /**
  * What a node shows that proves nothing costs signatures to find out. Its pauses are short: it asks for all of its users,
- * and of one whom it does not know to have changed yet it shows, in good faith, what is good no more.
+ * and may in good faith show outdated evidence for a user whose change it has not heard of yet.
  */
 const LIMIT: AttemptPolicy = { free: 100, initialMs: 100, maximumMs: 1_000, forgetAfterMs: 5_000 };
 
@@ -39,7 +39,7 @@ const SET_MS = 30_000;
 
 /**
  * What peers show each other as proof of who asks: like a JWT, but it names the one node that may believe it, as a node that
- * turned hostile must not speak for whoever asks it, and is no bearer token (RFC 8725 sections 3.9 and 3.11). One that was
+ * turned hostile must not speak for its users elsewhere, and is no bearer token (RFC 8725 sections 3.9 and 3.11). One that was
  * made is shown again, and one that was verified believed again, for as long as it is good and nothing has changed in the
  * mesh: signatures cost more than all else.
  */

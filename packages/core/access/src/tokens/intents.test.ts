@@ -54,7 +54,7 @@ async function changeAda(fields: Partial<StatementOf<"user">>): Promise<void> {
 }
 
 describe("an intent", () => {
-  it("says on every node who signed it, and what he may do by then", async () => {
+  it("says on every node who signed it, and what they may do by then", async () => {
     await addAdmin(mesh);
     const { text } = await signed();
     const there = new Intents({ trust: mesh.another(), store: here.store, nodeKey: testNode(1).key });
@@ -75,7 +75,7 @@ describe("an intent", () => {
     expect(await refusal(here.authenticator.authenticate({ bearer: text }, origin()))).toContain('"typ"');
     const { token } = await here.sessions.jwt(acting(principal), { session: secret });
     expect(await refusal(intents.verify(token, digest))).toContain('"typ"');
-    // A member who has seen it makes it neither, with a key of his own.
+    // A member who has seen it makes it neither, with a key of their own.
     const [, body = ""] = text.split(".");
     const claims = JSON.parse(Buffer.from(body, "base64url").toString()) as object;
     const thief = testNode(1);
@@ -128,7 +128,7 @@ describe("an intent", () => {
     expect(await intents.verify(text, digest)).toMatchObject({ userName: "ada" });
   });
 
-  it("dies with its user, and with his password", async () => {
+  it("dies with its user, and with their password", async () => {
     await addAdmin(mesh);
     const first = await signed();
     const change = { password: TEST_PASSWORD, newPassword: "another long password" };

@@ -18,7 +18,7 @@ const INTENT_LIFETIME_MS = 7 * 86_400_000;
 const intent: UserJwtKind = { type: INTENT_TYPE, lifetimeMs: INTENT_LIFETIME_MS };
 
 /**
- * Signs that a user wants one thing done later, when he may not be there: as a JWT does, but good for nothing else
+ * Signs that a user wants one thing done later, when they may not be there: as a JWT does, but good for nothing else
  * than what has this digest, and no bearer token.
  */
 function makeIntent(digest: string, validForMs: number, source: JwtSource, facts: JwtFacts): Jwt {
@@ -51,7 +51,7 @@ const UNABLE: UnableToSign = {
 
 /**
  * What users want done later, on a node that is out of reach now. An intent outlives the session that it was signed
- * in, as sessions are known to their own node alone; it does not outlive the user, his rights, his password, the API
+ * in, as sessions are known to their own node alone; it does not outlive the user, their rights, their password, the API
  * token that it was made from, nor the membership of the node that made it.
  */
 export class Intents {
@@ -88,8 +88,8 @@ export class Intents {
   }
 
   /**
-   * @returns who signed, with what he may do now. @throws MeshError UNAUTHENTICATED when nobody has who may still
-   *   speak, or something else
+   * @returns who signed, with what they may do now. @throws MeshError UNAUTHENTICATED when the signer may no longer
+   *   speak, or has signed something else
    */
   async verify(text: string, digest: string): Promise<Principal> {
     return this.#verifyAt(text, digest, this.#components.trust.now());
@@ -105,7 +105,7 @@ export class Intents {
   }
 
   /**
-   * As `verifyLasting`, also by an API token that was revoked since. Whoever has stolen the token could have dated it
+   * As `verifyLasting`, also by an API token that was revoked since. A thief of the token could have dated it
    * back, so this alone proves nothing.
    */
   async verifyFormer(text: string, digest: string): Promise<Principal> {

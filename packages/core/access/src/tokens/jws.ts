@@ -22,7 +22,7 @@ export const INTENT_TYPE = "pi-intent+jwt";
 export const DELEGATION_TYPE = "pi-delegation+jwt";
 
 /**
- * Makes a JWS in compact form (RFC 7515 section 7.1). By hand, since the key stays with whoever has it: what is here
+ * Makes a JWS in compact form (RFC 7515 section 7.1). By hand, since the key stays with its owner: this code
  * can have something signed, and no more. What it signs begins as no other kind of signed text does.
  *
  * @param kid names the key
@@ -43,7 +43,7 @@ const delegationSchema = z.object({
   iss: z.string(),
   /** The node that may speak for the user. */
   node: nodeIdSchema,
-  /** Versions of the user's statements when he signed it: see `loginHolds`. */
+  /** Versions of the user's statements when they signed it: see `loginHolds`. */
   userVersion: z.int(),
   credentialVersion: z.int(),
   /** Seconds since 1970, as in every JWT (RFC 7519 section 4.1.4). */
@@ -52,7 +52,7 @@ const delegationSchema = z.object({
 export type Delegation = z.infer<typeof delegationSchema>;
 
 /**
- * Signs, in the moment in which a user's key is unsealed, that a node may speak for him. That is why a stolen node
+ * Signs, in the moment in which a user's key is unsealed, that a node may speak for them. That is why a stolen node
  * can speak for those alone who have logged in on it.
  */
 export function signDelegation(delegation: Delegation, key: SigningKey): string {

@@ -62,7 +62,7 @@ export function requireAdmin(view: TrustView, changed: User): void {
 
 /**
  * Whether the authority has to be sealed anew: when others keep it than before, or one of them has another key.
- * That takes it from whoever is no admin any more only as far as he kept no copy: its keys stay what they are.
+ * That takes it from a former admin only if they kept no copy: its keys stay what they are.
  */
 export function keepersChange(view: TrustView, changed: User): boolean {
   const describe = (keepers: readonly User[]) =>
@@ -74,12 +74,12 @@ export function keepersChange(view: TrustView, changed: User): boolean {
   return describe(sealedTo) !== describe(keepersOf(view, [changed]));
 }
 
-/** A user as a change leaves him, his keys apart. @param version that his statement will have */
+/** A user as a change leaves them, apart from their keys. @param version that their statement will have */
 export function changedUser(user: User, change: UserChange, version: number): User {
   const { roles, disabled, oidcSubject, newPassword } = change;
   const { displayName: before, ...rest } = user;
   const displayName = change.displayName === undefined ? before : (change.displayName ?? undefined);
-  // Who he was at the provider may not be he: sessions that began there must not go on.
+  // The former account at the provider may be somebody else's: sessions that began there must not go on.
   const isUnlinked =
     user.oidcSubject !== null && oidcSubject !== undefined && oidcSubject !== user.oidcSubject;
   const endsSessions = newPassword !== undefined || (disabled === true && !user.disabled) || isUnlinked;
@@ -110,9 +110,9 @@ export function describeChange(before: User, after: User, newPassword: boolean):
 }
 
 /**
- * As `withAuthority`, which it tells beforehand who can never do it.
+ * As `withAuthority`, but refuses at once those who could never unseal it.
  *
- * @throws MeshError PERMISSION_DENIED for whom the authority is not sealed to, or who has not logged in with a password
+ * @throws MeshError PERMISSION_DENIED for a user who does not keep the authority, or has not logged in with a password
  */
 export async function withOwnAuthority<Result>(
   keyring: Pick<Keyring, "unlockAuthority">,

@@ -75,7 +75,7 @@ const change = (id: string, fields: Partial<UserChange>, at = here, by = ada) =>
 const keepers = ({ logins }: Side) => Object.keys(logins.trust.view.authorityBoxes?.boxes ?? {}).toSorted();
 
 describe("Users", () => {
-  it("makes a user who can log in on every node, with his role and no more", async () => {
+  it("makes a user who can log in on every node, with their role and no more", async () => {
     const bob = await create();
     expect(bob).toMatchObject({ name: "bob", roles: ["operator"], canUnseal: false, self: false });
     const there = await side(mesh.another());
@@ -105,7 +105,7 @@ describe("Users", () => {
     expect(here.users.list(ada)).toHaveLength(1);
   });
 
-  it("lets nobody but an admin change users, whatever his role says", async () => {
+  it("lets nobody but an admin change users, whatever their role says", async () => {
     await here.users.putRole(
       "almighty",
       { rules: [{ verbs: ["*"], resources: ["*"] }], password: TEST_PASSWORD },
@@ -115,19 +115,19 @@ describe("Users", () => {
     const by = await as(here, "bob", BOB_PASSWORD);
     const escalation = { roles: ["admin"], password: BOB_PASSWORD };
     expect((await failure(here.users.change(bob.id, escalation, by))).code).toBe("PERMISSION_DENIED");
-    // Nor by claiming that he can.
+    // Nor by claiming that they can.
     const forged = { ...by, principal: { ...by.principal, canUnseal: true, roles: ["admin"] } };
     expect((await failure(here.users.change(bob.id, escalation, forged))).code).toBe("PERMISSION_DENIED");
   });
 
-  it("asks somebody who came through the OpenID provider to log in with his password", async () => {
+  it("asks somebody who came through the OpenID provider to log in with their password", async () => {
     const principal: Principal = { ...ada.principal, via: "oidc" };
     const error = await failure(create({}, here, { ...ada, principal }));
     expect(error.code).toBe("PERMISSION_DENIED");
     expect(error.message).toContain("needs your password");
   });
 
-  it("gives a new admin his share of the authority, and takes it with the role", async () => {
+  it("gives a new admin their share of the authority, and takes it with the role", async () => {
     const bob = await create({ roles: ["admin"] });
     expect(bob.canUnseal).toBe(true);
     const by = await as(here, "bob", BOB_PASSWORD);
@@ -145,7 +145,7 @@ describe("Users", () => {
   it.each<[string, Partial<UserChange>]>([
     ["disabling", { disabled: true }],
     ["demoting", { roles: ["operator"] }],
-  ])("keeps the last admin from %s himself", async (_, fields) => {
+  ])("keeps the last admin from %s themselves", async (_, fields) => {
     const id = ada.principal.userId ?? "";
     expect((await failure(change(id, fields))).code).toBe("FAILED_PRECONDITION");
     expect((await failure(here.users.remove(id, { password: TEST_PASSWORD }, ada))).code).toBe(
@@ -170,7 +170,7 @@ describe("Users", () => {
     expect(here.changes.slice(1)).toEqual(["bob: disabled", "bob: enabled"]);
   });
 
-  it("gives who is reset new keys: his password, sessions, tokens and share die, his new ones work", async () => {
+  it("gives a reset user new keys: the old password, sessions, tokens and share die, the new ones work", async () => {
     const bob = await create({ roles: ["admin"] });
     const by = await as(here, "bob", BOB_PASSWORD);
     const token = await here.logins.apiTokens.create(
@@ -224,7 +224,7 @@ describe("Users", () => {
     expect(sessionsAfter).toEqual([1, 0, 0]);
   });
 
-  it("removes a user for good, with all that is his", async () => {
+  it("removes a user for good, with all that is theirs", async () => {
     const bob = await create();
     const by = await as(here, "bob", BOB_PASSWORD);
     await here.users.remove(bob.id, { password: TEST_PASSWORD }, ada);
@@ -313,7 +313,7 @@ describe("Users, after a partition", () => {
     },
   );
 
-  it("may have two users of one name, of whom either can be changed; the older one logs in", async () => {
+  it("may have two users of one name, and either can be changed; the older one logs in", async () => {
     const there = await side(mesh.another());
     const first = await create();
     await mesh.clock.advance(1_000);

@@ -165,7 +165,7 @@ export class Users {
     return this.#serial.run(() => removeRole(this.#components, name, confirmation, acting));
   }
 
-  /** Signs a user's next statement; with a new password, with new keys, so that all he had before is void. */
+  /** Signs a user's next statement; with a new password, with new keys, so that all they had before is void. */
   async #stated(
     user: User,
     newPassword: string | undefined,
@@ -183,7 +183,7 @@ export class Users {
     return { user: JSON.parse(envelope.statement) as User, envelopes: [envelope] };
   }
 
-  /** The authority, sealed to whoever keeps it after a change; nothing when those are the same. */
+  /** The authority, sealed to its keepers after a change; nothing when those are the same. */
   async #resealed(changed: User, authority: AuthorityKey): Promise<Envelope[]> {
     const { trust } = this.#components;
     if (!keepersChange(trust.view, changed)) return [];

@@ -14,8 +14,8 @@ export const MAX_DNS_NAMES = 16;
 const MAX_IP_ADDRESSES = 32;
 
 /**
- * Names of this machine for itself. Every node's authority may speak for them: whoever can answer on the loopback of
- * a machine needs no certificate to deceive who sits at it. And so there is always a permitted subtree for IPv4 and
+ * Names of this machine for itself. Every node's authority may speak for them: an attacker who can answer on the loopback of
+ * a machine needs no certificate to deceive its user. And so there is always a permitted subtree for IPv4 and
  * one for IPv6, which shuts out all other addresses of both (RFC 5280 section 4.2.1.10).
  */
 const loopbackNames: CertificateNames = {

@@ -119,7 +119,7 @@ describe("the chain of a node's certificate", () => {
   });
 });
 
-/** A leaf that whoever stole the key of a node's authority makes. */
+/** A leaf that is made with the stolen key of a node's authority. */
 function forge(
   certified: Certified,
   names: CertificateNames,

@@ -67,7 +67,7 @@ const hashes: ReadonlyMap<string, "sha256" | "sha384" | "sha512" | null> = new M
 
 /**
  * Reads a certificate request (PKCS #10, RFC 2986). Nothing of it counts but the key, of which the sender proves by
- * his signature that he has it: P-256, Ed25519, or RSA from 2,048 bits.
+ * its signature that it has it: P-256, Ed25519, or RSA from 2,048 bits.
  *
  * @param pem from outside
  * @throws MeshError INVALID_ARGUMENT naming the field `request`

@@ -52,7 +52,7 @@ describe("reviewRequest", () => {
     expect(review(claim("door", { dnsNames: [name] }))).toEqual({ granted: [], refused: [name] });
   });
 
-  it("grants all nodes the name that they answer for in turn, whoever has it or is called so", () => {
+  it("grants all nodes the name that they answer for in turn, even when another has it or is called so", () => {
     const dnsNames = ["pi-controller.local"];
     const others = [claim("gate", { dnsNames }, { dnsNames }), claim("pi-controller", {})];
     expect(review(claim("door", { dnsNames }), ...others)).toEqual({ granted: dnsNames, refused: [] });
@@ -60,10 +60,10 @@ describe("reviewRequest", () => {
 
   it("grants all nodes an address at which they answer in turn, and no other one that somebody has", () => {
     const ipAddresses = ["192.168.1.20", "203.0.113.50"];
-    const asking = [claim("door", { ipAddresses }), claim("gate", { ipAddresses }, { ipAddresses })] as const;
+    const claims = [claim("door", { ipAddresses }), claim("gate", { ipAddresses }, { ipAddresses })] as const;
     const shared = { ...policy, shared: ["203.0.113.50"] };
-    expect(reviewRequest(asking[0], asking, shared).granted.ipAddresses).toEqual(["203.0.113.50"]);
-    expect(reviewRequest(asking[0], asking, policy).granted.ipAddresses).toEqual([]);
+    expect(reviewRequest(claims[0], claims, shared).granted.ipAddresses).toEqual(["203.0.113.50"]);
+    expect(reviewRequest(claims[0], claims, policy).granted.ipAddresses).toEqual([]);
   });
 
   it("grants what home networks call the machine, unless another node is called so", () => {

@@ -44,7 +44,7 @@ export const privateNetworks: readonly string[] = [
  * ask for anew gets neither.
  *
  * A DNS name that was certified to a member stays with it, asked for or not, until it is a member no more: any member
- * can give it another name in the roster, and would have the old one for himself. Addresses do move on: one is free as
+ * can give it another name in the roster, and would have the old one for itself. Addresses do move on: one is free as
  * soon as its holder's newest request does not ask for it.
  */
 export function reviewRequest(claim: Claim, others: readonly Claim[], policy: ReviewPolicy): Review {
@@ -81,7 +81,7 @@ function reasonAgainstDns(name: string, claim: Claim, policy: ReviewPolicy): str
 }
 
 /**
- * What an authority may have comes with all that is below it: a node that is called `com`, by whoever may write the
+ * What an authority may have comes with all that is below it: a node that is called `com`, by anyone who may write the
  * roster, would speak for every shop. Top-level domains are of letters alone, or begin with `xn--` (RFC 1123 section
  * 2.1, RFC 5890); a name with a digit or another dash in it is none.
  */
@@ -108,12 +108,12 @@ function reasonOfOthers(
   const rivals = others.filter(({ node }) => node !== claim.node);
   const keeper = rivals.find(({ certified }) => certified.dnsNames.includes(name));
   if (keeper !== undefined) return `it is certified to ${keeper.node}`;
-  const asking = rivals.filter(({ requested }) => includes(requested, name));
-  const holder = asking.find(({ certified }) => includes(certified, name));
+  const applicants = rivals.filter(({ requested }) => includes(requested, name));
+  const holder = applicants.find(({ certified }) => includes(certified, name));
   if (holder !== undefined) return `it is certified to ${holder.node}`;
   const owner = rivals.find((rival) => isNameOf(rival, name));
   if (owner !== undefined) return `it is the name of ${owner.node}`;
-  return asking[0] === undefined ? undefined : `${asking[0].node} asks for it, too`;
+  return applicants[0] === undefined ? undefined : `${applicants[0].node} asks for it, too`;
 }
 
 function isNameOf({ name: own }: Claim, name: string): boolean {

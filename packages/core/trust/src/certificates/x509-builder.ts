@@ -98,7 +98,7 @@ export function buildCertificate(template: CertificateTemplate, issuer: Issuer):
 }
 
 /**
- * Makes a certificate request (PKCS #10, RFC 2986): proves that whoever asks has the key. P-256.
+ * Makes a certificate request (PKCS #10, RFC 2986): proves that the sender has the key. P-256.
  *
  * @returns PEM
  */

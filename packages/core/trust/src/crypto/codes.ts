@@ -46,12 +46,12 @@ function isCrockford(text: string): boolean {
   return /^[0-9A-HJKMNP-TV-Z]+$/.test(text);
 }
 
-/** An id for a user: 80 bits of chance. */
+/** An id for a user: 80 random bits. */
 export function newUserId(): string {
   return `user-${randomCrockford(ID_DIGITS).toLowerCase()}`;
 }
 
-/** An id for a token: 80 bits of chance. It is no secret. */
+/** An id for a token: 80 random bits. It is no secret. */
 export function newTokenId(): string {
   return randomCrockford(ID_DIGITS).toLowerCase();
 }
@@ -65,7 +65,7 @@ export function fingerprintOf(node: NodeId): string {
   return grouped(toCrockford(hash, FINGERPRINT_DIGITS), FINGERPRINT_GROUP);
 }
 
-/** 100 bits: out of reach of guessing, even for who holds a recording of an enrolment. */
+/** 100 bits: out of reach of guessing, even with a recording of an enrolment. */
 const CODE_DIGITS = 20;
 const GROUP = 5;
 /** A code in a link that was scanned or pasted, as `https://192.168.1.20:8080/#setup=CODE`. */

@@ -100,7 +100,7 @@ describe("a box", () => {
 });
 
 describe("keys", () => {
-  it("of a user follow from his seed, and differ from each other", () => {
+  it("of a user follow from their seed, and differ from each other", () => {
     const seed = newSeed();
     const [one, again] = [
       userKeysOf("user-0000000000000000", seed),

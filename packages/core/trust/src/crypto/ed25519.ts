@@ -30,7 +30,7 @@ export function publicKeyFromRaw(raw: Uint8Array): KeyObject {
   return createPublicKey({ key: Buffer.concat([SPKI_PREFIX, raw]), format: "der", type: "spki" });
 }
 
-/** Signs (RFC 8032, Ed25519). Whoever calls it sees to it that what is signed says what it is for: `inDomain`. */
+/** Signs (RFC 8032, Ed25519). The caller sees to it that what is signed says what it is for: `inDomain`. */
 export function signWith(key: KeyObject, bytes: Uint8Array): Uint8Array {
   return new Uint8Array(sign(null, bytes, key));
 }

@@ -13,11 +13,11 @@ export interface TokenSecret {
 }
 
 export interface JoinTokenSecret extends TokenSecret {
-  /** The only mesh that may admit who carries it. */
+  /** The only mesh that may admit the node that carries it. */
   readonly meshId: string;
 }
 
-/** 256 bits of chance. */
+/** 256 random bits. */
 export function newSeed(): Uint8Array {
   return new Uint8Array(randomBytes(SEED_BYTES));
 }

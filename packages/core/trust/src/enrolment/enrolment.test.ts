@@ -53,7 +53,7 @@ describe("a node whose set-up code is entered on a member", () => {
     expect(member.enrolment.pending()[0]?.problem).toContain("set-up code");
   });
 
-  it("is not spoken to when the password of whoever approves is wrong", async () => {
+  it("is not spoken to when the approver's password is wrong", async () => {
     const pending = await fixture.pending("new");
     let contacts = 0;
     const member = await fixture.member(mesh, {
@@ -265,7 +265,7 @@ describe("a member that is revoked", () => {
     expect([wiped, second.gone, member.gone]).toEqual([["all"], ["revoked"], []]);
   });
 
-  it("keeps those whom it had sponsored in the mesh", async () => {
+  it("keeps the nodes that it had sponsored in the mesh", async () => {
     const { member, pending } = await twoMembers();
     const sponsor = await fixture.member({ ...mesh, node: pending.node, trust: mesh.another() });
     await member.enrolment.stop();
@@ -282,7 +282,7 @@ describe("a member that is revoked", () => {
     expect(mesh.trust.view.usesOf(secret?.id ?? "")).toBe(1);
   });
 
-  it("is told with it who is a member without its word, first of all whoever revokes it", async () => {
+  it("is told with it who is a member without its word, first of all the node that revokes it", async () => {
     const { member, pending } = await twoMembers();
     const sponsor = await fixture.member({ ...mesh, node: pending.node, trust: mesh.another() });
     await member.enrolment.stop();
@@ -310,7 +310,7 @@ describe("a member that is revoked", () => {
               const { kind, node: about } = JSON.parse(statement) as { kind: string; node: string };
               told.push([kind, about]);
             }
-            // Whoever hears no more than that cuts nobody else off.
+            // A node that hears no more than that cuts nobody else off.
             const other = mesh.another();
             await other.merge(envelopes);
             expect(other.view.members.has(third.node.node)).toBe(true);

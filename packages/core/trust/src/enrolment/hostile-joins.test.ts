@@ -285,7 +285,7 @@ describe("a pending node among hostile peers", () => {
     const enrolment = await memberOf(systemClock(), discovery, () => contactTo(network));
     const approve = () =>
       enrolment.approve(victim.node, { code: node.setupCode, password }, actingAs(mesh.trust));
-    // All came from this machine, and so does its owner: an hour is the longest that he is locked out.
+    // All came from this machine, and so does its owner: an hour is the longest that they are locked out.
     const wrongCode = hostileAttempts["a wrong code, then an admission all the same"] as HostileAttempt;
     for (let count = 0; count < 5; count++) {
       await clock.advance(1_000);

@@ -46,7 +46,7 @@ function unusable(path: string, why: string, cause?: unknown): MeshError {
 const MAX_SMALL_BYTES = 128 * 1024;
 
 /**
- * A small file, whoever else may read it: a boot partition (FAT) knows no owners.
+ * A small file, even one that others may read: a boot partition (FAT) knows no owners.
  *
  * @returns undefined when there is none; of one that is too large, its beginning, which then makes no sense
  * @throws the error of the file system
@@ -63,8 +63,8 @@ const OVERWRITTEN_BYTES = 16 * 1024 * 1024;
 const CHUNK_BYTES = 64 * 1024;
 
 /**
- * Overwrites files with chance and removes them; directories with all that is in them. What is not there is no
- * error. Best effort against whoever holds the card: flash memory keeps old blocks where only its controller finds
+ * Overwrites files with random bytes and removes them; directories with all that is in them. What is not there is no
+ * error. Best effort against a thief of the card: flash memory keeps old blocks where only its controller finds
  * them, so that what really makes a lost key worthless is that it was revoked.
  *
  * @throws the first error of the file system, after everything was tried

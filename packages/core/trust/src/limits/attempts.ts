@@ -7,7 +7,7 @@ import {
 } from "@pi-controller/runtime";
 import { requireNoWait } from "@pi-controller/schema";
 
-/** How patience runs out with whoever fails again and again. */
+/** How the wait grows with repeated failures. */
 export interface AttemptPolicy {
   /** This many failures cost nothing: people mistype. */
   readonly free: number;

@@ -52,7 +52,7 @@ describe("LoginLimit", () => {
     expect(attempts.every((attempt) => !("retryAfterMs" in attempt))).toBe(true);
   });
 
-  it("lets the owner in at once from his own address, however many others guess at his name", async () => {
+  it("lets the owner in at once from their own address, however many others guess at their name", async () => {
     const { tryOnce } = await make();
     for (let host = 1; host < 250; host++) {
       for (let count = 0; count < 10; count++) tryOnce(`10.0.0.${host}`, "ada");
@@ -60,7 +60,7 @@ describe("LoginLimit", () => {
     expect(tryOnce("10.0.1.1", "ada", "right")).toBe("looked at");
   });
 
-  it("lets the owner who mistypes wait for 30 s at most, from his own mistake on", async () => {
+  it("lets the owner who mistypes wait for 30 s at most, from their own mistake on", async () => {
     const { clock, tryOnce } = await make();
     for (let host = 1; host < 50; host++) tryOnce(`10.0.0.${host}`, "ada");
     expect(tryOnce("10.0.1.1", "ada")).toBe("looked at");
@@ -89,7 +89,7 @@ describe("LoginLimit", () => {
     expect(tryOnce("2001:db8::1:1", "bob")).toBeTypeOf("number");
     expect(tryOnce("2001:db8::ada", "bob")).toBeTypeOf("number");
     expect(tryOnce("2001:db8::ada", "ada", "right")).toBe("looked at");
-    // He, too, has so many tries and no more.
+    // The owner, too, has so many tries and no more.
     for (let count = 0; count < 5; count++) tryOnce("2001:db8::ada", "ada");
     expect(tryOnce("2001:db8::ada", "ada", "right")).toBeTypeOf("number");
   });
@@ -99,7 +99,7 @@ describe("LoginLimit", () => {
     for (let count = 0; count < 4; count++) tryOnce("10.0.0.1", "ada");
     expect(tryOnce("10.0.0.1", "mallory", "right")).toBe("locks");
     expect(tryOnce("10.0.0.1", "ada")).toBe("locks");
-    // His own name is open to him, and clears nothing.
+    // Their own name is open to them, and clears nothing.
     expect(tryOnce("10.0.0.1", "mallory", "right")).toBe("looked at");
     expect(tryOnce("10.0.0.1", "ada")).toBe(1_000);
   });
@@ -168,7 +168,7 @@ function makeKeyring(code: "UNAUTHENTICATED" | "RESOURCE_EXHAUSTED" = "UNAUTHENT
 }
 
 describe("LimitedKeyring", () => {
-  it("asks for a user's password five times, then lets him wait, for the authority as well", async () => {
+  it("asks for a user's password five times, then makes them wait, for the authority as well", async () => {
     const { clock, limited, tryOnce, asked } = makeKeyring();
     for (let count = 0; count < 5; count++) expect(await tryOnce("wrong")).toBe("UNAUTHENTICATED");
     expect(await tryOnce("right")).toBe("RESOURCE_EXHAUSTED");

@@ -37,15 +37,15 @@ export interface LoginAttempt {
 /**
  * How often passwords may be tried: by sender, and by user name over all senders.
  *
- * A sender waits for his own failures. For those of others at the same user name he waits only from his own last
- * attempt on, and never long: who tries for the first time gets his try. So a guesser with many addresses is slow
+ * A sender waits for its own failures. For those of others at the same user name it waits only from its own last
+ * attempt on, and never long: a first attempt is always let through. So a guesser with many addresses is slow
  * at each, and cannot keep the owner out by being first whenever a wait ends.
  *
- * Who has logged in from an address before is a sender of his own there: neighbours in the same /64, which may be a
- * whole home, do not make him wait.
+ * A user who has logged in from an address before is a sender of their own there: neighbours in the same /64, which may be a
+ * whole home, do not make them wait.
  *
- * A right password clears the user's name, not the sender: else a guesser with an account of his own could clear
- * himself again and again.
+ * A right password clears the user's name, not the sender: else a guesser with an account of their own could clear
+ * their failures again and again.
  */
 export class LoginLimit {
   readonly #clock: Pick<Clock, "monotonic">;
@@ -109,7 +109,7 @@ export interface LimitedKeyringComponents {
 }
 
 /**
- * Limits how often a known user's password may be tried where it is asked for again: whoever has somebody's session
+ * Limits how often a known user's password may be tried where it is asked for again: the holder of somebody's session
  * or token must not find out the password behind it. A login, by name, is limited where it is made: `LoginLimit`.
  */
 export class LimitedKeyring implements Keyring {

@@ -141,7 +141,7 @@ export class JudgedClock implements NodeClock {
     return { nowMs: this.#floorMs(monotonicMs), machineMs, basis: "unknown" };
   }
 
-  /** Whoever sets a clock while this runs, a person or a time server, knows better than what was written down. */
+  /** A person or a time server that sets the clock while this runs knows better than what was written down. */
   #noticeSetting(machineMs: number, monotonicMs: number): void {
     const offsetMs = machineMs - monotonicMs;
     const isSet = this.#offsetMs !== undefined && Math.abs(offsetMs - this.#offsetMs) > AGREEMENT_MS;

@@ -60,7 +60,7 @@ describe("PasswordKeyring", () => {
     expect(costs).toEqual(attempts.map(() => testCost));
   });
 
-  it("checks unknown names at what is usual, not at what one user has made his own dear", async () => {
+  it("checks unknown names at what is usual, not at the high cost that one user has chosen", async () => {
     mesh = await testMesh();
     const dear = { memoryKib: 131_072, passes: 8, parallelism: 1 };
     const [ada] = mesh.trust.view.credentials.values();
@@ -121,7 +121,7 @@ describe("PasswordKeyring", () => {
     });
   });
 
-  it("unseals for a user who was reset with his new password, once the authority was sealed to him anew", async () => {
+  it("unseals for a user who was reset with their new password, once the authority was sealed to them anew", async () => {
     mesh = await testMesh();
     const { trust, hasher, authority, keyring } = mesh;
     const grace = await addUser("grace", ["admin"]);

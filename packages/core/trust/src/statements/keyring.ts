@@ -61,10 +61,10 @@ export class PasswordKeyring implements Keyring {
 }
 
 /**
- * Unseals the authority with a user's key that is unsealed already, so that a login works his password out once.
+ * Unseals the authority with a user's key that is unsealed already, so that a login works the password out once.
  *
- * @returns undefined when he does not keep the authority; else what has to be wiped
- * @throws MeshError DATA_LOSS when his box is damaged
+ * @returns undefined when they do not keep the authority; else what has to be wiped
+ * @throws MeshError DATA_LOSS when their box is damaged
  */
 export async function openAuthority(key: UserKey, view: TrustView): Promise<AuthorityKey | undefined> {
   const { id, roles } = key.user;
@@ -74,7 +74,7 @@ export async function openAuthority(key: UserKey, view: TrustView): Promise<Auth
 }
 
 /**
- * The user whom people mean by a name. Two sides of a partition may both have made one of that name: the older one.
+ * The user that a name stands for. Two sides of a partition may both have made one of that name: the older one.
  */
 export function userByName(view: TrustView, name: string): StatementOf<"user"> | undefined {
   let found: StatementOf<"user"> | undefined;
@@ -91,7 +91,7 @@ function orderOf(user: StatementOf<"user">): string {
 
 /**
  * What it costs to check a password here: what most users have, and of those that as many have the cheapest. One user,
- * who may state what his own costs, must not make every login under a wrong name as dear.
+ * who may state what their own costs, must not make every login under a wrong name as dear.
  */
 function usualCost(view: TrustView): PasswordCost {
   const counts = new Map<string, { readonly cost: PasswordCost; count: number }>();

@@ -213,7 +213,7 @@ describe("two sides of a partition that both change the secret", () => {
 const equal = (one: Uint8Array, other: Uint8Array) => Buffer.compare(one, other) === 0;
 
 describe("a sponsor", () => {
-  it("hands the newest secret on to whom it sponsored, when the authority did not know of him", async () => {
+  it("hands the newest secret on to a node that it sponsored, when the authority did not know of that", async () => {
     fixture = await TrustFixture.create(1);
     const { trust, authority } = fixture.mesh;
     const one = await withSecrets(fixture.peer(0));

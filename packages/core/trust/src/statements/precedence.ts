@@ -18,7 +18,7 @@ export function compareStatements(one: SignedStatement, other: SignedStatement):
   return compareTexts(one.envelope.statement, other.envelope.statement) || compareSignatures(one, other);
 }
 
-/** Whoever holds a key can sign one text in more than one way; peers agree on one of them, too. */
+/** The holder of a key can sign one text in more than one way; peers agree on one of them, too. */
 function compareSignatures(one: SignedStatement, other: SignedStatement): number {
   return compareTexts(JSON.stringify(one.envelope.signatures), JSON.stringify(other.envelope.signatures));
 }

@@ -163,7 +163,7 @@ describe("who may state what", () => {
     }
   });
 
-  it("takes a user's word for his own credential and tokens alone", () => {
+  it("takes a user's word for their own credential and tokens alone", () => {
     const [, credential] = bobEnvelopes;
     if (credential === undefined) throw new Error("no credential");
     const fields = JSON.parse(credential.statement) as StatementOf<"credential">;
@@ -386,7 +386,7 @@ describe("what ends", () => {
     expect([users.has(bob.user.id), credentials.has(bob.user.id)]).toEqual([false, false]);
   });
 
-  it("what a user's old key signed, when he is reset", () => {
+  it("what a user's old key signed, when they are reset", () => {
     const made = sign(apiToken(bob), [bob]);
     const reset = sign(
       { ...bob.user, version: 2, signingKey: toBase64Url(publicKeyOfSeed(testSeed("new bob"))) },

@@ -42,7 +42,7 @@ describe("ringOf", () => {
     expect(ringOf([first, one, other], ["a"], new Map([["a", one]]))).toEqual([one]);
   });
 
-  it("is bounded, whoever never comes back", () => {
+  it("is bounded, even when a member never comes back", () => {
     const many = Array.from({ length: 100 }, (_, index) => secretOf(index + 1));
     expect(epochs(ringOf(many, ["a"], new Map()))).toEqual(
       Array.from({ length: MAX_RING }, (_, i) => 100 - i),

@@ -123,7 +123,7 @@ export class SecretRollover implements Service {
     if (newest === undefined || !trust.view.members.has(node.node)) return;
     const there = records.get(node.node);
     if (there?.id === node.node && isSame(there, newest) && this.#isGenuine(there)) return;
-    // Whoever keeps setting it back is answered now and then.
+    // A member that keeps setting it back is answered now and then.
     const nowMs = clock.monotonic();
     const before = this.#said;
     if (before !== undefined && isSame(before, newest) && nowMs - before.atMs < REPEAT_MS) {

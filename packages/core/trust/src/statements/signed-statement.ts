@@ -29,7 +29,7 @@ export class SignedStatement<S extends Statement = Statement> {
   readonly statement: S;
   /** Under which it stands. */
   readonly key: string;
-  /** Tells it from other statements of its key, whoever signed. */
+  /** Tells it from other statements of its key, no matter who signed. */
   readonly digest: string;
   readonly #checked = new Map<string, boolean>();
   #bytes: number | undefined;

@@ -142,7 +142,7 @@ function whyNoSponsoredSecret(signed: Signed<"mesh-secret">, foundation: Foundat
   return epoch <= foundation.epoch ? undefined : "the authority has begun no such epoch";
 }
 
-/** Whoever has the card of a node must not make what was shown on it last for ever. */
+/** A thief of a node's card must not make what was shown on it last for ever. */
 function whyNoDating(signed: Signed<"dating">, foundation: Foundation): string | undefined {
   const { node } = signed.statement;
   const member = foundation.members.get(node)?.statement;

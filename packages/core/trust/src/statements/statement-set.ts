@@ -78,7 +78,7 @@ export interface SetLimits {
   readonly maxStatements: number;
   /** All of them taken together, as they are stored. */
   readonly maxBytes: number;
-  /** What one user can sign by himself. */
+  /** What one user can sign on their own. */
   readonly maxTokensOfUser: number;
   readonly maxTokenBytesOfUser: number;
 }

@@ -26,7 +26,7 @@ export const meshIdSchema = z.string().regex(MESH_ID, "must be a mesh id of 32 h
 export const boxSchema = z.object({ encapsulated: bytes(32), sealed: blob });
 export type Box = z.infer<typeof boxSchema>;
 
-/** What all but the first have in common: the highest version of a key wins; times are those of whoever signed. */
+/** What all but the first have in common: the highest version of a key wins; times are the signer's. */
 const statement = <const Kind extends string, Shape extends z.ZodRawShape>(kind: Kind, shape: Shape) =>
   z.object({
     kind: z.literal(kind),
@@ -51,7 +51,7 @@ export const genesisSchema = z.object({
 });
 
 export const authoritySchema = statement("authority", {
-  /** For each admin, the private keys sealed to his box key. */
+  /** For each admin, the private keys sealed to their box key. */
   boxes: z.record(userIdSchema, boxSchema),
 });
 
@@ -142,7 +142,7 @@ export const userSchema = statement("user", {
 export const credentialSchema = statement("credential", {
   user: userIdSchema,
   salt: bytes(16),
-  /** Bounded from above, too: whoever logs in has any node of the mesh work it out. */
+  /** Bounded from above, too: a login has any node of the mesh work it out. */
   argon2: z.object({
     memoryKib: z.int().min(8_192).max(131_072),
     passes: z.int().min(1).max(8),
@@ -269,10 +269,10 @@ export function keyOf(statement: Statement): string {
 type Draft<S> = S extends Statement
   ? Omit<S, "version" | "issuedAt"> & Partial<Pick<S, "version" | "issuedAt">>
   : never;
-/** A statement of any kind before it is signed: version and time may be left to whoever signs. */
+/** A statement of any kind before it is signed: version and time may be left to the signer. */
 export type StatementDraft = Draft<Statement>;
 
-/** What signs: the authority while it is unsealed, a node, a user while his key is unsealed, a join token. */
+/** What signs: the authority while it is unsealed, a node, a user while their key is unsealed, a join token. */
 export interface SigningKey {
   readonly signer: Signer;
   sign(bytes: Uint8Array): Uint8Array;

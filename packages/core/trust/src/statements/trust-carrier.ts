@@ -28,7 +28,7 @@ const BATCH = 500;
  */
 const MAX_LOOKED_AT = 500;
 const NEXT_PASS_MS = 250;
-/** The document may wait for other peers before it takes anything: whoever publishes need not wait as long. */
+/** The document may wait for other peers before it takes anything: the publisher need not wait as long. */
 const PUBLISH_WITHIN_MS = 2_000;
 const TAKE_WITHIN_MS = 50;
 const HOUR_MS = 3_600_000;
@@ -163,7 +163,7 @@ export class TrustCarrier implements Service {
       if (!this.#isHeld(envelope)) unknown.push(envelope);
     };
     for (const id of this.#changed) {
-      // Room is left for the others: whoever changes many again and again keeps nothing from being read.
+      // Room is left for the others: a member that changes many again and again keeps nothing from being read.
       if (unknown.length >= MAX_LOOKED_AT / 2) break;
       this.#changed.delete(id);
       add(records.get(id), trust.statement(id)?.envelope);

@@ -34,7 +34,7 @@ describe("TrustNews", () => {
     await fixture.until(() => !witness.trust.view.members.has(node), 1_000);
   });
 
-  it("has members pass a revocation on to those whom whoever made it is not connected to", async () => {
+  it("has members pass a revocation on to those that its author is not connected to", async () => {
     const line = [
       [0, 1],
       [1, 2],

@@ -41,9 +41,9 @@ export class TrustNews implements Service {
       network.handle(METHOD, async ({ from, payload }) => {
         const { envelopes } = parseInput(newsSchema, decodeJson(payload), "news of the trust");
         const { accepted } = await trust.merge(envelopes);
-        // The document may be slow, or so full of junk that it takes nothing: whom the first one does not reach hears
+        // The document may be slow, or so full of junk that it takes nothing: a peer that the author does not reach hears
         // of it all the same. Each member passes it on once, when it is new to it, and with it what came with it:
-        // without the entries that no longer stand on whom it revokes, others would be cut off.
+        // without the entries that no longer stand on the revoked node, others would be cut off.
         if (accepted.some(isRevocation)) void this.#passOn(envelopes, from);
         return new Uint8Array();
       }),
@@ -98,7 +98,7 @@ export class TrustNews implements Service {
       .connections.slice(0, MAX_LISTENERS)
       .map(({ peer }) => network.request(peer, METHOD, payload, { timeoutMs: TIMEOUT_MS }));
     await Promise.any(told).catch((error: unknown) => {
-      // Nobody is there, or nobody answers: they hear of it from whoever hears of it.
+      // Nobody is there, or nobody answers: they hear of it later from other peers.
       if (!(error instanceof AggregateError)) throw error;
     });
   }

@@ -33,7 +33,7 @@ export interface TrustView {
   readonly credentials: ReadonlyMap<UserId, StatementOf<"credential">>;
   /** Custom roles; the built-in ones are in the schema package. */
   readonly roles: ReadonlyMap<string, StatementOf<"role">>;
-  /** All that are known, revoked and expired ones included: `isUsable` of its reader judges by time. */
+  /** All that are known, revoked and expired ones included: the reader judges them by time. */
   readonly joinTokens: ReadonlyMap<string, StatementOf<"join-token">>;
   readonly apiTokens: ReadonlyMap<string, StatementOf<"api-token">>;
   readonly clientCertificates: ReadonlyMap<string, StatementOf<"client-certificate">>;
@@ -117,7 +117,7 @@ function indexed<S, Field extends keyof S>(
   return index;
 }
 
-/** Whoever had the node may have kept what was shown on it; what was made there after it was enrolled anew is good. */
+/** A thief of the node may have kept what was shown on it; what was made there after it was enrolled anew is good. */
 function isOfRevokedNode(token: StatementOf<"api-token">, resolution: Resolution): boolean {
   const revocation = resolution.revocations.get(token.node);
   return revocation !== undefined && Date.parse(token.createdAt) <= revocation.issuedAtMs;
@@ -130,7 +130,7 @@ type User = StatementOf<"user">;
 /**
  * Pure: who is an admin after all where nobody is one. On two nodes at once, two admins may have taken the role from
  * each other, or disabled each other: what is left of the two is a mesh that nobody could ever change again. Then
- * those count as admins, on every node alike, to whom the authority is sealed: they can open it in any case.
+ * the users that the authority is sealed to count as admins, on every node alike: they can open it in any case.
  *
  * @param users that are not deleted
  * @returns them as they count; none when there is an admin, as nearly always
@@ -158,7 +158,7 @@ export interface VerifiedMesh {
  * Verifies what somebody says of a mesh, on a node that does not belong to it yet.
  *
  * @param envelopes as they came
- * @param meshId of the mesh that it has to be: whoever admits this node may be nobody
+ * @param meshId of the mesh that it has to be: the peer that admits this node may be an impostor
  * @throws MeshError FAILED_PRECONDITION when the genesis of that mesh is not among them
  */
 export function verifyAll(envelopes: readonly unknown[], meshId: string): VerifiedMesh {

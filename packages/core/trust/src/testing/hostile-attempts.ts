@@ -18,12 +18,12 @@ import { testSeed } from "./nodes.ts";
 /** Sends one request to the pending node. */
 export type Ask = (method: string, payload: Uint8Array) => Promise<Uint8Array>;
 
-/** What whoever attacks may have got hold of; none of it is the set-up code or the seed of the token. */
+/** What an attacker may have got hold of; none of it is the set-up code or the seed of the token. */
 export interface Loot {
   readonly pending: NodeId;
   /** The mesh that the node's owner has, with a genuine entry for the node in its statements. */
   readonly mesh: Bundle;
-  /** Another mesh, whose owner attacks: he may sign there whatever he likes. */
+  /** Another mesh, whose owner attacks: they may sign there whatever they like. */
   readonly otherMesh: Bundle;
   /** Its set-up code of another node. */
   readonly otherCode: string;
@@ -76,7 +76,7 @@ function wanted(id: string, sponsor: NodeId) {
   return { id, sponsor, memberVersion: 2, issuedAt: "2026-06-01T00:00:00.000Z" };
 }
 
-/** Goes on when a message was refused, as whoever attacks does. */
+/** Goes on when a message was refused, as an attacker does. */
 async function regardless(sent: Promise<Uint8Array>, errors: unknown[]): Promise<void> {
   await sent.catch((error: unknown) => void errors.push(error));
 }

@@ -12,7 +12,7 @@ const MAX_ANSWER_BYTES = 512 * 1024;
 /**
  * Asks at a member's API whether this node was revoked.
  *
- * The certificate is not verified: what is asked is no secret, and the answer proves itself. Whoever answers in the
+ * The certificate is not verified: what is asked is no secret, and the answer proves itself. An impostor in the
  * member's place can say nothing that the authority has not signed.
  *
  * @param origin as `https://192.168.1.20:8080`

@@ -70,7 +70,7 @@ describe("RevocationAnswers", () => {
     });
   });
 
-  it("give nothing to whoever asks in another one's name or of another mesh", async () => {
+  it("give nothing to a node that asks in another one's name or of another mesh", async () => {
     await revoke(lost);
     const questions = [
       { ...questionOf(other), node: testNode("stranger").node },
@@ -112,7 +112,7 @@ describe("RevocationInquiry", () => {
     asked.length = 0;
   });
 
-  /** Of the node that is out of reach; whoever is asked answers what `answer` says. */
+  /** Of the node that is out of reach; any witness answers what `answer` says. */
   async function start(
     witnesses: readonly Witness[],
     answer: (question: RevocationQuestion, origin: string, signal: AbortSignal) => unknown = (question) =>
@@ -215,7 +215,7 @@ describe("RevocationInquiry", () => {
     await start([member], () => lies[asked.length % lies.length]);
     await clock.advance(6 * 3_600_000);
     expect(asked.length).toBeGreaterThan(lies.length);
-    // Not even what is true and not its own: who says so has not proven who he is.
+    // Not even what is true and not its own: the sender has not proven its identity.
     expect(known.hash).toBe(before);
     expect(known.view.members.has(lost.node)).toBe(true);
   });
@@ -271,13 +271,13 @@ describe("the schedule of an inquiry", () => {
     expect(asked[0]?.atMs).toBeLessThanOrEqual(3_000);
   });
 
-  it("asks whoever stays away less and less, ten minutes apart in the end", () => {
+  it("asks a member that stays away less and less, ten minutes apart in the end", () => {
     const asked = run(() => ["one"], DAY_MS);
     expect(asked.length).toBeGreaterThan(DAY_MS / (12 * 60_000));
     expect(asked.length).toBeLessThan(DAY_MS / (8 * 60_000) + 10);
   });
 
-  it("asks whom it has just lost before those who are gone for long", () => {
+  it("asks a member that it has just lost before those who are gone for long", () => {
     const lostAtMs = 3_600_000;
     const asked = run((nowMs) => (nowMs < lostAtMs ? ["gone"] : ["gone", "lost"]), lostAtMs + 20_000);
     const since = asked.filter(({ atMs }) => atMs >= lostAtMs);
@@ -285,7 +285,7 @@ describe("the schedule of an inquiry", () => {
     expect(since.find(({ id }) => id === "lost")?.atMs).toBeLessThanOrEqual(lostAtMs + 4_000);
   });
 
-  it("begins anew with whoever was in reach meanwhile", () => {
+  it("begins anew with a member that was in reach meanwhile", () => {
     const away = (nowMs: number) => nowMs < 3_600_000 || nowMs >= 3_700_000;
     const asked = run((nowMs) => (away(nowMs) ? ["one"] : []), 3_705_000);
     expect(asked.at(-1)?.atMs).toBeGreaterThan(3_700_000);

@@ -18,9 +18,9 @@ import { askMember } from "./ask-member.ts";
 
 /** Somebody who may know what this node has not heard. */
 export interface Witness {
-  /** What tells him from others. */
+  /** Tells it from others. */
   readonly id: string;
-  /** Where his API may answer, best first. */
+  /** Where its API may answer, best first. */
   readonly origins: readonly string[];
 }
 
@@ -106,7 +106,7 @@ export class RevocationInquiry implements Service {
     if (!trust.view.members.has(nodeKey.node)) return;
     const witnesses = this.#components.witnesses();
     const ids = witnesses.map(({ id }) => id);
-    // Who is in reach again knows it.
+    // A member that is in reach again knows this node.
     for (const known of this.#unknownTo.keys()) if (!ids.includes(known)) this.#unknownTo.delete(known);
     this.#schedule = follow(this.#schedule, ids, clock.monotonic(), random);
     const id = nextToAsk(this.#schedule, clock.monotonic());
@@ -135,7 +135,7 @@ export class RevocationInquiry implements Service {
       return false;
     }
     this.#note(id, isUnknown === true);
-    // Nothing else is taken from somebody who has not proven who he is.
+    // Nothing else is taken from a sender that has not proven its identity.
     const keys = ["revocation", "departure", "mesh-secret"].map((kind) => `${kind}/${nodeKey.node}`);
     const own = envelopes.filter((envelope) => keys.includes(claimedKey(envelope) ?? ""));
     if (own.length > 0) await trust.merge(own);
@@ -168,7 +168,7 @@ export interface Inquiry {
   readonly dueMs: number;
 }
 
-/** By whom is asked. */
+/** By the id of the witness. */
 export type InquirySchedule = ReadonlyMap<string, Inquiry>;
 
 /** Most connections that break come back before this. */
@@ -178,7 +178,7 @@ const JITTER_FRACTION = 0.2;
 const AGAIN = { initialMs: 5_000, maximumMs: 10 * 60_000, jitterFraction: JITTER_FRACTION };
 
 /**
- * Pure: the schedule as of now, for those who are out of reach now. Who is back in reach is forgotten: it tells what it
+ * Pure: the schedule as of now, for those who are out of reach now. A member that is back in reach is forgotten: it tells what it
  * knows over its connection.
  */
 export function follow(
@@ -191,7 +191,7 @@ export function follow(
   return new Map(outOfReach.map((id) => [id, schedule.get(id) ?? fresh()]));
 }
 
-/** Pure: who is to be asked now. Whoever was asked least often first: he was in reach last. */
+/** Pure: who is to be asked now. The one that was asked least often comes first: it was in reach last. */
 export function nextToAsk(schedule: InquirySchedule, nowMs: number): string | undefined {
   const due = [...schedule].filter(([, { dueMs }]) => dueMs <= nowMs);
   due.sort(([, one], [, other]) => one.asked - other.asked || one.dueMs - other.dueMs);

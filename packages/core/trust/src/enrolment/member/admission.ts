@@ -45,7 +45,7 @@ export interface AdmissionInput {
 /**
  * Enters nodes among the members: on this peer's disk and in the document of the mesh before the node itself hears
  * of it, so that a node that takes itself for a member is one. One at a time, so that an entry that is there
- * already is found, and whoever was interrupted goes on where he was.
+ * already is found, and an interrupted admission goes on where it was.
  */
 export class Admission {
   readonly #components: EnrolmentComponents;
@@ -72,7 +72,7 @@ export class Admission {
       if (member !== undefined) envelopes.push(...(await this.#secretFor(member, input.signer, entry)));
       if (envelopes.length > 0) {
         await trust.publish(envelopes);
-        // Whoever is admitted can tell nobody: nobody lets him in who does not know. This node may be gone in a moment.
+        // The new member cannot spread this itself: only peers that know it let it in. This node may be gone in a moment.
         await this.#components.spread(envelopes);
       }
       await this.#enterRequest(node, application.certificateRequest);

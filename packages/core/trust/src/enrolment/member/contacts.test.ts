@@ -34,7 +34,7 @@ describe("contacts with pending nodes", () => {
     expect(counts).toEqual({ open: 0, most: 2, opened: 10 });
   });
 
-  it("turn away whoever comes when 32 wait", async () => {
+  it("turn callers away when 32 wait", async () => {
     const { contacts } = counted();
     const outcomes = await Promise.allSettled(
       Array.from({ length: 40 }, () => contacts.reach(target, async () => "reached")),

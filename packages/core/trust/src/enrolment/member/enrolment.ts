@@ -195,7 +195,7 @@ export class Enrolment implements Service {
     await this.#departure.leave(acting.correlationId);
   }
 
-  /** As `leave`, for whoever has the machine itself in his hands. */
+  /** As `leave`, for somebody at the machine's own console. */
   leaveFromConsole(): Promise<void> {
     return this.#departure.leave();
   }

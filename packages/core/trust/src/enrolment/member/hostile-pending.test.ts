@@ -57,7 +57,7 @@ async function startPending(clock: VirtualClock, joinToken?: string): Promise<vo
   await pending.start();
 }
 
-/** A member to whom `answer` is the pending node of this id. */
+/** A member for which `answer` plays the pending node of this id. */
 async function memberOf(clock: VirtualClock, id: NodeId, answer: (self: NodeId) => Answer) {
   const discovery = new TestDiscovery();
   let contacts = 0;
@@ -130,7 +130,7 @@ async function outcomeOf(promise: Promise<unknown>, clock: VirtualClock): Promis
 }
 
 describe("a member that speaks to a hostile pending node", () => {
-  it("enters nobody who does not prove to know the code, whatever he answers", async () => {
+  it("enters nobody who does not prove to know the code, whatever it answers", async () => {
     const clock = new VirtualClock();
     const random = seededRandom(SEED);
     await startPending(clock);
@@ -158,7 +158,7 @@ describe("a member that speaks to a hostile pending node", () => {
     expect([...outcomes]).toContain("FAILED_PRECONDITION");
   });
 
-  it("enters nobody whose join token did not sign what he answers", async () => {
+  it("enters nobody whose join token did not sign what it answers", async () => {
     const clock = new VirtualClock();
     const random = seededRandom(SEED);
     const { enrolment: maker } = await memberOf(

@@ -187,7 +187,7 @@ export class Knocks {
   }
 
   /**
-   * @param address of whoever sent it
+   * @param address of the sender
    * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs`; PERMISSION_DENIED when no token that is good now has
    *   signed it (which of the reasons is not told), or when it is not newer than what was heard of the node before
    */

@@ -58,7 +58,7 @@ export class Revocations {
   }
 
   /**
-   * Whoever holds a stolen node learns a moment early what he would learn anyway. The node passes it on at once: with
+   * A thief of the node learns a moment early what they would learn anyway. The node passes it on at once: with
    * the entries that no longer stand on its word, or others would cut those off, and this node with them.
    */
   async #tell(node: NodeId, statements: readonly Envelope[]): Promise<void> {
@@ -76,7 +76,7 @@ export class Revocations {
 
   /**
    * A view in which the node is a member; undefined when it has been revoked. One that said itself that it left
-   * counts as a member: whoever has stolen it may have said so, and knows the mesh secret.
+   * counts as a member: a thief may have said so, and knows the mesh secret.
    */
   #viewToRevoke(node: NodeId): TrustView | undefined {
     const { trust } = this.#components;
@@ -112,9 +112,9 @@ export class RevocationAnswers {
   }
 
   /**
-   * Nothing for whoever asks in another one's name, or of another mesh.
+   * Nothing for a node that asks in another one's name, or of another mesh.
    *
-   * @param address of whoever asks
+   * @param address of the sender
    * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs`
    */
   answer({ node, signature }: RevocationQuestion, address: string): RevocationAnswer {
@@ -132,7 +132,7 @@ export class RevocationAnswers {
   }
 }
 
-/** Whoever asked for it gets his answer within this time; then the node goes. */
+/** The request to leave is answered within this time; then the node goes. */
 const ANSWER_MS = 1_000;
 
 /** How this node leaves its mesh: by its own wish, or because it hears that it was revoked. */

@@ -48,8 +48,8 @@ const TOO_MANY = "Too many attempts to enrol this node";
  * A code of 80 bits and more needs no lock-out against guessing: at one proof a second, a chance of one in a
  * million takes 10^10 years. What has to be kept in bounds is the work that strangers cause. So nothing that one
  * source does locks out another: wrong codes lock out their own source, by its address, since peer ids cost
- * nothing to make. Over all sources only the rate is limited. Who sends from very many addresses at once can slow
- * others down for as long as he goes on, and no longer.
+ * nothing to make. Over all sources only the rate is limited. An attacker with very many addresses at once can slow
+ * others down for as long as the attack goes on, and no longer.
  */
 export class AttemptLimits {
   readonly #components: Components;

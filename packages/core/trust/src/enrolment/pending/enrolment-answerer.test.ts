@@ -56,8 +56,8 @@ function ask(from: string, method: string, message: object): Promise<Uint8Array>
   return network.ask(from, "192.0.2.1", method, encodeMessage(message));
 }
 
-async function codeOf(asking: Promise<unknown>): Promise<string> {
-  return asking.then(
+async function codeOf(request: Promise<unknown>): Promise<string> {
+  return request.then(
     () => "answered",
     (error: unknown) => (error instanceof MeshError ? error.code : String(error)),
   );
@@ -89,7 +89,7 @@ const sponsored = {
 };
 
 describe("a pending node", () => {
-  it("lets itself be admitted by whoever has proven to know its code", async () => {
+  it("lets itself be admitted by a member that has proven that it knows its code", async () => {
     const { attempt, proveWith } = await greet(member);
     await ask(member, PROVE_METHOD, proveWith(setupCode));
     await ask(member, ADMIT_METHOD, { attempt, envelopes: [envelope] });
@@ -170,7 +170,7 @@ describe("a pending node", () => {
     expect(answerer.openAttempts).toBeLessThanOrEqual(4);
   });
 
-  it("has whoever is not shown as connected yet ask again", async () => {
+  it("has a peer that is not shown as connected yet ask again", async () => {
     network.status = () => ({ addresses: [], connections: [] });
     await expect(greet(member)).rejects.toMatchObject({
       code: "RESOURCE_EXHAUSTED",

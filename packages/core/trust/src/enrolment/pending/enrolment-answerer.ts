@@ -64,7 +64,7 @@ export interface AnswererComponents {
    * @throws MeshError when it does not verify or cannot be stored: nothing has changed then
    */
   readonly accept: (meshId: string, envelopes: readonly Envelope[], by: Admitted["by"]) => Promise<void>;
-  /** Called when this node has become a member; whoever made it one is about to be answered. */
+  /** Called when this node has become a member; the member that admitted it is about to be answered. */
   readonly onAdmitted: (joined: Admitted) => void;
 }
 
@@ -193,7 +193,7 @@ export class EnrolmentAnswerer {
     const { source, state } = attempt;
     if (state.awaits === "proof") throw attemptOver();
     if (state.awaits === "nothing") return state.answer;
-    // Whoever knows the id of a token, which is no secret, has come so far: what he sends counts as a try.
+    // Anyone who knows the id of a token, which is no secret, gets this far: what they send counts as a try.
     if (state.awaits === "token-admission") limits.tryCode(source);
     const answer = this.#join(attempt, message.envelopes);
     this.#attempts.advance(attempt, { awaits: "nothing", answer }, clock.monotonic());
@@ -229,7 +229,7 @@ export class EnrolmentAnswerer {
    * The address that a peer's connection comes from: its id costs it nothing.
    *
    * @throws MeshError RESOURCE_EXHAUSTED for the moment in which a connection is so new that the network does not
-   *   show it: whoever asks again then is answered
+   *   show it: a repeated request is answered
    */
   #sourceOf(peer: NodeId): string {
     const { connections } = this.#components.network.status();

@@ -26,7 +26,7 @@ interface Options {
 }
 
 /**
- * Until it is admitted: whoever took a knock may have been busy, or gone a moment later. Soon at first, as members may start
+ * Until it is admitted: the member that took a knock may have been busy, or gone a moment later. Soon at first, as members may start
  * at the same time.
  */
 const AGAIN = { initialMs: 2_000, maximumMs: 5 * 60_000, jitterFraction: 0.2 };
@@ -77,7 +77,7 @@ const TIMEOUT_MS = 5_000;
  * knock is enough.
  *
  * The certificate is not verified: a node that belongs to no mesh has no root to verify it with, and what it sends is
- * no secret. Whoever answers in the member's place learns where a node waits, and can do nothing with it: the node
+ * no secret. An impostor in the member's place learns where a node waits, and can do nothing with it: the node
  * lets itself be admitted by the mesh of its token alone.
  *
  * @param origin as `https://192.168.1.20:8080`

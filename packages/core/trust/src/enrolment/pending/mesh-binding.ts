@@ -6,7 +6,7 @@ import type { Envelope } from "../../statements/statements.ts";
 import { type TrustView, verifyAll } from "../../statements/view.ts";
 import type { TokenBearer } from "./enrolment-answerer.ts";
 
-/** The one change of an unclaimed node: it becomes a member of one mesh, once, whoever asks and how many at once. */
+/** The one change of an unclaimed node: it becomes a member of one mesh, once, however many ask at the same time. */
 export class MeshBinding {
   #meshId: string | undefined;
   readonly #turns = new SerialQueue();

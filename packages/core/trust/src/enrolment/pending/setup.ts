@@ -106,7 +106,7 @@ export class Setup implements Omit<SetupUseCases, "restore"> {
     const { binding, limits } = this.#components;
     if (binding.meshId !== undefined) throw alreadyMember();
     const code = parseSetupCode(typed);
-    // What can be no code is a slip of the pen and no guess.
+    // What cannot be a code is a typing error and does not count as a guess.
     if (code === undefined) throw wrongCode("must be 20 letters and digits, as in XXXXX-XXXXX-XXXXX-XXXXX");
     limits.tryCode(origin.address);
     if (!equalBytes(utf8(code), utf8(this.#options.setupCode))) {

@@ -32,7 +32,7 @@ export interface UnclaimedNodeComponents
   readonly nodeKey: NodeKey;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Chance of when to knock again; the system's when left out. */
+  /** Draws when to knock again; the system's when left out. */
   readonly random?: Random | undefined;
   /** From `loadEnrolmentSecrets`. */
   readonly secrets: EnrolmentSecrets;
@@ -63,11 +63,11 @@ export interface UnclaimedNodeOptions extends EnrolmentSecretsOptions {
 export interface Enrolled {
   readonly meshId: string;
   readonly by: "set-up" | "setup-code" | "join-token";
-  /** What whoever set it up wants it to be called. */
+  /** The name that was entered at the set-up. */
   readonly nodeName: string | undefined;
 }
 
-/** Whoever made this node a member gets his answer within this time; then it turns into a full peer. */
+/** The request that made this node a member is answered within this time; then it turns into a full peer. */
 const ANSWER_MS = 500;
 
 /**
@@ -126,7 +126,7 @@ export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
     );
   }
 
-  /** For the console and a label: whoever has it can make this node a member of his mesh. */
+  /** For the console and a label: anyone who has it can make this node a member of their mesh. */
   get setupCode(): string {
     return this.#components.secrets.setupCode;
   }

@@ -9,7 +9,7 @@ function conversationOf(member: string): Conversation {
 }
 
 describe("open attempts", () => {
-  it("are found by whoever began them, until their time is over", () => {
+  it("are found by the peer that began them, until their time is over", () => {
     const attempts = new OpenAttempts<string>();
     const conversation = conversationOf("12D3KooWone");
     attempts.open(conversation, "192.0.2.1", "greeted", 0);
@@ -29,7 +29,7 @@ describe("open attempts", () => {
     expect(attempts.find("12D3KooWone", conversation.pendingNonce, 45_000)?.state).toBe("proven");
   });
 
-  it("are four from one address: who begins more loses his own oldest one", () => {
+  it("are four from one address: one that begins more loses its own oldest one", () => {
     const attempts = new OpenAttempts<number>();
     const other = conversationOf("12D3KooWother");
     attempts.open(other, "192.0.2.2", 0, 0);

@@ -9,7 +9,7 @@ export const STEP_TIMEOUT_MS = 30_000;
 const MAX_ATTEMPTS_PER_SOURCE = 4;
 const MAX_ATTEMPTS = 64;
 
-/** What one hello began. Found by whoever said it, with the nonce that it was answered with, and nobody else. */
+/** What one hello began. Only its sender finds it, with the nonce that it was answered with. */
 export interface OpenAttempt<State> {
   readonly conversation: Conversation;
   /** Where it comes from, of which only so many are open. */
@@ -19,7 +19,7 @@ export interface OpenAttempt<State> {
   readonly expiresMs: number;
 }
 
-/** The attempts that are open, in bounded memory: who opens too many loses his own oldest one first. */
+/** The attempts that are open, in bounded memory: a source that opens too many loses its own oldest one first. */
 export class OpenAttempts<State> {
   /** By nonce; in the order of their last step, longest ago first. */
   readonly #open = new RecentMap<string, OpenAttempt<State>>(MAX_ATTEMPTS);

@@ -31,7 +31,7 @@ export function keepersOf(
 }
 
 /**
- * Seals the authority to its keepers; whoever is not among them loses it.
+ * Seals the authority to its keepers; anyone who is not among them loses it.
  *
  * @throws MeshError FAILED_PRECONDITION when there would be none: nobody could ever unseal it again
  */
@@ -62,7 +62,7 @@ function lacksKeepers(view: Pick<TrustView, "users" | "authorityBoxes">): boolea
 /**
  * What the authority has to sign as soon as it is unsealed for anything: after a partition, members that were
  * admitted on one side while the mesh secret changed on the other have the old one, both sides may have changed it,
- * admins made on one side may have no share in the authority, and whoever counts as the last admin has it in writing
+ * admins made on one side may have no share in the authority, and a user who counts as the last admin gets that in writing
  * again. Nothing, most of the time.
  *
  * @param newest the newest mesh secret that this node has

@@ -36,8 +36,8 @@ export function newestEpoch(view: Pick<TrustView, "meshSecrets">): number {
 }
 
 /**
- * Gives a secret to members, each by himself. 1 ms a member. Who has stated a key that nothing can be sealed to gets
- * none, so that he keeps nobody else from getting it.
+ * Gives a secret to members, sealed to each. 1 ms a member. One that has stated a key that nothing can be sealed to gets
+ * none, so that it keeps nobody else from getting it.
  *
  * @param members entries, of which the key to seal to is taken
  * @param key the authority's, or of the sponsor of them all
@@ -59,7 +59,7 @@ export async function meshSecretStatements(
   return envelopes;
 }
 
-/** Gives a secret to one member. @throws MeshError INVALID_ARGUMENT when nothing can be sealed to his key */
+/** Gives a secret to one member. @throws MeshError INVALID_ARGUMENT when nothing can be sealed to its key */
 export async function meshSecretStatement(
   signer: StatementSigner,
   { node, boxKey }: StatementOf<"member">,

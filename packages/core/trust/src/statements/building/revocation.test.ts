@@ -48,7 +48,7 @@ async function chain(): Promise<TestMesh> {
 }
 
 describe("revocationStatements", () => {
-  it("end one member, keep whom it sponsored, and give the others a secret that it does not know", async () => {
+  it("end one member, keep the nodes that it sponsored, and give the others a secret that it does not know", async () => {
     mesh = await chain();
     const { trust, authority } = mesh;
     await trust.publish(await revocationStatements(trust, trust.view, second.node, "stolen", authority));

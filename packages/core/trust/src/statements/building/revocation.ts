@@ -34,7 +34,7 @@ export async function revocationStatements(
 }
 
 /**
- * What a node says when it leaves. Whom it sponsored stays a member.
+ * What a node says when it leaves. The nodes that it sponsored stay members.
  *
  * @throws MeshError NOT_FOUND when it is no member
  */

@@ -23,16 +23,16 @@ export interface NewUser {
 }
 
 export interface BuiltUser {
-  /** The user, then his credential. */
+  /** The user, then their credential. */
   readonly envelopes: readonly [Envelope, Envelope];
   /** With the statement as it was signed. */
   readonly key: UserKey;
 }
 
 /**
- * A new user with his credential.
+ * A new user with their credential.
  *
- * @param cost of checking his password
+ * @param cost of checking their password
  * @throws MeshError as `credentialOf`
  */
 export function newUser(
@@ -56,8 +56,8 @@ export function newUser(
 }
 
 /**
- * A user whose password is forgotten: he gets new keys, so that what his old ones signed is void. When he keeps the
- * authority, it has to be sealed to his new box key: `authorityStatement`.
+ * A user whose password is forgotten: they get new keys, so that what their old ones signed is void. When they keep the
+ * authority, it has to be sealed to their new box key: `authorityStatement`.
  *
  * @param user with whatever else changes; its version and time are those of the statement that this one replaces
  */
@@ -100,7 +100,7 @@ export function seedSubject(user: UserId): string {
 }
 
 /**
- * The credential of a user: his seed under a password, signed with the key that follows from the seed. For a new
+ * The credential of a user: their seed under a password, signed with the key that follows from the seed. For a new
  * user, and for another password of the same one.
  *
  * @param seed 32 bytes

@@ -96,13 +96,9 @@ async function makeLeaf(situation: LeafSituation, { kind, names }: LeafContent):
 }
 
 function stateOf({ nowMs, names, authority }: LeafSituation, served: ServedLeaf | undefined): LeafState {
-  const leaf = served && { ...served.leaf, authority: served.authority?.fingerprint ?? null };
-  return {
-    nowMs,
-    names,
-    leaf,
-    authority: authority && { ...authority, permitted: normalNames(authority.names) },
-  };
+  const leaf = served && { leaf: { ...served.leaf, authority: served.authority?.fingerprint ?? null } };
+  const own = authority && { authority: { ...authority, permitted: normalNames(authority.names) } };
+  return { nowMs, names, ...leaf, ...own };
 }
 
 /** What there is to serve now, and to make a new one of. Wall clock in ms since 1970. */
@@ -110,23 +106,19 @@ export interface LeafState {
   readonly nowMs: number;
   /** What the node is called now, besides the loopback. */
   readonly names: CertificateNames;
-  readonly leaf?:
-    | {
-        /** Fingerprint of the authority's certificate; null when self-signed. */
-        readonly authority: string | null;
-        readonly names: CertificateNames;
-        readonly notBeforeMs: number;
-        readonly notAfterMs: number;
-      }
-    | undefined;
+  readonly leaf?: {
+    /** Fingerprint of the authority's certificate; null when self-signed. */
+    readonly authority: string | null;
+    readonly names: CertificateNames;
+    readonly notBeforeMs: number;
+    readonly notAfterMs: number;
+  };
   /** This node's own, as the mesh's authority has certified it last. */
-  readonly authority?:
-    | {
-        readonly fingerprint: string;
-        readonly permitted: CertificateNames;
-        readonly notAfterMs: number;
-      }
-    | undefined;
+  readonly authority?: {
+    readonly fingerprint: string;
+    readonly permitted: CertificateNames;
+    readonly notAfterMs: number;
+  };
 }
 
 interface LeafContent {

@@ -80,7 +80,7 @@ export class Admission {
     });
   }
 
-  /** Tells a node that was entered that it is a member. @throws MeshError as `enter` and `admit` */
+  /** Tells a node that was entered that it is a member, if this one still is. @throws MeshError as `enter` and `admit` */
   complete(contact: Contact, conversation: Conversation): Promise<void> {
     this.#checkMember();
     return admit(contact, conversation, bundleFor(contact.pending, this.#components.trust.envelopes()));

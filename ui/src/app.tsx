@@ -1,11 +1,9 @@
 import { useEffect, useRef } from "preact/hooks";
-import { usePinRights } from "./access/pin-rights.ts";
 import { Header } from "./components/header.tsx";
-import { lazyPage, PageLoader } from "./components/page-loader.tsx";
-import { Announcer } from "./connection/announcer.tsx";
-import { Banners } from "./connection/banners.tsx";
+import { lazyPage, PageLoader } from "./components/pages.tsx";
+import { Announcer, Banners } from "./connection/banners.tsx";
+import { useMay, usePinRights, usePrincipal } from "./context.ts";
 import { EventsPage } from "./events/events-page.tsx";
-import { useMay, usePrincipal } from "./identity/identity-context.ts";
 import { MeshPage } from "./mesh/mesh-page.tsx";
 import { NodePage } from "./node/node-page.tsx";
 import { NodesPage } from "./nodes/nodes-page.tsx";

@@ -1,8 +1,7 @@
 import { useEffect, useRef } from "preact/hooks";
-import { lazyPage, PageLoader } from "./components/page-loader.tsx";
-import { ReloadAdvice } from "./components/reload-advice.tsx";
-import { StartPage } from "./components/start-page.tsx";
-import { useIdentity } from "./identity/identity-context.ts";
+import { ReloadAdvice } from "./components/notices.tsx";
+import { lazyPage, PageLoader, StartPage } from "./components/pages.tsx";
+import { useIdentity } from "./context.ts";
 import type { Phase } from "./identity/phase.ts";
 import { FarewellPage } from "./login/farewell-page.tsx";
 import { LoginPage } from "./login/login-page.tsx";

@@ -1,15 +1,12 @@
 import { rulesAllow } from "@pi-controller/schema";
 import { useEffect, useMemo } from "preact/hooks";
 import { App } from "./app.tsx";
-import { useClient } from "./client-context.ts";
-import { useIdentity, usePrincipal } from "./identity/identity-context.ts";
-import { HeldHere } from "./pins/held-here.ts";
-import { HeldHereContext } from "./pins/held-here-context.ts";
-import { tabMemory } from "./pins/held-memory.ts";
+import { useClient, useIdentity, usePrincipal } from "./context.ts";
+import { HeldHere, HeldHereContext, tabMemory } from "./pins/held-here.ts";
 import { PeerSession } from "./session/peer-session.ts";
 import { SessionContext } from "./session/session-context.ts";
-import { StopPass, StopPassContext } from "./stops/stop-pass.ts";
-import { StopsContext, useLoadedStops } from "./stops/stops-context.ts";
+import { StopsContext, useLoadedStops } from "./stops/standing-stops.ts";
+import { StopPass, StopPassContext } from "./stops/stop-elsewhere.ts";
 import { browserClock, tabVisibility } from "./time/page-clock.ts";
 
 /** The application for the user who is logged in. Nothing of it outlives him: it starts anew for the next one. */

@@ -1,32 +1,30 @@
 import "../style/backups.css";
 import {
   type BackupList,
+  type BackupSchedule,
   type BackupView,
   createBackup,
   downloadBackup,
   listBackups,
+  scheduleBackups,
 } from "@pi-controller/backups/contract";
 import { useState } from "preact/hooks";
-import { useClient } from "../client-context.ts";
-import { saveText } from "../clusters/save-text.ts";
-import { Ago } from "../components/ago.tsx";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { Ago } from "../components/time.tsx";
+import { useClient, useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
-import { useSubmission } from "../forms/submission.ts";
-import { SubmissionError } from "../forms/submission-error.tsx";
-import { useMay } from "../identity/identity-context.ts";
-import { useSession } from "../session/session-context.ts";
-import { useLoaded } from "../session/use-loaded.ts";
+import { SelectField } from "../forms/fields.tsx";
+import { saveText } from "../forms/files.tsx";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { useLoaded, useSession } from "../session/session-context.ts";
+import { DeleteBackupDialog, TrialState } from "./backup-row.tsx";
 import { ClusterBackupsPanel } from "./cluster-backups-panel.tsx";
-import { DeleteBackupDialog } from "./delete-backup-dialog.tsx";
 import { KitPanel } from "./kit-panel.tsx";
 import { LostNodesPanel } from "./lost-nodes-panel.tsx";
 import { RestorePartDialog } from "./restore-part-dialog.tsx";
-import { SchedulePanel } from "./schedule-panel.tsx";
 import { TargetsPanel } from "./targets-panel.tsx";
-import { TrialState } from "./trial-state.tsx";
 
 /** How the mesh is backed up, and what is left to do after a restore. */
 export function BackupsPage() {
@@ -162,4 +160,64 @@ function List({ list, onChange }: { readonly list: BackupList; readonly onChange
       <SubmissionError of={submission} />
     </section>
   );
+}
+
+const intervals = [
+  ["6", "every 6 hours"],
+  ["24", "every day"],
+  ["168", "every week"],
+  ["never", "only when asked"],
+] as const;
+const counts = ["7", "14", "30", "100"] as const;
+
+interface ScheduleProperties {
+  readonly schedule: BackupSchedule;
+  readonly onChange: () => void;
+}
+
+/** When the mesh is backed up, and for how long backups are kept. */
+function SchedulePanel({ schedule, onChange }: ScheduleProperties) {
+  const client = useClient();
+  const submission = useSubmission();
+  const mayChange = useMay()("update", "backups");
+  const change = (wanted: Partial<BackupSchedule>) =>
+    void submission.run(async () => {
+      await client.call(scheduleBackups, { ...schedule, ...wanted });
+      onChange();
+    });
+  const interval = schedule.everyHours === null ? "never" : String(schedule.everyHours);
+  if (!mayChange) return null;
+  return (
+    <section class="panel" aria-label="Schedule">
+      <h2>Schedule</h2>
+      <SelectField
+        label="Back up"
+        value={interval}
+        choices={withPresent(intervals, interval, `every ${interval} hours`)}
+        onChange={(text) => change({ everyHours: text === "never" ? null : Number(text) })}
+        problem={submission.problemOf("everyHours")}
+      />
+      <SelectField
+        label="Keep"
+        value={String(schedule.keep)}
+        choices={withPresent(
+          counts.map((count) => [count, `the last ${count} backups`] as const),
+          String(schedule.keep),
+          `the last ${schedule.keep} backups`,
+        )}
+        onChange={(text) => change({ keep: Number(text) })}
+        problem={submission.problemOf("keep")}
+      />
+      <SubmissionError of={submission} />
+    </section>
+  );
+}
+
+/** Programs may have set something that is not among the choices. */
+function withPresent(
+  choices: readonly (readonly [string, string])[],
+  present: string,
+  label: string,
+): readonly (readonly [string, string])[] {
+  return choices.some(([value]) => value === present) ? choices : [...choices, [present, label]];
 }

@@ -2,16 +2,24 @@ import {
   type BackupList,
   type ClusterBackupView,
   downloadClusterBackup,
+  savedClusterIdSchema,
+  uploadClusterBackup,
 } from "@pi-controller/backups/contract";
+import { restoreCluster } from "@pi-controller/clusters/contract";
 import { useState } from "preact/hooks";
-import { Ago } from "../components/ago.tsx";
+import { ChangeDialog } from "../clusters/change-dialog.tsx";
+import { NodeChoice } from "../clusters/node-choice.tsx";
 import { ListTable } from "../components/list-table.tsx";
+import { Ago } from "../components/time.tsx";
+import { useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
-import { useMay } from "../identity/identity-context.ts";
-import { DeleteBackupDialog } from "./delete-backup-dialog.tsx";
-import { RestoreClusterDialog } from "./restore-cluster-dialog.tsx";
-import { TrialState } from "./trial-state.tsx";
-import { UploadClusterDialog } from "./upload-cluster-dialog.tsx";
+import { formatMoment } from "../format/time.ts";
+import { Field, FileField } from "../forms/fields.tsx";
+import { useUpload } from "../forms/files.tsx";
+import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { navigate } from "../route/location.ts";
+import { clusterPath } from "../route/route.ts";
+import { DeleteBackupDialog, TrialState } from "./backup-row.tsx";
 
 interface Properties {
   readonly list: BackupList;
@@ -89,5 +97,78 @@ export function ClusterBackupsPanel({ list, onChange }: Properties) {
         />
       )}
     </section>
+  );
+}
+
+interface RestoreClusterProperties {
+  readonly backup: ClusterBackupView;
+  readonly onClose: () => void;
+}
+
+/** A key has this many characters: before, nobody needs to be told that it is wrong. */
+const KEY_LENGTH = 74;
+
+/** Chooses where a cluster comes back, and shows what will happen. */
+function RestoreClusterDialog({ backup, onClose }: RestoreClusterProperties) {
+  const [chosen, setChosen] = useState<readonly string[]>([]);
+  const [kitKey, setKitKey] = useState("");
+  const { cluster, id, madeAt } = backup;
+  const isComplete = chosen.length > 0 && kitKey.trim().length >= KEY_LENGTH;
+  const nodes = chosen.map((node) => ({ node }));
+  return (
+    <ChangeDialog
+      title={`Restore cluster ${cluster}`}
+      action="Restore"
+      danger
+      wanted={isComplete ? { id: cluster, backup: id, kitKey: kitKey.trim(), nodes } : undefined}
+      change={(client, input, call) => client.call(restoreCluster, input, call)}
+      onStarted={() => navigate(clusterPath(cluster))}
+      onClose={onClose}
+    >
+      <p>As it was on {formatMoment(madeAt)}, on the nodes that you choose.</p>
+      <Field
+        label="Key of the emergency kit"
+        value={kitKey}
+        onInput={setKitKey}
+        code
+        placeholder="AGE-SECRET-KEY-1…"
+      />
+      <NodeChoice chosen={chosen} onChange={setChosen} cluster={cluster} />
+    </ChangeDialog>
+  );
+}
+
+/** As places have such files: `pi-controller-ID-CLUSTER.age`. */
+const FILE_NAME = /^pi-controller-[0-9A-Z]{26}-(.+)\.age$/;
+
+/** Brings back what was in a cluster of the mesh that this one was restored from. */
+function UploadClusterDialog({ onDone, onClose }: DialogCallbacks) {
+  const [cluster, setCluster] = useState("");
+  const [file, setFile] = useState<File | null>(null);
+  const { progress, send } = useUpload();
+  const choose = (chosen: File | null) => {
+    setFile(chosen);
+    const [, name] = FILE_NAME.exec(chosen?.name ?? "") ?? [];
+    if (name !== undefined) setCluster(name);
+  };
+  const upload = async () => {
+    if (file === null) return;
+    const path = uploadClusterBackup.http.path.replace("{cluster}", encodeURIComponent(cluster));
+    if (await send([{ path, file }], onDone)) onClose();
+  };
+  return (
+    <FormDialog
+      title="Upload a backup of a cluster"
+      action="Upload"
+      busyText="Uploading…"
+      disabled={file === null || !savedClusterIdSchema.safeParse(cluster).success}
+      onSubmit={upload}
+      onClose={onClose}
+    >
+      <p>For a mesh that you restored: the file is where the old mesh copied its backups to.</p>
+      <FileField label="File" hint="pi-controller-…-CLUSTER.age" name="backup" onChoose={choose} />
+      <Field label="Name of the cluster" value={cluster} onInput={setCluster} name="cluster" />
+      {progress !== null && <progress aria-label="Upload" max={1} value={progress} />}
+    </FormDialog>
   );
 }

@@ -6,12 +6,11 @@ import {
   replaceLostNode,
 } from "@pi-controller/backups/contract";
 import { useState } from "preact/hooks";
-import { useClient } from "../client-context.ts";
-import { SelectField } from "../components/field.tsx";
 import { ListTable } from "../components/list-table.tsx";
-import { formatMoment } from "../format/moment.ts";
-import { type DialogCallbacks, FormDialog } from "../forms/form-dialog.tsx";
-import { useMay } from "../identity/identity-context.ts";
+import { useClient, useMay } from "../context.ts";
+import { formatMoment } from "../format/time.ts";
+import { SelectField } from "../forms/fields.tsx";
+import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { useSession } from "../session/session-context.ts";
 
 interface Properties {

@@ -6,12 +6,10 @@ import {
 } from "@pi-controller/backups/contract";
 import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { useClient } from "../client-context.ts";
-import { Checkbox } from "../components/checkbox.tsx";
-import { Field, SelectField } from "../components/field.tsx";
-import { ConfirmPassword, PasswordField } from "../components/password-field.tsx";
-import { formatMoment } from "../format/moment.ts";
-import { FormDialog } from "../forms/form-dialog.tsx";
+import { useClient } from "../context.ts";
+import { formatMoment } from "../format/time.ts";
+import { Checkbox, ConfirmPassword, Field, PasswordField, SelectField } from "../forms/fields.tsx";
+import { FormDialog } from "../forms/form.tsx";
 
 const parts = [
   ["settings", "Quotas and the policy for pins"],

@@ -1,12 +1,13 @@
-import { removeBackupTarget, type TargetView } from "@pi-controller/backups/contract";
+import { addBackupTarget, removeBackupTarget, type TargetView } from "@pi-controller/backups/contract";
+import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { useClient } from "../client-context.ts";
-import { Ago } from "../components/ago.tsx";
 import { ListTable } from "../components/list-table.tsx";
-import { useSubmission } from "../forms/submission.ts";
-import { SubmissionError } from "../forms/submission-error.tsx";
-import { useMay } from "../identity/identity-context.ts";
-import { AddTargetDialog } from "./add-target-dialog.tsx";
+import { Ago } from "../components/time.tsx";
+import { useClient, useMay } from "../context.ts";
+import { Field, PasswordField, SelectField, useDraft } from "../forms/fields.tsx";
+import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { useSession } from "../session/session-context.ts";
 
 interface Properties {
   readonly targets: readonly TargetView[];
@@ -68,5 +69,96 @@ export function TargetsPanel({ targets, onChange }: Properties) {
       )}
       {isAdding && <AddTargetDialog onDone={onChange} onClose={() => setAdding(false)} />}
     </section>
+  );
+}
+
+const kinds = [
+  ["folder", "Folder, such as a USB drive"],
+  ["ssh", "Server with SSH"],
+  ["s3", "S3 storage"],
+] as const;
+type Kind = (typeof kinds)[number][0];
+
+const words = {
+  folder: { place: "Folder", example: "/mnt/usb/backups", user: "", secret: "" },
+  ssh: { place: "Host and folder", example: "nas.local/backups", user: "User name", secret: "SSH password" },
+  s3: {
+    place: "Address of the bucket",
+    example: "https://s3.example.org/backups",
+    user: "Access key id",
+    secret: "Secret access key",
+  },
+} as const;
+
+/** Adds a place, once the node has written something there and read it back. */
+function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
+  const client = useClient();
+  const nodes = (useSession().nodes.value?.value ?? []).filter(
+    ({ kind, membership }) => kind === "peer" && membership.state === "alive",
+  );
+  const [kind, setKind] = useState<Kind>("folder");
+  const [draft, field, setDraft] = useDraft({
+    node: nodes.find(({ self }) => self)?.id ?? nodes[0]?.id ?? "",
+    place: "",
+    userName: "",
+    targetPassword: "",
+    region: "",
+  });
+  const { node, place, userName, targetPassword, region } = draft;
+  const [hostKey, setHostKey] = useState<string | null>(null);
+  const { example, place: placeLabel, secret: secretLabel, user } = words[kind];
+  const add = async () => {
+    const request = {
+      node,
+      kind,
+      place: place.trim(),
+      ...(kind === "folder" ? {} : { userName: userName.trim(), targetPassword }),
+      ...(kind === "s3" && region.trim() !== "" ? { region: region.trim() } : {}),
+      ...(kind === "ssh" && hostKey !== null ? { hostKey } : {}),
+    };
+    const input = parseInput(addBackupTarget.input, request, "place");
+    const answer = await client.call(addBackupTarget, input, { timeoutMs: 60_000 });
+    if (answer.hostKey !== null) return setHostKey(answer.hostKey);
+    onDone();
+    onClose();
+  };
+  /** The host key that somebody has compared is that of one server. */
+  const changePlace = (text: string) => {
+    setDraft({ ...draft, place: text });
+    setHostKey(null);
+  };
+  return (
+    <FormDialog
+      title="Copy backups to another place"
+      action={hostKey === null ? "Add" : "It is the same: add"}
+      busyText="Trying it out…"
+      disabled={place.trim() === "" || (kind !== "folder" && (userName === "" || targetPassword === ""))}
+      onSubmit={add}
+      onClose={onClose}
+    >
+      <SelectField label="Kind" value={kind} onChange={(text) => setKind(text as Kind)} choices={kinds} />
+      <SelectField
+        label="Node that copies there"
+        {...field("node")}
+        choices={nodes.map((each) => [each.id, each.displayName ?? each.name] as const)}
+        hint={
+          kind === "folder" ? "The folder is on this node." : "Only this node keeps the password, encrypted."
+        }
+      />
+      <Field label={placeLabel} {...field("place")} onInput={changePlace} placeholder={example} />
+      {kind !== "folder" && (
+        <>
+          <Field label={user} {...field("userName")} />
+          <PasswordField label={secretLabel} {...field("targetPassword")} kind="new-password" />
+        </>
+      )}
+      {kind === "s3" && <Field label="Region (optional)" {...field("region")} placeholder="eu-central-1" />}
+      {hostKey !== null && (
+        <p class="warning" role="status">
+          The server has the host key <code>{hostKey}</code>. Compare it with what <code>ssh-keygen -l</code>{" "}
+          shows there.
+        </p>
+      )}
+    </FormDialog>
   );
 }

@@ -1,13 +1,23 @@
 import type { CallOptions, Client } from "@pi-controller/client";
-import type { ClusterChange, ClusterView } from "@pi-controller/clusters/contract";
+import {
+  addClusterNodes,
+  type ClusterChange,
+  type ClusterView,
+  clusterUpgradeSchema,
+  upgradeCluster,
+} from "@pi-controller/clusters/contract";
+import { fieldProblems, plainWords } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
-import { useClient } from "../client-context.ts";
+import { useState } from "preact/hooks";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { FormDialog } from "../forms/form-dialog.tsx";
-import { PlanView } from "./plan-view.tsx";
-import { usePlan } from "./use-plan.ts";
+import { useClient } from "../context.ts";
+import { Field } from "../forms/fields.tsx";
+import { FormDialog } from "../forms/form.tsx";
+import { sentence } from "../forms/submission.tsx";
+import { NodeChoice } from "./node-choice.tsx";
+import { PlanView, usePlan } from "./plan-view.tsx";
 
-export interface ClusterDialogProperties {
+interface ClusterDialogProperties {
   readonly cluster: ClusterView;
   readonly onStarted: (change: ClusterChange) => void;
   readonly onClose: () => void;
@@ -52,5 +62,53 @@ export function ChangeDialog<Input extends object>(properties: Properties<Input>
         {(value) => value !== undefined && <PlanView plan={value} onCheckAgain={plan.reload} />}
       </LoadedContent>
     </FormDialog>
+  );
+}
+
+export function AddNodesDialog({ cluster, ...dialog }: ClusterDialogProperties) {
+  const [chosen, setChosen] = useState<readonly string[]>([]);
+  const wanted =
+    chosen.length === 0 ? undefined : { id: cluster.id, nodes: chosen.map((node) => ({ node })) };
+  return (
+    <ChangeDialog
+      title={`Add nodes to ${cluster.id}`}
+      action="Add nodes"
+      wanted={wanted}
+      change={(client, input, call) => client.call(addClusterNodes, input, call)}
+      {...dialog}
+    >
+      <NodeChoice chosen={chosen} onChange={setChosen} />
+    </ChangeDialog>
+  );
+}
+
+/** Brings a cluster to another version of K3s. */
+export function UpgradeDialog({ cluster, ...dialog }: ClusterDialogProperties) {
+  const [version, setVersion] = useState("");
+  const wanted = { id: cluster.id, version: version.trim() };
+  const parsed = clusterUpgradeSchema.safeParse(wanted, { error: plainWords });
+  return (
+    <ChangeDialog
+      title={`Upgrade ${cluster.id}`}
+      action="Upgrade"
+      wanted={parsed.success ? wanted : undefined}
+      change={(client, input, call) => client.call(upgradeCluster, input, call)}
+      {...dialog}
+    >
+      <p>
+        Current version: {cluster.version}. Servers are upgraded first, one at a time, then agents in small
+        groups.
+      </p>
+      <Field
+        label="New version"
+        value={version}
+        onInput={setVersion}
+        autoFocus
+        placeholder="v1.37.2+k3s1"
+        problem={
+          version.trim() !== "" && !parsed.success ? sentence(fieldProblems(parsed.error)[0]) : undefined
+        }
+      />
+    </ChangeDialog>
   );
 }

@@ -10,27 +10,21 @@ import {
 } from "@pi-controller/clusters/contract";
 import type { OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
-import { usePinRights } from "../access/pin-rights.ts";
-import { useClient } from "../client-context.ts";
-import { Ago } from "../components/ago.tsx";
-import { Facts } from "../components/facts.tsx";
-import { FromNow } from "../components/from-now.tsx";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { useSubmission } from "../forms/submission.ts";
-import { SubmissionError } from "../forms/submission-error.tsx";
-import { useMay } from "../identity/identity-context.ts";
-import { LatestOperation } from "../operations/latest-operation.tsx";
+import { Facts } from "../components/panel.tsx";
+import { Ago, FromNow } from "../components/time.tsx";
+import { useClient, useMay, usePinRights } from "../context.ts";
+import { saveText } from "../forms/files.tsx";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useChangeKey, useLatestOperation } from "../operations/use-operation.ts";
 import { nodePath } from "../route/route.ts";
-import { type Loaded, useLoaded } from "../session/use-loaded.ts";
-import { AddNodesDialog } from "./add-nodes-dialog.tsx";
-import { ChangeDialog } from "./change-dialog.tsx";
+import { type Loaded, useLoaded } from "../session/session-context.ts";
+import { AddNodesDialog, ChangeDialog, UpgradeDialog } from "./change-dialog.tsx";
 import { ClusterPinsPanel } from "./cluster-pins-panel.tsx";
 import { ClusterBadge, ClusterNodeBadge } from "./cluster-state.tsx";
-import { saveText } from "./save-text.ts";
-import { UpgradeDialog } from "./upgrade-dialog.tsx";
 
 /** One cluster: its state, what is being done to it, its nodes. */
 export function ClusterPage({ id }: { readonly id: string }) {

@@ -6,14 +6,13 @@ import {
   listClusterPins,
 } from "@pi-controller/kubernetes/contract";
 import { useState } from "preact/hooks";
-import { Ago } from "../components/ago.tsx";
 import { CopyField } from "../components/copy-field.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { newestEvent } from "../events/newest-event.ts";
+import { Ago } from "../components/time.tsx";
+import { newestEvent } from "../events/event-feed.ts";
 import { nodePath, pinsPath } from "../route/route.ts";
-import { useSession } from "../session/session-context.ts";
-import { useLoaded } from "../session/use-loaded.ts";
+import { useLoaded, useSession } from "../session/session-context.ts";
 import { ClusterPinBadge } from "./cluster-state.tsx";
 
 /** What waits for a pin is no event of the mesh: it is asked for again at each so many refreshes of the page. */

@@ -3,10 +3,10 @@ import { type ClusterView, listClusters } from "@pi-controller/clusters/contract
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { useMay } from "../identity/identity-context.ts";
+import { useMay } from "../context.ts";
 import { useChangeKey } from "../operations/use-operation.ts";
 import { clusterPath } from "../route/route.ts";
-import { useLoaded } from "../session/use-loaded.ts";
+import { useLoaded } from "../session/session-context.ts";
 import { ClusterBadge } from "./cluster-state.tsx";
 import { ReleasesPanel } from "./releases-panel.tsx";
 

@@ -8,17 +8,15 @@ import {
 import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import type * as z from "zod";
-import { useClient } from "../client-context.ts";
-import { Field, SelectField } from "../components/field.tsx";
 import { Icon } from "../components/icon.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { useDraft } from "../forms/fields-of.ts";
+import { useClient } from "../context.ts";
+import { Field, SelectField, useDraft } from "../forms/fields.tsx";
 import { Form } from "../forms/form.tsx";
 import { navigate } from "../route/location.ts";
 import { clusterPath } from "../route/route.ts";
 import { NodeChoice } from "./node-choice.tsx";
-import { PlanView } from "./plan-view.tsx";
-import { usePlan } from "./use-plan.ts";
+import { PlanView, usePlan } from "./plan-view.tsx";
 
 type Wanted = z.input<typeof clusterCreationSchema>;
 

@@ -1,10 +1,9 @@
 import { listClusters } from "@pi-controller/clusters/contract";
 import type { NodeView } from "@pi-controller/schema";
-import { StateBadge } from "../components/state-badge.tsx";
+import { StateBadge } from "../components/badges.tsx";
+import { shortModel } from "../format/names.ts";
 import { formatBytes } from "../format/quantity.ts";
-import { shortModel } from "../nodes/short-model.ts";
-import { useSession } from "../session/session-context.ts";
-import { useLoaded } from "../session/use-loaded.ts";
+import { useLoaded, useSession } from "../session/session-context.ts";
 
 interface Properties {
   /** One whose nodes can be chosen as well: it is removed from them. */

@@ -5,20 +5,21 @@ import {
   listReleases,
   type ReleaseList,
   type ReleaseTransfer,
+  releaseFileNameSchema,
+  uploadReleaseFile,
 } from "@pi-controller/clusters/contract";
+import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { useClient } from "../client-context.ts";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { useClient, useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
-import { type DialogCallbacks, FormDialog } from "../forms/form-dialog.tsx";
-import { useSubmission } from "../forms/submission.ts";
-import { SubmissionError } from "../forms/submission-error.tsx";
-import { useMay } from "../identity/identity-context.ts";
-import { useSession } from "../session/session-context.ts";
-import { useLoaded } from "../session/use-loaded.ts";
+import { Field, FileField } from "../forms/fields.tsx";
+import { useUpload } from "../forms/files.tsx";
+import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { useLoaded, useSession } from "../session/session-context.ts";
 import { type ReleaseVersion, versionsOf } from "./release-versions.ts";
-import { UploadDialog } from "./upload-dialog.tsx";
 
 /** The files that K3s is installed from: what the mesh has of them, and how to get more without internet. */
 export function ReleasesPanel() {
@@ -189,4 +190,54 @@ function filesText(files: ReleaseVersion["files"]): string {
       own.some(({ kind }) => kind === "images") ? architecture : `${architecture} (without images)`,
     )
     .join(", ");
+}
+
+/** Brings a file of K3s into the mesh from the computer that shows this page. */
+function UploadDialog({ onDone, onClose }: DialogCallbacks) {
+  const [version, setVersion] = useState("");
+  const [file, setFile] = useState<File | null>(null);
+  const { progress, send } = useUpload();
+  const upload = async () => {
+    if (file === null) return;
+    const input = { version: version.trim(), fileName: file.name };
+    const { fileName, ...rest } = parseInput(uploadReleaseFile.input, input, "file");
+    const path = uploadReleaseFile.http.path
+      .replace("{version}", encodeURIComponent(rest.version))
+      .replace("{fileName}", encodeURIComponent(fileName));
+    if (await send([{ path, file }], onDone)) onClose();
+  };
+  const isNamed = file === null || releaseFileNameSchema.safeParse(file.name).success;
+  return (
+    <FormDialog
+      title="Upload K3s file"
+      action="Upload"
+      busyText="Uploading…"
+      disabled={file === null || !isNamed}
+      onSubmit={upload}
+      onClose={onClose}
+    >
+      <p>
+        Save k3s-arm64 and k3s-airgap-images-arm64.tar.zst from the{" "}
+        <a href="https://github.com/k3s-io/k3s/releases" target="_blank" rel="noreferrer">
+          K3s releases
+        </a>{" "}
+        on a computer with internet access, then upload them one at a time.
+      </p>
+      <Field
+        label="Version"
+        value={version}
+        onInput={setVersion}
+        autoFocus
+        placeholder="v1.37.2+k3s1"
+        name="version"
+      />
+      <FileField
+        label="File"
+        problem={isNamed ? undefined : "Keep the original name of the K3s file, such as k3s-arm64"}
+        name="fileName"
+        onChoose={setFile}
+      />
+      {progress !== null && <progress aria-label="Upload" max={1} value={progress} />}
+    </FormDialog>
+  );
 }

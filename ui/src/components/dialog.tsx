@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef } from "preact/hooks";
+import { CopyField } from "./copy-field.tsx";
 
 interface Properties {
   readonly title: string;
@@ -31,5 +32,57 @@ export function Dialog({ title, onClose, wide = false, guarded = false, children
       <h2 id={titleId}>{title}</h2>
       {children}
     </dialog>
+  );
+}
+
+interface DoneProperties {
+  readonly title: string;
+  readonly onClose: () => void;
+  readonly children: ComponentChildren;
+}
+
+/** Says that what was asked for is done, and what comes of it. */
+export function DoneDialog({ title, onClose, children }: DoneProperties) {
+  return (
+    <Dialog title={title} onClose={onClose}>
+      <p role="status">{children}</p>
+      <div class="actions">
+        <button type="button" class="primary" autoFocus onClick={onClose}>
+          Done
+        </button>
+      </div>
+    </Dialog>
+  );
+}
+
+interface ShownOnceProperties {
+  readonly title: string;
+  /** What follows from its being shown this one time. */
+  readonly warning: string;
+  /** What the secret is. */
+  readonly label: string;
+  readonly secret: string;
+  readonly onClose: () => void;
+  /** How it is used. */
+  readonly children: ComponentChildren;
+}
+
+/** Shows a secret that nobody can see again; only its button closes it. */
+export function ShownOnceDialog({ title, warning, label, secret, onClose, children }: ShownOnceProperties) {
+  return (
+    <Dialog title={title} onClose={onClose} guarded>
+      <div class="stack">
+        <p class="warning">
+          <b>This is shown only once.</b> {warning}
+        </p>
+        <CopyField label={label} text={secret} />
+        {children}
+        <div class="actions">
+          <button type="button" onClick={onClose}>
+            I have saved it
+          </button>
+        </div>
+      </div>
+    </Dialog>
   );
 }

@@ -1,10 +1,9 @@
-import { usePinRights } from "../access/pin-rights.ts";
-import { UserMenu } from "../account/user-menu.tsx";
-import { formatDuration } from "../format/duration.ts";
-import { useMay } from "../identity/identity-context.ts";
+import { useMay, usePinRights } from "../context.ts";
+import { formatDuration } from "../format/time.ts";
 import { route } from "../route/location.ts";
 import { usePeerName, useSession } from "../session/session-context.ts";
 import { StopButton } from "../stops/stop-button.tsx";
+import { UserMenu } from "./user-menu.tsx";
 
 const pages = [
   { path: "./", label: "Nodes", names: ["nodes", "node"], resource: "nodes", verb: "list" },

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 
-export interface Column<Row> {
+interface Column<Row> {
   readonly label: string;
   readonly cell: (row: Row) => ComponentChildren;
 }
@@ -58,5 +58,28 @@ export function ListTable<Row>({ label, columns, rows, keyOf, actions, empty }: 
         ))}
       </tbody>
     </table>
+  );
+}
+
+interface RowButtonProperties {
+  readonly action: string;
+  /** What the row is about: screen readers hear it with the action. */
+  readonly of: string;
+  /** Something is lost by it. */
+  readonly danger?: boolean;
+  readonly onClick: () => void;
+}
+
+/** What can be done with one row of a list. */
+export function RowButton({ action, of, danger = false, onClick }: RowButtonProperties) {
+  return (
+    <button
+      type="button"
+      class={danger ? "danger" : undefined}
+      aria-label={`${action} ${of}`}
+      onClick={onClick}
+    >
+      {action}
+    </button>
   );
 }

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import type { Loaded } from "../session/use-loaded.ts";
+import type { Loaded } from "../session/session-context.ts";
 
 interface Properties<Value> {
   readonly loaded: Pick<Loaded<Value>, "value" | "error" | "reload">;

@@ -1,13 +1,12 @@
 import { useRef } from "preact/hooks";
-import { ClockNotice } from "../components/clock-notice.tsx";
 import { Icon } from "../components/icon.tsx";
-import { ReloadAdvice } from "../components/reload-advice.tsx";
-import { StorageNotice } from "../components/storage-notice.tsx";
-import { formatDuration } from "../format/duration.ts";
+import { ClockNotice, ReloadAdvice, StorageNotice } from "../components/notices.tsx";
+import { formatDuration } from "../format/time.ts";
 import { SessionEndBanner } from "../identity/session-end-banner.tsx";
-import { LostLeasesBanner } from "../pins/lost-banner.tsx";
+import { useHeldHere } from "../pins/held-here.ts";
 import { pageWithoutPrefix } from "../route/location.ts";
 import { useAge, useNameOf, usePeerName, useSession } from "../session/session-context.ts";
+import { standingStops, stopAnnouncement, useStops } from "../stops/standing-stops.ts";
 import { StopBanner } from "../stops/stop-banner.tsx";
 import { DuplicateBanner } from "./duplicate-banner.tsx";
 import { otherPeers } from "./other-peers.ts";
@@ -154,5 +153,69 @@ function VersionBanner() {
         Reload
       </button>
     </section>
+  );
+}
+
+/** Says that leases ended that this page was renewing, on whatever page that is noticed. */
+function LostLeasesBanner() {
+  const held = useHeldHere();
+  const losses = held.losses.value;
+  if (losses.length === 0) return null;
+  return (
+    <section class="banner banner-warning" role="alert" aria-label="Lost reservations">
+      <Icon name="suspect" />
+      <div>
+        {losses.map(({ id, resource, nodeName, reason }) => (
+          <p key={id}>
+            <strong>
+              You lost the reservation of {resource} on {nodeName}:
+            </strong>{" "}
+            {reason}
+          </p>
+        ))}
+      </div>
+      <button type="button" onClick={() => held.forgetLosses()}>
+        Dismiss
+      </button>
+    </section>
+  );
+}
+
+/** Tells screen readers of what the banners say; their ticking seconds would never let them rest. */
+export function Announcer() {
+  return (
+    <>
+      <PeerAnnouncer />
+      <StopAnnouncer />
+    </>
+  );
+}
+
+function StopAnnouncer() {
+  const list = useStops().value;
+  const stood = useRef(false);
+  const text = list === null ? "" : stopAnnouncement(standingStops(list));
+  if (text !== "") stood.current = true;
+  return (
+    <p class="visually-hidden" role="alert" aria-live="assertive">
+      {text !== "" ? text : stood.current ? "All emergency stops are cleared." : ""}
+    </p>
+  );
+}
+
+function PeerAnnouncer() {
+  const { connection } = useSession();
+  const name = usePeerName();
+  const { phase, reconnects } = connection.value;
+  const text =
+    phase === "lost"
+      ? `${name} is not responding. This page may be out of date.`
+      : reconnects > 0
+        ? `${name} is responding again.`
+        : "";
+  return (
+    <p class="visually-hidden" role="status" aria-live="polite">
+      {text}
+    </p>
   );
 }

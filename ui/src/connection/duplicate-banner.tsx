@@ -1,11 +1,11 @@
+import { keepMachine } from "@pi-controller/identity/contract";
 import type { NodeMachine, NodeView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Icon } from "../components/icon.tsx";
-import { formatMoment } from "../format/moment.ts";
-import { useMay } from "../identity/identity-context.ts";
+import { useMay } from "../context.ts";
+import { formatMoment } from "../format/time.ts";
+import { ConfirmDialog } from "../forms/form.tsx";
 import { useSession } from "../session/session-context.ts";
-import { KeepMachineDialog } from "./keep-machine-dialog.tsx";
-import { MachineName } from "./machine-name.tsx";
 
 interface Choice {
   readonly node: NodeView;
@@ -48,4 +48,45 @@ export function DuplicateBanner() {
       {choice !== null && <KeepMachineDialog {...choice} onClose={() => setChoice(null)} />}
     </section>
   );
+}
+
+interface KeepMachineProperties {
+  readonly node: NodeView;
+  /** The one that stays the node. */
+  readonly machine: NodeMachine;
+  readonly onClose: () => void;
+}
+
+/** Ends that a node runs on several machines. */
+function KeepMachineDialog({ node, machine, onClose }: KeepMachineProperties) {
+  const session = useSession();
+  const others = (node.machines ?? []).filter(({ run }) => run !== machine.run);
+  return (
+    <ConfirmDialog
+      title={`Keep this machine as ${node.name}?`}
+      action="Keep machine"
+      busyText="Saving…"
+      onConfirm={async (password) => {
+        await session.client.call(keepMachine, { id: node.id, run: machine.run, password });
+        session.refreshNow();
+      }}
+      onClose={onClose}
+    >
+      <p>
+        <MachineName machine={machine} /> stays {node.name}, and its pins work again in a few seconds.
+      </p>
+      {others.map((other) => (
+        <p key={other.run}>
+          <MachineName machine={other} /> erases its keys and its copy of the mesh’s data. You can then set it
+          up as a new node, with a new set-up code.
+        </p>
+      ))}
+    </ConfirmDialog>
+  );
+}
+
+/** Both may have the same host name: what tells them apart is the address. */
+function MachineName({ machine: { hostName, urls } }: { readonly machine: NodeMachine }) {
+  const [url] = urls;
+  return url === undefined ? <span>{hostName}</span> : <a href={url}>{new URL(url).host}</a>;
 }

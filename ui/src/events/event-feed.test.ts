@@ -1,6 +1,15 @@
 import { describe, expect, it } from "vitest";
 import { eventOf } from "../testing/samples.ts";
-import { addEvent, addGap, emptyFeed, itemId, mergeTimeline } from "./event-feed.ts";
+import {
+  addEvent,
+  addGap,
+  emptyFeed,
+  eventTypeChoices,
+  itemId,
+  matchesEvent,
+  mergeTimeline,
+  newestEvent,
+} from "./event-feed.ts";
 
 const start = Date.UTC(2026, 10, 21);
 const numbered = (number: number) =>
@@ -54,5 +63,49 @@ describe("mergeTimeline", () => {
     const notice = { kind: "notice", id: "n", time: start + 1500, text: "" } as const;
     const merged = mergeTimeline([{ kind: "event", event: numbered(2) }, notice], [numbered(1)]);
     expect(ids(merged)).toEqual([numbered(2).id, "n", numbered(1).id]);
+  });
+});
+
+describe("newestEvent", () => {
+  it("changes with each event that matches, and with no other", () => {
+    const isStop = ({ type }: { type: string }) => type.startsWith("gpio.stop.");
+    let feed = addEvent(emptyFeed, eventOf({ id: "1", type: "gpio.stop.set" }));
+    expect(newestEvent(emptyFeed, isStop)).toBe("");
+    expect(newestEvent(feed, isStop)).toBe("1");
+    feed = addEvent(feed, eventOf({ id: "2" }));
+    expect(newestEvent(feed, isStop)).toBe("1");
+    feed = addEvent(feed, eventOf({ id: "3", type: "gpio.stop.cleared" }));
+    expect(newestEvent(feed, isStop)).toBe("3");
+  });
+});
+
+const event = eventOf({ type: "cluster.node.alive", node: "12D3KooWtest0001" });
+
+describe("matchesEvent", () => {
+  it.each([
+    ["", "", true],
+    ["cluster.node.alive", "", true],
+    ["cluster.node.*", "12D3KooWtest0001", true],
+    ["cluster.*", "", true],
+    ["cluster.node", "", false],
+    ["hardware.voltage.*", "", false],
+    ["", "12D3KooWtest0002", false],
+  ])("type %j and node %j: %s", (type, node, matches) => {
+    expect(matchesEvent(event, { type, node, correlation: "" })).toBe(matches);
+  });
+
+  it("tells what came of one request from all else", () => {
+    const all = { type: "", node: "" };
+    expect(matchesEvent(event, { ...all, correlation: event.correlationId })).toBe(true);
+    expect(matchesEvent(event, { ...all, correlation: "other" })).toBe(false);
+  });
+});
+
+describe("eventTypeChoices", () => {
+  it("offers each area before its types", () => {
+    const choices = eventTypeChoices();
+    expect(choices[0]).toBe("cluster.node.*");
+    expect(choices.indexOf("hardware.voltage.*")).toBe(choices.indexOf("hardware.voltage.low") - 1);
+    expect(new Set(choices).size).toBe(choices.length);
   });
 });

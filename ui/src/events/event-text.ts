@@ -1,13 +1,11 @@
 import { type EventType, eventTypes, type MeshEvent } from "@pi-controller/schema";
-import { formatClockError } from "../format/clock-error.ts";
-import { formatDuration } from "../format/duration.ts";
-import { formatMoment } from "../format/moment.ts";
 import { formatCelsius } from "../format/quantity.ts";
+import { formatClockError, formatDuration, formatMoment } from "../format/time.ts";
 
 export type Severity = "good" | "info" | "warning" | "bad";
 
 /** An event in words, without the name of the node that it is about. */
-export interface EventText {
+interface EventText {
   readonly severity: Severity;
   readonly text: string;
 }

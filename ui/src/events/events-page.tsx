@@ -1,12 +1,10 @@
 import { useState } from "preact/hooks";
 import { Icon } from "../components/icon.tsx";
-import { formatDuration } from "../format/duration.ts";
+import { formatDuration } from "../format/time.ts";
 import { query, replaceQuery } from "../route/location.ts";
 import { shortId, useSession } from "../session/session-context.ts";
-import type { FeedItem } from "./event-feed.ts";
-import { eventTypeChoices } from "./event-filter.ts";
-import { EventList } from "./event-list.tsx";
-import { useEventLog } from "./use-event-log.ts";
+import { eventTypeChoices, type FeedItem } from "./event-feed.ts";
+import { EventList, useEventLog } from "./event-log.tsx";
 
 const PAGE_SIZE = 100;
 

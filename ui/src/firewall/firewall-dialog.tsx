@@ -1,4 +1,6 @@
+import type { Client } from "@pi-controller/client";
 import {
+  confirmFirewall,
   type FirewallPreview,
   type FirewallResult,
   type NodeFirewall,
@@ -7,11 +9,10 @@ import {
 } from "@pi-controller/firewall/contract";
 import { MeshError } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { useClient } from "../client-context.ts";
-import { Checkbox } from "../components/checkbox.tsx";
-import { Field } from "../components/field.tsx";
-import { type DialogCallbacks, FormDialog } from "../forms/form-dialog.tsx";
-import { confirmWhileReachable } from "./confirm-firewall.ts";
+import { useClient } from "../context.ts";
+import { Checkbox, Field } from "../forms/fields.tsx";
+import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { browserClock } from "../time/page-clock.ts";
 
 const WITHIN_SECONDS = 60;
 
@@ -132,4 +133,47 @@ function Preview({ closes, name, openings, rules }: NamedPreview) {
       </details>
     </div>
   );
+}
+
+const EVERY_MS = 1_000;
+/** A firewall answers to nothing, so that whoever is locked out waits. */
+const ANSWERS_WITHIN_MS = 4_000;
+
+/**
+ * Confirms a firewall for as long as nodes try it: each time over another connection, as the node closes those that were
+ * there before.
+ *
+ * @param nodes ids
+ * @returns how it ended at each node; undefined when this page did not get through, and the nodes have taken it back
+ */
+async function confirmWhileReachable(
+  client: Pick<Client, "call">,
+  nodes: string[],
+  withinMs: number,
+): Promise<readonly FirewallResult[] | undefined> {
+  const endMs = browserClock.monotonic() + withinMs;
+  let last: readonly FirewallResult[] | undefined;
+  while (browserClock.monotonic() < endMs) {
+    try {
+      const { items } = await client.call(confirmFirewall, { nodes }, { timeoutMs: ANSWERS_WITHIN_MS });
+      last = items;
+      if (items.every(({ state }) => state !== "trying")) return items;
+    } catch (error) {
+      const isUnreached =
+        error instanceof MeshError && ["UNAVAILABLE", "DEADLINE_EXCEEDED"].includes(error.code);
+      if (!isUnreached) throw error;
+    }
+    await new Promise((resolve) => setTimeout(resolve, EVERY_MS));
+  }
+  return last;
+}
+
+/** Pure: what a change of several nodes begins with. It closes nothing that people have opened on one of them. */
+export function settingsOfAll(items: readonly Pick<NodeFirewall, "settings">[]): NodeFirewall["settings"] {
+  const settings = items.flatMap((item) => item.settings ?? []);
+  if (settings.length === 0) return null;
+  return {
+    ports: [...new Set(settings.flatMap(({ ports }) => ports))],
+    nodePorts: settings.some(({ nodePorts }) => nodePorts),
+  };
 }

@@ -1,15 +1,11 @@
 import { listFirewalls, type NodeFirewall, removeFirewall } from "@pi-controller/firewall/contract";
 import { useState } from "preact/hooks";
-import { useClient } from "../client-context.ts";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { useSubmission } from "../forms/submission.ts";
-import { SubmissionError } from "../forms/submission-error.tsx";
-import { useMay } from "../identity/identity-context.ts";
-import { useSession } from "../session/session-context.ts";
-import { useLoaded } from "../session/use-loaded.ts";
-import { FirewallDialog, problemOf } from "./firewall-dialog.tsx";
-import { settingsOfAll } from "./settings-of-all.ts";
+import { useClient, useMay } from "../context.ts";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { useLoaded, useSession } from "../session/session-context.ts";
+import { FirewallDialog, problemOf, settingsOfAll } from "./firewall-dialog.tsx";
 
 export function FirewallPanel({ node }: { readonly node?: string }) {
   const loaded = useLoaded((client, call) => client.call(listFirewalls, {}, call));

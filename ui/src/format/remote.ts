@@ -1,11 +1,11 @@
 import type { NodeView } from "@pi-controller/schema";
-import { formatAgo } from "./duration.ts";
+import { formatAgo } from "./time.ts";
 
 type RemoteMetrics = NodeView["metrics"];
 type Sample = NonNullable<RemoteMetrics["value"]>;
 
 /** How one measured value is shown: what stands for now, and beside it what was heard last. */
-export interface ShownValue {
+interface ShownValue {
   /** `current`: it stands for now. `unknown`: it may once have been known. `unmeasured`: that node cannot measure it. */
   readonly status: "current" | "unknown" | "unmeasured";
   readonly text: string;

@@ -1,10 +1,14 @@
+import type { CallOptions } from "@pi-controller/client";
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef } from "preact/hooks";
-import { Lockout, useLocked } from "../components/lockout.tsx";
-import { FormContext } from "./form-context.ts";
-import { type Submission, useSubmission } from "./submission.ts";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { Dialog } from "../components/dialog.tsx";
+import { Icon } from "../components/icon.tsx";
+import { formatCountdown } from "../format/time.ts";
+import { useSecond } from "../time/page-clock.ts";
+import { ConfirmPassword } from "./fields.tsx";
+import { FormContext, type Submission, useSubmission } from "./submission.tsx";
 
-export interface FormProperties {
+interface FormProperties {
   /** What the button that does it says. */
   readonly action: string;
   readonly busyText: string;
@@ -71,3 +75,113 @@ export function Form(properties: FormProperties) {
     </form>
   );
 }
+
+interface LockoutProperties {
+  /** Monotonic time in ms. */
+  readonly until: number;
+  readonly what: string;
+}
+
+/** Counts down until the peer takes another attempt; nothing when it does already. */
+export function Lockout({ until, what: reason }: LockoutProperties) {
+  const remainingMs = until - useSecond();
+  // What peers say ends without a full stop.
+  const what = /[.!?]$/.test(reason) ? reason : `${reason}.`;
+  if (remainingMs <= 0) return null;
+  return (
+    <p class="lockout">
+      <Icon name="suspect" />
+      <span>
+        <span class="visually-hidden" role="alert">
+          Temporarily locked: {what}
+        </span>
+        <span aria-hidden="true">{what}</span> Try again in <b role="timer">{formatCountdown(remainingMs)}</b>
+        .
+      </span>
+    </p>
+  );
+}
+
+/** Whether a lock-out is over; renders again when it is. */
+export function useLocked(until: number | null): boolean {
+  const now = useSecond();
+  return until !== null && until > now;
+}
+
+/** What a dialog tells the component that has opened it. */
+export interface DialogCallbacks {
+  readonly onDone: () => void;
+  readonly onClose: () => void;
+}
+
+interface FormDialogProperties extends Omit<FormProperties, "secondary">, Partial<DialogCallbacks> {
+  readonly title: string;
+  readonly cancel?: string;
+  /** Holds more than a column of fields. */
+  readonly wide?: boolean;
+  readonly onClose: () => void;
+}
+
+/**
+ * A dialog that does one thing: what it takes, what went wrong, and the two buttons. With `onDone` it closes by itself after that;
+ * otherwise `onSubmit` says how it goes on.
+ */
+export function FormDialog(properties: FormDialogProperties) {
+  const { title, onSubmit, onDone, onClose, cancel = "Cancel", wide = false, ...form } = properties;
+  const submit = async () => {
+    await onSubmit();
+    if (onDone === undefined) return;
+    onDone();
+    onClose();
+  };
+  return (
+    <Dialog title={title} onClose={onClose} wide={wide}>
+      <Form
+        {...form}
+        onSubmit={submit}
+        secondary={
+          <button type="button" onClick={onClose}>
+            {cancel}
+          </button>
+        }
+      />
+    </Dialog>
+  );
+}
+
+interface ConfirmProperties {
+  readonly title: string;
+  readonly action: string;
+  readonly busyText: string;
+  /** Does it, with the user's password. @throws MeshError */
+  readonly onConfirm: (password: string) => Promise<void>;
+  readonly onClose: () => void;
+  /** What will happen. */
+  readonly children: ComponentChildren;
+}
+
+/** Makes sure that something is meant that cannot be undone, by asking for the user's password. */
+export function ConfirmDialog({ onConfirm, onClose, children, ...form }: ConfirmProperties) {
+  const [password, setPassword] = useState("");
+  return (
+    <FormDialog
+      {...form}
+      danger
+      disabled={password === ""}
+      onSubmit={async () => {
+        await onConfirm(password);
+        onClose();
+      }}
+      onClose={onClose}
+    >
+      <div class="stack">{children}</div>
+      <ConfirmPassword value={password} onInput={setPassword} autoFocus />
+    </FormDialog>
+  );
+}
+
+/** For what takes a password: checking one costs a Pi Zero seconds, and others may be in front. */
+export const CONFIRMED: CallOptions = { timeoutMs: 60_000 };
+
+/** For what also talks to another node that may be slow or gone. */
+export const CONFIRMED_AT_OTHER_NODE: CallOptions = { timeoutMs: 90_000 };

@@ -1,5 +1,6 @@
+import { newPasswordSchema } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { newPasswordProblem } from "./new-password.tsx";
+import { newPasswordProblem, passwordAdvice } from "./new-password.tsx";
 
 describe("newPasswordProblem", () => {
   it.each([
@@ -8,5 +9,26 @@ describe("newPasswordProblem", () => {
     ["short", "short", "short"],
   ])("%j and %j: %s", (password, repeated, problem) => {
     expect(newPasswordProblem({ password, repeated })).toBe(problem);
+  });
+});
+
+describe("passwordAdvice", () => {
+  it.each(["", "short", "elevenchars", "twelve chars", "correct horse battery staple"])(
+    "calls %j short exactly when the peer refuses it",
+    (password) => {
+      expect(passwordAdvice(password).level !== "short").toBe(newPasswordSchema.safeParse(password).success);
+    },
+  );
+
+  it.each([
+    ["raspberry123", "weak"],
+    ["abcdefghijklm", "weak"],
+    ["aaaaaaaaaaaaaaaaaaaaaaaa", "weak"],
+    ["ann-and-home", "weak"],
+    ["tulip bridge", "fair"],
+    ["tulip bridge seven ocean", "good"],
+    ["raspberry tulip bridge seven", "good"],
+  ])("calls %j %s", (password, level) => {
+    expect(passwordAdvice(password, ["home", "ann"]).level).toBe(level);
   });
 });

@@ -1,6 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { fieldsOf, generalText, lockoutMs, sentence } from "./submission.ts";
+import { generalText, lockoutMs, problemsOf, sentence } from "./submission.tsx";
 
 describe("generalText", () => {
   const fields = [{ field: "code", message: "wrong" }];
@@ -26,10 +26,10 @@ describe("generalText", () => {
   });
 });
 
-describe("fieldsOf", () => {
+describe("problemsOf", () => {
   it("puts a wrong password at its field, also when the peer named none", () => {
     const error = new MeshError("UNAUTHENTICATED", "The password is wrong");
-    expect(fieldsOf(error)).toEqual([{ field: "password", message: "The password is wrong" }]);
+    expect(problemsOf(error)).toEqual([{ field: "password", message: "The password is wrong" }]);
     expect(generalText(error, ["password"])).toBeNull();
   });
 });

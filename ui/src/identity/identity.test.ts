@@ -3,8 +3,7 @@ import { MeshError, type PrincipalView, type SessionStatus } from "@pi-controlle
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../testing/fake-peer.ts";
 import { AnswerWatch } from "./answer-watch.ts";
-import { Identity } from "./identity.ts";
-import type { TabMessage } from "./tab-channel.ts";
+import { Identity, type TabMessage } from "./identity.ts";
 
 const ann: PrincipalView = {
   userId: "u1",

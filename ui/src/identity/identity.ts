@@ -12,7 +12,6 @@ import { type PeerClock, peerTime } from "../connection/peer-clock.ts";
 import type { PageClock, Visibility } from "../time/page-clock.ts";
 import type { AnswerNote, AnswerWatch } from "./answer-watch.ts";
 import { type EndReason, endReasonOf, type Farewell, phaseOf, principalKey } from "./phase.ts";
-import type { TabChannel } from "./tab-channel.ts";
 
 interface Components {
   readonly client: Pick<Client, "restore" | "session" | "setup">;
@@ -244,4 +243,26 @@ export class Identity {
       this.#components.clock.setTimer(resolve, durationMs);
     });
   }
+}
+
+/** What the tabs of one browser tell each other: that somebody has logged in or out. */
+export type TabMessage = "logged-in" | "logged-out";
+
+/** Port: talks to the other tabs that show the same peer. */
+interface TabChannel {
+  post(message: TabMessage): void;
+  onMessage(callback: (message: TabMessage) => void): void;
+}
+
+export function browserTabChannel(): TabChannel {
+  const channel = new BroadcastChannel("pi-controller.session");
+  return {
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a channel has its own origin alone
+    post: (message) => channel.postMessage(message),
+    onMessage(callback) {
+      channel.addEventListener("message", ({ data }: MessageEvent<unknown>) => {
+        if (data === "logged-in" || data === "logged-out") callback(data);
+      });
+    },
+  };
 }

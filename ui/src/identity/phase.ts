@@ -12,7 +12,7 @@ export interface Farewell {
 export type EndReason = "logged-out" | "elsewhere" | "expired";
 
 /** What a page knows of who uses it. */
-export interface Known {
+interface Known {
   readonly status: SessionStatus | null;
   /** Why the peer could not be asked. */
   readonly problem: MeshError | null;

@@ -1,8 +1,8 @@
+import type { PrincipalView } from "@pi-controller/schema";
 import { useEffect, useRef } from "preact/hooks";
 import { Icon } from "../components/icon.tsx";
-import { formatCountdown } from "../format/countdown.ts";
-import { useIdentity, usePeerNow, usePrincipal } from "./identity-context.ts";
-import { type SessionEnd, sessionEndOf } from "./session-end.ts";
+import { useIdentity, usePeerNow, usePrincipal } from "../context.ts";
+import { formatCountdown } from "../format/time.ts";
 
 /** Tells that the session is about to end, and asks the peer when it has. */
 export function SessionEndBanner() {
@@ -37,3 +37,28 @@ const advice: Readonly<Record<SessionEnd["kind"], string>> = {
   unused: "It is extended when you use the page.",
   absolute: "Save your changes now: you will need to log in again.",
 };
+
+interface SessionEnd {
+  readonly remainingMs: number;
+  /** `unused`: using it again keeps it. `absolute`: it ends in any case. */
+  readonly kind: "unused" | "absolute";
+}
+
+/** From here on one is told. */
+const WARN_MS = 10 * 60_000;
+
+/**
+ * Whether the session ends soon, and why.
+ *
+ * @param nowMs by the clock by which the peer judges expiry
+ */
+export function sessionEndOf(
+  { idleExpiresAt, expiresAt }: Pick<PrincipalView, "idleExpiresAt" | "expiresAt">,
+  nowMs: number,
+): SessionEnd | null {
+  const absolute = expiresAt === null ? Number.POSITIVE_INFINITY : Date.parse(expiresAt) - nowMs;
+  const unused = idleExpiresAt === null ? Number.POSITIVE_INFINITY : Date.parse(idleExpiresAt) - nowMs;
+  const end: SessionEnd =
+    unused < absolute ? { remainingMs: unused, kind: "unused" } : { remainingMs: absolute, kind: "absolute" };
+  return end.remainingMs <= WARN_MS ? end : null;
+}

@@ -1,6 +1,6 @@
 import { Icon } from "../components/icon.tsx";
-import { StartPage } from "../components/start-page.tsx";
-import { useIdentity } from "../identity/identity-context.ts";
+import { StartPage } from "../components/pages.tsx";
+import { useIdentity } from "../context.ts";
 import { ownUrl } from "../route/location.ts";
 
 /** Says what happened to the node that this page came from, once it has left the mesh or was put out of it. */

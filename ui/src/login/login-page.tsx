@@ -1,14 +1,13 @@
 import { loginRequestSchema, parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { ClockNotice } from "../components/clock-notice.tsx";
-import { Field } from "../components/field.tsx";
-import { PasswordField } from "../components/password-field.tsx";
-import { StartPage } from "../components/start-page.tsx";
-import { StorageNotice } from "../components/storage-notice.tsx";
+import { Icon } from "../components/icon.tsx";
+import { ClockNotice, StorageNotice } from "../components/notices.tsx";
+import { StartPage } from "../components/pages.tsx";
+import { useClient, useIdentity } from "../context.ts";
+import { Field, PasswordField } from "../forms/fields.tsx";
 import { Form } from "../forms/form.tsx";
-import { useIdentity } from "../identity/identity-context.ts";
 import type { EndReason } from "../identity/phase.ts";
-import { OidcButton } from "./oidc-button.tsx";
+import { lastProviderError, rememberPage } from "./return-path.ts";
 
 const reasons: Readonly<Record<EndReason, string>> = {
   "logged-out": "You are logged out.",
@@ -67,5 +66,30 @@ export function LoginPage() {
         password? Ask an admin to reset it.
       </p>
     </StartPage>
+  );
+}
+
+/** The way to an OpenID provider, where one is set up; and why the last one led nowhere. */
+function OidcButton() {
+  const client = useClient();
+  const oidc = useIdentity().status.value?.oidc ?? null;
+  const error = lastProviderError();
+  if (oidc === null && error === "") return null;
+  return (
+    <div class="other-login">
+      {error !== "" && (
+        <p class="problem" role="alert">
+          {error}
+        </p>
+      )}
+      {oidc !== null && (
+        <>
+          <p class="muted">or</p>
+          <a class="button" href={client.session.oidcLoginUrl} onClick={rememberPage}>
+            {oidc.label} <Icon name="external" />
+          </a>
+        </>
+      )}
+    </div>
   );
 }

@@ -1,6 +1,5 @@
 import { forgetFragment, navigate, path } from "../route/location.ts";
-import { isOwnPath } from "./own-path.ts";
-import { providerErrorOfFragment, providerErrorText } from "./provider-error.ts";
+import { isOwnPath, providerErrorOfFragment, providerErrorText } from "./provider-answer.ts";
 
 const KEY = "pi-controller.return-path";
 

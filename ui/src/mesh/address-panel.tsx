@@ -5,15 +5,12 @@ import {
   setMeshAddress,
 } from "@pi-controller/mesh-address/contract";
 import { useEffect, useState } from "preact/hooks";
-import { useClient } from "../client-context.ts";
-import { Field } from "../components/field.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { FormDialog } from "../forms/form-dialog.tsx";
-import { useSubmission } from "../forms/submission.ts";
-import { SubmissionError } from "../forms/submission-error.tsx";
-import { useMay } from "../identity/identity-context.ts";
-import { useSession } from "../session/session-context.ts";
-import { useLoaded } from "../session/use-loaded.ts";
+import { useClient, useMay } from "../context.ts";
+import { Field } from "../forms/fields.tsx";
+import { FormDialog } from "../forms/form.tsx";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { useLoaded, useSession } from "../session/session-context.ts";
 
 /** The kernel asks for two seconds whether somebody has the address, and then root's helper starts. */
 const CHECKED = { timeoutMs: 20_000 };

@@ -1,11 +1,11 @@
 import { type MeshView, membershipStateSchema } from "@pi-controller/schema";
-import { Ago } from "../components/ago.tsx";
-import { type Fact, Facts } from "../components/facts.tsx";
 import { Icon } from "../components/icon.tsx";
+import { type Fact, Facts } from "../components/panel.tsx";
+import { Ago } from "../components/time.tsx";
+import { useMay } from "../context.ts";
 import { FirewallPanel } from "../firewall/firewall-panel.tsx";
-import { formatMoment } from "../format/moment.ts";
 import { formatBytes, formatMilliseconds } from "../format/quantity.ts";
-import { useMay } from "../identity/identity-context.ts";
+import { formatMoment } from "../format/time.ts";
 import { nodePath } from "../route/route.ts";
 import { useNameOf, useSession } from "../session/session-context.ts";
 import { UpgradesPanel } from "../upgrades/upgrades-panel.tsx";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { sampleOf } from "../testing/samples.ts";
-import { mergeSamples, metricsSeries } from "./series.ts";
+import { mergeSamples, metricsSeries, networkRate, rangeText } from "./series.ts";
 
 const start = Date.UTC(2026, 10, 21);
 const at = (second: number, changes = {}) =>
@@ -37,5 +37,72 @@ describe("mergeSamples", () => {
   it("keeps each moment once, in order, and drops the oldest beyond the limit", () => {
     const merged = mergeSamples([at(0), at(2), at(4)], [at(4), at(3), at(6)], 4);
     expect(merged.map((sample) => (Date.parse(sample.time) - start) / 1000)).toEqual([2, 3, 4, 6]);
+  });
+});
+
+function countersAt(
+  second: number,
+  network: [name: string, received: number, sent: number][],
+  uptime = second,
+) {
+  return sampleOf({
+    time: new Date(Date.UTC(2026, 10, 21) + second * 1000).toISOString(),
+    uptimeSeconds: uptime,
+    network: network.map(([name, receivedBytes, sentBytes]) => ({ name, receivedBytes, sentBytes })),
+  });
+}
+
+describe("networkRate", () => {
+  it("divides what passed by the time between the samples", () => {
+    const rate = networkRate(countersAt(10, [["eth0", 1000, 500]]), countersAt(14, [["eth0", 5000, 700]]));
+    expect(rate).toEqual({ received: 1000, sent: 50 });
+  });
+
+  it("adds up interfaces, without loopback and without one that was not there before", () => {
+    const before = countersAt(0, [
+      ["eth0", 0, 0],
+      ["lo", 0, 0],
+    ]);
+    const after = countersAt(1, [
+      ["eth0", 100, 10],
+      ["lo", 9999, 9999],
+      ["wlan0", 5000, 5000],
+    ]);
+    expect(networkRate(before, after)).toEqual({ received: 100, sent: 10 });
+  });
+
+  it("knows no rate when a counter went back", () => {
+    expect(
+      networkRate(countersAt(0, [["eth0", 5000, 5000]]), countersAt(2, [["eth0", 10, 6000]])),
+    ).toBeNull();
+  });
+
+  it("knows no rate across a reboot, even when the counters are already higher", () => {
+    expect(
+      networkRate(countersAt(0, [["eth0", 5, 5]], 3600), countersAt(60, [["eth0", 900, 900]], 30)),
+    ).toBeNull();
+  });
+
+  it("knows no rate when time stood still or nothing can be compared", () => {
+    expect(networkRate(countersAt(5, [["eth0", 1, 1]]), countersAt(5, [["eth0", 2, 2]]))).toBeNull();
+    expect(networkRate(countersAt(5, []), countersAt(6, []))).toBeNull();
+  });
+});
+
+const percent = (value: number) => `${value} %`;
+
+describe("rangeText", () => {
+  it("tells the range of what is known", () => {
+    expect(rangeText("CPU", [{ label: "CPU", values: [5, null, 30] }], percent)).toBe(
+      "CPU, between 5 % and 30 %",
+    );
+  });
+
+  it("says of each of several lines what is known", () => {
+    const lines = [
+      { label: "in", values: [1, 2] },
+      { label: "out", values: [null] },
+    ];
+    expect(rangeText("Network", lines, percent)).toBe("Network, in: between 1 % and 2 %; out: no data");
   });
 });

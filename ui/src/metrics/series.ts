@@ -1,8 +1,7 @@
 import type { MetricsSample } from "@pi-controller/schema";
-import { networkRate } from "./network-rate.ts";
 
 /** Columns for the charts, all of one length; null where nothing is known. */
-export interface MetricsSeries {
+interface MetricsSeries {
   /** Seconds since 1970 by the measuring node's clock, ascending. */
   readonly times: readonly number[];
   /** Percent. */
@@ -53,12 +52,12 @@ export function metricsSeries(samples: readonly MetricsSample[]): MetricsSeries 
 }
 
 /** How much of the memory is in use, in percent; null when the total is not known. */
-export function memoryPercent(sample: MetricsSample): number | null {
+function memoryPercent(sample: MetricsSample): number | null {
   return sample.memoryTotalBytes > 0 ? (sample.memoryUsedBytes / sample.memoryTotalBytes) * 100 : null;
 }
 
 /** From how long without a sample on, in ms, there is a gap: by the usual interval, which nodes may choose. */
-export function gapThresholdMs(samples: readonly MetricsSample[]): number {
+function gapThresholdMs(samples: readonly MetricsSample[]): number {
   const intervals = samples
     .slice(1)
     .map((sample, index) => Date.parse(sample.time) - Date.parse(samples[index]?.time ?? sample.time))
@@ -80,4 +79,56 @@ export function mergeSamples(
     .sort(([left], [right]) => left - right)
     .map(([, sample]) => sample)
     .slice(-limit);
+}
+
+/** Bytes a second over all interfaces but loopback. */
+interface NetworkRate {
+  readonly received: number;
+  readonly sent: number;
+}
+
+/**
+ * The network rate between two samples of one node.
+ *
+ * Counters count from the moment an interface came up. Where one went back (a reboot, an interface that was
+ * down), nobody knows how much passed in between, so the rate is null rather than a guess; so it is when
+ * time did not move forward. An interface that is in only one of the samples is left out.
+ */
+export function networkRate(previous: MetricsSample, current: MetricsSample): NetworkRate | null {
+  const seconds = (Date.parse(current.time) - Date.parse(previous.time)) / 1000;
+  if (!(seconds > 0) || current.uptimeSeconds < previous.uptimeSeconds) return null;
+  const before = new Map(previous.network.map((counters) => [counters.name, counters]));
+  let received = 0;
+  let sent = 0;
+  let compared = 0;
+  for (const counters of current.network) {
+    const earlier = before.get(counters.name);
+    if (earlier === undefined || counters.name === "lo") continue;
+    if (counters.receivedBytes < earlier.receivedBytes || counters.sentBytes < earlier.sentBytes) return null;
+    received += counters.receivedBytes - earlier.receivedBytes;
+    sent += counters.sentBytes - earlier.sentBytes;
+    compared += 1;
+  }
+  return compared === 0 ? null : { received: received / seconds, sent: sent / seconds };
+}
+
+/**
+ * What a chart shows, in a sentence for who cannot see it.
+ *
+ * @param format writes a value with its unit
+ */
+export function rangeText(
+  title: string,
+  lines: readonly { readonly label: string; readonly values: readonly (number | null)[] }[],
+  format: (value: number) => string,
+): string {
+  const parts = lines.map(({ label, values }) => {
+    const known = values.filter((value) => value !== null);
+    const name = lines.length > 1 ? `${label}: ` : "";
+    if (known.length === 0) return `${name}no data`;
+    const lowest = format(known.reduce((least, value) => Math.min(least, value)));
+    const highest = format(known.reduce((most, value) => Math.max(most, value)));
+    return `${name}between ${lowest} and ${highest}`;
+  });
+  return `${title}, ${parts.join("; ")}`;
 }

@@ -1,11 +1,9 @@
 import { MeshError, type NodeView, nodeUpdateSchema, parseInput } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
-import { Field } from "../components/field.tsx";
-import { fieldsOf } from "../forms/fields-of.ts";
-import { FormDialog } from "../forms/form-dialog.tsx";
-import { LabelEditor } from "../forms/label-editor.tsx";
-import { type LabelRow, labelsOf, repeatedKeys, rowsOf } from "../forms/label-rows.ts";
-import { useSubmission } from "../forms/submission.ts";
+import { Field, fieldsOf } from "../forms/fields.tsx";
+import { FormDialog } from "../forms/form.tsx";
+import { LabelEditor, type LabelRow, labelsOf, repeatedKeys, rowsOf } from "../forms/label-editor.tsx";
+import { useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
 
 /** What is in the form. */

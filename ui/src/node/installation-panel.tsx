@@ -1,11 +1,23 @@
+import { type Provisioning, provisionNode } from "@pi-controller/provisioning/contract";
 import type { NodeView } from "@pi-controller/schema";
-import { useState } from "preact/hooks";
-import { useMay } from "../identity/identity-context.ts";
-import { LatestOperation } from "../operations/latest-operation.tsx";
+import { useEffect, useState } from "preact/hooks";
+import { Fingerprint } from "../components/badges.tsx";
+import { LoadedContent } from "../components/loaded-content.tsx";
+import { useClient, useMay } from "../context.ts";
+import {
+  Checkbox,
+  ConfirmPassword,
+  Field,
+  FieldFrame,
+  PasswordField,
+  SelectField,
+} from "../forms/fields.tsx";
+import { CONFIRMED, FormDialog } from "../forms/form.tsx";
+import { useSubmission } from "../forms/submission.tsx";
+import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useLatestOperation } from "../operations/use-operation.ts";
 import { query } from "../route/location.ts";
-import { useSession } from "../session/session-context.ts";
-import { InstallDialog } from "./install-dialog.tsx";
+import { useLoaded, useSession } from "../session/session-context.ts";
 
 /** What can be done with a machine that was registered by hand: have the peer installed, and watch that. */
 export function InstallationPanel({ node }: { readonly node: NodeView }) {
@@ -33,5 +45,165 @@ export function InstallationPanel({ node }: { readonly node: NodeView }) {
         <InstallDialog node={node} onStarted={latest.replace} onClose={() => setOpen(false)} />
       )}
     </>
+  );
+}
+
+interface InstallProperties {
+  readonly node: NodeView;
+  readonly onStarted: (operation: NonNullable<Provisioning["operation"]>) => void;
+  readonly onClose: () => void;
+}
+
+const ways = [
+  ["password", "Password"],
+  ["key", "Private key"],
+] as const;
+const shownFields = [
+  "userName",
+  "sshPassword",
+  "privateKey",
+  "passphrase",
+  "sudoPassword",
+  "password",
+] as const;
+
+const TYPED_AFTER_MS = 500;
+
+/** Installs the peer on a machine by SSH: its host key is compared first, then somebody logs in. */
+function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
+  const client = useClient();
+  const submission = useSubmission();
+  const [portText, setPortText] = useState("22");
+  const [port, setPort] = useState<number | null>(22);
+  const isPort = /^\d{1,5}$/.test(portText) && Number(portText) > 0 && Number(portText) < 65_536;
+  useEffect(() => {
+    // Not every number on the way to the one that is typed.
+    const typed = setTimeout(() => setPort(isPort ? Number(portText) : null), TYPED_AFTER_MS);
+    return () => clearTimeout(typed);
+  }, [isPort, portText]);
+  const found = useLoaded(
+    async (asked, call) => (port === null ? null : asked.call(provisionNode, { id: node.id, port }, call)),
+    [node.id, port],
+  );
+  const hostKey = found.error === null && String(port) === portText ? (found.value?.hostKey ?? null) : null;
+  /** The key that the user has compared: none that came later counts as compared. */
+  const [comparedKey, setComparedKey] = useState<string | null>(null);
+  const isCompared = hostKey !== null && comparedKey === hostKey;
+  const [userName, setUserName] = useState("pi");
+  const [way, setWay] = useState<string>("password");
+  const [sshPassword, setSshPassword] = useState("");
+  const [privateKey, setPrivateKey] = useState("");
+  const [passphrase, setPassphrase] = useState("");
+  const [sudoPassword, setSudoPassword] = useState("");
+  const [password, setPassword] = useState("");
+  const install = async () => {
+    if (hostKey === null || !isCompared || port === null) return;
+    const login =
+      way === "password"
+        ? { sshPassword }
+        : {
+            privateKey,
+            ...(passphrase === "" ? {} : { passphrase }),
+            ...(sudoPassword === "" ? {} : { sudoPassword }),
+          };
+    const { operation } = await client.call(
+      provisionNode,
+      { id: node.id, port, hostKey, userName, password, ...login },
+      CONFIRMED,
+    );
+    if (operation !== null) onStarted(operation);
+    onClose();
+  };
+  const secret = way === "password" ? sshPassword : privateKey;
+  return (
+    <FormDialog
+      title={`Install Pi-Controller on ${node.name}`}
+      action="Install"
+      busyText="Starting…"
+      submission={submission}
+      shownFields={shownFields}
+      disabled={!isCompared || userName === "" || secret === "" || password === ""}
+      onSubmit={install}
+      onClose={onClose}
+    >
+      <LoadedContent loaded={{ ...found, value: hostKey }}>
+        {(shownKey) => (
+          <div class="stack">
+            <p>{node.address} identifies itself with this SSH host key:</p>
+            <p class="host-key">
+              <Fingerprint text={shownKey} />
+            </p>
+            <p>
+              Check that it is the right machine before you send it a password. On its own screen and
+              keyboard, run <code>ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub</code> and compare the
+              result.
+            </p>
+            <Checkbox checked={isCompared} onChange={(checked) => setComparedKey(checked ? shownKey : null)}>
+              The machine shows the same key
+            </Checkbox>
+          </div>
+        )}
+      </LoadedContent>
+      <Field
+        label="SSH port"
+        value={portText}
+        onInput={setPortText}
+        inputMode="numeric"
+        problem={isPort ? undefined : "Enter a number from 1 to 65535."}
+      />
+      <Field
+        label="User on that machine"
+        value={userName}
+        onInput={setUserName}
+        hint="root, or a user who can use sudo."
+        problem={submission.problemOf("userName")}
+      />
+      <SelectField label="Log in with" value={way} onChange={setWay} choices={ways} />
+      {way === "password" ? (
+        <PasswordField
+          label={`Password of ${userName === "" ? "that user" : userName}`}
+          value={sshPassword}
+          onInput={setSshPassword}
+          kind="new-password"
+          hint="For SSH and sudo. It is only kept in memory, until the installation ends."
+          problem={submission.problemOf("sshPassword")}
+        />
+      ) : (
+        <>
+          <FieldFrame
+            label="Private key"
+            hint="In OpenSSH format. It is only kept in memory, until the installation ends."
+            problem={submission.problemOf("privateKey")}
+          >
+            {(attributes) => (
+              <textarea
+                {...attributes}
+                class="code"
+                rows={5}
+                value={privateKey}
+                autoComplete="off"
+                spellcheck={false}
+                onInput={(event) => setPrivateKey(event.currentTarget.value)}
+              />
+            )}
+          </FieldFrame>
+          <PasswordField
+            label="Passphrase of the key (if any)"
+            value={passphrase}
+            onInput={setPassphrase}
+            kind="new-password"
+            problem={submission.problemOf("passphrase")}
+          />
+          <PasswordField
+            label="Password for sudo (if needed)"
+            value={sudoPassword}
+            onInput={setSudoPassword}
+            kind="new-password"
+            problem={submission.problemOf("sudoPassword")}
+          />
+        </>
+      )}
+      <ConfirmPassword value={password} onInput={setPassword} submission={submission} />
+    </FormDialog>
   );
 }

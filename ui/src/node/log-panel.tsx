@@ -1,10 +1,17 @@
-import { type LogEntry, type LogLevel, logFieldsText, logLevels } from "@pi-controller/logs/contract";
-import type { NodeView } from "@pi-controller/schema";
-import { useState } from "preact/hooks";
+import {
+  type LogEntry,
+  type LogLevel,
+  type LogQuery,
+  logFieldsText,
+  logLevels,
+  showLog,
+} from "@pi-controller/logs/contract";
+import { MeshError, type NodeId, type NodeView } from "@pi-controller/schema";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { Icon } from "../components/icon.tsx";
-import { formatMoment, formatTime } from "../format/moment.ts";
+import { useClient } from "../context.ts";
+import { formatMoment, formatTime } from "../format/time.ts";
 import { useSession } from "../session/session-context.ts";
-import { type LogFilter, useNodeLog } from "./use-node-log.ts";
 
 const levelNames: Readonly<Record<LogLevel, string>> = {
   debug: "everything",
@@ -95,4 +102,68 @@ function LogLines({ entries, isLoading }: LinesProperties) {
       ))}
     </ol>
   );
+}
+
+const EVERY_MS = 2_000;
+/** More than that nobody reads on a page. */
+const MAX_ENTRIES = 500;
+/** People go on typing what they look for. */
+const TYPING_MS = 300;
+
+type LogFilter = Pick<LogQuery, "source" | "level"> & { readonly search: string };
+
+interface NodeLog {
+  /** Oldest first. */
+  readonly entries: readonly LogEntry[];
+  readonly isLoading: boolean;
+  readonly problem: string | null;
+}
+
+/** How far a log has been read, with which filter. */
+interface Position {
+  readonly filter: string;
+  readonly cursor: string | null;
+}
+
+/** Follows the log of a node. After a pause it goes on where it was. */
+function useNodeLog(id: NodeId, { level, search, source }: LogFilter, isPaused: boolean): NodeLog {
+  const client = useClient();
+  const [log, setLog] = useState<NodeLog>({ entries: [], isLoading: true, problem: null });
+  const position = useRef<Position | null>(null);
+  const filter = JSON.stringify([id, level, search, source]);
+
+  useEffect(() => {
+    if (isPaused) return undefined;
+    const ended = new AbortController();
+    let timer: ReturnType<typeof setTimeout>;
+    const read = async () => {
+      const known = position.current?.filter === filter ? position.current.cursor : null;
+      try {
+        const page = await client.call(
+          showLog,
+          { id, level, source, search: search || undefined, after: known ?? undefined, limit: MAX_ENTRIES },
+          { signal: ended.signal },
+        );
+        position.current = { filter, cursor: page.cursor };
+        setLog(({ entries }) => ({
+          entries: [...(known === null ? [] : entries), ...page.items].slice(-MAX_ENTRIES),
+          isLoading: false,
+          problem: null,
+        }));
+      } catch (error) {
+        if (ended.signal.aborted) return;
+        if (!(error instanceof MeshError)) throw error;
+        const { message: problem } = error;
+        setLog(({ entries }) => ({ entries: known === null ? [] : entries, isLoading: false, problem }));
+      }
+      if (!ended.signal.aborted) timer = setTimeout(() => void read(), EVERY_MS);
+    };
+    timer = setTimeout(() => void read(), position.current === null ? 0 : TYPING_MS);
+    return () => {
+      ended.abort();
+      clearTimeout(timer);
+    };
+  }, [client, filter, isPaused]);
+
+  return log;
 }

@@ -1,8 +1,12 @@
-import type { Board, NodeView } from "@pi-controller/schema";
-import { type Fact, Facts } from "../components/facts.tsx";
-import { formatClockError } from "../format/clock-error.ts";
-import { formatMoment } from "../format/moment.ts";
+import { getNodeWear } from "@pi-controller/nodes/contract";
+import { type Board, formatDiskBytes, type NodeView, type NodeWear } from "@pi-controller/schema";
+import { LoadedContent } from "../components/loaded-content.tsx";
+import { type Fact, Facts } from "../components/panel.tsx";
+import { newestEvent } from "../events/event-feed.ts";
 import { formatBytes } from "../format/quantity.ts";
+import { formatClockError, formatMoment } from "../format/time.ts";
+import { pinsPath } from "../route/route.ts";
+import { useLoaded, useSession } from "../session/session-context.ts";
 
 /** What a node is: its membership and, when it has told, its board. */
 export function NodeFacts({ node }: { readonly node: NodeView }) {
@@ -87,4 +91,70 @@ function boardFacts(board: Board): readonly (Fact | null)[] {
         .join(", ") || none,
     ],
   ];
+}
+
+/** How the node's disk wears out. Nothing while the node cannot be asked: its state says so. */
+export function WearPanel({ id }: { readonly id: string }) {
+  const { value } = useLoaded((client, call) => client.call(getNodeWear, { id }, call), [id]);
+  if (value === null) return null;
+  const isAlarming = value.state === "near-end" || value.state === "wears-fast";
+  return (
+    <section class="panel" aria-label="Wear of the disk">
+      <h2>Wear of the disk</h2>
+      <p class={isAlarming ? "warning" : undefined}>{value.summary}</p>
+      <Facts facts={wearFacts(value)} />
+    </section>
+  );
+}
+
+function wearFacts({ dailyBytes, usedPercent, writtenBytes }: NodeWear): readonly (Fact | null)[] {
+  const perDay = (bytes: number | null) =>
+    bytes === null ? "not known yet" : `${formatDiskBytes(bytes)} a day`;
+  return [
+    ...(dailyBytes === null
+      ? []
+      : ([
+          ["Pi-Controller", perDay(dailyBytes.peer)],
+          ["K3s and pods", perDay(dailyBytes.k3s)],
+          ["All else", perDay(dailyBytes.others)],
+        ] as const)),
+    writtenBytes === null ? null : ["Written so far", formatDiskBytes(writtenBytes)],
+    usedPercent === null
+      ? null
+      : ["Life used", usedPercent > 100 ? "all of it" : `${usedPercent - 10} to ${usedPercent} %`],
+  ];
+}
+
+/** How many pins and devices of the node are held, and the way to its header. */
+export function PinsPanel({ node }: { readonly node: NodeView }) {
+  const session = useSession();
+  const event = newestEvent(
+    session.feed.value,
+    ({ type, node: about }) => about === node.id && type.startsWith("gpio."),
+  );
+  const loaded = useLoaded(
+    async ({ gpio }, call) => {
+      const [granted, waiting] = await Promise.all([
+        gpio.list({ node: node.id, state: "granted", limit: 1 }, call),
+        gpio.list({ node: node.id, state: "waiting", limit: 1 }, call),
+      ]);
+      return { held: granted.total, waiting: waiting.total };
+    },
+    [node.id, event],
+  );
+  return (
+    <section class="panel" aria-label="Pins">
+      <h2>Pins</h2>
+      <LoadedContent loaded={loaded}>{(counts) => <p>{countsText(counts)}</p>}</LoadedContent>
+      <a class="button" href={pinsPath("pins", { node: node.id })}>
+        Open pin header
+      </a>
+    </section>
+  );
+}
+
+function countsText({ held, waiting }: { readonly held: number; readonly waiting: number }): string {
+  const many =
+    held === 1 ? "1 pin or device is reserved" : `${held === 0 ? "No" : held} pins or devices are reserved`;
+  return waiting === 0 ? `${many}.` : `${many}; ${waiting} in the queue.`;
 }

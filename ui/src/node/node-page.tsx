@@ -1,27 +1,20 @@
 import type { NodeView } from "@pi-controller/schema";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { usePinRights } from "../access/pin-rights.ts";
-import { Ago } from "../components/ago.tsx";
+import { Labels, StateBadge, stateMeanings } from "../components/badges.tsx";
 import { Icon } from "../components/icon.tsx";
-import { Labels } from "../components/labels.tsx";
-import { lazyPage, PageLoader } from "../components/page-loader.tsx";
-import { StateBadge, stateMeanings } from "../components/state-badge.tsx";
-import { EventList } from "../events/event-list.tsx";
-import { useEventLog } from "../events/use-event-log.ts";
-import { formatDuration } from "../format/duration.ts";
-import { useMay, useMayWithAuthority } from "../identity/identity-context.ts";
+import { lazyPage, PageLoader } from "../components/pages.tsx";
+import { Ago } from "../components/time.tsx";
+import { useMay, useMayWithAuthority, usePinRights } from "../context.ts";
+import { EventList, useEventLog } from "../events/event-log.tsx";
+import { formatDuration } from "../format/time.ts";
 import { MetricsPanel } from "../metrics/metrics-panel.tsx";
 import { navigate } from "../route/location.ts";
 import { nodePath } from "../route/route.ts";
 import { useAge, useSession } from "../session/session-context.ts";
 import { EditDialog } from "./edit-dialog.tsx";
-import { MachinePanel } from "./machine-panel.tsx";
-import { NodeFacts } from "./node-facts.tsx";
-import { PinsPanel } from "./pins-panel.tsx";
-import { RemoveDialog } from "./remove-dialog.tsx";
-import { useRestart } from "./restart.ts";
-import { RevokeDialog } from "./revoke-dialog.tsx";
-import { WearPanel } from "./wear-panel.tsx";
+import { MachinePanel, useRestart } from "./machine-panel.tsx";
+import { NodeFacts, PinsPanel, WearPanel } from "./node-facts.tsx";
+import { RemoveDialog, RevokeDialog } from "./removal-dialogs.tsx";
 
 /** Most nodes run a peer, and need none of it. */
 const installationPanel = lazyPage(async () => (await import("./installation-panel.tsx")).InstallationPanel);

@@ -1,18 +1,23 @@
-import type { NodeView } from "@pi-controller/schema";
-import { Ago } from "../components/ago.tsx";
-import { Labels } from "../components/labels.tsx";
-import { RemoteValue } from "../components/remote-value.tsx";
-import { StateBadge } from "../components/state-badge.tsx";
-import { formatClockError } from "../format/clock-error.ts";
+import { membershipStateSchema, type NodeView } from "@pi-controller/schema";
+import { Labels, StateBadge } from "../components/badges.tsx";
+import { Icon } from "../components/icon.tsx";
+import { knownFlags, RemoteValue, ThrottlingFlags } from "../components/measurements.tsx";
+import { Ago } from "../components/time.tsx";
+import { shortModel } from "../format/names.ts";
 import { formatBytes, formatCelsius, formatPercent } from "../format/quantity.ts";
-import { knownFlags, ThrottlingFlags } from "../node/throttling-flags.tsx";
+import { formatClockError } from "../format/time.ts";
 import { replaceQuery } from "../route/location.ts";
 import { nodePath } from "../route/route.ts";
-import { formatNodeOrder, type NodeColumn, type NodeOrder } from "./node-order.ts";
-import { shortModel } from "./short-model.ts";
+import {
+  countStates,
+  formatNodeOrder,
+  type NodeColumn,
+  type NodeFilter,
+  type NodeOrder,
+} from "./node-list.ts";
 
 /** What the columns are called, in the order in which they stand. */
-export const columnLabels: Readonly<Record<NodeColumn, string>> = {
+const columnLabels: Readonly<Record<NodeColumn, string>> = {
   name: "Name",
   state: "State",
   model: "Model",
@@ -135,5 +140,66 @@ function Measured({ node }: { readonly node: NodeView }) {
         {node.metrics.value !== null && <small>of {formatBytes(node.metrics.value.memoryTotalBytes)}</small>}
       </td>
     </>
+  );
+}
+
+interface NodesToolbarProperties {
+  readonly nodes: readonly NodeView[];
+  readonly filter: NodeFilter;
+  readonly order: NodeOrder;
+}
+
+/** How many there are in each state, which is also the filter, and the search. The address bar keeps both. */
+export function NodesToolbar({ nodes, filter, order }: NodesToolbarProperties) {
+  const counts = countStates(nodes);
+  return (
+    <div class="toolbar">
+      <div class="counts" role="group" aria-label="Filter by state">
+        <button
+          type="button"
+          class="count"
+          aria-pressed={filter.state === null}
+          onClick={() => replaceQuery({ state: null })}
+        >
+          <b>{nodes.length}</b> all
+        </button>
+        {membershipStateSchema.options.map((state) => (
+          <button
+            key={state}
+            type="button"
+            class={`count count-${state}`}
+            aria-pressed={filter.state === state}
+            disabled={counts[state] === 0 && filter.state !== state}
+            onClick={() => replaceQuery({ state: filter.state === state ? null : state })}
+          >
+            <Icon name={state} /> <b>{counts[state]}</b> {state}
+          </button>
+        ))}
+      </div>
+      <input
+        type="search"
+        class="search"
+        aria-label="Search nodes"
+        placeholder="Name, label, address, model"
+        value={filter.search}
+        onInput={(event) => replaceQuery({ q: event.currentTarget.value })}
+      />
+      <label class="sort">
+        Sort by{" "}
+        <select
+          value={formatNodeOrder(order)}
+          onChange={(event) => replaceQuery({ sort: event.currentTarget.value })}
+        >
+          {Object.entries(columnLabels).flatMap(([column, label]) => [
+            <option key={column} value={column}>
+              {label} ↑
+            </option>,
+            <option key={`-${column}`} value={`-${column}`}>
+              {label} ↓
+            </option>,
+          ])}
+        </select>
+      </label>
+    </div>
   );
 }

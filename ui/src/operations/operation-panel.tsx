@@ -1,12 +1,13 @@
 import "../style/operations.css";
-import { type OperationStepView, type OperationView } from "@pi-controller/operations/contract";
+import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
-import { useClient } from "../client-context.ts";
-import { Ago } from "../components/ago.tsx";
 import { Icon, type IconName } from "../components/icon.tsx";
-import { FormDialog } from "../forms/form-dialog.tsx";
-import { useMay } from "../identity/identity-context.ts";
-import { type NodeProgress, progressOfNodes } from "./node-progress.ts";
+import { LoadedContent } from "../components/loaded-content.tsx";
+import { Ago } from "../components/time.tsx";
+import { useClient, useMay } from "../context.ts";
+import { FormDialog } from "../forms/form.tsx";
+import { type Loaded, useAge } from "../session/session-context.ts";
+import { isNews, type NodeProgress, progressOfNodes } from "./progress.ts";
 
 const stateTexts: Readonly<Record<OperationView["state"], string>> = {
   planned: "Planned",
@@ -32,7 +33,7 @@ interface Properties {
 }
 
 /** How far an operation has come: one bar for all of it, the current step of each node, and what went wrong. */
-export function OperationPanel({ operation, onChange }: Properties) {
+function OperationPanel({ operation, onChange }: Properties) {
   const [cancelling, setCancelling] = useState(false);
   const mayCancel = useMay()("update", "operations") && operation.cancellable;
   const { problem, state, title } = operation;
@@ -135,5 +136,34 @@ function CancelDialog({ operation, onChange, onClose }: Properties & { readonly 
     >
       <p>Running steps are stopped, and finished steps are rolled back. This can take a few minutes.</p>
     </FormDialog>
+  );
+}
+
+interface LatestOperationProperties {
+  /** As `useLatestOperation` has it. */
+  readonly latest: Loaded<OperationView | null>;
+  /** Told when the user has changed something about it. */
+  readonly onChange?: () => void;
+}
+
+/** What is being done to something, or how that ended lately; nothing when that is old. */
+export function LatestOperation({ latest, onChange }: LatestOperationProperties) {
+  const endedAgoMs = useAge(latest.value?.endedAt ?? null);
+  if (latest.value === null && latest.error === null) return null;
+  if (latest.value !== null && !isNews(latest.value, endedAgoMs)) return null;
+  return (
+    <LoadedContent loaded={latest}>
+      {(operation) =>
+        operation !== null && (
+          <OperationPanel
+            operation={operation}
+            onChange={(changed) => {
+              latest.replace(changed);
+              onChange?.();
+            }}
+          />
+        )
+      }
+    </LoadedContent>
   );
 }

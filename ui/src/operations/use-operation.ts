@@ -1,10 +1,9 @@
 import type { OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
-import { newestEvent } from "../events/newest-event.ts";
-import { useMay } from "../identity/identity-context.ts";
-import { useSession } from "../session/session-context.ts";
-import { type Loaded, useLoaded } from "../session/use-loaded.ts";
-import { useSecond } from "../time/use-second.ts";
+import { useMay } from "../context.ts";
+import { newestEvent } from "../events/event-feed.ts";
+import { type Loaded, useLoaded, useSession } from "../session/session-context.ts";
+import { useSecond } from "../time/page-clock.ts";
 
 /** While something runs its steps are asked for so often; events bring most of it sooner. */
 const ASK_EVERY_MS = 2_000;

@@ -1,8 +1,8 @@
 import type { GpioChange } from "@pi-controller/schema";
-import { formatMoment } from "../format/moment.ts";
-import { formatKernelGap, formatKernelTime } from "./kernel-time.ts";
+import { formatMoment } from "../format/time.ts";
 import type { LiveLevels } from "./live-levels.ts";
 import { formatDutyCycle } from "./pin-signal.ts";
+import { formatKernelGap, formatKernelTime } from "./texts.ts";
 
 const causes: Readonly<Record<GpioChange["cause"], string>> = {
   edge: "edge",

@@ -1,11 +1,12 @@
-import type { GpioView } from "@pi-controller/schema";
-import { useState } from "preact/hooks";
-import { usePinRights } from "../access/pin-rights.ts";
+import { type GpioValue, type GpioView, MeshError, type PwmMode } from "@pi-controller/schema";
+import { useRef, useState } from "preact/hooks";
+import { usePinRights } from "../context.ts";
+import { Field, FieldFrame, SelectField } from "../forms/fields.tsx";
+import { problemsOf } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
-import { ApplyWithin } from "./apply-within.tsx";
+import { LatestWrite } from "./latest-write.ts";
 import type { PinSignal } from "./pin-signal.ts";
-import { PwmControl } from "./pwm-control.tsx";
-import { usePinWriter } from "./use-pin-writer.ts";
+import { formatTerm } from "./texts.ts";
 
 interface Properties {
   readonly view: GpioView;
@@ -57,4 +58,135 @@ export function DrivePanel({ view, signal, isAway, isStopped, onChanged }: Prope
       )}
     </div>
   );
+}
+
+interface ApplyWithinProperties {
+  readonly nodeName: string;
+  readonly valueMs: number;
+  readonly onChange: (valueMs: number) => void;
+}
+
+const CHOICES_MS = [60_000, 600_000, 3_600_000, 86_400_000] as const;
+
+/** For how long a value is kept for an owner that is away. */
+function ApplyWithin({ nodeName, valueMs, onChange }: ApplyWithinProperties) {
+  return (
+    <SelectField
+      label={`${nodeName} is offline. Save new values for it`}
+      value={String(valueMs)}
+      onChange={(text) => onChange(Number(text))}
+      choices={CHOICES_MS.map((choice) => [String(choice), `for ${formatTerm(choice)}`] as const)}
+      hint="The value is set when the node is back, if the reservation is still valid."
+    />
+  );
+}
+
+interface PwmControlProperties {
+  readonly view: GpioView;
+  readonly mode: PwmMode;
+  readonly signal: PinSignal;
+  readonly disabled: boolean;
+  readonly writer: PinWriter;
+}
+
+/** Servos go by the length of a pulse: 1 to 2 ms, up to this frequency. */
+const MAX_SERVO_HZ = 400;
+
+function PwmControl({ view, mode, signal, disabled, writer }: PwmControlProperties) {
+  const { wanted } = writer;
+  const asked = wanted !== null && "dutyCycle" in wanted ? wanted.dutyCycle : undefined;
+  const percent = Math.round((asked ?? signal.dutyCycle ?? mode.dutyCycle) * 1_000) / 10;
+  const hertz = signal.frequencyHz ?? mode.frequencyHz;
+  const pulse = hertz <= MAX_SERVO_HZ ? ` (${((percent * 10) / hertz).toFixed(2)} ms)` : "";
+  const [frequency, setFrequency] = useState(String(hertz));
+  const frequencyHz = Number(frequency);
+  const isNumber = frequency.trim() !== "" && !Number.isNaN(frequencyHz);
+  return (
+    <>
+      <FieldFrame label={`Duty cycle: ${percent} %${pulse}`} problem={writer.problemOf("dutyCycle")}>
+        {(attributes) => (
+          <input
+            {...attributes}
+            type="range"
+            class="slider"
+            min="0"
+            max="100"
+            step="0.1"
+            value={percent}
+            disabled={disabled}
+            aria-valuetext={`${percent} %`}
+            onInput={(event) => writer.write({ dutyCycle: Number(event.currentTarget.value) / 100 })}
+          />
+        )}
+      </FieldFrame>
+      <form
+        class="drive-frequency"
+        noValidate
+        onSubmit={(event) => {
+          event.preventDefault();
+          if (isNumber) writer.write({ frequencyHz });
+        }}
+      >
+        <Field
+          label="Frequency in Hz"
+          value={frequency}
+          onInput={setFrequency}
+          inputMode="numeric"
+          hint={`Applies to ${view.resource} and all pins on the same PWM channel.`}
+          problem={isNumber ? writer.problemOf("frequencyHz") : "Enter a number"}
+        />
+        <button type="submit" disabled={disabled || !isNumber}>
+          Set frequency
+        </button>
+      </form>
+    </>
+  );
+}
+
+interface PinWriter {
+  /** What was asked for and is not yet answered; null when nothing is. */
+  readonly wanted: GpioValue | null;
+  readonly error: MeshError | null;
+  /** What is wrong with a field of the value. */
+  readonly problemOf: (field: string) => string | undefined;
+  readonly write: (value: GpioValue) => void;
+}
+
+/**
+ * Writes to a pin that the user holds, the newest value last.
+ *
+ * @param applyWithinMs for how long a value is kept for an owner that is away; null while it is there
+ */
+function usePinWriter(view: GpioView, applyWithinMs: number | null, onChanged: () => void): PinWriter {
+  const { client } = useSession();
+  const [wanted, setWanted] = useState<GpioValue | null>(null);
+  const [error, setError] = useState<MeshError | null>(null);
+  // The writer outlives a render; what it writes with is that of the newest one.
+  const now = useRef({ view, applyWithinMs, onChanged });
+  now.current = { view, applyWithinMs, onChanged };
+  const writer = useRef<LatestWrite<GpioValue>>(null);
+  writer.current ??= new LatestWrite(async (value: GpioValue) => {
+    const { view: held, applyWithinMs: keptMs, onChanged: tell } = now.current;
+    const within = keptMs === null ? {} : { applyWithinMs: keptMs };
+    try {
+      await client.gpio.write(held.id, { token: held.token ?? "", value, ...within });
+      setError(null);
+      tell();
+    } catch (caught) {
+      if (!(caught instanceof MeshError)) throw caught;
+      setError(caught);
+    }
+  });
+  const latest = writer.current;
+  return {
+    wanted,
+    error,
+    problemOf: (field) =>
+      problemsOf(error).find((problem) => problem.field === field || problem.field === `value.${field}`)
+        ?.message,
+    write(value) {
+      setWanted(value);
+      void latest.want(value).then(() => setWanted(null));
+    },
+  };
 }

@@ -1,13 +1,12 @@
-import type { HeaderPin } from "@pi-controller/schema";
+import { bcmSchema, type HeaderPin } from "@pi-controller/schema";
 import { useRef, useState } from "preact/hooks";
-import { usePrincipal } from "../identity/identity-context.ts";
-import { headerRows, neighbour, pinName } from "./header-layout.ts";
-import { isHolder } from "./holder.ts";
-import type { PinsContext } from "./node-pins-view.tsx";
-import { PinPlace } from "./pin-place.tsx";
+import { usePrincipal } from "../context.ts";
+import { Field } from "../forms/fields.tsx";
+import { headerRows, neighbour, type PlaceState, pinName, placeState } from "./header-layout.ts";
+import type { PinsContext } from "./header-section.tsx";
 import { signalOf } from "./pin-signal.ts";
-import { placeState } from "./place-state.ts";
 import { pinResource } from "./resource.ts";
+import { isHolder } from "./selection.ts";
 
 /** The header as it lies on the board. The arrow keys walk over it, as it is one stop of the tab key. */
 export function HeaderPanel({ context }: { readonly context: PinsContext }) {
@@ -85,5 +84,94 @@ function Legend() {
       ))}
       <li>H high, L low, % PWM, ? unknown</li>
     </ul>
+  );
+}
+
+interface PinPlaceProperties {
+  readonly pin: HeaderPin;
+  readonly state: PlaceState;
+  readonly isChosen: boolean;
+  /** Whether the tab key leads here; the arrow keys lead on. */
+  readonly isReachable: boolean;
+  readonly onLook: (pin: HeaderPin | null) => void;
+  readonly onKey: (event: KeyboardEvent, position: number) => void;
+  readonly onChoose: (resource: string) => void;
+}
+
+/** One place of the header: a button for a GPIO, as there is nothing to do with power and ground. */
+function PinPlace({ pin, state, isChosen, isReachable, onLook, onKey, onChoose }: PinPlaceProperties) {
+  const side = pin.position % 2 === 1 ? "left" : "right";
+  const content = (
+    <>
+      <span class="pin-text">
+        <span class="pin-name">{pinName(pin)}</span>{" "}
+        {state.note !== "" && <span class="pin-note">{state.note}</span>}
+      </span>{" "}
+      <span class="pin-number">
+        <span class="visually-hidden">pin </span>
+        {pin.position}
+      </span>{" "}
+      <span class={`pin-dot pin-${state.look}${state.level === null ? "" : ` pin-level-${state.level}`}`}>
+        {state.sign}
+      </span>{" "}
+      <span class="visually-hidden">{state.said}</span>
+    </>
+  );
+  const { gpio } = pin;
+  if (gpio === null) {
+    return (
+      <li class={`pin-place pin-${side}`}>
+        <span class="pin-body">{content}</span>
+      </li>
+    );
+  }
+  return (
+    <li class={`pin-place pin-${side}`}>
+      <button
+        type="button"
+        class="pin-body"
+        aria-pressed={isChosen}
+        tabIndex={isReachable ? 0 : -1}
+        data-position={pin.position}
+        onFocus={() => onLook(pin)}
+        onPointerEnter={() => onLook(pin)}
+        onKeyDown={(event) => onKey(event, pin.position)}
+        onClick={() => onChoose(pinResource(gpio))}
+      >
+        {content}
+      </button>
+    </li>
+  );
+}
+
+/** In the place of a header where a board has none that is known: its lines have numbers alone. */
+export function LineChooser({ context }: { readonly context: PinsContext }) {
+  const [number, setNumber] = useState("");
+  const line = bcmSchema.safeParse(number.trim() === "" ? Number.NaN : Number(number));
+  return (
+    <section class="panel" aria-label={`Lines of ${context.node.nodeName}`}>
+      <h2>Lines</h2>
+      <p class="muted">The pin header of this board is not known. Use the line numbers of its GPIO chip.</p>
+      <form
+        class="drive-frequency"
+        noValidate
+        onSubmit={(event) => {
+          event.preventDefault();
+          if (line.success) context.onChoose(pinResource(line.data));
+        }}
+      >
+        <Field
+          label="Line number"
+          value={number}
+          onInput={setNumber}
+          inputMode="numeric"
+          placeholder="17"
+          problem={number === "" || line.success ? undefined : "Enter a number from 0 to 57"}
+        />
+        <button type="submit" disabled={!line.success}>
+          Show
+        </button>
+      </form>
+    </section>
   );
 }

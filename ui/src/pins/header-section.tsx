@@ -1,10 +1,21 @@
-import { StateBadge } from "../components/state-badge.tsx";
-import { useMay } from "../identity/identity-context.ts";
+import type { GpioView, NodeGpio, NodeId } from "@pi-controller/schema";
+import { StateBadge } from "../components/badges.tsx";
+import { Icon } from "../components/icon.tsx";
+import { LoadedContent } from "../components/loaded-content.tsx";
+import { Facts } from "../components/panel.tsx";
+import { Ago } from "../components/time.tsx";
+import { useMay } from "../context.ts";
 import { query, replaceQuery } from "../route/location.ts";
 import { shortId, useNameOf, useSession } from "../session/session-context.ts";
 import { StopButton } from "../stops/stop-button.tsx";
-import { chosenNode, nodesWithPins } from "./chosen-node.ts";
-import { NodePinsView } from "./node-pins-view.tsx";
+import { BusesPanel } from "./buses/buses-panel.tsx";
+import { ChangesPanel } from "./changes-panel.tsx";
+import { HeaderPanel, LineChooser } from "./header-panel.tsx";
+import type { LiveLevels } from "./live-levels.ts";
+import { parseResource } from "./resource.ts";
+import { ResourceDetails } from "./resource-details.tsx";
+import { chosenNode, nodesWithPins } from "./selection.ts";
+import { type NodePins, useNodePins } from "./use-node-pins.ts";
 
 /** The header of one node, which the address bar remembers. */
 export function HeaderSection() {
@@ -48,5 +59,137 @@ export function HeaderSection() {
       {/* A key of its own: nothing of one node's pins must stay when another's are shown. */}
       <NodePinsView key={id} id={id} />
     </>
+  );
+}
+
+/** What is shown of a node's pins, and what it is shown from. */
+export interface PinsContext {
+  readonly node: NodeGpio;
+  readonly views: readonly GpioView[];
+  readonly pins: NodePins;
+  /** `GPIO18`, `i2c-1:0x48`, `spi-0.0`; null while nothing is chosen. */
+  readonly chosen: string | null;
+  readonly onChoose: (resource: string) => void;
+}
+
+function NodePinsView({ id }: { readonly id: NodeId }) {
+  const pins = useNodePins(id);
+  const chosen = parseResource(query.value.get("resource"));
+  return (
+    <LoadedContent loaded={pins.described}>
+      {(node) => (
+        <Shown
+          context={{
+            node,
+            pins,
+            chosen,
+            views: pins.views.value?.items ?? [],
+            onChoose: (resource) => replaceQuery({ node: id, resource }),
+          }}
+        />
+      )}
+    </LoadedContent>
+  );
+}
+
+function Shown({ context }: { readonly context: PinsContext }) {
+  const { node, pins } = context;
+  const hasHeader = node.header.length > 0;
+  const hasBuses = node.i2cBuses.length > 0 || node.spiDevices.length > 0;
+  return (
+    <>
+      <DriverNotice node={node} pins={pins} />
+      {pins.views.error !== null && (
+        <p class="problem" role="alert">
+          Could not load the reservations: {pins.views.error.message}
+        </p>
+      )}
+      {(hasHeader || hasBuses || node.problem === null) && (
+        <div class="pins-columns">
+          {hasHeader && <HeaderPanel context={context} />}
+          {!hasHeader && node.problem === null && <LineChooser context={context} />}
+          <ResourceDetails key={context.chosen} context={context} />
+        </div>
+      )}
+      {hasBuses && <BusesPanel context={context} />}
+      {node.problem === null && <ChangesPanel live={pins.live} />}
+      <LimitsFacts node={node} />
+    </>
+  );
+}
+
+const driverTexts: Readonly<Record<NodeGpio["driver"], string>> = {
+  gpiod: "Linux GPIO character device",
+  pigpio: "pigpio",
+  simulated: "simulated (no real pins)",
+  none: "no GPIO",
+};
+
+/** Whether the owner of the pins answers, what drives them, and how live what is shown is. */
+function DriverNotice({ node, pins }: { readonly node: NodeGpio; readonly pins: NodePins }) {
+  const { live } = pins;
+  return (
+    <div class="stack pins-notices">
+      {node.status === "unknown" && (
+        <p class="notice" role="status">
+          <Icon name="unknown" /> <b>{node.nodeName} is not responding.</b> This is its last known state,{" "}
+          <Ago timestamp={node.asOf} />. Its pins may have changed since, and leases expire there as usual.
+        </p>
+      )}
+      {node.problem !== null && (
+        <p class="warning">
+          <b>{node.nodeName} cannot use GPIO.</b> {node.problem}
+        </p>
+      )}
+      {live.interrupted !== null && node.status === "current" && (
+        <p class="warning" role="status">
+          <b>No live data from {node.nodeName}:</b> {live.interrupted}. Pin levels are unknown until it
+          responds again.
+        </p>
+      )}
+      <p class="muted pins-status">
+        <LiveBadge live={live} />
+        <span>Driver: {driverTexts[node.driver]}.</span>
+        {live.coalesced > 0 && (
+          <span>
+            {live.coalesced} changes were skipped because they came too fast. The levels shown are current.
+          </span>
+        )}
+      </p>
+    </div>
+  );
+}
+
+function LiveBadge({ live }: { readonly live: LiveLevels }) {
+  if (live.link === "closed" && live.problem !== null) {
+    return <span class="badge badge-dead">offline: {live.problem}</span>;
+  }
+  if (live.link !== "live") return <span class="badge badge-unknown">connecting</span>;
+  if (live.interrupted !== null) return <span class="badge badge-suspect">interrupted</span>;
+  return <span class="badge badge-alive">live</span>;
+}
+
+/** What a pin and the board can take, with the document that says so. */
+function LimitsFacts({ node }: { readonly node: NodeGpio }) {
+  const { pinMilliamperes, totalMilliamperes, boardMilliwatts, source } = node.limits;
+  if (node.header.length === 0) return null;
+  return (
+    <section class="panel" aria-label="Electrical limits">
+      <h2>Electrical limits</h2>
+      <Facts
+        facts={[
+          ["Levels", "3.3 V. 5 V destroys a pin."],
+          ["Per pin", `${pinMilliamperes} mA at most`],
+          ["All pins", totalMilliamperes === null ? "not documented" : `${totalMilliamperes} mA at most`],
+          [
+            "Power budget",
+            boardMilliwatts === null
+              ? "not set for this board"
+              : `${boardMilliwatts} mW for the declared power of all reservations`,
+          ],
+          ["Source", source],
+        ]}
+      />
+    </section>
   );
 }

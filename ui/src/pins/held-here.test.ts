@@ -3,8 +3,7 @@ import { type GpioView, MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../testing/fake-peer.ts";
 import { viewOf } from "../testing/pin-samples.ts";
-import { HeldHere } from "./held-here.ts";
-import { tabMemory } from "./held-memory.ts";
+import { HeldHere, tabMemory } from "./held-here.ts";
 
 const terms = { node: "12D3KooWtest0001", resource: "GPIO18", mode: { kind: "output" } } as const;
 

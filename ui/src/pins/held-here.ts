@@ -6,12 +6,14 @@ import {
   keepReservation,
   type ReservationTerms,
 } from "@pi-controller/client";
-import { type GpioView, MeshError, type ReservationId } from "@pi-controller/schema";
+import { type GpioView, MeshError, type ReservationId, reservationIdSchema } from "@pi-controller/schema";
 import { signal } from "@preact/signals";
-import type { HeldMemory, Remembered } from "./held-memory.ts";
+import { createContext } from "preact";
+import { useContext } from "preact/hooks";
+import * as z from "zod";
 
 /** A lease that ended though this page renewed it. */
-export interface LostLease {
+interface LostLease {
   readonly id: ReservationId;
   readonly resource: string;
   readonly nodeName: string;
@@ -19,7 +21,7 @@ export interface LostLease {
 }
 
 /** `waiting`: this page renews it as soon as it is granted. `taking`: it is being asked for. */
-export type KeptState = "renewing" | "waiting" | "taking";
+type KeptState = "renewing" | "waiting" | "taking";
 
 /** Whether its owner can be asked again is found out so often. */
 const ASK_AGAIN_MS = 1_000;
@@ -203,4 +205,47 @@ export class HeldHere {
     }
     this.kept.value = kept;
   }
+}
+
+export const HeldHereContext = createContext<HeldHere | null>(null);
+
+/** The reservations that this page renews. */
+export function useHeldHere(): HeldHere {
+  const held = useContext(HeldHereContext);
+  if (held === null) throw new MeshError("INTERNAL", "A component stands outside of a user's session");
+  return held;
+}
+
+/** A reservation that a page renews, or waits for. */
+const rememberedSchema = z.object({ id: reservationIdSchema, resource: z.string(), nodeName: z.string() });
+type Remembered = z.infer<typeof rememberedSchema>;
+
+/** What outlives a page, for the next one in the same tab. */
+interface HeldMemory {
+  read(): readonly Remembered[];
+  write(held: readonly Remembered[]): void;
+}
+
+const KEY = "held-reservations";
+const storedSchema = z.object({ userName: z.string(), held: z.array(rememberedSchema).max(1_000) });
+
+/** In the tab's own storage, which ends with the tab; what another user left there is nobody's. */
+export function tabMemory(userName: string, storage: Pick<Storage, "getItem" | "setItem">): HeldMemory {
+  return {
+    read() {
+      try {
+        const stored = storedSchema.safeParse(JSON.parse(storage.getItem(KEY) ?? "null"));
+        return stored.success && stored.data.userName === userName ? stored.data.held : [];
+      } catch {
+        return [];
+      }
+    },
+    write(held) {
+      try {
+        storage.setItem(KEY, JSON.stringify({ userName, held }));
+      } catch {
+        // Storage that is full or forbidden: a reload then loses what the page held, as closing it does.
+      }
+    },
+  };
 }

@@ -1,10 +1,11 @@
 import "../style/pins.css";
 import type { FunctionComponent } from "preact";
-import { TabbedPage } from "../components/tabbed-page.tsx";
-import { useMay } from "../identity/identity-context.ts";
+import { TabbedPage } from "../components/pages.tsx";
+import { useMay } from "../context.ts";
 import { type PinsSection, pinsPath } from "../route/route.ts";
 import { HeaderSection } from "./header-section.tsx";
-import { LimitsSection } from "./limits/limits-section.tsx";
+import { PolicySection } from "./limits/policy-section.tsx";
+import { QuotasSection } from "./limits/quotas-section.tsx";
 import { ReservationsSection } from "./reservations-section.tsx";
 
 const titles: Readonly<Record<PinsSection, string>> = {
@@ -36,5 +37,16 @@ export function PinsPage({ section }: { readonly section: PinsSection }) {
       contents={contents}
       pathOf={(name) => pinsPath(name)}
     />
+  );
+}
+
+/** What tenants may hold, and what nodes do by themselves. */
+function LimitsSection() {
+  const may = useMay();
+  return (
+    <>
+      {may("list", "gpio-quotas") && <QuotasSection />}
+      {may("get", "gpio-policy") && <PolicySection />}
+    </>
   );
 }

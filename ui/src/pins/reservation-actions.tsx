@@ -1,12 +1,14 @@
-import type { GpioView } from "@pi-controller/schema";
+import { shownHolder } from "@pi-controller/kubernetes/contract";
+import { type GpioView, MeshError, parseInput, transferSchema } from "@pi-controller/schema";
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { usePinRights } from "../access/pin-rights.ts";
-import { useSubmission } from "../forms/submission.ts";
-import { SubmissionError } from "../forms/submission-error.tsx";
+import { usePinRights } from "../context.ts";
+import { Field, useDraft } from "../forms/fields.tsx";
+import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
-import { ForceReleaseDialog } from "./force-release-dialog.tsx";
-import { useHeldHere } from "./held-here-context.ts";
-import { TransferDialog } from "./transfer-dialog.tsx";
+import { useHeldHere } from "./held-here.ts";
+import { endTexts } from "./texts.ts";
 
 interface Properties {
   readonly view: GpioView;
@@ -52,6 +54,103 @@ export function ReservationActions({ view, mine, onChanged }: Properties) {
       </div>
       {open === "transfer" && <TransferDialog view={view} onDone={onChanged} onClose={close} />}
       {open === "force" && <ForceReleaseDialog view={view} onDone={onChanged} onClose={close} />}
+    </>
+  );
+}
+
+interface TransferProperties extends DialogCallbacks {
+  readonly view: GpioView;
+}
+
+/** Hands a reservation over to another user; the pin stays as it is. */
+function TransferDialog({ view, ...dialog }: TransferProperties) {
+  const { client } = useSession();
+  const held = useHeldHere();
+  const [draft, field] = useDraft({ to: "", purpose: "" });
+  const transfer = async () => {
+    const { id, token } = view;
+    if (token === null) throw new MeshError("FAILED_PRECONDITION", "This reservation has ended");
+    const change = {
+      token,
+      to: draft.to.trim(),
+      ...(draft.purpose.trim() === "" ? {} : { purpose: draft.purpose.trim() }),
+    };
+    await client.gpio.transfer(id, parseInput(transferSchema, change, "transfer"));
+    // Its new token is not ours: what is renewed here would be told that it is lost.
+    held.letGo(id);
+  };
+  return (
+    <FormDialog
+      title={`Hand ${view.resource} over`}
+      action="Hand over"
+      busyText="Handing over…"
+      disabled={draft.to.trim() === ""}
+      onSubmit={transfer}
+      {...dialog}
+    >
+      <p>
+        The pin keeps its state. Your token stops working
+        {view.ttlMs === null ? "." : ", and the new holder must renew the lease."}
+      </p>
+      <Field label="User name" {...field("to")} autoFocus placeholder="ann" />
+      <Field label="New purpose (optional)" {...field("purpose")} placeholder={view.purpose} />
+    </FormDialog>
+  );
+}
+
+interface ForceReleaseProperties extends DialogCallbacks {
+  readonly view: GpioView;
+}
+
+/** Takes a reservation from whoever holds it or waits, after a warning. */
+function ForceReleaseDialog({ view, ...dialog }: ForceReleaseProperties) {
+  const { client } = useSession();
+  const { resource, onExpire, mode, state } = view;
+  const { cluster, who } = shownHolder(view);
+  const isDriven = mode.kind === "output" || mode.kind === "pwm";
+  return (
+    <FormDialog
+      title={`Take ${resource} from ${who}?`}
+      action="Force release"
+      busyText="Releasing…"
+      danger
+      onSubmit={() => client.gpio.release(view.id, { force: true })}
+      {...dialog}
+    >
+      {state === "waiting" ? (
+        <p>{who} loses their place in the queue.</p>
+      ) : (
+        <>
+          <p class="warning">
+            {who} loses {resource} of {view.nodeName} immediately, even in the middle of a task: their next
+            write is refused.
+          </p>
+          {isDriven && (
+            <p>
+              The pin {endTexts[onExpire]}, as set in the reservation. Then it goes to the next user in the
+              queue.
+            </p>
+          )}
+          {cluster !== undefined && <p>{nextText(who)}</p>}
+        </>
+      )}
+    </FormDialog>
+  );
+}
+
+/** When Kubernetes asks for the pin again. @param who as `Pod default/blink` */
+function nextText(who: string): ComponentChildren {
+  const [kind = "", object = ""] = who.split(" ");
+  const [namespace = "", name = ""] = object.split("/");
+  if (kind === "Pod" || kind === "ResourceClaim") {
+    return "The pod continues to run without the pin, and gets it back after half a minute if it is free. To keep the pin free, delete the pod.";
+  }
+  return (
+    <>
+      Kubernetes asks for the pin again after half a minute. To keep it free, delete the object instead:{" "}
+      <code class="block">
+        kubectl delete {kind.toLowerCase()} {name} --namespace {namespace}
+      </code>
     </>
   );
 }

@@ -1,17 +1,17 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
 import type { GpioChange, GpioView } from "@pi-controller/schema";
-import { usePrincipal } from "../identity/identity-context.ts";
-import { isStopped } from "../stops/standing-stops.ts";
-import { useStops } from "../stops/stops-context.ts";
+import { usePrincipal } from "../context.ts";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { useSession } from "../session/session-context.ts";
+import { isStopped, useStops } from "../stops/standing-stops.ts";
 import { BusForm } from "./buses/bus-form.tsx";
 import { DrivePanel } from "./drive-panel.tsx";
-import { isHolder } from "./holder.ts";
-import { HolderName } from "./holder-name.tsx";
-import { LeaseControl } from "./lease-control.tsx";
-import { SignalValue } from "./observed-value.tsx";
+import { useHeldHere } from "./held-here.ts";
 import { signalOf } from "./pin-signal.ts";
 import { ReservationActions } from "./reservation-actions.tsx";
-import { ReservationFacts } from "./reservation-facts.tsx";
+import { HolderName, ReservationFacts, SignalValue } from "./reservation-facts.tsx";
+import { isHolder } from "./selection.ts";
+import { endTexts, formatTerm } from "./texts.ts";
 
 interface Properties {
   readonly view: GpioView;
@@ -88,4 +88,55 @@ export function ReservationCard({ view, heardAt, change, interrupted, onChanged 
       <ReservationActions view={view} mine={mine} onChanged={onChanged} />
     </div>
   );
+}
+
+/** Who renews the lease of a reservation of one's own, and what comes of it when nobody does. */
+function LeaseControl({ view }: { readonly view: GpioView }) {
+  const { lost } = useSession();
+  const held = useHeldHere();
+  const submission = useSubmission();
+  if (view.ttlMs === null) return null;
+  const state = held.kept.value.get(view.id);
+  const term = formatTerm(view.ttlMs);
+  const end = endText(view);
+  if (state === "renewing") {
+    return (
+      <div class="notice lease">
+        <p role="status">
+          <b>This page renews the lease while it is open.</b> If you close it, or it loses the connection, the
+          lease expires within {term}; {end}.
+        </p>
+        {view.ttlMs < HIDDEN_TAB_MS && (
+          <p class="muted">Keep this tab visible: browsers slow down tabs in the background.</p>
+        )}
+        <button type="button" onClick={() => held.letGo(view.id)}>
+          Stop renewing
+        </button>
+      </div>
+    );
+  }
+  return (
+    <div class="warning lease">
+      <p>
+        <b>This page does not renew the lease.</b> Unless a program renews it, it expires within {term}; {end}
+        .
+      </p>
+      <SubmissionError of={submission} />
+      <button
+        type="button"
+        disabled={lost.value || submission.busy || state === "taking"}
+        onClick={() => void submission.run(() => held.keep(view))}
+      >
+        Renew while this page is open
+      </button>
+    </div>
+  );
+}
+
+/** Below this a browser that wakes a hidden page once a minute may renew too late. */
+const HIDDEN_TAB_MS = 180_000;
+
+function endText({ mode, onExpire }: GpioView): string {
+  if (mode.kind !== "output" && mode.kind !== "pwm") return "others can then reserve it";
+  return `the pin then ${endTexts[onExpire]}`;
 }

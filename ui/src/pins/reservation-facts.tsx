@@ -1,10 +1,15 @@
+import { GUEST_CLUSTER, shownHolder } from "@pi-controller/kubernetes/contract";
 import type { GpioView } from "@pi-controller/schema";
-import { Ago } from "../components/ago.tsx";
-import { Facts } from "../components/facts.tsx";
-import { FromNow } from "../components/from-now.tsx";
-import { useSecond } from "../time/use-second.ts";
-import { remainingMs, remainingText } from "./remaining.ts";
-import { endTexts, formatTerm, modeText, termText, valueText } from "./terms-text.ts";
+import { Meter } from "../components/measurements.tsx";
+import { Facts } from "../components/panel.tsx";
+import { Ago, FromNow } from "../components/time.tsx";
+import { useMay } from "../context.ts";
+import { formatAgo } from "../format/time.ts";
+import { clusterPath } from "../route/route.ts";
+import { useAge } from "../session/session-context.ts";
+import { useSecond } from "../time/page-clock.ts";
+import { type PinSignal, signalOf, signalText } from "./pin-signal.ts";
+import { endTexts, formatTerm, modeText, remainingMs, remainingText, termText, valueText } from "./texts.ts";
 
 /** On which terms somebody has a reservation or waits for one. */
 export function ReservationFacts({ view, heardAt }: { readonly view: GpioView; readonly heardAt: number }) {
@@ -48,4 +53,50 @@ export function ReservationFacts({ view, heardAt }: { readonly view: GpioView; r
       ]}
     />
   );
+}
+
+/** Who has a reservation. What belongs to a Kubernetes cluster leads there. */
+export function HolderName({ view }: { readonly view: Pick<GpioView, "holder" | "name" | "purpose"> }) {
+  const may = useMay();
+  const { cluster, who } = shownHolder(view);
+  if (cluster === undefined) return <>{who}</>;
+  // The mesh has no page of one that it has not made.
+  const hasPage = cluster !== GUEST_CLUSTER && may("get", "clusters", cluster);
+  return (
+    <>
+      {who} <small>in cluster {hasPage ? <a href={clusterPath(cluster)}>{cluster}</a> : cluster}</small>
+    </>
+  );
+}
+
+/** What is at a pin now, or that it is unknown, with what was last and how long ago. */
+export function SignalValue({ signal }: { readonly signal: PinSignal }) {
+  const ageMs = useAge(signal.asOf);
+  const text = signalText(signal);
+  if (signal.status === "current") {
+    return (
+      <span class={`value signal${signal.level === null ? "" : ` signal-${signal.level}`}`}>
+        {text ?? "no level"}
+        {signal.dutyCycle !== null && <Meter ratio={signal.dutyCycle} />}
+      </span>
+    );
+  }
+  return (
+    <span class="value value-unknown">
+      unknown
+      {text !== null && (
+        <small>
+          last {text}
+          {ageMs === null ? "" : `, ${formatAgo(ageMs)}`}
+        </small>
+      )}
+    </span>
+  );
+}
+
+/** The same of a list's row, which no stream keeps up to date. */
+export function ObservedValue({ view }: { readonly view: GpioView }) {
+  if (view.state === "waiting") return <span class="muted">nothing yet</span>;
+  if (view.gpio === null) return <span class="muted">no level</span>;
+  return <SignalValue signal={signalOf(view, undefined, false)} />;
 }

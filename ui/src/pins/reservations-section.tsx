@@ -2,21 +2,23 @@ import { shownHolder } from "@pi-controller/kubernetes/contract";
 import type { GpioView } from "@pi-controller/schema";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { newestEvent } from "../events/newest-event.ts";
-import { usePrincipal } from "../identity/identity-context.ts";
-import { query } from "../route/location.ts";
+import { Section } from "../components/panel.tsx";
+import { usePrincipal } from "../context.ts";
+import { newestEvent } from "../events/event-feed.ts";
+import { query, replaceQuery } from "../route/location.ts";
 import { pinsPath } from "../route/route.ts";
-import { Section } from "../security/section.tsx";
-import { useSession } from "../session/session-context.ts";
-import { useLoaded } from "../session/use-loaded.ts";
-import { useSecond } from "../time/use-second.ts";
-import { isHolder } from "./holder.ts";
-import { HolderName } from "./holder-name.tsx";
-import { ObservedValue } from "./observed-value.tsx";
-import { remainingMs, remainingText } from "./remaining.ts";
-import { parseReservationFilter, reservationQuery, sortReservations } from "./reservation-filter.ts";
-import { ReservationToolbar } from "./reservation-toolbar.tsx";
-import { modeText, valueText } from "./terms-text.ts";
+import { useLoaded, useNameOf, useSession } from "../session/session-context.ts";
+import { useSecond } from "../time/page-clock.ts";
+import { HolderName, ObservedValue } from "./reservation-facts.tsx";
+import {
+  isHolder,
+  nodesWithPins,
+  parseReservationFilter,
+  type ReservationFilter,
+  reservationQuery,
+  sortReservations,
+} from "./selection.ts";
+import { modeText, remainingMs, remainingText, valueText } from "./texts.ts";
 
 const MOST_SHOWN = 500;
 const REFRESHES_PER_LOOK = 3;
@@ -121,5 +123,69 @@ function Observed({ view }: { readonly view: GpioView }) {
       )}
       {fault !== null && <p class="problem">{fault}</p>}
     </>
+  );
+}
+
+interface ReservationToolbarProperties {
+  readonly filter: ReservationFilter;
+  readonly views: readonly GpioView[];
+}
+
+/** Chooses which reservations are shown; the address bar keeps it. */
+function ReservationToolbar({ filter, views }: ReservationToolbarProperties) {
+  const { nodes } = useSession();
+  const nameOf = useNameOf();
+  const known = nodesWithPins(nodes.value?.value ?? []).map(({ id, name }) => [id, name] as const);
+  const ofViews = views.map(({ node, nodeName }) => [node, nodeName] as const);
+  const named = filter.node === "" ? [] : [[filter.node, nameOf(filter.node)] as const];
+  const nodeChoices = [...new Map([...named, ...ofViews, ...known])];
+  const namespaces = new Set([...views.map(({ namespace }) => namespace), filter.namespace].filter(Boolean));
+  return (
+    <div class="toolbar">
+      <Choice
+        label="Node"
+        value={filter.node}
+        choices={nodeChoices}
+        onChange={(node) => replaceQuery({ node })}
+      />
+      <Choice
+        label="Namespace"
+        value={filter.namespace}
+        choices={[...namespaces].toSorted().map((name) => [name, name] as const)}
+        onChange={(namespace) => replaceQuery({ namespace })}
+      />
+      <Choice
+        label="State"
+        value={filter.state}
+        choices={[
+          ["granted", "holds"],
+          ["waiting", "waits"],
+        ]}
+        onChange={(state) => replaceQuery({ state })}
+      />
+    </div>
+  );
+}
+
+interface ChoiceProperties {
+  readonly label: string;
+  readonly value: string;
+  readonly choices: readonly (readonly [value: string, label: string])[];
+  readonly onChange: (value: string) => void;
+}
+
+function Choice({ label, value, choices, onChange }: ChoiceProperties) {
+  return (
+    <label>
+      {label}{" "}
+      <select value={value} onChange={(event) => onChange(event.currentTarget.value)}>
+        <option value="">all</option>
+        {choices.map(([choice, text]) => (
+          <option key={choice} value={choice}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </label>
   );
 }

@@ -1,14 +1,14 @@
-import type { GpioView, HeaderPin } from "@pi-controller/schema";
+import type { GpioView, HeaderPin, NodeGpio } from "@pi-controller/schema";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { usePinRights } from "../access/pin-rights.ts";
-import { usePrincipal } from "../identity/identity-context.ts";
+import { Facts } from "../components/panel.tsx";
+import { usePinRights, usePrincipal } from "../context.ts";
 import { useSession } from "../session/session-context.ts";
-import { isHolder } from "./holder.ts";
-import type { PinsContext } from "./node-pins-view.tsx";
-import { PinFacts } from "./pin-facts.tsx";
+import type { PinsContext } from "./header-section.tsx";
+import { formatFrequency } from "./pin-signal.ts";
 import { ReservationCard } from "./reservation-card.tsx";
-import { ReserveDialog } from "./reserve/reserve-dialog.tsx";
+import { ReserveDialog } from "./reserve-dialog.tsx";
 import { kindOf, pinResource } from "./resource.ts";
+import { isHolder } from "./selection.ts";
 
 /** What is chosen: what it can, who holds it or waits for it, and what one may do with it. */
 export function ResourceDetails({ context }: { readonly context: PinsContext }) {
@@ -108,4 +108,45 @@ function refusalOf(pin: HeaderPin): string | null {
   if (pin.reservedFor !== null) return `This pin cannot be reserved: it is used for ${pin.reservedFor}.`;
   if (pin.bus === null || kindOf(pin.bus) === "pin") return null;
   return `This pin is used by ${pin.bus}. Reserve a device on that bus instead, or turn the bus off in the board’s config.txt.`;
+}
+
+/** What a pin can, whoever holds it. */
+function PinFacts({ pin, node }: { readonly pin: HeaderPin; readonly node: NodeGpio }) {
+  const pwm = node.pwm.filter(({ gpio }) => gpio === pin.gpio);
+  return (
+    <Facts
+      facts={[
+        [
+          "Other functions",
+          pin.functions.length === 0 ? (
+            "none"
+          ) : (
+            <ul key="functions" class="plain pin-functions">
+              {pin.functions.map(({ name, alternative }) => (
+                <li key={`${alternative} ${name}`}>
+                  {name} <small>{alternative}</small>
+                </li>
+              ))}
+            </ul>
+          ),
+        ],
+        pwm.length === 0
+          ? null
+          : [
+              "PWM",
+              <ul key="pwm" class="plain">
+                {pwm.map(({ method, channel, minFrequencyHz, maxFrequencyHz }) => (
+                  <li key={`${method} ${channel}`}>
+                    {method} ({channel}), {formatFrequency(minFrequencyHz)} to{" "}
+                    {formatFrequency(maxFrequencyHz)}
+                  </li>
+                ))}
+              </ul>,
+            ],
+        (pin.powerUpPull ?? null) === null ? null : ["At power-up", `input, pulled ${pin.powerUpPull}`],
+        pin.bus === null ? null : ["Used by bus", pin.bus],
+        pin.reservedFor === null ? null : ["Used for", pin.reservedFor],
+      ]}
+    />
+  );
 }

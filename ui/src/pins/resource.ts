@@ -1,7 +1,7 @@
 import { gpioResourceTextSchema } from "@pi-controller/schema";
 
 /** What a reservation is about. */
-export type ResourceKind = "pin" | "i2c" | "spi";
+type ResourceKind = "pin" | "i2c" | "spi";
 
 /** Tells pins and devices on buses apart by how they are written. */
 export function kindOf(resource: string): ResourceKind {

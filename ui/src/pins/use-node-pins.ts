@@ -1,12 +1,12 @@
 import type { GpioView, NodeGpio, NodeId } from "@pi-controller/schema";
-import { newestEvent } from "../events/newest-event.ts";
-import { useSession } from "../session/session-context.ts";
-import { type Loaded, useLoaded } from "../session/use-loaded.ts";
-import type { LiveLevels } from "./live-levels.ts";
-import { useLiveLevels } from "./use-live-levels.ts";
+import { useEffect, useState } from "preact/hooks";
+import { usePinRights } from "../context.ts";
+import { newestEvent } from "../events/event-feed.ts";
+import { type Loaded, useLoaded, useSession } from "../session/session-context.ts";
+import { type LiveLevels, noLevels, withChanges, withInterruption, withLink } from "./live-levels.ts";
 
 /** Reservations of a node, and this page's monotonic time when they were told. */
-export interface HeardViews {
+interface HeardViews {
   readonly items: readonly GpioView[];
   readonly heardAt: number;
 }
@@ -50,4 +50,33 @@ export function useNodePins(node: NodeId): NodePins {
       views.reload();
     },
   };
+}
+
+/** Follows the changes at the pins of a node while the page shows them. */
+function useLiveLevels(node: NodeId): LiveLevels {
+  const { client } = useSession();
+  const mayWatch = usePinRights()("watch");
+  const [levels, setLevels] = useState(noLevels);
+  useEffect(() => {
+    setLevels(noLevels);
+    if (!mayWatch) return;
+    let left = false;
+    const stream = client.gpio.follow(
+      { node },
+      {
+        onChanges: (changes, coalesced) => setLevels((before) => withChanges(before, changes, coalesced)),
+        onInterruption: (interrupted, reason) =>
+          setLevels((before) => withInterruption(before, interrupted, reason)),
+        // Its own end is told, too, when another node is looked at by then.
+        onStatus: (status) => {
+          if (!left) setLevels((before) => withLink(before, status));
+        },
+      },
+    );
+    return () => {
+      left = true;
+      stream.close();
+    };
+  }, [client, node, mayWatch]);
+  return levels;
 }

@@ -13,13 +13,13 @@ export const securitySections = [
 export type SecuritySection = (typeof securitySections)[number];
 
 /** The parts of the pages about pins, in the order in which they stand. */
-export const pinsSections = ["pins", "reservations", "limits"] as const;
+const pinsSections = ["pins", "reservations", "limits"] as const;
 export type PinsSection = (typeof pinsSections)[number];
 
 /** Pages whose name alone is their path. */
 const plainPages = ["nodes", "events", "mesh", "clusters", "new-cluster", "backups"] as const;
 
-export type Route =
+type Route =
   | { readonly page: "nodes" }
   | { readonly page: "node"; readonly id: string }
   | { readonly page: "events" }

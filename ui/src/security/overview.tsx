@@ -1,9 +1,9 @@
-import { Facts } from "../components/facts.tsx";
-import { Fingerprint } from "../components/fingerprint.tsx";
-import { FromNow } from "../components/from-now.tsx";
-import { useIdentity, useMay, useMayWithAuthority, usePrincipal } from "../identity/identity-context.ts";
+import { Fingerprint } from "../components/badges.tsx";
+import { Facts } from "../components/panel.tsx";
+import { FromNow } from "../components/time.tsx";
+import { useIdentity, useMay, useMayWithAuthority, usePrincipal } from "../context.ts";
 import { securityPath } from "../route/route.ts";
-import { ruleText } from "./roles/rule-text.ts";
+import { ruleText } from "./roles/rules.ts";
 
 /** Who one is here, what one may do, and where to go for the rest. */
 export function Overview() {

@@ -1,16 +1,16 @@
 import type { FunctionComponent } from "preact";
-import { TabbedPage } from "../components/tabbed-page.tsx";
-import { useIdentity } from "../identity/identity-context.ts";
+import { TabbedPage } from "../components/pages.tsx";
+import { useIdentity } from "../context.ts";
 import { type SecuritySection, securityPath } from "../route/route.ts";
-import { ApiTokensSection } from "./api-tokens/api-tokens-section.tsx";
+import { ApiTokensSection } from "./api-tokens-section.tsx";
 import { AuditSection } from "./audit/audit-section.tsx";
 import { CertificatesSection } from "./certificates/certificates-section.tsx";
 import { ClientCertificatesSection } from "./certificates/client-certificates-section.tsx";
-import { JoinTokensSection } from "./join-tokens/join-tokens-section.tsx";
+import { JoinTokensSection } from "./join-tokens-section.tsx";
 import { Overview } from "./overview.tsx";
 import { RolesSection } from "./roles/roles-section.tsx";
 import { sectionTitles, shownSections } from "./sections.ts";
-import { SessionsSection } from "./sessions/sessions-section.tsx";
+import { SessionsSection } from "./sessions-section.tsx";
 import { UsersSection } from "./users/users-section.tsx";
 
 const contents: Readonly<Record<SecuritySection, FunctionComponent>> = {

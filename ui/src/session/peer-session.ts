@@ -3,10 +3,8 @@ import { MeshError, type MeshEvent, type MeshView, type NodeView } from "@pi-con
 import { computed, signal } from "@preact/signals";
 import { type ConnectionChange, initialConnection, nextConnection } from "../connection/connection.ts";
 import type { PeerClock } from "../connection/peer-clock.ts";
-import { addEvent, addGap, emptyFeed } from "../events/event-feed.ts";
-import { changesNodes } from "../events/event-filter.ts";
+import { addEvent, addGap, changesNodes, emptyFeed } from "../events/event-feed.ts";
 import type { PageClock, Visibility } from "../time/page-clock.ts";
-import { fetchNodes } from "./fetch-nodes.ts";
 
 interface Components {
   readonly client: Client;
@@ -23,7 +21,7 @@ export interface Sight {
 }
 
 /** Something the peer told, with this page's monotonic time when it did. */
-export interface Heard<Value> {
+interface Heard<Value> {
   readonly value: Value;
   readonly heardAt: number;
 }
@@ -260,3 +258,25 @@ export class PeerSession {
 
 /** Codes of errors that mean that the peer itself did not answer, or cannot now. */
 const silentCodes: ReadonlySet<string> = new Set(["UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"]);
+
+const PAGE_SIZE = 500;
+/** Ten times the largest mesh that is planned for: a peer that never ends its pages cannot hold us up. */
+const MAX_PAGES = 20;
+
+/**
+ * All nodes, page after page. One that moved between pages while they were read is there once.
+ *
+ * @throws MeshError as the client does
+ */
+async function fetchNodes(client: Client, timeoutMs: number): Promise<readonly NodeView[]> {
+  const nodes = new Map<string, NodeView>();
+  let cursor: string | null = null;
+  for (let page = 0; page < MAX_PAGES; page++) {
+    const query = { limit: PAGE_SIZE, ...(cursor === null ? {} : { cursor }) };
+    const answer = await client.nodes.list(query, { timeoutMs });
+    for (const node of answer.items) nodes.set(node.id, node);
+    cursor = answer.nextCursor;
+    if (cursor === null) break;
+  }
+  return [...nodes.values()];
+}

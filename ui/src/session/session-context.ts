@@ -1,8 +1,9 @@
+import type { CallOptions, Client } from "@pi-controller/client";
 import { MeshError, type NodeView } from "@pi-controller/schema";
 import { createContext } from "preact";
-import { useContext } from "preact/hooks";
+import { useContext, useEffect, useState } from "preact/hooks";
 import { ageOf } from "../connection/peer-clock.ts";
-import { useIdentity } from "../identity/identity-context.ts";
+import { useIdentity } from "../context.ts";
 import type { PeerSession } from "./peer-session.ts";
 
 export const SessionContext = createContext<PeerSession | null>(null);
@@ -46,4 +47,46 @@ export function useNameOf(): (id: string) => string {
 /** An id short enough to stand in a line: peer ids begin alike and differ at the end. */
 export function shortId(id: string): string {
   return id.length <= 14 ? id : `…${id.slice(-8)}`;
+}
+
+/** Something that a page asked the peer for. */
+export interface Loaded<Value> {
+  /** What came last; null before the first answer. */
+  readonly value: Value | null;
+  readonly error: MeshError | null;
+  readonly reload: () => void;
+  /** Takes over what the answer to a write has told. */
+  readonly replace: (value: Value) => void;
+}
+
+/**
+ * Asks the peer for something when the page opens, when one of `dependencies` changes, and when the peer is back
+ * after it was gone. What was known stays while it is asked again.
+ */
+export function useLoaded<Value>(
+  load: (client: Client, call: CallOptions) => Promise<Value>,
+  dependencies: readonly unknown[] = [],
+): Loaded<Value> {
+  const session = useSession();
+  const [value, setValue] = useState<Value | null>(null);
+  const [error, setError] = useState<MeshError | null>(null);
+  const [round, setRound] = useState(0);
+  const { reconnects } = session.connection.value;
+  useEffect(() => {
+    const cancelled = new AbortController();
+    const read = async () => {
+      try {
+        const answer = await load(session.client, { signal: cancelled.signal });
+        if (cancelled.signal.aborted) return;
+        setValue(answer);
+        setError(null);
+      } catch (caught) {
+        if (!(caught instanceof MeshError)) throw caught;
+        if (caught.code !== "CANCELLED") setError(caught);
+      }
+    };
+    void read();
+    return () => cancelled.abort();
+  }, [session, round, reconnects, ...dependencies]);
+  return { value, error, reload: () => setRound(round + 1), replace: setValue };
 }

@@ -1,7 +1,6 @@
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
-import { Field } from "../components/field.tsx";
-import { CameraScanner, canScan } from "./camera-scanner.tsx";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { Field } from "../forms/fields.tsx";
 import { readSetupCode } from "./setup-code.ts";
 
 interface Properties {
@@ -45,4 +44,119 @@ export function CodeField({ value, onInput, hint, autoFocus = false }: Propertie
       {scanning && <CameraScanner onCode={take} onClose={() => setScanning(false)} />}
     </div>
   );
+}
+
+interface CameraScannerProperties {
+  readonly onCode: (code: string) => void;
+  readonly onClose: () => void;
+}
+
+/** Looks often enough that one need not hold still, and seldom enough for an old phone. */
+const LOOK_EVERY_MS = 200;
+
+/** Shows what the camera sees until there is a set-up code in it. The picture never leaves the page. */
+function CameraScanner({ onCode, onClose }: CameraScannerProperties) {
+  const video = useRef<HTMLVideoElement>(null);
+  const [problem, setProblem] = useState<string | null>(null);
+  const [seen, setSeen] = useState(false);
+  useEffect(() => {
+    const stopped = new AbortController();
+    const element = video.current;
+    if (element !== null) {
+      scan(element, stopped.signal, { onCode, onStranger: () => setSeen(true) }).catch((error: unknown) => {
+        if (!stopped.signal.aborted) setProblem(problemText(error));
+      });
+    }
+    return () => stopped.abort();
+  }, []);
+  return (
+    <div class="scanner">
+      {problem === null ? (
+        <>
+          <video ref={video} muted playsInline aria-label="Camera view" />
+          <p class="hint" role="status">
+            {seen
+              ? "This QR code does not contain a set-up code."
+              : "Point the camera at the QR code of the node."}
+          </p>
+        </>
+      ) : (
+        <p class="problem" role="alert">
+          {problem}
+        </p>
+      )}
+      <button type="button" class="quiet" onClick={onClose}>
+        {problem === null ? "Stop camera" : "Close"}
+      </button>
+    </div>
+  );
+}
+
+interface Findings {
+  readonly onCode: (code: string) => void;
+  readonly onStranger: () => void;
+}
+
+async function scan(video: HTMLVideoElement, signal: AbortSignal, findings: Findings): Promise<void> {
+  const detector = await qrDetector();
+  if (detector === null) throw new DOMException("no reader of QR codes", "NotSupportedError");
+  const stream = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment" } });
+  const stop = () => {
+    for (const track of stream.getTracks()) track.stop();
+  };
+  if (signal.aborted) {
+    stop();
+    return;
+  }
+  signal.addEventListener("abort", stop);
+  video.srcObject = stream;
+  await video.play();
+  while (!signal.aborted) {
+    for (const { rawValue } of await detector.detect(video)) {
+      const entered = readSetupCode(rawValue);
+      if (entered.state === "complete") {
+        stop();
+        findings.onCode(entered.code);
+        return;
+      }
+      findings.onStranger();
+    }
+    await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+  }
+}
+
+function problemText(error: unknown): string {
+  const name = error instanceof DOMException ? error.name : "";
+  if (name === "NotAllowedError")
+    return "The browser has no permission to use the camera. Type or paste the code instead.";
+  if (name === "NotFoundError") return "No camera found. Type or paste the code instead.";
+  return "The camera cannot be used here. Type or paste the code instead.";
+}
+
+/** The part of the Shape Detection API that is used here; TypeScript does not know it, as few browsers have it. */
+interface BarcodeDetector {
+  detect(source: HTMLVideoElement): Promise<readonly { readonly rawValue: string }[]>;
+}
+interface BarcodeDetectorClass {
+  new (options: { readonly formats: readonly string[] }): BarcodeDetector;
+  getSupportedFormats(): Promise<readonly string[]>;
+}
+
+/** The browser's reader of QR codes; undefined where it has none, or may not use a camera. */
+function detectorClass(): BarcodeDetectorClass | undefined {
+  const { BarcodeDetector } = window as { readonly BarcodeDetector?: BarcodeDetectorClass };
+  const camera = window.isSecureContext && "mediaDevices" in navigator;
+  return camera ? BarcodeDetector : undefined;
+}
+
+function canScan(): boolean {
+  return detectorClass() !== undefined;
+}
+
+/** Makes a reader of QR codes; null when the browser turns out to have none for these. */
+async function qrDetector(): Promise<BarcodeDetector | null> {
+  const Detector = detectorClass();
+  if (Detector === undefined) return null;
+  const formats = await Detector.getSupportedFormats();
+  return formats.includes("qr_code") ? new Detector({ formats: ["qr_code"] }) : null;
 }

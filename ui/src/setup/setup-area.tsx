@@ -1,5 +1,11 @@
-import { ClaimingPage } from "./claiming-page.tsx";
-import { SetupPage } from "./setup-page.tsx";
+import { useState } from "preact/hooks";
+import { Fingerprint } from "../components/badges.tsx";
+import { ClockNotice, ReloadAdvice } from "../components/notices.tsx";
+import { StartPage } from "../components/pages.tsx";
+import { useIdentity } from "../context.ts";
+import { formatCountdown } from "../format/time.ts";
+import { browserClock, useSecond } from "../time/page-clock.ts";
+import { CreateMeshForm, RestoreForm } from "./mesh-forms.tsx";
 
 /**
  * All that a node without a mesh shows. It comes as one file: while the node becomes a member is no time to fetch
@@ -7,4 +13,126 @@ import { SetupPage } from "./setup-page.tsx";
  */
 export function SetupArea({ claiming }: { readonly claiming: boolean }) {
   return claiming ? <ClaimingPage /> : <SetupPage />;
+}
+
+/** The one page of a node that belongs to no mesh: what it is, and the ways into one. */
+function SetupPage() {
+  const identity = useIdentity();
+  const status = identity.status.value;
+  const formerMesh = identity.formerMesh.value;
+  // Its fields have the names of those above.
+  const [wantsRestore, setWantsRestore] = useState(false);
+  if (status === null) return null;
+  return (
+    <StartPage title={`Set up ${status.nodeName}`}>
+      {formerMesh === null ? (
+        <p>This Raspberry Pi runs Pi-Controller, but is not part of a mesh yet.</p>
+      ) : (
+        <p class="notice" role="status">
+          This node is no longer part of the mesh {formerMesh}: it has left or was revoked. Continue on
+          another node, or set this one up again.
+        </p>
+      )}
+      <dl class="facts panel">
+        <div>
+          <dt>Name</dt>
+          <dd>
+            <b>{status.nodeName}</b>
+          </dd>
+        </div>
+        <div>
+          <dt>Fingerprint</dt>
+          <dd>
+            <Fingerprint text={status.fingerprint} />
+          </dd>
+        </div>
+      </dl>
+      <ClockNotice />
+      {identity.problem.value !== null && (
+        <section class="warning stack" role="status" aria-label="Connection">
+          <p>
+            <b>{status.nodeName} is not responding.</b> If it was just approved, it is restarting as a member
+            of the mesh.
+          </p>
+          <ReloadAdvice />
+        </section>
+      )}
+      <section class="panel" aria-labelledby="make-a-mesh">
+        <h2 id="make-a-mesh">Create a new mesh</h2>
+        <p>For your first Raspberry Pi. You become the admin of the mesh.</p>
+        <CreateMeshForm status={status} />
+      </section>
+      <section class="panel" aria-labelledby="add-to-a-mesh">
+        <h2 id="add-to-a-mesh">Or add it to an existing mesh</h2>
+        <ol class="steps">
+          <li>Open the page of any node in the mesh, and log in as an admin.</li>
+          <li>
+            Choose <b>Nodes</b>, then <b>Add node</b>. This node is listed there as <b>{status.nodeName}</b>.
+          </li>
+          <li>
+            Check that the fingerprint shown there is <Fingerprint text={status.fingerprint} />.
+          </li>
+          <li>Enter or scan this node’s set-up code there.</li>
+        </ol>
+        <p class="muted">This page updates automatically once the node is approved.</p>
+      </section>
+      <section class="panel" aria-labelledby="restore-a-mesh">
+        <h2 id="restore-a-mesh">Or restore a mesh from a backup</h2>
+        <p>For when all nodes of a mesh are lost. You need a backup and the emergency kit.</p>
+        <details onToggle={() => setWantsRestore(true)}>
+          <summary>Restore from a backup</summary>
+          {wantsRestore && <RestoreForm />}
+        </details>
+      </section>
+    </StartPage>
+  );
+}
+
+/** After this time something else than starting is the matter. */
+const UNUSUAL_MS = 15_000;
+/** Over TLS a node that is out of reach has most likely just a new certificate, which no script may look at. */
+const UNUSUAL_SILENCE_MS = 4_000;
+
+/** Shows that the mesh is made and that the node is about to serve it. */
+function ClaimingPage() {
+  const identity = useIdentity();
+  const now = useSecond();
+  const [since] = useState(() => browserClock.monotonic());
+  const waitedMs = now - since;
+  const answers = identity.problem.value === null;
+  const unusualMs = !answers && window.location.protocol === "https:" ? UNUSUAL_SILENCE_MS : UNUSUAL_MS;
+  const member = identity.status.value?.state === "member";
+  return (
+    <StartPage title="Creating the mesh">
+      <section class="panel" aria-label="Progress">
+        <ol class="progress">
+          <li class="done">Create keys, certificates and your user</li>
+          <li class={member ? "done" : "doing"} aria-current={member ? undefined : "step"}>
+            Restart the node as a member of the mesh{member ? "" : `… ${formatCountdown(waitedMs)}`}
+          </li>
+          <li class={member ? "doing" : ""} aria-current={member ? "step" : undefined}>
+            Log in
+          </li>
+        </ol>
+        <p class="visually-hidden" role="status">
+          {member ? "The node is ready. Logging you in." : "Waiting for the node."}
+        </p>
+      </section>
+      {waitedMs > unusualMs && !member && (
+        <section class="panel" role="status">
+          <p>
+            <b>{answers ? "This is taking longer than expected." : "The browser cannot reach the node."}</b>
+          </p>
+          <p>
+            The node now has a certificate of its new mesh, which this browser does not trust yet. Reload the
+            page, and confirm the browser’s warning. Then log in with the name and password that you have just
+            chosen. To avoid the warning in future, see Security, Certificates.
+          </p>
+          <button type="button" class="primary" onClick={() => window.location.reload()}>
+            Reload the page
+          </button>
+        </section>
+      )}
+    </StartPage>
+  );
 }

@@ -1,10 +1,10 @@
 /** Digits of a set-up code: 100 bits in Crockford's base 32, which has no I, L, O and U. */
-export const SETUP_CODE_DIGITS = 20;
+const SETUP_CODE_DIGITS = 20;
 const GROUP = 5;
 const DIGIT = /^[0-9A-HJKMNP-TV-Z]$/;
 
 /** What somebody has entered as a set-up code. */
-export type EnteredCode =
+type EnteredCode =
   | { readonly state: "empty" }
   | { readonly state: "complete"; readonly code: string }
   | { readonly state: "incomplete"; readonly digits: number; readonly problem: string };

@@ -1,13 +1,11 @@
 import type { NodeView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Icon } from "../components/icon.tsx";
-import { formatAgo } from "../format/duration.ts";
-import { formatMoment } from "../format/moment.ts";
-import { useMay } from "../identity/identity-context.ts";
+import { useMay } from "../context.ts";
+import { formatAgo, formatMoment } from "../format/time.ts";
+import { FormDialog } from "../forms/form.tsx";
 import { useAge, useNameOf, useSession } from "../session/session-context.ts";
-import { ClearStopDialog } from "./clear-stop-dialog.tsx";
-import { type StandingStop, standingStops, stopCause } from "./standing-stops.ts";
-import { useStops } from "./stops-context.ts";
+import { type StandingStop, standingStops, stopCause, useStops } from "./standing-stops.ts";
 
 /** On every page while any emergency stop stands: whose outputs are off, by whom, since when and why. */
 export function StopBanner() {
@@ -75,5 +73,37 @@ function StopText({ stop }: { readonly stop: StandingStop }) {
       </time>
       {stop.reason === "" ? "" : `: ${stop.reason}`}. Outputs are in their safe state and cannot be changed.
     </p>
+  );
+}
+
+interface ClearStopProperties {
+  readonly stop: StandingStop;
+  readonly onClose: () => void;
+}
+
+/** Clears the stops of a node or of the mesh, after a look at what that means. */
+function ClearStopDialog({ stop, onClose }: ClearStopProperties) {
+  const { client } = useSession();
+  const stops = useStops();
+  const clear = async () => {
+    stops.replace(await client.gpio.clear(stop.node));
+    onClose();
+  };
+  return (
+    <FormDialog
+      title={`Clear emergency stop of ${stop.nodeName ?? "all nodes"}?`}
+      action="Clear stop"
+      busyText="Clearing…"
+      danger
+      onSubmit={clear}
+      onClose={onClose}
+    >
+      <p>
+        It was set by {stopCause(stop)}
+        {stop.reason === "" ? "" : `: ${stop.reason}`}. Before you clear it, make sure that connected devices
+        can safely move again.
+      </p>
+      <p>Outputs stay in their safe state until they are set again. Programs may do so immediately.</p>
+    </FormDialog>
   );
 }

@@ -1,8 +1,13 @@
 import type { NodeId } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Icon } from "../components/icon.tsx";
-import { useMay } from "../identity/identity-context.ts";
-import { StopDialog } from "./stop-dialog.tsx";
+import { otherPeers } from "../connection/other-peers.ts";
+import { useMay } from "../context.ts";
+import { Field } from "../forms/fields.tsx";
+import { FormDialog } from "../forms/form.tsx";
+import { useSession } from "../session/session-context.ts";
+import { useStops } from "./standing-stops.ts";
+import { stopAnywhere, stopLink, useStopPass } from "./stop-elsewhere.ts";
 
 interface Properties {
   /** Null: all nodes. */
@@ -25,5 +30,70 @@ export function StopButton({ node }: Properties) {
       </button>
       {open && <StopDialog node={node} onClose={() => setOpen(false)} />}
     </>
+  );
+}
+
+interface StopProperties {
+  /** Null: all nodes. */
+  readonly node: { readonly id: NodeId; readonly name: string } | null;
+  readonly onClose: () => void;
+}
+
+function StopDialog({ node, onClose }: StopProperties) {
+  const { client, nodes, lost } = useSession();
+  const pass = useStopPass()?.token ?? null;
+  const stops = useStops();
+  const [reason, setReason] = useState("");
+  const there = otherPeers(nodes.value?.value ?? [], new URL(window.location.href));
+  // A pass is good at the node that gets it, and not passed on: a single node is stopped there alone.
+  const others = node === null ? there : there.filter(({ id }) => id === node.id);
+  const stop = async () => {
+    const wanted = { node: node?.id ?? null, reason: reason.trim() };
+    stops.replace(await stopAnywhere(client, others, pass, wanted));
+    onClose();
+  };
+  const where = node === null ? "all nodes" : node.name;
+  return (
+    <FormDialog
+      title={`Stop all outputs of ${where}?`}
+      action={`Stop ${where}`}
+      busyText="Stopping…"
+      danger
+      onSubmit={stop}
+      onClose={onClose}
+    >
+      <p>
+        All outputs and PWM of {where} go to their safe state, and cannot be changed until the stop is
+        cleared. Inputs keep working.
+      </p>
+      {node === null && <p class="muted">Unreachable nodes stop as soon as they reconnect.</p>}
+      {lost.value && pass !== null && others.length > 0 && (
+        <p class="others">
+          <span>
+            This node is not responding, so the stop is sent through other nodes. If the browser blocks that,
+            open the stop page of
+          </span>
+          {others.map((other) => (
+            <a
+              key={other.id}
+              class="button danger"
+              href={stopLink(other, pass, node?.id ?? null)}
+              target="_blank"
+              rel="noopener noreferrer"
+            >
+              {other.name} <Icon name="external" />
+            </a>
+          ))}
+        </p>
+      )}
+      <Field
+        label="Reason (optional)"
+        value={reason}
+        onInput={setReason}
+        autoFocus
+        hint="Shown to everyone, with your name."
+        name="reason"
+      />
+    </FormDialog>
   );
 }

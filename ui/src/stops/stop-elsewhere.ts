@@ -1,8 +1,11 @@
 import { type Client, createClient } from "@pi-controller/client";
 import { MeshError, type NodeId, type StopList } from "@pi-controller/schema";
+import { createContext } from "preact";
+import { useContext } from "preact/hooks";
 import type { OtherPeer } from "../connection/other-peers.ts";
+import type { PageClock } from "../time/page-clock.ts";
 
-export interface WantedStop {
+interface WantedStop {
   /** Null: all nodes. */
   readonly node: NodeId | null;
   readonly reason: string;
@@ -80,4 +83,60 @@ function silence(): MeshError {
     "UNAVAILABLE",
     "This page cannot reach any node. Open the stop page of one of the nodes below",
   );
+}
+
+/** One lives for 15 minutes: there are always ten left when the peer goes. */
+const RENEW_MS = 5 * 60_000;
+const RETRY_MS = 20_000;
+
+/**
+ * What this page needs to stop outputs by way of another node once its own has gone: asked for while all is well, and kept
+ * in the page's memory alone.
+ */
+export class StopPass {
+  readonly #client: Pick<Client, "session">;
+  readonly #clock: PageClock;
+  #token: string | null = null;
+  #timer: { cancel(): void } | undefined;
+  #running = false;
+
+  constructor({ client, clock }: { readonly client: Pick<Client, "session">; readonly clock: PageClock }) {
+    this.#client = client;
+    this.#clock = clock;
+  }
+
+  /** Null: there never was one. One that has expired is refused by whoever gets it. */
+  get token(): string | null {
+    return this.#token;
+  }
+
+  start(): void {
+    this.#running = true;
+    void this.#renew();
+  }
+
+  stop(): void {
+    this.#running = false;
+    this.#timer?.cancel();
+    this.#token = null;
+  }
+
+  async #renew(): Promise<void> {
+    let waitMs = RENEW_MS;
+    try {
+      const { token } = await this.#client.session.stopPass();
+      if (this.#running) this.#token = token;
+    } catch {
+      // The page says itself that its peer is silent.
+      waitMs = RETRY_MS;
+    }
+    if (this.#running) this.#timer = this.#clock.setTimer(() => void this.#renew(), waitMs);
+  }
+}
+
+export const StopPassContext = createContext<StopPass | null>(null);
+
+/** Null for who may not stop anything elsewhere. */
+export function useStopPass(): StopPass | null {
+  return useContext(StopPassContext);
 }

@@ -1,6 +1,6 @@
 import { MeshError, type StopList } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
-import { StartPage } from "../components/start-page.tsx";
+import { StartPage } from "../components/pages.tsx";
 import { ownUrl } from "../route/location.ts";
 import { clientWith, readStopLink } from "./stop-elsewhere.ts";
 

@@ -1,3 +1,6 @@
+import { signal } from "@preact/signals";
+import { useEffect } from "preact/hooks";
+
 /** Port: time, as far as the page needs it; tests drive it by hand. */
 export interface PageClock {
   /** Wall clock of the browser, in ms since 1970. Never compared with a peer's. */
@@ -33,3 +36,32 @@ export const tabVisibility: Visibility = {
     return () => document.removeEventListener("visibilitychange", callback);
   },
 };
+
+const SECOND_MS = 1000;
+const ticks = signal(0);
+/** How many components watch; the one timer runs only while somebody does. */
+let watchers = 0;
+let timer: ReturnType<typeof setInterval> | undefined;
+
+/**
+ * Renders the component again every second, for what counts up or down.
+ *
+ * @returns monotonic time in ms
+ */
+export function useSecond(): number {
+  useEffect(() => {
+    watchers += 1;
+    timer ??= setInterval(() => {
+      ticks.value += 1;
+    }, SECOND_MS);
+    return () => {
+      watchers -= 1;
+      if (watchers > 0) return;
+      clearInterval(timer);
+      timer = undefined;
+    };
+  }, []);
+  // Read, so that the component depends on it.
+  void ticks.value;
+  return browserClock.monotonic();
+}

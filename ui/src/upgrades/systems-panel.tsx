@@ -6,16 +6,15 @@ import {
   startSystemUpgrade,
 } from "@pi-controller/upgrades/contract";
 import { useState } from "preact/hooks";
-import { Field, SelectField } from "../components/field.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { CONFIRMED } from "../forms/timeouts.ts";
-import { useMay } from "../identity/identity-context.ts";
+import { useMay } from "../context.ts";
+import { Field, SelectField } from "../forms/fields.tsx";
+import { CONFIRMED } from "../forms/form.tsx";
 import { useChangeKey } from "../operations/use-operation.ts";
 import { nodePath } from "../route/route.ts";
-import { useSession } from "../session/session-context.ts";
-import { useLoaded } from "../session/use-loaded.ts";
-import { PlannedUpgradeDialog } from "./planned-upgrade-dialog.tsx";
+import { useLoaded, useSession } from "../session/session-context.ts";
+import { PlannedUpgradeDialog } from "./upgrade-dialog.tsx";
 
 interface Properties {
   /** Of the last upgrade, of whatever kind; there is one at a time. */

@@ -1,4 +1,5 @@
 import "../style/clusters.css";
+import { parseInput } from "@pi-controller/schema";
 import {
   deletePackages,
   listUpgrades,
@@ -6,20 +7,21 @@ import {
   sharePackage,
   UPGRADE_SUBJECT,
   type UpgradeList,
+  uploadPackage,
 } from "@pi-controller/upgrades/contract";
 import { useState } from "preact/hooks";
-import { useClient } from "../client-context.ts";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { useClient, useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
-import { FormDialog } from "../forms/form-dialog.tsx";
-import { useSubmission } from "../forms/submission.ts";
-import { useMay } from "../identity/identity-context.ts";
-import { LatestOperation } from "../operations/latest-operation.tsx";
+import { FieldFrame } from "../forms/fields.tsx";
+import { useUpload } from "../forms/files.tsx";
+import { FormDialog } from "../forms/form.tsx";
+import { useSubmission } from "../forms/submission.tsx";
+import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useChangeKey, useLatestOperation } from "../operations/use-operation.ts";
 import { nodePath } from "../route/route.ts";
-import { useSession } from "../session/session-context.ts";
-import { useLoaded } from "../session/use-loaded.ts";
+import { useLoaded, useSession } from "../session/session-context.ts";
 import {
   newerVersionFor,
   type PackageVersion,
@@ -28,7 +30,6 @@ import {
 } from "./package-versions.ts";
 import { SystemsPanel } from "./systems-panel.tsx";
 import { UpgradeDialog } from "./upgrade-dialog.tsx";
-import { UploadPackageDialog } from "./upload-package-dialog.tsx";
 
 /** Which version each node runs, and the way to a newer one for all of them. */
 export function UpgradesPanel() {
@@ -225,6 +226,55 @@ function DeleteDialog({
       onClose={onClose}
     >
       <p>They are deleted from all nodes. Nodes that run this version keep it.</p>
+    </FormDialog>
+  );
+}
+
+/** Brings packages into the mesh from the computer that shows this page. */
+function UploadPackageDialog({
+  onDone,
+  onClose,
+}: {
+  readonly onDone: () => void;
+  readonly onClose: () => void;
+}) {
+  const submission = useSubmission();
+  const [files, setFiles] = useState<readonly File[]>([]);
+  const { progress, send } = useUpload();
+  const upload = async () => {
+    const uploads = files.map((file) => {
+      const { fileName } = parseInput(uploadPackage.input, { fileName: file.name }, "file");
+      return { file, path: uploadPackage.http.path.replace("{fileName}", encodeURIComponent(fileName)) };
+    });
+    if (await send(uploads, onDone)) onClose();
+  };
+  return (
+    <FormDialog
+      title="Upload packages of Pi-Controller"
+      action="Upload"
+      busyText="Uploading…"
+      submission={submission}
+      shownFields={["fileName"]}
+      disabled={files.length === 0}
+      onSubmit={upload}
+      onClose={onClose}
+    >
+      <p>
+        Choose the Debian package for each architecture that your nodes have, such as
+        pi-controller_0.2.0_arm64.deb. Nothing is installed yet.
+      </p>
+      <FieldFrame label="Files" problem={submission.problemOf("fileName")}>
+        {(attributes) => (
+          <input
+            {...attributes}
+            type="file"
+            accept=".deb"
+            multiple
+            onChange={(event) => setFiles([...(event.currentTarget.files ?? [])])}
+          />
+        )}
+      </FieldFrame>
+      {progress !== null && <progress aria-label="Upload" max={1} value={progress} />}
     </FormDialog>
   );
 }

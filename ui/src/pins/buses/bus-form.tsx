@@ -1,19 +1,27 @@
-import type { GpioView } from "@pi-controller/schema";
+import { type GpioView, parseInput, spiTransactionSchema } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { usePinRights } from "../../access/pin-rights.ts";
-import { formatAscii, formatHexBytes } from "../hex-bytes.ts";
+import { usePinRights } from "../../context.ts";
+import { Field, SelectField, useDraft } from "../../forms/fields.tsx";
+import { Form } from "../../forms/form.tsx";
+import { useSession } from "../../session/session-context.ts";
 import { kindOf } from "../resource.ts";
-import { I2cForm } from "./i2c-form.tsx";
-import { SpiForm } from "./spi-form.tsx";
+import {
+  bytesIn,
+  formatAscii,
+  formatHexBytes,
+  type I2cDraft,
+  operationOf,
+  operationText,
+} from "./exchanges.ts";
 
 /** What came of a transaction. */
-export interface Exchanged {
+interface Exchanged {
   readonly what: string;
   /** Null for one that only wrote. */
   readonly bytes: readonly number[] | null;
 }
 
-export interface ExchangeProperties {
+interface ExchangeProperties {
   readonly view: GpioView;
   readonly token: string;
   readonly onExchanged: (result: Exchanged) => void;
@@ -52,5 +60,82 @@ export function BusForm({ view }: { readonly view: GpioView }) {
         </ol>
       )}
     </div>
+  );
+}
+
+const operations: readonly (readonly [I2cDraft["op"], string])[] = [
+  ["read-register", "Read a register"],
+  ["write-register", "Write a register"],
+  ["read", "Read"],
+  ["write", "Write"],
+];
+
+/** Reads and writes an I2C device. */
+function I2cForm({ view, token, onExchanged }: ExchangeProperties) {
+  const { client } = useSession();
+  const [draft, field, setDraft] = useDraft<I2cDraft>({
+    op: "read-register",
+    register: "00",
+    length: "1",
+    bytes: "",
+  });
+  const exchange = async () => {
+    const operation = operationOf(draft);
+    const { results } = await client.gpio.i2c(view.id, { token, operations: [operation] });
+    onExchanged({ what: operationText(operation), bytes: results[0] ?? null });
+  };
+  return (
+    <Form action="Send" busyText="Sending…" onSubmit={exchange}>
+      <SelectField
+        label="Transaction"
+        value={draft.op}
+        onChange={(chosen) =>
+          setDraft({ ...draft, op: operations.find(([op]) => op === chosen)?.[0] ?? "read" })
+        }
+        choices={operations}
+      />
+      {draft.op.endsWith("-register") && (
+        <Field label="Register, in hexadecimal" {...field("register")} code />
+      )}
+      {draft.op.startsWith("read") ? (
+        <Field label="Number of bytes" {...field("length")} inputMode="numeric" />
+      ) : (
+        <Field label="Bytes, in hexadecimal" {...field("bytes")} code placeholder="48 0a" />
+      )}
+    </Form>
+  );
+}
+
+/** Exchanges bytes with an SPI device: for each one sent, one comes back. */
+function SpiForm({ view, token, onExchanged }: ExchangeProperties) {
+  const { client } = useSession();
+  const [draft, field] = useDraft({ bytes: "", mode: "0", speedHz: "500000" });
+  const exchange = async () => {
+    const sent = bytesIn(draft.bytes);
+    const body = {
+      token,
+      mode: Number(draft.mode),
+      speedHz: Number(draft.speedHz),
+      transfers: [{ bytes: sent }],
+    };
+    const transaction = parseInput(spiTransactionSchema, body, "transaction");
+    const { results } = await client.gpio.spi(view.id, transaction);
+    onExchanged({ what: `exchanged ${sent.length}`, bytes: results[0] ?? null });
+  };
+  return (
+    <Form action="Exchange" busyText="Sending…" onSubmit={exchange}>
+      <Field label="Bytes to send, in hexadecimal" {...field("bytes")} code placeholder="9f 00 00 00" />
+      <SelectField
+        label="Mode"
+        {...field("mode")}
+        choices={[
+          ["0", "0: clock idles low, sampled on the rising edge"],
+          ["1", "1: clock idles low, sampled on the falling edge"],
+          ["2", "2: clock idles high, sampled on the falling edge"],
+          ["3", "3: clock idles high, sampled on the rising edge"],
+        ]}
+      />
+      <Field label="Clock, in Hz" {...field("speedHz")} inputMode="numeric" />
+    </Form>
   );
 }

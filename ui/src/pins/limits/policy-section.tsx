@@ -1,13 +1,11 @@
 import { type GpioPolicy, gpioPolicySchema, parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { Facts } from "../../components/facts.tsx";
-import { Field, SelectField } from "../../components/field.tsx";
 import { LoadedContent } from "../../components/loaded-content.tsx";
+import { Facts, Section } from "../../components/panel.tsx";
+import { useMay } from "../../context.ts";
+import { Field, SelectField } from "../../forms/fields.tsx";
 import { Form } from "../../forms/form.tsx";
-import { useMay } from "../../identity/identity-context.ts";
-import { Section } from "../../security/section.tsx";
-import { useSession } from "../../session/session-context.ts";
-import { useLoaded } from "../../session/use-loaded.ts";
+import { useLoaded, useSession } from "../../session/session-context.ts";
 
 const actTexts = { nothing: "Do nothing", stop: "Stop its outputs" } as const;
 const clearTexts = {

@@ -8,9 +8,9 @@ export const quotaFields = [
   ["spiDevices", "SPI devices", ""],
   ["powerMilliwatts", "Power", " mW"],
 ] as const;
-export type QuotaField = (typeof quotaFields)[number][0];
+type QuotaField = (typeof quotaFields)[number][0];
 
-export interface QuotaUse {
+interface QuotaUse {
   readonly text: string;
   /** 0 to 1, or more where nodes granted while they were apart; null where there is no limit. */
   readonly ratio: number | null;
@@ -25,7 +25,7 @@ export function quotaUse(view: GpioQuotaView, field: QuotaField, unit: string): 
 }
 
 /** The form of a quota: empty text stands for no limit. */
-export type QuotaDraft = { readonly [Field in QuotaField | "namespace"]: string };
+type QuotaDraft = { readonly [Field in QuotaField | "namespace"]: string };
 
 export const emptyQuota: QuotaDraft = {
   namespace: "",

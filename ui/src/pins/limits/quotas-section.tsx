@@ -1,16 +1,15 @@
 import type { GpioQuotaView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Icon } from "../../components/icon.tsx";
-import { ListTable } from "../../components/list-table.tsx";
+import { ListTable, RowButton } from "../../components/list-table.tsx";
 import { LoadedContent } from "../../components/loaded-content.tsx";
-import { Meter } from "../../components/meter.tsx";
-import { RowButton } from "../../components/row-button.tsx";
-import { useMay } from "../../identity/identity-context.ts";
-import { Section } from "../../security/section.tsx";
-import { useLoaded } from "../../session/use-loaded.ts";
-import { QuotaDialog } from "./quota-dialog.tsx";
-import { quotaFields, quotaUse } from "./quota-fields.ts";
-import { RemoveQuotaDialog } from "./remove-quota-dialog.tsx";
+import { Meter } from "../../components/measurements.tsx";
+import { Section } from "../../components/panel.tsx";
+import { useMay } from "../../context.ts";
+import { Field, useDraft } from "../../forms/fields.tsx";
+import { type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
+import { useLoaded, useSession } from "../../session/session-context.ts";
+import { emptyQuota, quotaDraft, quotaFields, quotaOf, quotaUse } from "./quota-fields.ts";
 
 type Open =
   | { readonly kind: "edit"; readonly quota: GpioQuotaView | null }
@@ -83,5 +82,66 @@ export function QuotasSection() {
         <RemoveQuotaDialog quota={open.quota} onDone={loaded.reload} onClose={close} />
       )}
     </Section>
+  );
+}
+
+interface QuotaProperties extends DialogCallbacks {
+  /** The quota to change; null to limit another namespace. */
+  readonly quota: GpioQuotaView | null;
+}
+
+function QuotaDialog({ quota, ...dialog }: QuotaProperties) {
+  const { client } = useSession();
+  const [draft, field] = useDraft(quota === null ? emptyQuota : quotaDraft(quota));
+  return (
+    <FormDialog
+      title={quota === null ? "New quota" : `Change quota of ${quota.namespace}`}
+      action="Save"
+      busyText="Saving…"
+      onSubmit={() => client.gpio.setQuota(quotaOf(draft))}
+      {...dialog}
+    >
+      {quota === null && (
+        <Field
+          label="Namespace"
+          {...field("namespace")}
+          autoFocus
+          code
+          placeholder="garden"
+          hint="Replaces the quota of this namespace, if it has one."
+        />
+      )}
+      <p class="hint">Leave a field empty for no limit. Existing reservations are kept.</p>
+      {quotaFields.map(([name, label, unit]) => (
+        <Field
+          key={name}
+          label={`${label}${unit === "" ? "" : `, in${unit}`}`}
+          {...field(name)}
+          inputMode="numeric"
+          placeholder="no limit"
+        />
+      ))}
+    </FormDialog>
+  );
+}
+
+interface RemoveQuotaProperties extends DialogCallbacks {
+  readonly quota: GpioQuotaView;
+}
+
+/** Makes sure that a namespace shall have no limit any more. */
+function RemoveQuotaDialog({ quota, ...dialog }: RemoveQuotaProperties) {
+  const { client } = useSession();
+  return (
+    <FormDialog
+      title={`Remove quota of ${quota.namespace}?`}
+      action="Remove quota"
+      busyText="Removing…"
+      danger
+      onSubmit={() => client.gpio.removeQuota(quota.namespace)}
+      {...dialog}
+    >
+      <p>{quota.namespace} can then reserve any number of free pins and devices.</p>
+    </FormDialog>
   );
 }

@@ -1,14 +1,12 @@
 import type { CertificateList, CertificateView } from "@pi-controller/schema";
-import { useClient } from "../../client-context.ts";
 import { ListTable } from "../../components/list-table.tsx";
 import { LoadedContent } from "../../components/loaded-content.tsx";
-import { useSubmission } from "../../forms/submission.ts";
-import { SubmissionError } from "../../forms/submission-error.tsx";
-import { useMay } from "../../identity/identity-context.ts";
-import { useNameOf, usePeerName } from "../../session/session-context.ts";
-import { type Loaded, useLoaded } from "../../session/use-loaded.ts";
-import { Section } from "../section.tsx";
-import { ExpiryBar } from "./expiry-bar.tsx";
+import { Section } from "../../components/panel.tsx";
+import { useClient, useMay, usePeerNow } from "../../context.ts";
+import { formatFromNow, formatMoment } from "../../format/time.ts";
+import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
+import { type Loaded, useLoaded, useNameOf, usePeerName } from "../../session/session-context.ts";
+import { type Expiry, expiryOf } from "./expiry.ts";
 import { TrustInstructions } from "./trust-instructions.tsx";
 
 /** How to make a browser trust the mesh, and all certificates of it. */
@@ -117,5 +115,42 @@ function namesOf({ names }: CertificateView) {
         </li>
       ))}
     </ul>
+  );
+}
+
+interface ExpiryBarProperties {
+  readonly notBefore: string;
+  readonly notAfter: string;
+  readonly renewsAt: string | null;
+}
+
+const notes: Readonly<Record<Expiry["state"], string>> = {
+  "not-yet": "not valid yet: check the node’s clock",
+  good: "",
+  soon: "must be replaced before this date",
+  late: "should have been renewed by now",
+  expired: "",
+};
+
+/** When a certificate expires, in words and as a bar with a mark where it is renewed. */
+function ExpiryBar(life: ExpiryBarProperties) {
+  const now = usePeerNow();
+  if (now === null) return <span>{formatMoment(life.notAfter)}</span>;
+  const { used, renewal, state } = expiryOf(life, now);
+  return (
+    <span class={`expiry expiry-${state}`}>
+      <time dateTime={life.notAfter} title={formatMoment(life.notAfter)}>
+        {state === "expired" ? "expired " : ""}
+        {formatFromNow(life.notAfter, now)}
+      </time>
+      <span class="expiry-bar" aria-hidden="true">
+        <span class="expiry-used" style={{ width: `${used * 100}%` }} />
+        {renewal !== null && <span class="expiry-renewal" style={{ left: `${renewal * 100}%` }} />}
+      </span>
+      {life.renewsAt !== null && state === "good" && (
+        <small>renews automatically {formatFromNow(life.renewsAt, now)}</small>
+      )}
+      {notes[state] !== "" && <small class="problem">{notes[state]}</small>}
+    </span>
   );
 }

@@ -1,19 +1,24 @@
-import type { ClientCertificateView } from "@pi-controller/schema";
+import {
+  type ClientCertificateView,
+  clientCertificateRequestSchema,
+  type NewClientCertificate,
+  parseInput,
+} from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { useClient } from "../../client-context.ts";
-import { CredentialBadge } from "../../components/credential-state.tsx";
-import { FromNow } from "../../components/from-now.tsx";
+import { CredentialBadge } from "../../components/badges.tsx";
+import { CopyField } from "../../components/copy-field.tsx";
+import { Dialog } from "../../components/dialog.tsx";
 import { Icon } from "../../components/icon.tsx";
-import { ListTable } from "../../components/list-table.tsx";
+import { ListTable, RowButton } from "../../components/list-table.tsx";
 import { LoadedContent } from "../../components/loaded-content.tsx";
-import { RowButton } from "../../components/row-button.tsx";
-import { ConfirmDialog } from "../../forms/confirm-dialog.tsx";
-import { CONFIRMED } from "../../forms/timeouts.ts";
-import { useMay, useMayWithAuthority } from "../../identity/identity-context.ts";
-import { useLoaded } from "../../session/use-loaded.ts";
-import { OwnOrAllChoice } from "../own-or-all.tsx";
-import { Section } from "../section.tsx";
-import { IssueClientCertificateDialog } from "./issue-client-certificate-dialog.tsx";
+import { Section } from "../../components/panel.tsx";
+import { FromNow } from "../../components/time.tsx";
+import { OwnOrAllChoice } from "../../components/toolbar.tsx";
+import { useClient, useMay, useMayWithAuthority, usePrincipal } from "../../context.ts";
+import { ConfirmPassword, Field, FieldFrame, SelectField, useDraft } from "../../forms/fields.tsx";
+import { CONFIRMED, ConfirmDialog, type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
+import { ownUrl } from "../../route/location.ts";
+import { useLoaded } from "../../session/session-context.ts";
 
 /** Certificates with which programs log in: one's own, or everybody's. */
 export function ClientCertificatesSection() {
@@ -84,5 +89,121 @@ export function ClientCertificatesSection() {
         </ConfirmDialog>
       )}
     </Section>
+  );
+}
+
+const lifetimes = [
+  ["30", "30 days"],
+  ["90", "90 days"],
+  ["365", "1 year"],
+  ["825", "825 days"],
+] as const;
+
+const COMMAND =
+  "openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout client.key -subj /CN=client -out client.csr";
+
+/** Signs a request that a program made: its key never leaves it. */
+function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
+  const client = useClient();
+  const principal = usePrincipal();
+  const users = useUserChoices();
+  const [draft, field, setDraft] = useDraft({
+    name: "",
+    userId: principal.userId ?? "",
+    request: "",
+    days: "365",
+  });
+  const [password, setPassword] = useState("");
+  const [issued, setIssued] = useState<NewClientCertificate | null>(null);
+  const issue = async () => {
+    const body = {
+      userId: draft.userId,
+      name: draft.name.trim(),
+      request: draft.request.trim(),
+      expiresInDays: Number(draft.days),
+      password,
+    };
+    setIssued(
+      await client.clientCertificates.issue(
+        parseInput(clientCertificateRequestSchema, body, "request"),
+        CONFIRMED,
+      ),
+    );
+    onDone();
+  };
+  if (issued !== null) return <IssuedDialog certificate={issued} onClose={onClose} />;
+  return (
+    <FormDialog
+      title="New client certificate"
+      action="Create certificate"
+      busyText="Creating…"
+      disabled={password === ""}
+      onSubmit={issue}
+      onClose={onClose}
+    >
+      <p>
+        On the machine that runs the program, create a key and a certificate request. Then paste the request
+        below: <code class="block">{COMMAND}</code>
+      </p>
+      <Field label="Name" {...field("name")} autoFocus placeholder="backup machine" />
+      <SelectField label="Used as" {...field("userId")} choices={users} />
+      <FieldFrame label="Certificate request (client.csr)" name="request">
+        {(attributes) => (
+          <textarea
+            {...attributes}
+            class="code"
+            rows={5}
+            value={draft.request}
+            placeholder="-----BEGIN CERTIFICATE REQUEST-----"
+            spellcheck={false}
+            onInput={(event) => setDraft({ ...draft, request: event.currentTarget.value })}
+          />
+        )}
+      </FieldFrame>
+      <SelectField label="Valid for" {...field("days", "expiresInDays")} choices={lifetimes} />
+      <ConfirmPassword value={password} onInput={setPassword} />
+    </FormDialog>
+  );
+}
+
+/** The users that there are, for somebody who may list them; otherwise oneself. */
+function useUserChoices(): readonly (readonly [string, string])[] {
+  const { userId, userName } = usePrincipal();
+  const mayList = useMay()("list", "users");
+  const users = useLoaded(
+    (peer, call) => (mayList ? peer.users.list(call) : Promise.resolve([])),
+    [mayList],
+  ).value;
+  const own = userId === null ? [] : [[userId, userName] as const];
+  const others = (users ?? []).filter(({ id }) => id !== userId).map(({ id, name }) => [id, name] as const);
+  return [...own, ...others];
+}
+
+interface IssuedProperties {
+  readonly certificate: NewClientCertificate;
+  readonly onClose: () => void;
+}
+
+function IssuedDialog({ certificate, onClose }: IssuedProperties) {
+  return (
+    <Dialog title={`Client certificate ${certificate.name}`} onClose={onClose}>
+      <div class="stack">
+        <p>
+          Save it as <code>client.pem</code> next to the key. The certificate is not secret, but the key is.
+        </p>
+        <CopyField label="Client certificate" text={certificate.certificate} />
+        <p>
+          <code class="block">
+            curl --cert client.pem --key client.key --cacert pi-controller-root.pem {ownUrl}
+            /api/v1/nodes
+          </code>
+        </p>
+        <div class="actions">
+          <button type="button" onClick={onClose}>
+            Done
+          </button>
+        </div>
+      </div>
+    </Dialog>
   );
 }

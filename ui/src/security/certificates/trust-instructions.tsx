@@ -1,9 +1,8 @@
 import type { CertificateView } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
-import { useClient } from "../../client-context.ts";
 import { Icon } from "../../components/icon.tsx";
-import { Section } from "../section.tsx";
-import { type Platform, platformOf, platforms } from "./platform.ts";
+import { Section } from "../../components/panel.tsx";
+import { useClient } from "../../context.ts";
 
 /** The root of the mesh to download, and how to make each kind of machine trust it. */
 export function TrustInstructions({ root }: { readonly root: CertificateView | null }) {
@@ -114,3 +113,16 @@ const steps: Readonly<Record<Platform, ComponentChildren>> = {
     </>
   ),
 };
+
+/** Where a root is installed differently. */
+const platforms = ["windows", "macos", "ios", "android", "linux", "firefox"] as const;
+type Platform = (typeof platforms)[number];
+
+/** The platform that a browser is likely to run on; Firefox keeps its own roots on all but the phones. */
+export function platformOf(userAgent: string): Platform {
+  if (/\b(iPhone|iPad)\b/.test(userAgent)) return "ios";
+  if (/\bAndroid\b/.test(userAgent)) return "android";
+  if (/\bFirefox\//.test(userAgent)) return "firefox";
+  if (/\bWindows\b/.test(userAgent)) return "windows";
+  return /\bMac OS X\b/.test(userAgent) ? "macos" : "linux";
+}

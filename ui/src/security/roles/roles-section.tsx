@@ -1,17 +1,16 @@
-import type { RoleView } from "@pi-controller/schema";
+import { parseInput, type RoleView, roleChangeSchema, roleNameSchema } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { useClient } from "../../client-context.ts";
+import * as z from "zod";
 import { Icon } from "../../components/icon.tsx";
-import { ListTable } from "../../components/list-table.tsx";
+import { ListTable, RowButton } from "../../components/list-table.tsx";
 import { LoadedContent } from "../../components/loaded-content.tsx";
-import { RowButton } from "../../components/row-button.tsx";
-import { ConfirmDialog } from "../../forms/confirm-dialog.tsx";
-import { CONFIRMED } from "../../forms/timeouts.ts";
-import { useMayWithAuthority } from "../../identity/identity-context.ts";
-import { useLoaded } from "../../session/use-loaded.ts";
-import { Section } from "../section.tsx";
-import { RoleDialog } from "./role-dialog.tsx";
-import { ruleText } from "./rule-text.ts";
+import { Section } from "../../components/panel.tsx";
+import { useClient, useMayWithAuthority } from "../../context.ts";
+import { ConfirmPassword, Field, useDraft } from "../../forms/fields.tsx";
+import { CONFIRMED, ConfirmDialog, type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
+import { useLoaded } from "../../session/session-context.ts";
+import { RuleEditor } from "./rule-editor.tsx";
+import { addDraft, draftsOf, rulesOf, ruleText } from "./rules.ts";
 
 type Open =
   | { readonly kind: "edit"; readonly role: RoleView | null }
@@ -116,5 +115,45 @@ function Rules({ rules }: { readonly rules: RoleView["rules"] }) {
         <li key={JSON.stringify(rule)}>{ruleText(rule)}</li>
       ))}
     </ul>
+  );
+}
+
+interface RoleProperties extends DialogCallbacks {
+  /** The role to change; null to make a new one. */
+  readonly role: RoleView | null;
+  /** Names that are taken: making a role of that name would replace it. */
+  readonly taken: readonly string[];
+}
+
+/** Makes a role of one's own, or changes it. */
+function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
+  const client = useClient();
+  const [draft, field] = useDraft({ name: role?.name ?? "", description: role?.description ?? "" });
+  const [drafts, setDrafts] = useState(() => (role === null ? addDraft([]) : draftsOf(role.rules)));
+  const [password, setPassword] = useState("");
+  const save = async () => {
+    const nameRule = roleNameSchema.refine(
+      (text) => role !== null || !taken.includes(text),
+      "This name is already taken",
+    );
+    const { name } = parseInput(z.object({ name: nameRule }), { name: draft.name.trim() }, "role");
+    const change = { description: draft.description.trim(), rules: rulesOf(drafts), password };
+    await client.roles.put(name, parseInput(roleChangeSchema, change, "role"), CONFIRMED);
+  };
+  return (
+    <FormDialog
+      title={role === null ? "New role" : `Change role ${role.name}`}
+      action="Save"
+      wide
+      busyText="Saving…"
+      disabled={password === ""}
+      onSubmit={save}
+      {...dialog}
+    >
+      {role === null && <Field label="Name" {...field("name")} autoFocus placeholder="gardener" />}
+      <Field label="Description (optional)" {...field("description")} />
+      <RuleEditor legend="Users with this role" drafts={drafts} onChange={setDrafts} name="rules" />
+      <ConfirmPassword value={password} onInput={setPassword} />
+    </FormDialog>
   );
 }

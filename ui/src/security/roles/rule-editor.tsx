@@ -1,8 +1,8 @@
 import { resources, verbs } from "@pi-controller/schema";
-import { Field } from "../../components/field.tsx";
 import { Icon } from "../../components/icon.tsx";
-import { useProblems } from "../../forms/form-context.ts";
-import { addDraft, problemText, type RuleDraft, toggled } from "./rule-draft.ts";
+import { Field } from "../../forms/fields.tsx";
+import { useProblems } from "../../forms/submission.tsx";
+import { addDraft, problemText, type RuleDraft, toggled } from "./rules.ts";
 
 interface Properties {
   readonly legend: string;

@@ -1,18 +1,14 @@
 import type { UserView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { useClient } from "../../client-context.ts";
-import { Ago } from "../../components/ago.tsx";
 import { Icon } from "../../components/icon.tsx";
-import { ListTable } from "../../components/list-table.tsx";
+import { ListTable, RowButton } from "../../components/list-table.tsx";
 import { LoadedContent } from "../../components/loaded-content.tsx";
-import { RowButton } from "../../components/row-button.tsx";
-import { ConfirmDialog } from "../../forms/confirm-dialog.tsx";
-import { CONFIRMED } from "../../forms/timeouts.ts";
-import { useIdentity, useMayWithAuthority } from "../../identity/identity-context.ts";
-import { useLoaded } from "../../session/use-loaded.ts";
-import { Section } from "../section.tsx";
-import { ChangeUserDialog } from "./change-user-dialog.tsx";
-import { CreateUserDialog } from "./create-user-dialog.tsx";
+import { Section } from "../../components/panel.tsx";
+import { Ago } from "../../components/time.tsx";
+import { useClient, useIdentity, useMayWithAuthority } from "../../context.ts";
+import { CONFIRMED, ConfirmDialog } from "../../forms/form.tsx";
+import { useLoaded } from "../../session/session-context.ts";
+import { ChangeUserDialog, CreateUserDialog } from "./user-dialogs.tsx";
 
 type Open =
   | { readonly kind: "create" }

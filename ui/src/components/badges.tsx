@@ -1,0 +1,54 @@
+import type { MembershipState, NodeView } from "@pi-controller/schema";
+import { useSession } from "../session/session-context.ts";
+import { Icon } from "./icon.tsx";
+
+/** What each state means, for who hovers or asks. */
+export const stateMeanings: Readonly<Record<MembershipState, string>> = {
+  alive: "answers",
+  suspect: "did not respond just now; other nodes are checking",
+  dead: "no longer responds",
+  left: "was shut down",
+  unknown: "not seen yet, or Pi-Controller is not running there",
+};
+
+/** A state by colour, sign and word. While the peer that told it is gone, it says what was. */
+export function StateBadge({ state }: { readonly state: MembershipState }) {
+  const { lost } = useSession();
+  return (
+    <span class={`badge badge-${state}`} title={stateMeanings[state]}>
+      <Icon name={state} />
+      {lost.value && state !== "unknown" ? `was ${state}` : state}
+    </span>
+  );
+}
+
+/** Of tokens and certificates. */
+type CredentialState = "valid" | "used-up" | "expired" | "revoked";
+
+const badges: Readonly<Record<CredentialState, string>> = {
+  valid: "alive",
+  "used-up": "left",
+  expired: "left",
+  revoked: "dead",
+};
+
+export function CredentialBadge({ state }: { readonly state: CredentialState }) {
+  return <span class={`badge badge-${badges[state]}`}>{state === "used-up" ? "used up" : state}</span>;
+}
+
+export function Labels({ labels }: { readonly labels: NodeView["labels"] }) {
+  const entries = Object.entries(labels).sort(([left], [right]) => (left < right ? -1 : 1));
+  if (entries.length === 0) return null;
+  return (
+    <ul class="label-list" aria-label="Labels">
+      {entries.map(([key, value]) => (
+        <li key={key}>{value === "" ? key : `${key}=${value}`}</li>
+      ))}
+    </ul>
+  );
+}
+
+/** A node's fingerprint, for people to compare. */
+export function Fingerprint({ text }: { readonly text: string }) {
+  return <code class="fingerprint">{text}</code>;
+}

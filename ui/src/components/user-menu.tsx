@@ -1,0 +1,133 @@
+import { parseInput, passwordChangeSchema } from "@pi-controller/schema";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { useClient, useIdentity, usePrincipal } from "../context.ts";
+import { ConfirmPassword } from "../forms/fields.tsx";
+import { CONFIRMED, FormDialog } from "../forms/form.tsx";
+import { NewPassword, newPasswordProblem } from "../forms/new-password.tsx";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { path } from "../route/location.ts";
+import { securityPath } from "../route/route.ts";
+import { DoneDialog } from "./dialog.tsx";
+import { Icon } from "./icon.tsx";
+
+/** Who is logged in, and what he can do about himself. */
+export function UserMenu() {
+  const identity = useIdentity();
+  const principal = usePrincipal();
+  const submission = useSubmission();
+  const menu = useRef<HTMLDivElement>(null);
+  const button = useRef<HTMLButtonElement>(null);
+  const [open, setOpen] = useState(false);
+  const [changing, setChanging] = useState(false);
+  useClosing(menu, open, setOpen);
+  const roles = principal.roles.length === 0 ? "no role" : principal.roles.join(", ");
+  return (
+    <div
+      class="user-menu"
+      ref={menu}
+      onKeyDown={(event) => {
+        if (event.key !== "Escape" || !open) return;
+        setOpen(false);
+        button.current?.focus();
+      }}
+    >
+      <button
+        ref={button}
+        type="button"
+        class="user-button"
+        aria-expanded={open}
+        aria-controls="user-menu"
+        onClick={() => setOpen(!open)}
+      >
+        <Icon name="user" />
+        <span class="user-name">{principal.displayName ?? principal.userName}</span>
+      </button>
+      {open && (
+        <div id="user-menu" class="menu">
+          <p class="menu-head">
+            <b>{principal.userName}</b>
+            <span class="muted">{roles}</span>
+          </p>
+          {principal.userId !== null && (
+            <button type="button" onClick={() => setChanging(true)}>
+              Change password
+            </button>
+          )}
+          <a href={securityPath("sessions")}>My sessions</a>
+          <a href={securityPath("api-tokens")}>My API tokens</a>
+          <button
+            type="button"
+            disabled={submission.busy}
+            onClick={() => void submission.run(() => identity.logout())}
+          >
+            {submission.busy ? "Logging out…" : "Log out"}
+          </button>
+          <SubmissionError of={submission} what="Could not log out" />
+        </div>
+      )}
+      {changing && <ChangePasswordDialog onClose={() => setChanging(false)} />}
+    </div>
+  );
+}
+
+/** Closes the menu on a click outside of it, when the focus leaves it, and when another page is opened. */
+function useClosing(
+  menu: { readonly current: HTMLElement | null },
+  open: boolean,
+  setOpen: (open: boolean) => void,
+): void {
+  useEffect(() => setOpen(false), [path.value]);
+  useEffect(() => {
+    if (!open) return;
+    const close = ({ target }: Event) => {
+      if (target instanceof Node && !menu.current?.contains(target)) setOpen(false);
+    };
+    document.addEventListener("pointerdown", close);
+    document.addEventListener("focusin", close);
+    return () => {
+      document.removeEventListener("pointerdown", close);
+      document.removeEventListener("focusin", close);
+    };
+  }, [open]);
+}
+
+function ChangePasswordDialog({ onClose }: { readonly onClose: () => void }) {
+  const client = useClient();
+  const identity = useIdentity();
+  const [password, setPassword] = useState("");
+  const [entry, setEntry] = useState({ password: "", repeated: "" });
+  const [done, setDone] = useState(false);
+  const change = async () => {
+    const request = parseInput(passwordChangeSchema, { password, newPassword: entry.password }, "password");
+    await client.session.changePassword(request, CONFIRMED);
+    setDone(true);
+    await identity.ask();
+  };
+  if (done) {
+    return (
+      <DoneDialog title="Password changed" onClose={onClose}>
+        Use the new password on every node from now on. Your other sessions have ended.
+      </DoneDialog>
+    );
+  }
+  return (
+    <FormDialog
+      title="Change password"
+      action="Change password"
+      busyText="Changing…"
+      disabled={password === "" || newPasswordProblem(entry) !== null}
+      onSubmit={change}
+      onClose={onClose}
+    >
+      <p>This ends your other sessions on all nodes. Your API tokens keep working.</p>
+      <ConfirmPassword value={password} onInput={setPassword} autoFocus />
+      <NewPassword
+        label="New password"
+        entry={entry}
+        onChange={setEntry}
+        context={[identity.principal.value?.userName ?? "", identity.status.value?.meshName ?? ""]}
+        name="newPassword"
+      />
+    </FormDialog>
+  );
+}

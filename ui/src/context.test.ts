@@ -1,0 +1,34 @@
+import { builtInRoles, type PrincipalView, type Rule } from "@pi-controller/schema";
+import { describe, expect, it } from "vitest";
+import { canWithAuthority, mayWithPins } from "./context.ts";
+
+const admin = builtInRoles.admin.rules as unknown as readonly Rule[];
+
+describe("canWithAuthority", () => {
+  it("needs the right and a password that unseals the authority", () => {
+    const principal: PrincipalView = {
+      userId: null,
+      userName: "ann",
+      roles: ["admin"],
+      rules: [...admin],
+      via: "oidc",
+      idleExpiresAt: null,
+      expiresAt: null,
+      canUnseal: false,
+    };
+    const access = { verb: "approve", resource: "pending-nodes" } as const;
+    expect(canWithAuthority(principal, access)).toBe(false);
+    expect(canWithAuthority({ ...principal, canUnseal: true }, access)).toBe(true);
+  });
+});
+
+const rules: readonly Rule[] = [{ verbs: ["list", "update"], resources: ["gpio"], namespaces: ["garden"] }];
+
+describe("mayWithPins", () => {
+  it("asks for one namespace, or for any while it is not known which", () => {
+    expect(mayWithPins(rules, "update", "garden")).toBe(true);
+    expect(mayWithPins(rules, "update", "house")).toBe(false);
+    expect(mayWithPins(rules, "update")).toBe(true);
+    expect(mayWithPins(rules, "create")).toBe(false);
+  });
+});

@@ -1,0 +1,75 @@
+const SECOND_MS = 1000;
+const MINUTE_MS = 60 * SECOND_MS;
+const HOUR_MS = 60 * MINUTE_MS;
+const DAY_MS = 24 * HOUR_MS;
+const YEAR_MS = 365.25 * DAY_MS;
+
+/** Below this a sign of life counts as present: it is younger than two refreshes of the page. */
+const NOW_MS = 1500;
+
+/** A duration in one or two units, as `12 s`, `3 min`, `2 h 5 min` or `4 d 1 h`. Never negative. */
+export function formatDuration(durationMs: number): string {
+  const ms = Math.max(0, durationMs);
+  if (ms < MINUTE_MS) return `${Math.floor(ms / SECOND_MS)} s`;
+  if (ms < HOUR_MS) return `${Math.floor(ms / MINUTE_MS)} min`;
+  if (ms < DAY_MS) return twoUnits(ms, HOUR_MS, "h", MINUTE_MS, "min");
+  return twoUnits(ms, DAY_MS, "d", HOUR_MS, "h");
+}
+
+function twoUnits(ms: number, largeMs: number, large: string, smallMs: number, small: string): string {
+  const rest = Math.floor((ms % largeMs) / smallMs);
+  const main = `${Math.floor(ms / largeMs)} ${large}`;
+  return rest === 0 ? main : `${main} ${rest} ${small}`;
+}
+
+/** How long ago something was: `now` or `12 s ago`; `never` for null. */
+export function formatAgo(ageMs: number | null): string {
+  if (ageMs === null) return "never";
+  return ageMs < NOW_MS ? "now" : `${formatDuration(ageMs)} ago`;
+}
+
+/** What is left of a wait, as `45 s` or `2:05 min`; rounded up, so that it never says 0 while one has to wait. */
+export function formatCountdown(remainingMs: number): string {
+  const seconds = Math.ceil(Math.max(0, remainingMs) / SECOND_MS);
+  if (seconds < 60) return `${seconds} s`;
+  if (seconds * SECOND_MS >= HOUR_MS) return formatDuration(seconds * SECOND_MS);
+  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")} min`;
+}
+
+/** A moment to come or gone, seen from now: `in 9 years`, `in 4 d 2 h`, `12 s ago`. */
+export function formatFromNow(timestamp: string, nowMs: number): string {
+  const differenceMs = Date.parse(timestamp) - nowMs;
+  if (Math.abs(differenceMs) < SECOND_MS) return "now";
+  const distance = formatLong(Math.abs(differenceMs));
+  return differenceMs > 0 ? `in ${distance}` : `${distance} ago`;
+}
+
+function formatLong(durationMs: number): string {
+  if (durationMs < 2 * YEAR_MS) return formatDuration(durationMs);
+  return `${Math.floor(durationMs / YEAR_MS)} years`;
+}
+
+/** Clocks are compared to a second or two: 6 min 59 s are 7 min. */
+const PRECISION_MS = 10_000;
+
+/** How wrong a clock is, as `7 min behind` or `3 h ahead`. @param behindByMs negative when it is ahead */
+export function formatClockError(behindByMs: number): string {
+  const errorMs = Math.round(Math.abs(behindByMs) / PRECISION_MS) * PRECISION_MS;
+  return `${formatDuration(errorMs)} ${behindByMs > 0 ? "behind" : "ahead"}`;
+}
+
+const timeFormat = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
+const dateTimeFormat = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
+
+/** A timestamp with its date, in the time zone of whoever looks. What is no timestamp is given back as it is. */
+export function formatMoment(timestamp: string): string {
+  if (Number.isNaN(Date.parse(timestamp))) return timestamp;
+  return dateTimeFormat.format(new Date(timestamp));
+}
+
+/** A moment as people say it: the time alone when it is of the same day as `now`, otherwise with the date. */
+export function formatTime(timeMs: number, nowMs: number): string {
+  const time = new Date(timeMs);
+  const sameDay = time.toDateString() === new Date(nowMs).toDateString();
+  return (sameDay ? timeFormat : dateTimeFormat).format(time);
+}

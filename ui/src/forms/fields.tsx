@@ -1,0 +1,281 @@
+import type { ComponentChildren } from "preact";
+import { useEffect, useId, useRef, useState } from "preact/hooks";
+import { useIdentity } from "../context.ts";
+import { type Submission, useProblems } from "./submission.tsx";
+
+interface FrameProperties {
+  readonly label: ComponentChildren;
+  readonly hint?: ComponentChildren;
+  /** Of the field, as the peer calls it: what is wrong with it is then taken from the form around it. */
+  readonly name?: string | undefined;
+  /** What is wrong with the value, where that is known otherwise. */
+  readonly problem?: string | undefined;
+  /** The control; the attributes tie it to its label, hint and problem. */
+  readonly children: (attributes: ControlAttributes) => ComponentChildren;
+}
+
+interface ControlAttributes {
+  readonly id: string;
+  readonly "aria-invalid": boolean;
+  readonly "aria-describedby": string;
+}
+
+/** A control with its label, a hint, and what is wrong with its value. */
+export function FieldFrame({ label, hint, name, problem: known, children }: FrameProperties) {
+  const id = useId();
+  // A value may be a list, whose parts the peer names: `ports[0]`.
+  const problem = useProblems(name).problemUnder(name ?? "") ?? known;
+  const hintId = `${id}-hint`;
+  const problemId = `${id}-problem`;
+  const describedBy = [hint === undefined ? "" : hintId, problem === undefined ? "" : problemId];
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      {children({
+        id,
+        "aria-invalid": problem !== undefined,
+        "aria-describedby": describedBy.filter(Boolean).join(" "),
+      })}
+      {hint !== undefined && (
+        <p class="hint" id={hintId}>
+          {hint}
+        </p>
+      )}
+      {problem !== undefined && (
+        <p class="problem" id={problemId}>
+          {problem}
+        </p>
+      )}
+    </div>
+  );
+}
+
+interface Properties extends Omit<FrameProperties, "children"> {
+  readonly value: string;
+  readonly onInput: (value: string) => void;
+  readonly autoFocus?: boolean;
+  readonly placeholder?: string;
+  readonly autoComplete?: string;
+  readonly inputMode?: "text" | "numeric" | "email";
+  /** Drawn in letters of one width, as codes and ids are. */
+  readonly code?: boolean;
+}
+
+export function Field({
+  value,
+  onInput,
+  autoFocus = false,
+  placeholder = "",
+  autoComplete = "off",
+  inputMode = "text",
+  code = false,
+  ...frame
+}: Properties) {
+  const input = useAutoFocus<HTMLInputElement>(autoFocus);
+  return (
+    <FieldFrame {...frame}>
+      {(attributes) => (
+        <input
+          {...attributes}
+          ref={input}
+          type="text"
+          class={code ? "code" : ""}
+          value={value}
+          placeholder={placeholder}
+          autoFocus={autoFocus}
+          autoCapitalize="none"
+          autoComplete={autoComplete}
+          inputMode={inputMode}
+          spellcheck={false}
+          onInput={(event) => onInput(event.currentTarget.value)}
+        />
+      )}
+    </FieldFrame>
+  );
+}
+
+interface FileProperties extends Omit<FrameProperties, "children"> {
+  readonly onChoose: (file: File | null) => void;
+}
+
+/** A file of this computer to choose. */
+export function FileField({ onChoose, ...frame }: FileProperties) {
+  return (
+    <FieldFrame {...frame}>
+      {(attributes) => (
+        <input
+          {...attributes}
+          type="file"
+          onChange={(event) => onChoose(event.currentTarget.files?.[0] ?? null)}
+        />
+      )}
+    </FieldFrame>
+  );
+}
+
+interface SelectProperties extends Omit<FrameProperties, "children"> {
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+  readonly choices: readonly (readonly [value: string, label: string])[];
+}
+
+export function SelectField({ value, onChange, choices, ...frame }: SelectProperties) {
+  return (
+    <FieldFrame {...frame}>
+      {(attributes) => (
+        <select {...attributes} value={value} onChange={(event) => onChange(event.currentTarget.value)}>
+          {choices.map(([choice, label]) => (
+            <option key={choice} value={choice}>
+              {label}
+            </option>
+          ))}
+        </select>
+      )}
+    </FieldFrame>
+  );
+}
+
+interface CheckboxProperties {
+  readonly checked: boolean;
+  readonly onChange: (checked: boolean) => void;
+  readonly children: ComponentChildren;
+}
+
+export function Checkbox({ checked, onChange, children }: CheckboxProperties) {
+  return (
+    <label class="choice choice-line">
+      <input type="checkbox" checked={checked} onChange={(event) => onChange(event.currentTarget.checked)} />
+      <span>{children}</span>
+    </label>
+  );
+}
+
+interface PasswordFieldProperties {
+  readonly label: string;
+  readonly value: string;
+  readonly onInput: (value: string) => void;
+  /** Tells password managers whether to fill one in or to make one up. */
+  readonly kind: "current-password" | "new-password";
+  readonly hint?: ComponentChildren;
+  readonly name?: string | undefined;
+  readonly problem?: string | undefined;
+  readonly autoFocus?: boolean;
+}
+
+/** A password to fill in, which one can look at. */
+export function PasswordField({
+  value,
+  onInput,
+  kind,
+  autoFocus = false,
+  ...frame
+}: PasswordFieldProperties) {
+  const [shown, setShown] = useState(false);
+  const input = useAutoFocus<HTMLInputElement>(autoFocus);
+  return (
+    <FieldFrame {...frame}>
+      {(attributes) => (
+        <span class="with-button">
+          <input
+            {...attributes}
+            ref={input}
+            {...(shown ? { type: "text" } : { type: "password" })}
+            value={value}
+            autoFocus={autoFocus}
+            autoCapitalize="none"
+            autoComplete={kind}
+            spellcheck={false}
+            onInput={(event) => onInput(event.currentTarget.value)}
+          />
+          <button
+            type="button"
+            class="quiet"
+            aria-pressed={shown}
+            aria-label={`Show ${frame.label.toLowerCase()}`}
+            onClick={() => setShown(!shown)}
+          >
+            {shown ? "Hide" : "Show"}
+          </button>
+        </span>
+      )}
+    </FieldFrame>
+  );
+}
+
+interface ConfirmProperties {
+  readonly value: string;
+  readonly onInput: (value: string) => void;
+  /** Of the form that it stands in, which it finds by itself as well. */
+  readonly submission?: Submission;
+  readonly autoFocus?: boolean;
+}
+
+/** Asks for the acting user's own password again, as whatever changes who may do what takes it. */
+export function ConfirmPassword({ submission: _found, ...field }: ConfirmProperties) {
+  const submission = useProblems("password");
+  const userName = useIdentity().principal.value?.userName ?? "";
+  const problem = submission.problemOf("password");
+  // The peer may say that the name or the password is wrong, as at a login; the name is no question here.
+  const wrong = problem !== undefined && submission.error?.code === "UNAUTHENTICATED";
+  return (
+    <>
+      <UserNameForManagers userName={userName} />
+      <PasswordField
+        {...field}
+        label="Your password"
+        kind="current-password"
+        problem={wrong ? "Wrong password." : problem}
+        hint={`The password you log in with as ${userName}. Important changes need it again.`}
+      />
+    </>
+  );
+}
+
+/** Tells password managers whose password the form is about. */
+function UserNameForManagers({ userName }: { readonly userName: string }) {
+  return (
+    <input
+      type="text"
+      class="visually-hidden"
+      autoComplete="username"
+      value={userName}
+      readOnly
+      tabIndex={-1}
+      aria-hidden="true"
+    />
+  );
+}
+
+/**
+ * Puts the focus on an element when it is shown. The attribute alone does so in a dialog that opens, but not on a
+ * page that takes the place of another one.
+ */
+function useAutoFocus<Focused extends HTMLElement>(wanted: boolean) {
+  const element = useRef<Focused>(null);
+  useEffect(() => {
+    if (wanted) element.current?.focus({ preventScroll: true });
+  }, []);
+  return element;
+}
+
+/** Keys of a draft whose values are any text. */
+type TextKey<Draft> = { [Key in keyof Draft]: string extends Draft[Key] ? Key : never }[keyof Draft] & string;
+
+/**
+ * Ties the controls of a form to its draft: spread over one, the answer names it, has its value, and takes another one.
+ *
+ * @returns takes a key of the draft, and what the peer calls the field where that is something else
+ */
+export function fieldsOf<Draft extends object>(draft: Draft, change: (draft: Draft) => void) {
+  return (key: TextKey<Draft>, name: string = key) => {
+    const set = (value: string) => change({ ...draft, [key]: value });
+    // As a line of text calls it, and as a choice does.
+    return { name, value: String(draft[key]), onInput: set, onChange: set };
+  };
+}
+
+/** The draft of a form with its controls, as `fieldsOf` has them, and the way to change it otherwise. */
+export function useDraft<Draft extends object>(initial: Draft | (() => Draft)) {
+  const [draft, setDraft] = useState(initial);
+  return [draft, fieldsOf(draft, setDraft), setDraft] as const;
+}

@@ -1,0 +1,96 @@
+import { errorOfAnswer } from "@pi-controller/client";
+import { MeshError, parseJson } from "@pi-controller/schema";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { ownUrl } from "../route/location.ts";
+
+interface Upload {
+  /** Of the API. */
+  readonly path: string;
+  readonly file: File;
+}
+
+interface Uploading {
+  /** Of all files together, 0 to 1; null while none is sent. */
+  readonly progress: number | null;
+  /**
+   * Sends files one after the other.
+   *
+   * @param onSent called after each
+   * @returns false when the dialog was closed meanwhile
+   * @throws MeshError as `uploadFile`
+   */
+  readonly send: (uploads: readonly Upload[], onSent: () => void) => Promise<boolean>;
+}
+
+/** Files that a dialog sends. When it is closed, that ends. */
+export function useUpload(): Uploading {
+  const [progress, setProgress] = useState<number | null>(null);
+  const running = useRef<AbortController | null>(null);
+  useEffect(() => () => running.current?.abort(), []);
+  return {
+    progress,
+    async send(uploads, onSent) {
+      running.current = new AbortController();
+      const { signal } = running.current;
+      try {
+        for (const [index, { file, path }] of uploads.entries()) {
+          const onProgress = (ratio: number) => setProgress((index + ratio) / uploads.length);
+          await uploadFile(path, file, { onProgress, signal });
+          onSent();
+        }
+        return true;
+      } catch (error) {
+        setProgress(null);
+        if (error instanceof MeshError && error.code === "CANCELLED") return false;
+        throw error;
+      }
+    },
+  };
+}
+
+/**
+ * Sends a file to this page's peer as the body of a request. Not by `fetch`, which does not tell how far it is.
+ *
+ * @param path of the API, as `/api/v1/...`
+ * @param onProgress 0 to 1
+ * @throws MeshError as the peer says it; UNAVAILABLE when it cannot be reached, CANCELLED
+ */
+function uploadFile(
+  path: string,
+  file: Blob,
+  { onProgress, signal }: { readonly onProgress: (ratio: number) => void; readonly signal: AbortSignal },
+): Promise<void> {
+  const request = new XMLHttpRequest();
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  request.upload.addEventListener("progress", ({ loaded, total }) =>
+    onProgress(total === 0 ? 0 : loaded / total),
+  );
+  request.addEventListener("load", () => {
+    if (request.status < 300) resolve();
+    else
+      reject(
+        errorOfAnswer(
+          request.status,
+          parseJson(request.responseText),
+          request.getResponseHeader("retry-after"),
+        ),
+      );
+  });
+  request.addEventListener("error", () => reject(new MeshError("UNAVAILABLE", "The upload was interrupted")));
+  request.addEventListener("abort", () => reject(new MeshError("CANCELLED", "The upload was cancelled")));
+  signal.addEventListener("abort", () => request.abort(), { once: true });
+  request.open("PUT", ownUrl + path);
+  request.setRequestHeader("content-type", "application/octet-stream");
+  request.send(file);
+  return promise;
+}
+
+export function saveText(fileName: string, text: string): void {
+  const url = URL.createObjectURL(new Blob([text], { type: "application/octet-stream" }));
+  const link = document.createElement("a");
+  link.href = url;
+  link.download = fileName;
+  link.click();
+  // The download has begun by then; what the text holds need not stay in memory.
+  setTimeout(() => URL.revokeObjectURL(url), 10_000);
+}

@@ -1,0 +1,29 @@
+import { describe, expect, it } from "vitest";
+import { isOwnPath, providerErrorOfFragment, providerErrorText } from "./provider-answer.ts";
+
+describe("an error of a login through a provider", () => {
+  it("is read out of the fragment, and nothing else is", () => {
+    expect(providerErrorOfFragment("#oidc-error=UNAVAILABLE")).toBe("UNAVAILABLE");
+    expect(providerErrorOfFragment("#oidc-error=<b>x</b>")).toBeNull();
+    expect(providerErrorOfFragment("#main")).toBeNull();
+    expect(providerErrorOfFragment("")).toBeNull();
+  });
+
+  it("is put in words, also one that nobody has thought of", () => {
+    expect(providerErrorText("UNAVAILABLE")).toContain("cannot reach the provider");
+    expect(providerErrorText("CONSTRUCTOR")).toContain("failed");
+  });
+});
+
+describe("isOwnPath", () => {
+  it.each([
+    ["/", true],
+    ["/nodes/12D3KooW?x=1", true],
+    ["//evil.example/", false],
+    ["/\\evil.example/", false],
+    ["https://evil.example/", false],
+    ["", false],
+  ])("%j: %s", (path, own) => {
+    expect(isOwnPath(path)).toBe(own);
+  });
+});

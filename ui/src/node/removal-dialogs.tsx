@@ -1,0 +1,129 @@
+import { type NodeView, parseInput, revocationRequestSchema } from "@pi-controller/schema";
+import { useState } from "preact/hooks";
+import { Dialog } from "../components/dialog.tsx";
+import { actOnOneself, farewellOf } from "../connection/other-peers.ts";
+import { useClient, useIdentity } from "../context.ts";
+import { ConfirmPassword, Field } from "../forms/fields.tsx";
+import { CONFIRMED_AT_OTHER_NODE, FormDialog } from "../forms/form.tsx";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { navigate } from "../route/location.ts";
+import { useSession } from "../session/session-context.ts";
+
+interface Properties {
+  readonly node: NodeView;
+  readonly onClose: () => void;
+}
+
+/** Makes sure that a machine that was noted by hand is meant to go, and says why when the peer refuses. */
+export function RemoveDialog({ node, onClose }: Properties) {
+  const session = useSession();
+  const submission = useSubmission();
+  const remove = () =>
+    submission.run(async () => {
+      await session.client.nodes.remove(node.id);
+      session.refreshNow();
+      onClose();
+      navigate("./");
+    });
+  return (
+    <Dialog title={`Remove ${node.name}?`} onClose={onClose}>
+      <p>
+        <b>{node.name}</b> is removed from the mesh, with its name and labels. Its history is kept until it
+        expires.
+      </p>
+      <p>You can register it again at any time.</p>
+      <SubmissionError of={submission} what="Could not remove the node" />
+      <div class="actions">
+        <button type="button" onClick={onClose} autoFocus>
+          Cancel
+        </button>
+        <button type="button" class="danger solid" disabled={submission.busy} onClick={() => void remove()}>
+          {submission.busy ? "Removing…" : "Remove node"}
+        </button>
+      </div>
+    </Dialog>
+  );
+}
+
+interface RevokeProperties {
+  readonly node: NodeView;
+  readonly onClose: () => void;
+}
+
+/** Cuts a node off for good, after its name and the user's password were typed. */
+export function RevokeDialog({ node, onClose }: RevokeProperties) {
+  const client = useClient();
+  const session = useSession();
+  const identity = useIdentity();
+  const [typed, setTyped] = useState("");
+  const [reason, setReason] = useState("");
+  const [password, setPassword] = useState("");
+  const revoke = async () => {
+    const request = {
+      ...(reason.trim() === "" ? {} : { reason: reason.trim() }),
+      password,
+    };
+    const parsed = parseInput(revocationRequestSchema, request, "revocation");
+    const act = () => client.revokeNode(node.id, parsed, CONFIRMED_AT_OTHER_NODE);
+    if (node.self) {
+      await actOnOneself(node.name, act);
+      identity.bidFarewell(farewellOf("revoked", node.name, session.nodes.value?.value ?? []));
+      return;
+    }
+    await act();
+    session.refreshNow();
+    onClose();
+    navigate("./");
+  };
+  return (
+    <FormDialog
+      title={`Revoke ${node.name}?`}
+      action={"Revoke node"}
+      busyText="Revoking…"
+      danger
+      cancel="Cancel"
+      disabled={typed.trim() !== node.name || password === ""}
+      onSubmit={revoke}
+      onClose={onClose}
+    >
+      {node.self && (
+        <p class="warning" role="alert">
+          <b>This page is served by {node.name}.</b> Your session here ends at once. You can continue on
+          another node.
+        </p>
+      )}
+      <div class="stack">
+        <p>Revoke a node that was lost, stolen, sold or compromised. Within seconds:</p>
+        <ul class="bullets">
+          <li>all other nodes stop accepting anything from it;</li>
+          <li>sessions on it and API tokens created on it stop working;</li>
+          <li>the mesh secrets it knew are replaced on all other nodes.</li>
+        </ul>
+        <p>
+          This cannot be undone: to use the node again, set it up from scratch. Nodes that are offline learn
+          of it when they return.
+        </p>
+      </div>
+      <Field
+        label={`Type ${node.name} to confirm`}
+        value={typed}
+        onInput={setTyped}
+        autoFocus
+        problem={
+          typed !== "" && !node.name.startsWith(typed.trim())
+            ? "This does not match the name of the node."
+            : undefined
+        }
+      />
+      <Field
+        label="Reason (optional)"
+        value={reason}
+        onInput={setReason}
+        placeholder="stolen"
+        hint="Shown to all admins."
+        name="reason"
+      />
+      <ConfirmPassword value={password} onInput={setPassword} />
+    </FormDialog>
+  );
+}

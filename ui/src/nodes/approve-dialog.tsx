@@ -1,0 +1,87 @@
+import { approvalSchema, type PendingNode, parseInput } from "@pi-controller/schema";
+import { useState } from "preact/hooks";
+import { Fingerprint } from "../components/badges.tsx";
+import { DoneDialog } from "../components/dialog.tsx";
+import { Facts } from "../components/panel.tsx";
+import { useClient } from "../context.ts";
+import { ConfirmPassword, Field } from "../forms/fields.tsx";
+import { CONFIRMED_AT_OTHER_NODE, FormDialog } from "../forms/form.tsx";
+import { LabelEditor, type LabelRow, labelsOf, repeatedKeys } from "../forms/label-editor.tsx";
+import { useSession } from "../session/session-context.ts";
+import { CodeField } from "../setup/code-field.tsx";
+import { readSetupCode } from "../setup/setup-code.ts";
+import { Address } from "./pending-nodes.tsx";
+
+interface Properties {
+  readonly node: PendingNode;
+  readonly onClose: () => void;
+}
+
+/** Admits a pending node: the code proves that it is the one at hand, the password that an admin wants it. */
+export function ApproveDialog({ node, onClose }: Properties) {
+  const client = useClient();
+  const session = useSession();
+  const [code, setCode] = useState("");
+  const [name, setName] = useState(node.name);
+  const [rows, setRows] = useState<readonly LabelRow[]>([]);
+  const [password, setPassword] = useState("");
+  const [admitted, setAdmitted] = useState(false);
+  const entered = readSetupCode(code);
+  const repeated = repeatedKeys(rows);
+
+  const approve = async () => {
+    const labels = labelsOf(rows);
+    const approval = {
+      code: entered.state === "complete" ? entered.code : "",
+      ...(name.trim() === "" ? {} : { name: name.trim() }),
+      ...(Object.keys(labels).length === 0 ? {} : { labels }),
+      password,
+    };
+    await client.pendingNodes.approve(
+      node.id,
+      parseInput(approvalSchema, approval, "approval"),
+      CONFIRMED_AT_OTHER_NODE,
+    );
+    session.refreshNow();
+    setAdmitted(true);
+  };
+
+  if (admitted) {
+    return (
+      <DoneDialog title={`${name} approved`} onClose={onClose}>
+        It is restarting as a member of the mesh, and appears in the list of nodes in a moment.
+      </DoneDialog>
+    );
+  }
+  return (
+    <FormDialog
+      title={`Approve ${node.name}?`}
+      action="Approve"
+      busyText={"Approving…"}
+      disabled={entered.state !== "complete" || password === "" || repeated.length > 0}
+      onSubmit={approve}
+      onClose={onClose}
+    >
+      <Facts
+        facts={[
+          ["Fingerprint", <Fingerprint key="fingerprint" text={node.fingerprint} />],
+          ["Address", <Address key="address" addresses={node.addresses} />],
+        ]}
+      />
+      <p>
+        Compare the fingerprint with the one on the node’s own page or console. If they differ, this is not
+        your node: do not enter the code.
+      </p>
+      <CodeField
+        value={code}
+        onInput={setCode}
+        autoFocus
+        hint="You find it on the card’s printed label, on the node’s console, and in its log."
+      />
+      <Field label="Name" value={name} onInput={setName} name="name" />
+      <LabelEditor rows={rows} onChange={setRows} />
+      {repeated.length > 0 && <p class="problem">Duplicate keys: {repeated.join(", ")}</p>}
+      <ConfirmPassword value={password} onInput={setPassword} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,166 @@
+import { type FoundMachine, findMachines } from "@pi-controller/provisioning/contract";
+import { nodeRegistrationSchema, parseInput } from "@pi-controller/schema";
+import { useState } from "preact/hooks";
+import { Dialog } from "../components/dialog.tsx";
+import { ListTable } from "../components/list-table.tsx";
+import { LoadedContent } from "../components/loaded-content.tsx";
+import { useClient } from "../context.ts";
+import { Field, useDraft } from "../forms/fields.tsx";
+import { Form, FormDialog } from "../forms/form.tsx";
+import { LabelEditor, type LabelRow, labelsOf, repeatedKeys } from "../forms/label-editor.tsx";
+import { navigate } from "../route/location.ts";
+import { nodePath } from "../route/route.ts";
+import { useLoaded, useSession } from "../session/session-context.ts";
+
+/** Asks where a machine is and tells the peer of it. A member that answers there is connected to. */
+export function RegisterDialog({ onClose }: { readonly onClose: () => void }) {
+  const session = useSession();
+  const [draft, field] = useDraft({ address: "", name: "", macAddress: "" });
+  const [rows, setRows] = useState<readonly LabelRow[]>([]);
+
+  const register = async () => {
+    const labels = labelsOf(rows);
+    const registration = {
+      address: draft.address.trim(),
+      ...(draft.name.trim() === "" ? {} : { name: draft.name.trim() }),
+      ...(draft.macAddress.trim() === ""
+        ? {}
+        : { macAddress: draft.macAddress.trim().toLowerCase().replaceAll("-", ":") }),
+      ...(Object.keys(labels).length === 0 ? {} : { labels }),
+    };
+    const { value } = await session.client.nodes.create(
+      parseInput(nodeRegistrationSchema, registration, "registration"),
+      // The peer dials the address first, and waits for whoever answers to join.
+      { timeoutMs: 30_000 },
+    );
+    session.noteNode(value);
+    onClose();
+    navigate(nodePath(value.id));
+  };
+
+  const repeated = repeatedKeys(rows);
+  return (
+    <FormDialog
+      title="Register machine"
+      action="Register"
+      busyText="Registering…"
+      disabled={repeated.length > 0}
+      onSubmit={register}
+      onClose={onClose}
+    >
+      <Field
+        label="Address"
+        {...field("address")}
+        autoFocus
+        placeholder="192.168.1.20"
+        hint="Host name, IP address or multiaddr. If a member of the mesh runs there, this node connects to it; otherwise the machine is added to the list."
+      />
+      <Field label="Name (optional)" {...field("name")} placeholder="pi-kitchen" />
+      <Field label="MAC address (optional)" {...field("macAddress")} placeholder="dc:a6:32:01:02:03" />
+      <LabelEditor rows={rows} onChange={setRows} />
+      {repeated.length > 0 && <p class="problem">Duplicate keys: {repeated.join(", ")}</p>}
+    </FormDialog>
+  );
+}
+
+const SEARCH_TIMEOUT_MS = 30_000;
+const REGISTER_TIMEOUT_MS = 30_000;
+
+/** Raspberry Pis that run no peer yet: those that are known without asking anybody, and those in a range that is searched. */
+export function FindMachinesDialog({ onClose }: { readonly onClose: () => void }) {
+  const client = useClient();
+  const session = useSession();
+  const known = useLoaded((asked, call) => asked.call(findMachines, {}, call), []);
+  const [typed, setTyped] = useState<string | null>(null);
+  const [searched, setSearched] = useState<readonly FoundMachine[] | null>(null);
+  const [problem, setProblem] = useState<string | null>(null);
+  const range = typed ?? known.value?.ranges[0] ?? "";
+  const search = async () => {
+    const { items } = await client.call(
+      findMachines,
+      { range: range.trim() },
+      { timeoutMs: SEARCH_TIMEOUT_MS },
+    );
+    setSearched(items);
+  };
+  const install = async ({ address, macAddress, name }: FoundMachine) => {
+    setProblem(null);
+    try {
+      const registration = { address, macAddress, ...(name === null ? {} : { name }) };
+      const { value } = await client.nodes.create(registration, { timeoutMs: REGISTER_TIMEOUT_MS });
+      session.noteNode(value);
+      onClose();
+      navigate(`${nodePath(value.id)}?install`);
+    } catch (error) {
+      setProblem(error instanceof Error ? error.message : String(error));
+    }
+  };
+  return (
+    <Dialog title="Find Raspberry Pis" onClose={onClose} wide>
+      <div class="stack">
+        <LoadedContent loaded={known}>
+          {({ items, problems }) => (
+            <>
+              <ListTable
+                label="Raspberry Pis found"
+                rows={searched ?? items}
+                keyOf={({ macAddress }) => macAddress}
+                empty={<p>No Raspberry Pi without Pi-Controller found{searched === null ? " yet" : ""}.</p>}
+                columns={[
+                  { label: "Name", cell: ({ name }) => name ?? <span class="muted">unknown</span> },
+                  {
+                    label: "Address",
+                    cell: ({ address, otherAddresses = [] }) => (
+                      <code>{[address, ...otherAddresses].join(", ")}</code>
+                    ),
+                  },
+                  { label: "MAC address", cell: ({ macAddress }) => <code>{macAddress}</code> },
+                ]}
+                actions={(machine) => (
+                  <button
+                    type="button"
+                    class="primary"
+                    aria-label={`Install on ${machine.address}`}
+                    onClick={() => void install(machine)}
+                  >
+                    Install
+                  </button>
+                )}
+              />
+              {problems.map((text) => (
+                <p key={text} class="muted">
+                  {text}
+                </p>
+              ))}
+            </>
+          )}
+        </LoadedContent>
+        {problem !== null && (
+          <p class="problem" role="alert">
+            {problem}
+          </p>
+        )}
+        <Form
+          action="Search"
+          busyText="Searching…"
+          disabled={range.trim() === ""}
+          onSubmit={search}
+          secondary={
+            <button type="button" onClick={onClose}>
+              Close
+            </button>
+          }
+        >
+          <Field
+            label="Network"
+            value={range}
+            onInput={setTyped}
+            placeholder="192.168.1.0/24"
+            hint="Each address is tried once, from this node."
+            name="range"
+          />
+        </Form>
+      </div>
+    </Dialog>
+  );
+}

@@ -1,0 +1,174 @@
+import { type PendingNode, parseInput, pendingNodeLookupSchema } from "@pi-controller/schema";
+import { useState } from "preact/hooks";
+import { Fingerprint } from "../components/badges.tsx";
+import { Dialog } from "../components/dialog.tsx";
+import { ListTable } from "../components/list-table.tsx";
+import { Ago } from "../components/time.tsx";
+import { useClient, useMay, useMayWithAuthority } from "../context.ts";
+import { hostOfMultiaddr } from "../format/names.ts";
+import { Field } from "../forms/fields.tsx";
+import { Form } from "../forms/form.tsx";
+import { securityPath } from "../route/route.ts";
+import { type Loaded, useLoaded, useSession } from "../session/session-context.ts";
+import { ApproveDialog } from "./approve-dialog.tsx";
+
+/** The nodes that wait to be admitted; nothing when none does. */
+export function PendingPanel() {
+  const pending = usePendingNodes();
+  const [approving, setApproving] = useState<PendingNode | null>(null);
+  const nodes = pending.value ?? [];
+  return (
+    <>
+      {nodes.length > 0 && (
+        <section class="panel pending" aria-labelledby="pending-title">
+          <h2 id="pending-title">
+            {nodes.length === 1 ? "1 node is" : `${nodes.length} nodes are`} waiting for approval
+          </h2>
+          <PendingList nodes={nodes} onApprove={setApproving} />
+        </section>
+      )}
+      <p class="visually-hidden" role="status">
+        {nodes.length === 0 ? "" : `Waiting for approval: ${nodes.map(({ name }) => name).join(", ")}`}
+      </p>
+      {approving !== null && (
+        <ApproveDialog
+          node={approving}
+          onClose={() => {
+            setApproving(null);
+            pending.reload();
+          }}
+        />
+      )}
+    </>
+  );
+}
+
+const LOOK_UP_TIMEOUT_MS = 30_000;
+
+/** How another Raspberry Pi gets into the mesh, which ones are in sight, and a look-up where multicast ends. */
+export function AddNodeDialog({ onClose }: { readonly onClose: () => void }) {
+  const client = useClient();
+  const pending = usePendingNodes();
+  const may = useMay();
+  const [address, setAddress] = useState("");
+  const [chosen, setChosen] = useState<PendingNode | null>(null);
+  const lookUp = async () => {
+    const lookup = parseInput(pendingNodeLookupSchema, { address: address.trim() }, "look-up");
+    setChosen(await client.pendingNodes.lookUp(lookup, { timeoutMs: LOOK_UP_TIMEOUT_MS }));
+  };
+  if (chosen !== null) return <ApproveDialog node={chosen} onClose={onClose} />;
+  const nodes = pending.value ?? [];
+  return (
+    <Dialog title="Add node" onClose={onClose} wide>
+      <div class="stack">
+        <ol class="steps">
+          <li>Flash a card with Pi-Controller, insert it into the Raspberry Pi, and power it on.</li>
+          <li>After about a minute, it appears here. Approve it with its set-up code.</li>
+        </ol>
+        <section aria-label="Nodes found">
+          {nodes.length === 0 ? (
+            <p class="waiting" role="status">
+              Looking for nodes on this network… none yet.
+            </p>
+          ) : (
+            <PendingList nodes={nodes} onApprove={setChosen} />
+          )}
+          {pending.error !== null && <p class="problem">{pending.error.message}</p>}
+        </section>
+        <section aria-label="Look up by address">
+          <Form
+            action="Look up"
+            busyText="Looking…"
+            disabled={address.trim() === ""}
+            onSubmit={lookUp}
+            secondary={
+              <button type="button" onClick={onClose}>
+                Close
+              </button>
+            }
+          >
+            <Field
+              label="Not listed?"
+              value={address}
+              onInput={setAddress}
+              placeholder="192.168.1.20"
+              hint="Nodes on other networks are not found automatically. Enter the host name or IP address."
+              name="address"
+            />
+          </Form>
+        </section>
+        {may("create", "join-tokens") && (
+          <p class="muted">
+            Adding many nodes? Put a <a href={securityPath("join-tokens")}>join token</a> on their cards, and
+            they join automatically.
+          </p>
+        )}
+      </div>
+    </Dialog>
+  );
+}
+
+interface PendingListProperties {
+  readonly nodes: readonly PendingNode[];
+  readonly onApprove: (node: PendingNode) => void;
+}
+
+/** Nodes that wait, each with its fingerprint and the way to admit it. */
+function PendingList({ nodes, onApprove }: PendingListProperties) {
+  const mayApprove = useMayWithAuthority()("approve", "pending-nodes");
+  return (
+    <ListTable
+      label="Nodes waiting for approval"
+      rows={nodes}
+      keyOf={({ id }) => id}
+      empty={<p>No nodes found.</p>}
+      columns={[
+        { label: "Name", cell: ({ name }) => <b>{name}</b> },
+        { label: "Fingerprint", cell: ({ fingerprint }) => <Fingerprint text={fingerprint} /> },
+        { label: "Found", cell: ({ foundAt }) => <Ago timestamp={foundAt} /> },
+        { label: "Address", cell: ({ addresses }) => <Address addresses={addresses} /> },
+        { label: "State", cell: stateOf },
+      ]}
+      {...(mayApprove
+        ? {
+            actions: (node: PendingNode) => (
+              <button
+                type="button"
+                class="primary"
+                aria-label={`Approve ${node.name}`}
+                onClick={() => onApprove(node)}
+              >
+                Approve
+              </button>
+            ),
+          }
+        : {})}
+    />
+  );
+}
+
+/** Where it is; all of its addresses for who hovers. */
+export function Address({ addresses }: { readonly addresses: readonly string[] }) {
+  const [best] = addresses;
+  if (best === undefined) return <span class="muted">unknown</span>;
+  return <code title={addresses.join("\n")}>{hostOfMultiaddr(best)}</code>;
+}
+
+function stateOf({ joinToken, problem }: PendingNode) {
+  if (problem !== null) return <span class="problem">{problem}</span>;
+  if (joinToken !== null) return "has a join token: joins automatically";
+  return "waiting for its set-up code";
+}
+
+/** Nodes come rarely: every so many refreshes of the page are often enough to see one come. */
+const EVERY_REFRESHES = 2;
+
+/** The nodes that wait to be admitted, kept fresh; none for somebody who may not see them. */
+function usePendingNodes(): Loaded<readonly PendingNode[]> {
+  const may = useMay()("list", "pending-nodes");
+  const round = Math.floor(useSession().refreshes.value / EVERY_REFRESHES);
+  return useLoaded<readonly PendingNode[]>(
+    (client, call) => (may ? client.pendingNodes.list(call) : Promise.resolve([])),
+    [may, may ? round : 0],
+  );
+}

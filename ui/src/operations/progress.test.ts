@@ -1,0 +1,47 @@
+import type { OperationStepView } from "@pi-controller/operations/contract";
+import { describe, expect, it } from "vitest";
+import { isNews, progressOfNodes } from "./progress.ts";
+
+function step(id: string, node: string, state: OperationStepView["state"]): OperationStepView {
+  return {
+    id,
+    node,
+    nodeName: `name of ${node}`,
+    title: id,
+    after: [],
+    state,
+    progress: null,
+    message: null,
+    problem: null,
+    startedAt: null,
+    endedAt: null,
+  };
+}
+
+describe("the progress of nodes", () => {
+  it("counts each node's own steps and names the one that runs", () => {
+    const steps = [
+      step("prepare.a", "a", "done"),
+      step("prepare.b", "b", "running"),
+      step("install.a", "a", "running"),
+      step("install.b", "b", "waiting"),
+    ];
+    expect(progressOfNodes({ steps })).toEqual([
+      { node: "a", name: "name of a", done: 1, total: 2, current: steps[2] },
+      { node: "b", name: "name of b", done: 0, total: 2, current: steps[1] },
+    ]);
+  });
+
+  it("shows a failure before what still runs, and nothing once all is done", () => {
+    const steps = [step("one", "a", "running"), step("two", "a", "failed"), step("three", "b", "done")];
+    expect(progressOfNodes({ steps }).map(({ current }) => current?.id ?? null)).toEqual(["two", null]);
+  });
+});
+
+it("shows what runs, what was done just now, and for longer what failed", () => {
+  expect(isNews({ state: "running" }, null)).toBe(true);
+  expect(isNews({ state: "done" }, 20_000)).toBe(true);
+  expect(isNews({ state: "done" }, 120_000)).toBe(false);
+  expect(isNews({ state: "failed" }, 120_000)).toBe(true);
+  expect(isNews({ state: "cancelled" }, 7_200_000)).toBe(false);
+});

@@ -1,0 +1,112 @@
+import { fieldError, type I2cOperation, i2cOperationSchema, parseInput } from "@pi-controller/schema";
+import { hexByte } from "../resource.ts";
+
+/** What is in the form of an I2C transaction. */
+export interface I2cDraft {
+  readonly op: I2cOperation["op"];
+  /** Hexadecimal. */
+  readonly register: string;
+  readonly length: string;
+  /** Hexadecimal. */
+  readonly bytes: string;
+}
+
+/** @throws MeshError INVALID_ARGUMENT that names the field */
+export function operationOf({ op, register, length, bytes }: I2cDraft): I2cOperation {
+  const body = {
+    op,
+    ...(op.endsWith("-register") ? { register: registerIn(register) } : {}),
+    ...(op.startsWith("read") ? { length: Number(length) } : { bytes: bytesIn(bytes) }),
+  };
+  return parseInput(i2cOperationSchema, body, "operation");
+}
+
+/** @throws MeshError INVALID_ARGUMENT that names the field `bytes` */
+export function bytesIn(text: string): number[] {
+  const bytes = parseHexBytes(text);
+  if (bytes !== null && bytes.length > 0) return [...bytes];
+  throw fieldError("Invalid bytes", "bytes", "Enter bytes in hexadecimal, such as 48 0a");
+}
+
+/** As `read 2 from 0x0f`. */
+export function operationText(operation: I2cOperation): string {
+  switch (operation.op) {
+    case "read":
+      return `read ${operation.length}`;
+    case "write":
+      return `wrote ${operation.bytes.length}`;
+    case "read-register":
+      return `read ${operation.length} from ${hexByte(operation.register)}`;
+    case "write-register":
+      return `wrote ${operation.bytes.length} to ${hexByte(operation.register)}`;
+  }
+}
+
+function registerIn(text: string): number {
+  const bytes = parseHexBytes(text);
+  const [register] = bytes ?? [];
+  if (register !== undefined && bytes?.length === 1) return register;
+  throw fieldError("Invalid register", "register", "Enter a register in hexadecimal, such as 0f");
+}
+
+const MAX_BYTES = 4_096;
+
+/** Bytes as people write them: `48 0a`, `0x48, 0x0A`, `480a`. Null when it is none, or too many. */
+export function parseHexBytes(text: string): readonly number[] | null {
+  const words = text
+    .trim()
+    .split(/[\s,;]+/)
+    .filter(Boolean);
+  const bytes: number[] = [];
+  for (const word of words) {
+    const digits = word.replace(/^0x/i, "");
+    if (!/^[0-9a-f]+$/i.test(digits) || (digits.length > 2 && digits.length % 2 === 1)) return null;
+    const pairs = digits.length <= 2 ? [digits] : (digits.match(/../g) ?? []);
+    for (const pair of pairs) bytes.push(Number.parseInt(pair, 16));
+    if (bytes.length > MAX_BYTES) return null;
+  }
+  return bytes;
+}
+
+/** As `48 0a`. */
+export function formatHexBytes(bytes: readonly number[]): string {
+  return bytes.map((byte) => byte.toString(16).padStart(2, "0")).join(" ");
+}
+
+/** What of the bytes is text, as `Hi..`: a dot stands for what cannot be printed. */
+export function formatAscii(bytes: readonly number[]): string {
+  return bytes.map((byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : ".")).join("");
+}
+
+/** Addresses that are asked: the others are reserved by the I2C specification (UM10204, 3.1.12). */
+const FIRST_ADDRESS = 0x03;
+const LAST_ADDRESS = 0x77;
+
+export interface ScanCell {
+  readonly address: number;
+  /** `outside`: such an address is not asked. `silent`: nothing answered. */
+  readonly state: "outside" | "silent" | "answers" | "reserved";
+}
+
+/** The answers of a bus as `i2cdetect` lays them out: eight rows of sixteen addresses. */
+export function scanRows(
+  answering: readonly number[],
+  reserved: ReadonlySet<number>,
+): readonly (readonly ScanCell[])[] {
+  return Array.from({ length: 8 }, (_, row) =>
+    Array.from({ length: 16 }, (_, column) => {
+      const address = row * 16 + column;
+      return { address, state: stateOf(address, answering, reserved) };
+    }),
+  );
+}
+
+function stateOf(
+  address: number,
+  answering: readonly number[],
+  reserved: ReadonlySet<number>,
+): ScanCell["state"] {
+  if (address < FIRST_ADDRESS || address > LAST_ADDRESS) return "outside";
+  if (reserved.has(address)) return "reserved";
+  return answering.includes(address) ? "answers" : "silent";
+}

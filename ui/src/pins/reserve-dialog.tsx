@@ -1,0 +1,318 @@
+import { type HeaderPin, type NodeGpio, onExpireSchema } from "@pi-controller/schema";
+import { Checkbox, Field, type fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
+import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { useProblems, useSubmission } from "../forms/submission.tsx";
+import { useSession } from "../session/session-context.ts";
+import { useHeldHere } from "./held-here.ts";
+import { formatFrequency } from "./pin-signal.ts";
+import { emptyDraft, frequencyFor, type ReservationDraft, requestOf } from "./reservation-draft.ts";
+import { kindOf, pinResource } from "./resource.ts";
+import { formatTerm, onExpireText } from "./texts.ts";
+
+interface Properties extends DialogCallbacks {
+  readonly node: NodeGpio;
+  readonly resource: string;
+  /** What the pin can do of PWM. */
+  readonly pwm: NodeGpio["pwm"];
+  /** Somebody has it: one can wait for it. */
+  readonly isTaken: boolean;
+}
+
+const WAIT_SECONDS = "60";
+
+/** Asks for a reservation on terms of one's own. */
+export function ReserveDialog({ node, resource, pwm, isTaken, ...dialog }: Properties) {
+  const { client } = useSession();
+  const held = useHeldHere();
+  const submission = useSubmission();
+  const [draft, field, setDraft] = useDraft({
+    ...emptyDraft,
+    frequencyHz: String(frequencyFor(pwm)),
+    waitSeconds: isTaken ? WAIT_SECONDS : "0",
+  });
+  const kind = kindOf(resource) === "pin" ? draft.kind : null;
+  const reserve = async () => {
+    const request = requestOf(draft, { node: node.node, resource });
+    if (request.ttlMs === null) await client.gpio.reserve(request);
+    else await held.reserve(request);
+  };
+  const form = { draft, field, onChange: setDraft } as const;
+  return (
+    <FormDialog
+      title={isTaken ? `Wait for ${resource} of ${node.nodeName}` : `Reserve ${resource} of ${node.nodeName}`}
+      action={isTaken ? "Join queue" : "Reserve"}
+      busyText="Reserving…"
+      submission={submission}
+      shownFields={["mode"]}
+      onSubmit={reserve}
+      {...dialog}
+    >
+      {kind !== null && (
+        <SelectField
+          label="Use as"
+          value={kind}
+          onChange={(chosen) => setDraft({ ...draft, kind: kinds.find((one) => one === chosen) ?? "output" })}
+          choices={[
+            ["output", "Output: drive it low or high"],
+            ["input", "Input: read it"],
+            ["pwm", "PWM: drive it with a duty cycle"],
+          ]}
+          problem={submission.problemOf("mode") ?? submission.problemOf("mode.kind")}
+        />
+      )}
+      {kind === "output" && <OutputFields {...form} />}
+      {kind === "input" && <InputFields {...form} />}
+      {kind === "pwm" && <PwmFields {...form} pwm={pwm} />}
+      <Field label="Name (optional)" {...field("name")} placeholder="garden-pump" />
+      <Field label="Purpose (optional)" {...field("purpose")} placeholder="Waters the tomatoes" />
+      <LeaseFields
+        {...form}
+        isDriven={kind === "output" || kind === "pwm"}
+        powerUpPull={
+          node.header.find(({ gpio }) => gpio !== null && pinResource(gpio) === resource)?.powerUpPull
+        }
+      />
+      {isTaken && (
+        <Field label="Wait at most, in seconds" {...field("waitSeconds", "waitMs")} inputMode="numeric" />
+      )}
+      <MoreFields {...form} isTaken={isTaken} isDriven={kind === "output" || kind === "pwm"} />
+    </FormDialog>
+  );
+}
+
+const kinds = ["input", "output", "pwm"] as const;
+
+/** What each part of the form of a reservation is given. */
+interface FormPart {
+  readonly draft: ReservationDraft;
+  readonly onChange: (draft: ReservationDraft) => void;
+  readonly field: ReturnType<typeof fieldsOf<ReservationDraft>>;
+}
+
+function OutputFields({ draft, field, onChange }: FormPart) {
+  return (
+    <>
+      <SelectField
+        label="Initial level"
+        {...field("initial", "mode.initial")}
+        choices={[
+          ["low", "low"],
+          ["high", "high"],
+        ]}
+      />
+      <SelectField
+        label="Drive"
+        {...field("drive", "mode.drive")}
+        choices={[
+          ["push-pull", "high and low (push-pull)"],
+          ["open-drain", "low only (open-drain)"],
+          ["open-source", "high only (open-source)"],
+        ]}
+      />
+      <Checkbox checked={draft.activeLow} onChange={(activeLow) => onChange({ ...draft, activeLow })}>
+        Active low: high here means low on the wire
+      </Checkbox>
+    </>
+  );
+}
+
+function InputFields({ draft, field, onChange }: FormPart) {
+  return (
+    <>
+      <SelectField
+        label="Pull"
+        {...field("pull", "mode.pull")}
+        choices={[
+          ["none", "none: the circuit sets the level"],
+          ["up", "up: high when not driven"],
+          ["down", "down: low when not driven"],
+        ]}
+      />
+      <SelectField
+        label="Report edges"
+        {...field("edges", "mode.edges")}
+        choices={[
+          ["both", "rising and falling"],
+          ["rising", "rising"],
+          ["falling", "falling"],
+          ["none", "none"],
+        ]}
+      />
+      <Field
+        label="Debounce, in ms"
+        {...field("debounceMs", "mode.debounceMs")}
+        inputMode="numeric"
+        hint="Ignores changes shorter than this. 0 reports every change."
+      />
+      <Checkbox checked={draft.activeLow} onChange={(activeLow) => onChange({ ...draft, activeLow })}>
+        Active low: report low as high
+      </Checkbox>
+    </>
+  );
+}
+
+/** What PWM takes, with what the pin can do of it. */
+function PwmFields({ draft, field, onChange, pwm }: FormPart & { readonly pwm: NodeGpio["pwm"] }) {
+  const ranges = pwm.map(
+    ({ method, channel, minFrequencyHz, maxFrequencyHz }) =>
+      `${method} (${channel}) from ${formatFrequency(minFrequencyHz)} to ${formatFrequency(maxFrequencyHz)}`,
+  );
+  return (
+    <>
+      <SelectField
+        label="Generated by"
+        {...field("method", "mode.method")}
+        choices={[
+          ["auto", "hardware if available, otherwise software"],
+          ["hardware", "hardware only"],
+          ["software", "software"],
+        ]}
+        hint={
+          ranges.length === 0
+            ? "This node does not report PWM for this pin."
+            : `Available: ${ranges.join("; ")}.`
+        }
+      />
+      <Field
+        label="Frequency in Hz"
+        {...field("frequencyHz", "mode.frequencyHz")}
+        inputMode="numeric"
+        hint="50 for most servos; 100 or more for a dimmed LED."
+      />
+      <Field
+        label="Initial duty cycle, in %"
+        {...field("dutyPercent", "mode.dutyCycle")}
+        inputMode="numeric"
+      />
+      <Checkbox checked={draft.inverted} onChange={(inverted) => onChange({ ...draft, inverted })}>
+        Inverted: the duty cycle is the time the pin is low
+      </Checkbox>
+    </>
+  );
+}
+
+/** For how long it is held, and what becomes of the pin after that. */
+function LeaseFields({
+  draft,
+  field,
+  onChange,
+  isDriven,
+  powerUpPull,
+}: FormPart & { readonly isDriven: boolean; readonly powerUpPull: HeaderPin["powerUpPull"] }) {
+  const onExpire = onExpireSchema.options.find((option) => option === draft.onExpire) ?? "input";
+  return (
+    <>
+      <SelectField
+        label="Duration"
+        value={draft.isLease ? "lease" : "forever"}
+        onChange={(chosen) => onChange({ ...draft, isLease: chosen === "lease" })}
+        choices={[
+          ["lease", "while this page is open (lease, renewed automatically)"],
+          ["forever", "until released"],
+        ]}
+      />
+      {draft.isLease && (
+        <Field
+          label="Lease, in ms"
+          {...field("ttlMs")}
+          inputMode="numeric"
+          hint={`${leaseText(draft.ttlMs)}How long the lease lasts after this page is closed or loses the connection.`}
+        />
+      )}
+      {isDriven && (
+        <SelectField
+          label="When it ends, the pin becomes"
+          value={onExpire}
+          onChange={(chosen) => onChange({ ...draft, onExpire: chosen })}
+          choices={[
+            ["input", "an input"],
+            ["low", "low"],
+            ["high", "high"],
+            ["hold", "unchanged"],
+          ]}
+          hint={`${onExpireText(onExpire, powerUpPull)} The node does this on its own, even without a connection.`}
+          name="onExpire"
+        />
+      )}
+    </>
+  );
+}
+
+/** As `1 min. `; nothing for what is no time. */
+function leaseText(ttlMs: string): string {
+  const number = Number(ttlMs);
+  return ttlMs.trim() === "" || !(number > 0) ? "" : `${formatTerm(number)}. `;
+}
+
+interface MoreFieldsProperties extends FormPart {
+  readonly isTaken: boolean;
+  readonly isDriven: boolean;
+}
+
+/** What most people leave as it is. It opens by itself when something in it is wrong. */
+function MoreFields({ draft, field, onChange, isTaken, isDriven }: MoreFieldsProperties) {
+  const { problemOf } = useProblems(undefined);
+  const isWrong = hidden.some((field) => problemOf(field) !== undefined);
+  return (
+    <details class="more" open={isWrong || undefined}>
+      <summary>More options: namespace, watchdog, priority, power</summary>
+      <div class="stack">
+        <Field
+          label="Namespace"
+          {...field("namespace")}
+          code
+          hint="Decides which quota applies and who can see the reservation."
+        />
+        {isDriven && (
+          <Field
+            label="Watchdog, in ms (optional)"
+            {...field("watchdogMs")}
+            inputMode="numeric"
+            hint="Ends the reservation if nothing is written for this long."
+          />
+        )}
+        <Field
+          label="Priority"
+          {...field("priority")}
+          inputMode="numeric"
+          hint="From -100 to 100. Higher priorities come first in the queue."
+        />
+        <Checkbox checked={draft.preemptible} onChange={(preemptible) => onChange({ ...draft, preemptible })}>
+          Users with a higher priority can take it
+        </Checkbox>
+        <Checkbox checked={draft.preempt} onChange={(preempt) => onChange({ ...draft, preempt })}>
+          Take it from a user with a lower priority, if they allow it
+        </Checkbox>
+        {!isTaken && (
+          <Field
+            label="If it is in use, wait in the queue, in seconds"
+            {...field("waitSeconds", "waitMs")}
+            inputMode="numeric"
+            hint="0 means do not wait."
+          />
+        )}
+        <Field
+          label="Power of the connected load, in mW"
+          {...field("powerMilliwatts")}
+          inputMode="numeric"
+          hint="Counts towards the power budgets of the board and the namespace."
+        />
+        {isDriven && (
+          <SelectField
+            label="After a restart of the node"
+            value={draft.keep}
+            onChange={(keep) => onChange({ ...draft, keep: keep === "yes" || keep === "no" ? keep : "auto" })}
+            choices={[
+              ["auto", "restore the last value, if it has no lease"],
+              ["yes", "always restore the last value (slower: saves each write to disk)"],
+              ["no", "use the initial value"],
+            ]}
+            name="keep"
+          />
+        )}
+      </div>
+    </details>
+  );
+}
+
+const hidden = ["namespace", "watchdogMs", "priority", "waitMs", "powerMilliwatts", "keep"] as const;

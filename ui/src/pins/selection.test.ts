@@ -1,0 +1,76 @@
+import { describe, expect, it } from "vitest";
+import { viewOf } from "../testing/pin-samples.ts";
+import { nodeOf } from "../testing/samples.ts";
+import {
+  chosenNode,
+  isHolder,
+  parseReservationFilter,
+  reservationQuery,
+  sortReservations,
+} from "./selection.ts";
+
+const nodes = [
+  nodeOf({ id: "12D3KooWtest0002", name: "pi-b", self: true }),
+  nodeOf({ id: "12D3KooWtest0001", name: "pi-a" }),
+  nodeOf({ id: "manual-1", name: "aaa", kind: "manual" }),
+];
+
+describe("chosenNode", () => {
+  it("is the one in the address bar, also before its name is known", () => {
+    expect(chosenNode("12D3KooWother", nodes)).toBe("12D3KooWother");
+  });
+
+  it("is the peer that answers, or the first that runs one", () => {
+    expect(chosenNode(null, nodes)).toBe("12D3KooWtest0002");
+    expect(
+      chosenNode(
+        "",
+        nodes.map((node) => ({ ...node, self: false })),
+      ),
+    ).toBe("12D3KooWtest0001");
+    expect(chosenNode(null, [])).toBeNull();
+  });
+});
+
+describe("parseReservationFilter", () => {
+  it("reads what an address bar names, and leaves out what is no state", () => {
+    const filter = parseReservationFilter(new URLSearchParams("node=12D3KooW&state=nonsense"));
+    expect(filter).toEqual({ node: "12D3KooW", namespace: "", state: "" });
+    expect(reservationQuery(filter)).toEqual({ node: "12D3KooW" });
+    expect(reservationQuery({ ...filter, state: "waiting", namespace: "garden" })).toEqual({
+      node: "12D3KooW",
+      namespace: "garden",
+      state: "waiting",
+    });
+  });
+});
+
+describe("sortReservations", () => {
+  it("goes by node, by pin as people count, and by place in line", () => {
+    const views = [
+      viewOf({ nodeName: "pi-b", resource: "GPIO4" }),
+      viewOf({ resource: "GPIO22", state: "waiting", position: 1 }),
+      viewOf({ resource: "GPIO22" }),
+      viewOf({ resource: "GPIO4" }),
+    ];
+    const sorted = sortReservations(views);
+    expect(sorted.map(({ nodeName, resource, position }) => `${nodeName} ${resource} ${position}`)).toEqual([
+      "pi-a GPIO4 null",
+      "pi-a GPIO22 null",
+      "pi-a GPIO22 1",
+      "pi-b GPIO4 null",
+    ]);
+  });
+});
+
+describe("isHolder", () => {
+  it("goes by the id, for a name may be given to somebody else later", () => {
+    expect(isHolder({ userId: "u1", userName: "ann" }, { userId: "u1", userName: "anna" })).toBe(true);
+    expect(isHolder({ userId: "u2", userName: "ann" }, { userId: "u1", userName: "ann" })).toBe(false);
+  });
+
+  it("goes by the name of who has no id, and only of those", () => {
+    expect(isHolder({ userId: null, userName: "ann" }, { userId: null, userName: "ann" })).toBe(true);
+    expect(isHolder({ userId: "u1", userName: "ann" }, { userId: null, userName: "ann" })).toBe(false);
+  });
+});

@@ -1,0 +1,63 @@
+import type { GpioView, Holder, NodeId, NodeView, PrincipalView } from "@pi-controller/schema";
+
+/** Nodes that may have pins, by name: where no peer runs there is nobody to ask. */
+export function nodesWithPins(nodes: readonly NodeView[]): readonly NodeView[] {
+  return nodes
+    .filter(({ kind }) => kind === "peer")
+    .toSorted((one, other) => (one.name < other.name ? -1 : one.name > other.name ? 1 : 0));
+}
+
+/** The node that the address bar names; without one, that of the peer that answers, or else the first. */
+export function chosenNode(named: string | null, nodes: readonly NodeView[]): NodeId | null {
+  if (named !== null && named !== "") return named;
+  const candidates = nodesWithPins(nodes);
+  return (candidates.find(({ self }) => self) ?? candidates[0])?.id ?? null;
+}
+
+/** Which reservations are shown; empty text means all. */
+export interface ReservationFilter {
+  readonly node: string;
+  readonly namespace: string;
+  readonly state: "" | "granted" | "waiting";
+}
+
+/** As the address bar has it. */
+export function parseReservationFilter(query: URLSearchParams): ReservationFilter {
+  const state = query.get("state");
+  return {
+    node: query.get("node") ?? "",
+    namespace: query.get("namespace") ?? "",
+    state: state === "granted" || state === "waiting" ? state : "",
+  };
+}
+
+/** As the API takes it. */
+export function reservationQuery({ node, namespace, state }: ReservationFilter) {
+  return {
+    ...(node === "" ? {} : { node }),
+    ...(namespace === "" ? {} : { namespace }),
+    ...(state === "" ? {} : { state }),
+  };
+}
+
+/** By node, then as pins are counted, then in the order of the line. */
+export function sortReservations(views: readonly GpioView[]): readonly GpioView[] {
+  return views.toSorted(
+    (one, other) =>
+      compare(one.nodeName, other.nodeName) ||
+      one.resource.localeCompare(other.resource, "en", { numeric: true }) ||
+      (one.position ?? 0) - (other.position ?? 0) ||
+      compare(one.id, other.id),
+  );
+}
+
+function compare(one: string, other: string): number {
+  return one < other ? -1 : one > other ? 1 : 0;
+}
+
+/** Whether the user is the one that holds a reservation. Somebody whom a provider alone knows has no id but a name. */
+export function isHolder(principal: Pick<PrincipalView, "userId" | "userName">, holder: Holder): boolean {
+  return holder.userId === null
+    ? principal.userId === null && holder.userName === principal.userName
+    : holder.userId === principal.userId;
+}

@@ -1,0 +1,143 @@
+import type {
+  GpioMode,
+  GpioValue,
+  GpioView,
+  HeaderPin,
+  OnExpire,
+  ReservationRecord,
+} from "@pi-controller/schema";
+import { formatCountdown } from "../format/time.ts";
+import { formatDutyCycle, formatFrequency } from "./pin-signal.ts";
+
+/** A mode in words, as `output, open-drain, starts low`. */
+export function modeText(mode: GpioMode): string {
+  switch (mode.kind) {
+    case "input":
+      return listed([
+        "input",
+        mode.pull === "none" ? "" : `pull-${mode.pull}`,
+        mode.activeLow ? "active low" : "",
+        mode.edges === "none" ? "" : mode.edges === "both" ? "both edges" : `${mode.edges} edges`,
+        mode.debounceMs === 0 ? "" : `debounced ${mode.debounceMs} ms`,
+      ]);
+    case "output":
+      return listed([
+        "output",
+        mode.drive === "push-pull" ? "" : mode.drive,
+        mode.activeLow ? "active low" : "",
+        `starts ${mode.initial}`,
+      ]);
+    case "pwm":
+      return listed([
+        mode.method === "auto" ? "PWM" : `${mode.method} PWM`,
+        formatFrequency(mode.frequencyHz),
+        mode.inverted ? "inverted" : "",
+      ]);
+    case "i2c":
+      return "I2C device";
+    case "spi":
+      return "SPI device";
+  }
+}
+
+/** What the owner does with the pin once the lease is over, for whoever chooses. */
+export function onExpireText(onExpire: OnExpire, powerUpPull: HeaderPin["powerUpPull"]): string {
+  return onExpire === "input" ? inputTexts[powerUpPull ?? "unknown"] : onExpireTexts[onExpire];
+}
+
+/** By what pulls the pin at power-up. */
+const inputTexts = {
+  up: "The pin becomes an input with a pull-up, as at power-up. This can switch on a load that is on when high: choose low for such loads.",
+  down: "The pin becomes an input with a pull-down, as at power-up. This can switch on a load that is on when low: choose high for such loads.",
+  unknown: "The pin becomes an input. Its pull resistor is not known for this board: add an external one.",
+} as const;
+
+const onExpireTexts: Readonly<Record<Exclude<OnExpire, "input">, string>> = {
+  low: "The pin is driven low. For loads that are off when low.",
+  high: "The pin is driven high. For loads that are off when high, such as many relay boards.",
+  hold: "The pin keeps its state, but nobody controls it any more. An emergency stop still releases it.",
+};
+
+/** What becomes of the pin at the end, after `the pin`. */
+export const endTexts: Readonly<Record<OnExpire, string>> = {
+  input: "becomes an input",
+  low: "goes low",
+  high: "goes high",
+  hold: "keeps its state",
+};
+
+/** A lease in milliseconds as people say it: `250 ms`, `90 s`, `5 min`, `2 h`. */
+export function formatTerm(ms: number): string {
+  if (ms < 1_000 || ms % 1_000 !== 0) return `${ms} ms`;
+  const units = [
+    [86_400_000, "d"],
+    [3_600_000, "h"],
+    [60_000, "min"],
+  ] as const;
+  const [unitMs, name] = units.find(([size]) => ms >= size && ms % size === 0) ?? [1_000, "s"];
+  return `${ms / unitMs} ${name}`;
+}
+
+/** As `60 s, renewable` or `until released`. */
+export function termText({ ttlMs }: Pick<ReservationRecord, "ttlMs">): string {
+  return ttlMs === null ? "until released" : `${formatTerm(ttlMs)}, renewable`;
+}
+
+/** As `high`, `42 %`, `42 % at 50 Hz`. */
+export function valueText(value: GpioValue): string {
+  if ("level" in value) return value.level;
+  const parts = [
+    value.dutyCycle === undefined ? "" : formatDutyCycle(value.dutyCycle),
+    value.frequencyHz === undefined ? "" : `at ${formatFrequency(value.frequencyHz)}`,
+  ];
+  return parts.filter(Boolean).join(" ");
+}
+
+function listed(parts: readonly string[]): string {
+  return parts.filter(Boolean).join(", ");
+}
+
+/**
+ * What is left of a lease, by the owner's word and the time that has passed here since; null when it has no end, or
+ * when its owner has not said.
+ *
+ * @param heardAt monotonic time in ms at which the owner's answer came
+ * @param now monotonic time in ms
+ */
+export function remainingMs(
+  { remainingMs }: Pick<GpioView, "remainingMs">,
+  heardAt: number,
+  now: number,
+): number | null {
+  return remainingMs === null ? null : Math.max(0, remainingMs - Math.max(0, now - heardAt));
+}
+
+/** As `Expires in 12 s unless renewed`, `Until released`. */
+export function remainingText(view: Pick<GpioView, "ttlMs">, leftMs: number | null): string {
+  if (view.ttlMs === null) return "Until released";
+  if (leftMs === null) return "Until the lease expires (time unknown)";
+  return leftMs === 0 ? "Expired, unless renewed" : `Expires in ${formatCountdown(leftMs)} unless renewed`;
+}
+
+/**
+ * A kernel's time stamp in seconds since its start, to the microsecond.
+ *
+ * @param nanoseconds decimal digits; more than a number can hold exactly
+ */
+export function formatKernelTime(nanoseconds: string): string {
+  const microseconds = BigInt(nanoseconds) / 1000n;
+  const fraction = String(microseconds % 1_000_000n).padStart(6, "0");
+  return `${microseconds / 1_000_000n}.${fraction} s`;
+}
+
+/** How much later one stamp is than another, as `250 µs`, `12.3 ms`, `4.05 s`. */
+export function formatKernelGap(from: string, to: string): string {
+  const microseconds = Number((BigInt(to) - BigInt(from)) / 1000n);
+  if (Math.abs(microseconds) < 1000) return `${microseconds} µs`;
+  if (Math.abs(microseconds) < 1_000_000) return `${threeDigits(microseconds / 1000)} ms`;
+  return `${threeDigits(microseconds / 1_000_000)} s`;
+}
+
+function threeDigits(value: number): string {
+  return String(Number(value.toPrecision(3)));
+}

@@ -1,0 +1,260 @@
+import { approveTerminalLogin, findTerminalLogin } from "@pi-controller/access/contract";
+import {
+  type ApiTokenView,
+  apiTokenRequestSchema,
+  type NewApiToken,
+  parseInput,
+  type TerminalLoginView,
+} from "@pi-controller/schema";
+import { useState } from "preact/hooks";
+import { CredentialBadge } from "../components/badges.tsx";
+import { DoneDialog, ShownOnceDialog } from "../components/dialog.tsx";
+import { Icon } from "../components/icon.tsx";
+import { ListTable, RowButton } from "../components/list-table.tsx";
+import { LoadedContent } from "../components/loaded-content.tsx";
+import { Section } from "../components/panel.tsx";
+import { FromNow } from "../components/time.tsx";
+import { OwnOrAllChoice } from "../components/toolbar.tsx";
+import { useClient, useMay, useMayWithAuthority, usePrincipal } from "../context.ts";
+import { ConfirmPassword, Field, SelectField, useDraft } from "../forms/fields.tsx";
+import { CONFIRMED, ConfirmDialog, type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { ownUrl, query, replaceQuery } from "../route/location.ts";
+import { useLoaded, useNameOf } from "../session/session-context.ts";
+import { RuleEditor } from "./roles/rule-editor.tsx";
+import { addDraft, type RuleDraft, rulesOf, ruleText } from "./roles/rules.ts";
+
+/** Tokens with which programs ask the API: one's own, or everybody's. */
+export function ApiTokensSection() {
+  const client = useClient();
+  const { userId } = usePrincipal();
+  const mayAll = useMay()("list", "api-tokens");
+  const mayRevokeAll = useMayWithAuthority()("revoke", "api-tokens");
+  const [all, setAll] = useState(false);
+  const loaded = useLoaded((peer, call) => peer.apiTokens.list({ all }, call), [all]);
+  const [creating, setCreating] = useState(false);
+  const [revoking, setRevoking] = useState<ApiTokenView | null>(null);
+  const nameOf = useNameOf();
+  return (
+    <Section
+      title={all ? "API tokens of all users" : "Your API tokens"}
+      lead="For programs and scripts. They send it as a bearer token, and it works on every node of the mesh."
+      actions={
+        // A token belongs to a user of the mesh; one whom a provider alone knows has no key to sign it with.
+        userId !== null && (
+          <>
+            <button type="button" onClick={() => replaceQuery({ terminal: "login" })}>
+              Log in a terminal
+            </button>
+            <button type="button" class="primary" onClick={() => setCreating(true)}>
+              <Icon name="plus" /> New API token
+            </button>
+          </>
+        )
+      }
+    >
+      {mayAll && <OwnOrAllChoice all={all} onChange={setAll} />}
+      <LoadedContent loaded={loaded}>
+        {(tokens) => (
+          <ListTable
+            label="API tokens"
+            rows={tokens}
+            keyOf={({ id }) => id}
+            empty={<p>{all ? "No API tokens yet." : "No API tokens yet."}</p>}
+            columns={[
+              {
+                label: "Name",
+                cell: ({ id, name }) => (
+                  <>
+                    <b>{name}</b> <code>{id}</code>
+                  </>
+                ),
+              },
+              ...(all ? [{ label: "User", cell: ({ userName }: ApiTokenView) => userName }] : []),
+              { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
+              { label: "Expires", cell: ({ expiresAt }) => <FromNow timestamp={expiresAt} /> },
+              { label: "Permissions", cell: scopeOf },
+              { label: "Created on", cell: ({ node }) => nameOf(node) },
+            ]}
+            actions={(token) =>
+              token.state === "valid" &&
+              (token.userId === userId || mayRevokeAll) && (
+                <RowButton action="Revoke" of={token.name} danger onClick={() => setRevoking(token)} />
+              )
+            }
+          />
+        )}
+      </LoadedContent>
+      {userId !== null && query.value.has("terminal") && (
+        <TerminalLoginDialog onDone={loaded.reload} onClose={() => replaceQuery({ terminal: null })} />
+      )}
+      {creating && <CreateApiTokenDialog onDone={loaded.reload} onClose={() => setCreating(false)} />}
+      {revoking !== null && (
+        <ConfirmDialog
+          title={`Revoke API token ${revoking.name}?`}
+          action="Revoke token"
+          busyText="Revoking…"
+          onClose={() => setRevoking(null)}
+          onConfirm={async (password) => {
+            await client.apiTokens.revoke(revoking.id, { password }, CONFIRMED);
+            loaded.reload();
+          }}
+        >
+          <p>Programs that use it lose access to all nodes within seconds.</p>
+        </ConfirmDialog>
+      )}
+    </Section>
+  );
+}
+
+function scopeOf({ scope }: ApiTokenView) {
+  if (scope === null) return "same as the user";
+  return (
+    <ul class="plain">
+      {scope.map((rule) => (
+        <li key={JSON.stringify(rule)}>{ruleText(rule)}</li>
+      ))}
+    </ul>
+  );
+}
+
+const lifetimes = [
+  ["1", "1 day"],
+  ["30", "30 days"],
+  ["90", "90 days"],
+  ["365", "1 year"],
+  ["3650", "10 years"],
+] as const;
+
+/** Makes an API token for the user himself and shows it, once. */
+function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
+  const client = useClient();
+  const [draft, field] = useDraft({ name: "", days: "90" });
+  const [limited, setLimited] = useState(false);
+  const [drafts, setDrafts] = useState<readonly RuleDraft[]>(() => addDraft([]));
+  const [password, setPassword] = useState("");
+  const [created, setCreated] = useState<NewApiToken | null>(null);
+  const create = async () => {
+    const request = {
+      name: draft.name.trim(),
+      expiresInDays: Number(draft.days),
+      ...(limited ? { scope: rulesOf(drafts) } : {}),
+      password,
+    };
+    setCreated(
+      await client.apiTokens.create(parseInput(apiTokenRequestSchema, request, "API token"), CONFIRMED),
+    );
+    onDone();
+  };
+  if (created !== null) return <CreatedDialog token={created} onClose={onClose} />;
+  return (
+    <FormDialog
+      title="New API token"
+      action="Create token"
+      wide={limited}
+      busyText="Creating…"
+      disabled={password === ""}
+      onSubmit={create}
+      onClose={onClose}
+    >
+      <Field
+        label="Name"
+        {...field("name")}
+        autoFocus
+        placeholder="backup script"
+        hint="Helps you remember what uses this token."
+      />
+      <SelectField label="Valid for" {...field("days", "expiresInDays")} choices={lifetimes} />
+      <SelectField
+        label="Permissions"
+        value={limited ? "limited" : "all"}
+        onChange={(value) => setLimited(value === "limited")}
+        choices={[
+          ["all", "Same as yours"],
+          ["limited", "Only some of yours"],
+        ]}
+      />
+      {limited && <RuleEditor legend="The token" drafts={drafts} onChange={setDrafts} name="scope" />}
+      <ConfirmPassword value={password} onInput={setPassword} />
+    </FormDialog>
+  );
+}
+
+function CreatedDialog({ token, onClose }: { readonly token: NewApiToken; readonly onClose: () => void }) {
+  return (
+    <ShownOnceDialog
+      title={`API token ${token.name}`}
+      warning="Anyone who has this token can use its permissions. Treat it like a password."
+      label="API token"
+      secret={token.token}
+      onClose={onClose}
+    >
+      <p>Programs send it with every request:</p>
+      <p>
+        <code class="block">curl -H "Authorization: Bearer $TOKEN" {ownUrl}/api/v1/nodes</code>
+      </p>
+    </ShownOnceDialog>
+  );
+}
+
+/** Lets `pictl` on somebody's terminal act as them: they type the code that it shows, see who asks, and confirm. */
+function TerminalLoginDialog({ onDone, onClose }: DialogCallbacks) {
+  const client = useClient();
+  const [code, setCode] = useState("");
+  const [password, setPassword] = useState("");
+  const [found, setFound] = useState<TerminalLoginView | null>(null);
+  const [isDone, setDone] = useState(false);
+  if (isDone) {
+    return (
+      <DoneDialog title="Logged in" onClose={onClose}>
+        <p>The terminal goes on by itself. To end its login, revoke its API token.</p>
+      </DoneDialog>
+    );
+  }
+  if (found === null) {
+    return (
+      <FormDialog
+        title="Log in a terminal"
+        action="Continue"
+        busyText="Looking…"
+        disabled={code.trim() === ""}
+        onSubmit={async () => setFound(await client.call(findTerminalLogin, { code }))}
+        onClose={onClose}
+      >
+        <Field
+          label="Code"
+          value={code}
+          onInput={setCode}
+          autoFocus
+          placeholder="XXXX-XXXX"
+          hint="Shown by pictl login --browser. Enter only a code that you see on your own terminal."
+          name="code"
+        />
+      </FormDialog>
+    );
+  }
+  return (
+    <FormDialog
+      title="Log in this terminal?"
+      action="Log in"
+      busyText="Logging in…"
+      disabled={password === ""}
+      onSubmit={async () => {
+        await client.call(approveTerminalLogin, { code, password }, CONFIRMED);
+        setDone(true);
+        onDone();
+      }}
+      onClose={onClose}
+    >
+      <p>
+        <b>{found.name}</b> at <code>{found.address}</code> will be able to do all that you may, for{" "}
+        {found.expiresInDays} days.
+      </p>
+      {!found.isSameAddress && (
+        <p class="problem">
+          It is not the computer that you are looking at now. If somebody else sent you this code, cancel.
+        </p>
+      )}
+      <ConfirmPassword value={password} onInput={setPassword} />
+    </FormDialog>
+  );
+}

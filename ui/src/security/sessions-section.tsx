@@ -1,0 +1,96 @@
+import type { SessionView } from "@pi-controller/schema";
+import { useState } from "preact/hooks";
+import { ListTable } from "../components/list-table.tsx";
+import { LoadedContent } from "../components/loaded-content.tsx";
+import { Section } from "../components/panel.tsx";
+import { Ago, FromNow } from "../components/time.tsx";
+import { OwnOrAllChoice } from "../components/toolbar.tsx";
+import { useClient, useIdentity, useMay, usePrincipal } from "../context.ts";
+import { browserName } from "../format/names.ts";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { useLoaded, usePeerName } from "../session/session-context.ts";
+
+/** Who is logged in with a browser on this node: oneself, or everybody. */
+export function SessionsSection() {
+  const client = useClient();
+  const identity = useIdentity();
+  const { userId } = usePrincipal();
+  const may = useMay();
+  const submission = useSubmission();
+  const [all, setAll] = useState(false);
+  const loaded = useLoaded((peer, call) => peer.sessions.list({ all }, call), [all]);
+  const nodeName = usePeerName();
+  const end = ({ id, current }: SessionView) =>
+    submission.run(async () => {
+      if (current) {
+        await identity.logout();
+        return;
+      }
+      await client.sessions.end(id);
+      loaded.reload();
+    });
+  return (
+    <Section
+      title={all ? `All sessions on ${nodeName}` : `Your sessions on ${nodeName}`}
+      lead="A session is a browser where you are logged in. Each node has its own sessions. Changing your password ends all your other sessions on all nodes."
+    >
+      {may("list", "sessions") && <OwnOrAllChoice all={all} onChange={setAll} />}
+      <SubmissionError of={submission} what="Could not end the session" />
+      <LoadedContent loaded={loaded}>
+        {(sessions) => (
+          <ListTable
+            label="Sessions"
+            rows={sessions}
+            keyOf={({ id }) => id}
+            empty={<p>No sessions.</p>}
+            columns={[
+              {
+                label: "Browser",
+                cell: ({ userAgent, current }) => (
+                  <>
+                    <b title={userAgent}>{browserName(userAgent)}</b>{" "}
+                    {current && <span class="tag">current</span>}
+                  </>
+                ),
+              },
+              ...(all ? [{ label: "User", cell: ({ userName }: SessionView) => userName }] : []),
+              { label: "From", cell: ({ address }) => <code>{address}</code> },
+              {
+                label: "Logged in",
+                cell: ({ createdAt, via }) => (
+                  <>
+                    <Ago timestamp={createdAt} /> {via === "oidc" ? "with provider" : "with password"}
+                  </>
+                ),
+              },
+              { label: "Last used", cell: ({ lastUsedAt }) => <Ago timestamp={lastUsedAt} /> },
+              {
+                label: "Expires",
+                cell: ({ idleExpiresAt, expiresAt }) => (
+                  <FromNow timestamp={idleExpiresAt < expiresAt ? idleExpiresAt : expiresAt} />
+                ),
+              },
+            ]}
+            actions={(session) =>
+              (session.userId === userId || may("delete", "sessions", session.id)) && (
+                <button
+                  type="button"
+                  class="danger"
+                  disabled={submission.busy}
+                  aria-label={
+                    session.current
+                      ? undefined
+                      : `End the session of ${session.userName} from ${session.address}`
+                  }
+                  onClick={() => void end(session)}
+                >
+                  {session.current ? "Log out" : "End"}
+                </button>
+              )
+            }
+          />
+        )}
+      </LoadedContent>
+    </Section>
+  );
+}

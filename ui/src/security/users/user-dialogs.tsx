@@ -1,0 +1,204 @@
+import {
+  parseInput,
+  type UserChange,
+  type UserView,
+  userChangeSchema,
+  userCreationSchema,
+} from "@pi-controller/schema";
+import { useState } from "preact/hooks";
+import { useClient, useIdentity } from "../../context.ts";
+import { ConfirmPassword, Field, SelectField, useDraft } from "../../forms/fields.tsx";
+import { CONFIRMED, type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
+import { NewPassword, newPasswordProblem } from "../../forms/new-password.tsx";
+import { useProblems } from "../../forms/submission.tsx";
+import { useLoaded } from "../../session/session-context.ts";
+
+/** Makes a user with a first password, which an admin hands over. */
+export function CreateUserDialog(dialog: DialogCallbacks) {
+  const client = useClient();
+  const status = useIdentity().status.value;
+  const [draft, field] = useDraft({ name: "", displayName: "", subject: "" });
+  const [roles, setRoles] = useState<readonly string[]>(["monitor"]);
+  const [entry, setEntry] = useState({ password: "", repeated: "" });
+  const [password, setPassword] = useState("");
+  const create = async () => {
+    const creation = {
+      name: draft.name.trim(),
+      ...(draft.displayName.trim() === "" ? {} : { displayName: draft.displayName }),
+      roles,
+      newPassword: entry.password,
+      ...(draft.subject.trim() === "" ? {} : { oidcSubject: draft.subject.trim() }),
+      password,
+    };
+    await client.users.create(parseInput(userCreationSchema, creation, "user"), CONFIRMED);
+  };
+  return (
+    <FormDialog
+      title="New user"
+      action="Create user"
+      busyText="Creating…"
+      disabled={password === "" || newPasswordProblem(entry) !== null}
+      onSubmit={create}
+      {...dialog}
+    >
+      <Field label="User name" {...field("name")} autoFocus placeholder="ann" />
+      <Field label="Full name (optional)" {...field("displayName")} />
+      <RoleChoice chosen={roles} onChange={setRoles} />
+      <NewPassword
+        label="Initial password"
+        entry={entry}
+        onChange={setEntry}
+        context={[draft.name, status?.meshName ?? ""]}
+        name="newPassword"
+      />
+      <p class="hint">Tell it to the user in person. They should change it after their first login.</p>
+      {status !== null && status.oidc !== null && (
+        <Field
+          label={`Subject at ${status.oidc.label} (optional)`}
+          {...field("subject", "oidcSubject")}
+          code
+          hint="Lets the user also log in through the provider."
+        />
+      )}
+      <ConfirmPassword value={password} onInput={setPassword} />
+    </FormDialog>
+  );
+}
+
+interface ChangeUserProperties extends DialogCallbacks {
+  readonly user: UserView;
+}
+
+/** Changes what a user may, whether he may log in, and gives him a new password when he has lost his. */
+export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
+  const client = useClient();
+  const status = useIdentity().status.value;
+  const [draft, field, setDraft] = useDraft<UserDraft>({
+    displayName: user.displayName ?? "",
+    roles: user.roles,
+    disabled: user.disabled,
+    oidcSubject: user.oidcSubject ?? "",
+    newPassword: "",
+  });
+  const [resetting, setResetting] = useState(false);
+  const [repeated, setRepeated] = useState("");
+  const [password, setPassword] = useState("");
+  const entry = { password: draft.newPassword, repeated };
+  const changes = changesOf(user, resetting ? draft : { ...draft, newPassword: "" });
+  const save = async () => {
+    const change = parseInput(userChangeSchema, { ...changes, password }, "change");
+    await client.users.update(user.id, change, CONFIRMED);
+  };
+  return (
+    <FormDialog
+      title={`Change ${user.name}`}
+      action="Save"
+      busyText="Saving…"
+      disabled={
+        password === "" ||
+        Object.keys(changes).length === 0 ||
+        (resetting && newPasswordProblem(entry) !== null)
+      }
+      onSubmit={save}
+      {...dialog}
+    >
+      <Field label="Full name (optional)" {...field("displayName")} />
+      <RoleChoice chosen={draft.roles} onChange={(roles) => setDraft({ ...draft, roles })} />
+      <SelectField
+        label="Login"
+        value={draft.disabled ? "disabled" : "allowed"}
+        onChange={(value) => setDraft({ ...draft, disabled: value === "disabled" })}
+        choices={[
+          ["allowed", "Can log in"],
+          ["disabled", "Disabled: sessions and tokens stop working"],
+        ]}
+        name="disabled"
+      />
+      {status !== null && status.oidc !== null && (
+        <Field label={`Subject at ${status.oidc.label} (optional)`} {...field("oidcSubject")} code />
+      )}
+      {user.self ? (
+        <p class="hint">To change your own password, use the menu at the top: it keeps your API tokens.</p>
+      ) : (
+        <label class="choice choice-line">
+          <input type="checkbox" checked={resetting} onChange={() => setResetting(!resetting)} />
+          <span>
+            <b>Reset password</b> <span class="muted">Ends all sessions and API tokens of this user.</span>
+          </span>
+        </label>
+      )}
+      {resetting && (
+        <NewPassword
+          label="New password"
+          entry={entry}
+          onChange={(changed) => {
+            setDraft({ ...draft, newPassword: changed.password });
+            setRepeated(changed.repeated);
+          }}
+          context={[user.name, status?.meshName ?? ""]}
+          name="newPassword"
+        />
+      )}
+      <ConfirmPassword value={password} onInput={setPassword} />
+    </FormDialog>
+  );
+}
+
+/** What is in the form of a user. Empty text stands for nothing. */
+interface UserDraft {
+  readonly displayName: string;
+  readonly roles: readonly string[];
+  readonly disabled: boolean;
+  readonly oidcSubject: string;
+  readonly newPassword: string;
+}
+
+/** Only what differs: somebody else may have changed the rest in the meantime. */
+export function changesOf(user: UserView, draft: UserDraft): Omit<UserChange, "password"> {
+  const subject = draft.oidcSubject.trim() === "" ? null : draft.oidcSubject.trim();
+  const displayName = draft.displayName.trim() || null;
+  const sameRoles = [...draft.roles].sort().join() === [...user.roles].sort().join();
+  return {
+    ...(displayName === (user.displayName ?? null) ? {} : { displayName }),
+    ...(sameRoles ? {} : { roles: [...draft.roles] }),
+    ...(draft.disabled === user.disabled ? {} : { disabled: draft.disabled }),
+    ...(subject === user.oidcSubject ? {} : { oidcSubject: subject }),
+    ...(draft.newPassword === "" ? {} : { newPassword: draft.newPassword }),
+  };
+}
+
+interface RoleChoiceProperties {
+  readonly chosen: readonly string[];
+  readonly onChange: (roles: readonly string[]) => void;
+}
+
+function RoleChoice({ chosen, onChange }: RoleChoiceProperties) {
+  const loaded = useLoaded((peer, call) => peer.roles.list(call));
+  const problem = useProblems("roles").problemUnder("roles");
+  const known = loaded.value ?? [];
+  // A role that was removed meanwhile can still be taken away.
+  const gone =
+    loaded.value === null ? [] : chosen.filter((name) => !known.some((role) => role.name === name));
+  const choices = [...known, ...gone.map((name) => ({ name, description: "no longer exists" }))];
+  return (
+    <fieldset class="roles">
+      <legend>Roles</legend>
+      {choices.map(({ name, description }) => (
+        <label key={name} class="choice choice-line">
+          <input
+            type="checkbox"
+            checked={chosen.includes(name)}
+            onChange={() =>
+              onChange(chosen.includes(name) ? chosen.filter((other) => other !== name) : [...chosen, name])
+            }
+          />
+          <span>
+            <b>{name}</b> <span class="muted">{description}</span>
+          </span>
+        </label>
+      ))}
+      {loaded.error !== null && <p class="problem">{loaded.error.message}</p>}
+      {problem !== undefined && <p class="problem">{problem}</p>}
+    </fieldset>
+  );
+}

@@ -1,0 +1,154 @@
+import {
+  parseInput,
+  restoreRequestSchema,
+  type SessionStatus,
+  setupRequestSchema,
+  toNodeName,
+} from "@pi-controller/schema";
+import { useEffect, useState } from "preact/hooks";
+import { useIdentity } from "../context.ts";
+import { Checkbox, Field, FileField, PasswordField, useDraft } from "../forms/fields.tsx";
+import { Form, Lockout, useLocked } from "../forms/form.tsx";
+import { NewPassword, newPasswordProblem } from "../forms/new-password.tsx";
+import { useSubmission } from "../forms/submission.tsx";
+import { browserClock } from "../time/page-clock.ts";
+import { CodeField } from "./code-field.tsx";
+import { codeInAddress } from "./code-in-address.ts";
+import { readSetupCode } from "./setup-code.ts";
+
+/** Makes a mesh: the code proves that one holds the node, the rest is what the mesh and its first admin are called. */
+export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
+  const identity = useIdentity();
+  const submission = useSubmission();
+  const [code, setCode] = useState(codeInAddress.value);
+  const [meshName, setMeshName] = useState("Home");
+  const [nodeName, setNodeName] = useState(status.nodeName);
+  const [userName, setUserName] = useState("admin");
+  const [entry, setEntry] = useState({ password: "", repeated: "" });
+  const lockedUntil = useLockFromStatus(status);
+  const locked = useLocked(lockedUntil);
+  const entered = readSetupCode(code);
+  useEffect(() => {
+    if (codeInAddress.value !== "") setCode(codeInAddress.value);
+  }, [codeInAddress.value]);
+
+  const create = async () => {
+    const request = {
+      code: entered.state === "complete" ? entered.code : "",
+      meshName: toNodeName(meshName),
+      meshDisplayName: meshName,
+      nodeName: nodeName.trim(),
+      userName: userName.trim(),
+      password: entry.password,
+    };
+    await identity.claim(parseInput(setupRequestSchema, request, "set-up"));
+  };
+  return (
+    <Form
+      action="Create mesh"
+      busyText="Creating the mesh…"
+      submission={submission}
+      disabled={locked || entered.state !== "complete" || newPasswordProblem(entry) !== null}
+      onSubmit={create}
+    >
+      {lockedUntil !== null && submission.lockedUntil === null && (
+        <Lockout until={lockedUntil} what="Too many wrong set-up codes." />
+      )}
+      <CodeField
+        value={code}
+        onInput={setCode}
+        autoFocus={code === ""}
+        hint="You find it on the card’s printed label, on the node’s console, and in its log. It proves that this Raspberry Pi is yours."
+      />
+      <Field
+        label="Mesh name"
+        value={meshName}
+        onInput={setMeshName}
+        hint="For example Home, Workshop or Greenhouse."
+        name="meshDisplayName"
+      />
+      <Field label="Node name" value={nodeName} onInput={setNodeName} name="nodeName" />
+      <Field
+        label="User name"
+        value={userName}
+        onInput={setUserName}
+        autoComplete="username"
+        hint="For logging in on every node of the mesh."
+        name="userName"
+      />
+      <NewPassword
+        label="Password"
+        entry={entry}
+        onChange={setEntry}
+        context={[meshName, nodeName, userName]}
+        name="password"
+      />
+      <p class="hint">
+        Write it down and keep it safe. If you are the only admin, nobody can reset it for you.
+      </p>
+    </Form>
+  );
+}
+
+/** Until when the node takes no code, as a monotonic time: told by its clock, which is none of the browser's. */
+function useLockFromStatus(status: SessionStatus): number | null {
+  const now = useIdentity().peerNow();
+  const until = status.lockedUntil;
+  if (until === null || now === null) return null;
+  const remainingMs = Date.parse(until) - now;
+  return remainingMs > 0 ? browserClock.monotonic() + remainingMs : null;
+}
+
+/** Makes a mesh of a backup, with what is on the emergency kit. */
+export function RestoreForm() {
+  const identity = useIdentity();
+  const [code, setCode] = useState(codeInAddress.value);
+  const [file, setFile] = useState<File | null>(null);
+  const [{ key, userName, password }, field] = useDraft({ key: "", userName: "admin", password: "" });
+  const [isForgotten, setForgotten] = useState(false);
+  const [entry, setEntry] = useState({ password: "", repeated: "" });
+  const entered = readSetupCode(code);
+  const hasPassword = isForgotten ? newPasswordProblem(entry) === null : password !== "";
+  const restore = async () => {
+    const request = {
+      code: entered.state === "complete" ? entered.code : "",
+      backup: (await file?.text()) ?? "",
+      key,
+      userName: userName.trim(),
+      ...(isForgotten ? { newPassword: entry.password } : { password }),
+    };
+    await identity.restore(parseInput(restoreRequestSchema, request, "restore"));
+  };
+  return (
+    <Form
+      action="Restore mesh"
+      busyText="Restoring the mesh…"
+      disabled={entered.state !== "complete" || file === null || key.trim() === "" || !hasPassword}
+      onSubmit={restore}
+    >
+      <CodeField value={code} onInput={setCode} hint="Of this node." />
+      <FileField
+        label="Backup"
+        hint="A file that ends in .age, as you downloaded it from the page Backups."
+        name="backup"
+        onChoose={setFile}
+      />
+      <Field label="Key of the emergency kit" {...field("key")} code placeholder="AGE-SECRET-KEY-1…" />
+      <Field label="Admin of the mesh" {...field("userName")} autoComplete="username" />
+      <Checkbox checked={isForgotten} onChange={setForgotten}>
+        The password is forgotten: choose a new one
+      </Checkbox>
+      {isForgotten ? (
+        <NewPassword
+          label="New password"
+          entry={entry}
+          onChange={setEntry}
+          context={[userName]}
+          name="newPassword"
+        />
+      ) : (
+        <PasswordField label="Password" {...field("password")} kind="current-password" />
+      )}
+    </Form>
+  );
+}

@@ -1,4 +1,5 @@
 import { useEffect, useRef } from "preact/hooks";
+import { Button } from "./components/button.tsx";
 import { ReloadAdvice } from "./components/notices.tsx";
 import { lazyPage, PageLoader, StartPage } from "./components/pages.tsx";
 import { useIdentity } from "./context.ts";
@@ -58,9 +59,7 @@ function AskingPage() {
         <>
           <p role="status">{problem.message}. Retrying automatically.</p>
           <ReloadAdvice />
-          <button type="button" onClick={() => void identity.ask()}>
-            Retry now
-          </button>
+          <Button text="Retry now" onClick={() => void identity.ask()} />
         </>
       )}
     </StartPage>

@@ -7,27 +7,29 @@ import {
   rulesAllow,
   type Verb,
 } from "@pi-controller/schema";
-import { createContext } from "preact";
+import { type Context, createContext } from "preact";
 import { useContext } from "preact/hooks";
 import type { Identity } from "./identity/identity.ts";
 import { useSecond } from "./time/page-clock.ts";
+
+/** What a provider around the component has given. @throws MeshError INTERNAL where there is none */
+export function useProvided<Value>(context: Context<Value | null>, what: string): Value {
+  const value = useContext(context);
+  if (value === null) throw new MeshError("INTERNAL", `A component stands outside of ${what}`);
+  return value;
+}
 
 export const ClientContext = createContext<Client | null>(null);
 
 /** The client of the peer that served this page. */
 export function useClient(): Client {
-  const client = useContext(ClientContext);
-  if (client === null) throw new MeshError("INTERNAL", "A component stands outside of the client's context");
-  return client;
+  return useProvided(ClientContext, "the client's context");
 }
 
 export const IdentityContext = createContext<Identity | null>(null);
 
 export function useIdentity(): Identity {
-  const identity = useContext(IdentityContext);
-  if (identity === null)
-    throw new MeshError("INTERNAL", "A component stands outside of the identity's context");
-  return identity;
+  return useProvided(IdentityContext, "the identity's context");
 }
 
 /** Whether the user may do something, by the rules that the peer told. */

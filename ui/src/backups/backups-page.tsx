@@ -9,9 +9,10 @@ import {
   scheduleBackups,
 } from "@pi-controller/backups/contract";
 import { useState } from "preact/hooks";
-import { Icon } from "../components/icon.tsx";
+import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
@@ -31,13 +32,9 @@ export function BackupsPage() {
   const client = useClient();
   const { refreshes } = useSession();
   const may = useMay();
-  const submission = useSubmission();
   const loaded = useLoaded((peer, call) => peer.call(listBackups, {}, call), [refreshes.value]);
-  const make = () =>
-    submission.run(async () => {
-      await client.call(createBackup, {}, { timeoutMs: 60_000 });
-      loaded.reload();
-    });
+  const submission = useSubmission(loaded.reload);
+  const make = () => submission.run(() => client.call(createBackup, {}, { timeoutMs: 60_000 }));
   const hasKit = loaded.value !== null && loaded.value.kit !== null;
   return (
     <>
@@ -45,9 +42,13 @@ export function BackupsPage() {
         <h1>Backups</h1>
         {may("create", "backups") && hasKit && (
           <div class="title-actions">
-            <button type="button" class="primary" disabled={submission.busy} onClick={() => void make()}>
-              <Icon name="plus" /> {submission.busy ? "Backing up…" : "Back up now"}
-            </button>
+            <Button
+              text={submission.busy ? "Backing up…" : "Back up now"}
+              icon="plus"
+              look="primary"
+              disabled={submission.busy}
+              onClick={() => void make()}
+            />
           </div>
         )}
       </div>
@@ -104,8 +105,7 @@ function List({ list, onChange }: { readonly list: BackupList; readonly onChange
       saveText(`pi-controller-${madeAt.slice(0, 10)}.age`, file);
     });
   return (
-    <section class="panel" aria-label="Backups">
-      <h2>Backups</h2>
+    <Panel title="Backups">
       <p class="muted">
         Users, quotas, nodes, reservations and clusters. Three nodes have a copy of each. Download one now and
         then, and keep it elsewhere.
@@ -132,23 +132,17 @@ function List({ list, onChange }: { readonly list: BackupList; readonly onChange
         actions={(backup) => (
           <>
             {may("get", "backups") && (
-              <button
-                type="button"
+              <Button
+                text="Download"
                 disabled={submission.busy}
                 onClick={() => void save(backup.id, backup.madeAt)}
-              >
-                Download
-              </button>
+              />
             )}
             {may("update", "backups") && (
-              <button type="button" onClick={() => setOpened({ act: "restore", backup })}>
-                Restore a part
-              </button>
+              <Button text="Restore a part" onClick={() => setOpened({ act: "restore", backup })} />
             )}
             {may("delete", "backups") && (
-              <button type="button" onClick={() => setOpened({ act: "delete", backup })}>
-                Delete
-              </button>
+              <Button text="Delete" onClick={() => setOpened({ act: "delete", backup })} />
             )}
           </>
         )}
@@ -158,7 +152,7 @@ function List({ list, onChange }: { readonly list: BackupList; readonly onChange
         <DeleteBackupDialog id={opened.backup.id} what="this backup" onDone={onChange} onClose={close} />
       )}
       <SubmissionError of={submission} />
-    </section>
+    </Panel>
   );
 }
 
@@ -178,18 +172,14 @@ interface ScheduleProperties {
 /** When the mesh is backed up, and for how long backups are kept. */
 function SchedulePanel({ schedule, onChange }: ScheduleProperties) {
   const client = useClient();
-  const submission = useSubmission();
+  const submission = useSubmission(onChange);
   const mayChange = useMay()("update", "backups");
   const change = (wanted: Partial<BackupSchedule>) =>
-    void submission.run(async () => {
-      await client.call(scheduleBackups, { ...schedule, ...wanted });
-      onChange();
-    });
+    void submission.run(() => client.call(scheduleBackups, { ...schedule, ...wanted }));
   const interval = schedule.everyHours === null ? "never" : String(schedule.everyHours);
   if (!mayChange) return null;
   return (
-    <section class="panel" aria-label="Schedule">
-      <h2>Schedule</h2>
+    <Panel title="Schedule">
       <SelectField
         label="Back up"
         value={interval}
@@ -209,7 +199,7 @@ function SchedulePanel({ schedule, onChange }: ScheduleProperties) {
         problem={submission.problemOf("keep")}
       />
       <SubmissionError of={submission} />
-    </section>
+    </Panel>
   );
 }
 

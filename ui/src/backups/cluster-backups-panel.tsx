@@ -9,14 +9,16 @@ import { restoreCluster } from "@pi-controller/clusters/contract";
 import { useState } from "preact/hooks";
 import { ChangeDialog } from "../clusters/change-dialog.tsx";
 import { NodeChoice } from "../clusters/node-choice.tsx";
+import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
+import { Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
 import { formatMoment } from "../format/time.ts";
 import { Field, FileField } from "../forms/fields.tsx";
-import { useUpload } from "../forms/files.tsx";
-import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { UploadDialog } from "../forms/files.tsx";
+import type { DialogCallbacks } from "../forms/form.tsx";
 import { navigate } from "../route/location.ts";
 import { clusterPath } from "../route/route.ts";
 import { DeleteBackupDialog, TrialState } from "./backup-row.tsx";
@@ -39,8 +41,7 @@ export function ClusterBackupsPanel({ list, onChange }: Properties) {
   const [open, setOpen] = useState<Open | null>(null);
   const close = () => setOpen(null);
   return (
-    <section class="panel" aria-label="Clusters">
-      <h2>Clusters</h2>
+    <Panel title="Clusters">
       <p class="muted">
         All that is in Kubernetes, saved with each backup of the mesh, and copied to the places below. Data in
         volumes of pods is not among it.
@@ -69,22 +70,16 @@ export function ClusterBackupsPanel({ list, onChange }: Properties) {
               </a>
             )}
             {may("create", "clusters") && backup.file !== null && (
-              <button type="button" onClick={() => setOpen({ act: "restore", backup })}>
-                Restore cluster
-              </button>
+              <Button text="Restore cluster" onClick={() => setOpen({ act: "restore", backup })} />
             )}
             {may("delete", "backups") && (
-              <button type="button" onClick={() => setOpen({ act: "delete", backup })}>
-                Delete
-              </button>
+              <Button text="Delete" onClick={() => setOpen({ act: "delete", backup })} />
             )}
           </>
         )}
       />
       {may("create", "backups") && (
-        <button type="button" onClick={() => setOpen({ act: "upload" })}>
-          Upload a backup of a cluster
-        </button>
+        <Button text="Upload a backup of a cluster" onClick={() => setOpen({ act: "upload" })} />
       )}
       {open?.act === "upload" && <UploadClusterDialog onDone={onChange} onClose={close} />}
       {open?.act === "restore" && <RestoreClusterDialog backup={open.backup} onClose={close} />}
@@ -96,7 +91,7 @@ export function ClusterBackupsPanel({ list, onChange }: Properties) {
           onClose={close}
         />
       )}
-    </section>
+    </Panel>
   );
 }
 
@@ -142,33 +137,29 @@ function RestoreClusterDialog({ backup, onClose }: RestoreClusterProperties) {
 const FILE_NAME = /^pi-controller-[0-9A-Z]{26}-(.+)\.age$/;
 
 /** Brings back what was in a cluster of the mesh that this one was restored from. */
-function UploadClusterDialog({ onDone, onClose }: DialogCallbacks) {
+function UploadClusterDialog(dialog: DialogCallbacks) {
   const [cluster, setCluster] = useState("");
   const [file, setFile] = useState<File | null>(null);
-  const { progress, send } = useUpload();
   const choose = (chosen: File | null) => {
     setFile(chosen);
     const [, name] = FILE_NAME.exec(chosen?.name ?? "") ?? [];
     if (name !== undefined) setCluster(name);
   };
-  const upload = async () => {
-    if (file === null) return;
+  const uploads = () => {
+    if (file === null) return [];
     const path = uploadClusterBackup.http.path.replace("{cluster}", encodeURIComponent(cluster));
-    if (await send([{ path, file }], onDone)) onClose();
+    return [{ path, file }];
   };
   return (
-    <FormDialog
+    <UploadDialog
       title="Upload a backup of a cluster"
-      action="Upload"
-      busyText="Uploading…"
       disabled={file === null || !savedClusterIdSchema.safeParse(cluster).success}
-      onSubmit={upload}
-      onClose={onClose}
+      uploads={uploads}
+      {...dialog}
     >
       <p>For a mesh that you restored: the file is where the old mesh copied its backups to.</p>
       <FileField label="File" hint="pi-controller-…-CLUSTER.age" name="backup" onChoose={choose} />
       <Field label="Name of the cluster" value={cluster} onInput={setCluster} name="cluster" />
-      {progress !== null && <progress aria-label="Upload" max={1} value={progress} />}
-    </FormDialog>
+    </UploadDialog>
   );
 }

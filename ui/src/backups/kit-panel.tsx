@@ -1,12 +1,13 @@
 import { createKit, type KitView } from "@pi-controller/backups/contract";
 import { useState } from "preact/hooks";
 import { encode } from "uqr";
+import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
+import { Panel } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { formatMoment } from "../format/time.ts";
-import { ConfirmPassword } from "../forms/fields.tsx";
 import { saveText } from "../forms/files.tsx";
-import { CONFIRMED, type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../forms/form.tsx";
 
 interface Properties {
   readonly kit: KitView | null;
@@ -18,8 +19,7 @@ export function KitPanel({ kit, onChange }: Properties) {
   const mayCreate = useMay()("update", "backups");
   const [open, setOpen] = useState(false);
   return (
-    <section class="panel" aria-label="Emergency kit">
-      <h2>Emergency kit</h2>
+    <Panel title="Emergency kit">
       {kit === null ? (
         <p>
           One page to print. Its key opens all backups, and is stored nowhere else: with the page and one
@@ -32,27 +32,28 @@ export function KitPanel({ kit, onChange }: Properties) {
         </p>
       )}
       {mayCreate && (
-        <button type="button" class={kit === null ? "primary" : ""} onClick={() => setOpen(true)}>
-          {kit === null ? "Create emergency kit" : "Create a new kit"}
-        </button>
+        <Button
+          text={kit === null ? "Create emergency kit" : "Create a new kit"}
+          look={kit === null ? "primary" : undefined}
+          onClick={() => setOpen(true)}
+        />
       )}
       {open && <CreateKitDialog isFirst={kit === null} onDone={onChange} onClose={() => setOpen(false)} />}
-    </section>
+    </Panel>
   );
 }
 
 function CreateKitDialog({ isFirst, onDone, onClose }: DialogCallbacks & { readonly isFirst: boolean }) {
   const client = useClient();
-  const [password, setPassword] = useState("");
   const [kit, setKit] = useState<string | null>(null);
   if (kit !== null) return <KitDialog text={kit} onClose={onClose} />;
   return (
-    <FormDialog
+    <PasswordDialog
+      autoFocus
       title={isFirst ? "Create emergency kit" : "Create a new emergency kit"}
       action="Create kit"
       busyText="Creating…"
-      disabled={password === ""}
-      onSubmit={async () => {
+      onSubmit={async (password) => {
         setKit(await client.call(createKit, { password }, CONFIRMED));
         onDone();
       }}
@@ -60,8 +61,7 @@ function CreateKitDialog({ isFirst, onDone, onClose }: DialogCallbacks & { reado
     >
       <p>Have a printer ready, or pen and paper: the page is shown only once.</p>
       {!isFirst && <p>Backups from before still need the present kit. Keep it until they are gone.</p>}
-      <ConfirmPassword value={password} onInput={setPassword} autoFocus />
-    </FormDialog>
+    </PasswordDialog>
   );
 }
 
@@ -79,15 +79,9 @@ function KitDialog({ text, onClose }: { readonly text: string; readonly onClose:
           <QrCode label="The key, as a QR code" text={key} />
         </div>
         <div class="actions no-print">
-          <button type="button" class="primary" onClick={() => window.print()}>
-            Print
-          </button>
-          <button type="button" onClick={() => saveText("emergency-kit.txt", text)}>
-            Save as text
-          </button>
-          <button type="button" onClick={onClose}>
-            I have it on paper
-          </button>
+          <Button text="Print" look="primary" onClick={() => window.print()} />
+          <Button text="Save as text" onClick={() => saveText("emergency-kit.txt", text)} />
+          <Button text="I have it on paper" onClick={onClose} />
         </div>
       </div>
     </Dialog>

@@ -6,7 +6,9 @@ import {
   replaceLostNode,
 } from "@pi-controller/backups/contract";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
+import { List, Panel } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { formatMoment } from "../format/time.ts";
 import { SelectField } from "../forms/fields.tsx";
@@ -28,8 +30,7 @@ export function LostNodesPanel({ list, onChange }: Properties) {
   if (restoredFrom === null || lostNodes.length === 0) return null;
   const close = () => setOpen(null);
   return (
-    <section class="panel" aria-label="Nodes to replace">
-      <h2>Nodes to replace</h2>
+    <Panel title="Nodes to replace">
       <p>
         This mesh was restored from a backup of {formatMoment(restoredFrom.madeAt)}. Add your Raspberry Pis as
         new nodes, then say whose place each one takes: it gets the name, labels and reservations.
@@ -38,7 +39,6 @@ export function LostNodesPanel({ list, onChange }: Properties) {
         label="Nodes to replace"
         rows={lostNodes}
         keyOf={({ id }) => id}
-        empty={null}
         columns={[
           { label: "Name", cell: ({ displayName, name }) => <b>{displayName ?? name}</b> },
           { label: "Model", cell: ({ model }) => model ?? "unknown" },
@@ -47,21 +47,17 @@ export function LostNodesPanel({ list, onChange }: Properties) {
         actions={(node) => (
           <>
             {may("update", "backups") && (
-              <button type="button" onClick={() => setOpen({ node, act: "replace" })}>
-                Replace
-              </button>
+              <Button text="Replace" onClick={() => setOpen({ node, act: "replace" })} />
             )}
             {may("delete", "backups") && (
-              <button type="button" onClick={() => setOpen({ node, act: "forget" })}>
-                Give up
-              </button>
+              <Button text="Give up" onClick={() => setOpen({ node, act: "forget" })} />
             )}
           </>
         )}
       />
       {open?.act === "replace" && <ReplaceDialog node={open.node} onDone={onChange} onClose={close} />}
       {open?.act === "forget" && <ForgetDialog node={open.node} onDone={onChange} onClose={close} />}
-    </section>
+    </Panel>
   );
 }
 
@@ -109,11 +105,7 @@ function ReplaceDialog({ node, onDone, onClose }: DialogProperties) {
           <p>
             <b>Some reservations could not be made:</b>
           </p>
-          <ul>
-            {result.problems.map((problem) => (
-              <li key={problem}>{problem}</li>
-            ))}
-          </ul>
+          <List items={result.problems} />
         </div>
       )}
     </FormDialog>

@@ -8,7 +8,8 @@ import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { useClient } from "../context.ts";
 import { formatMoment } from "../format/time.ts";
-import { Checkbox, ConfirmPassword, Field, PasswordField, SelectField } from "../forms/fields.tsx";
+import { Checkbox, ConfirmPassword, Field, PasswordField, SelectField, toggledIn } from "../forms/fields.tsx";
+import { filledIn } from "../forms/filled-in.ts";
 import { FormDialog } from "../forms/form.tsx";
 
 const parts = [
@@ -41,8 +42,7 @@ export function RestorePartDialog({ backup, onClose }: Properties) {
     const request = {
       ...{ id: backup.id, part, kitKey, dryRun },
       ...(dryRun ? {} : { names: chosen }),
-      ...(password === "" || part !== "users" ? {} : { password }),
-      ...(newPassword === "" || part !== "users" ? {} : { newPassword }),
+      ...(part === "users" ? filledIn({ password, newPassword }) : {}),
     };
     const input = parseInput(restoreBackupPart.input, request, "restore");
     setResult(await client.call(restoreBackupPart, input, { timeoutMs: WITHIN_MS }));
@@ -67,12 +67,7 @@ export function RestorePartDialog({ backup, onClose }: Properties) {
       onClose={onClose}
     >
       <p>As it was on {formatMoment(backup.madeAt)}. Everything else stays as it is.</p>
-      <SelectField
-        label="What to restore"
-        value={part}
-        onChange={startAnew((text: string) => setPart(text as BackupPart))}
-        choices={parts}
-      />
+      <SelectField label="What to restore" value={part} onChange={startAnew(setPart)} choices={parts} />
       <Field
         label="Key of the emergency kit"
         value={kitKey}
@@ -101,9 +96,7 @@ export function RestorePartDialog({ backup, onClose }: Properties) {
               <Checkbox
                 key={name + change}
                 checked={!left.includes(name)}
-                onChange={(checked) =>
-                  setLeft(checked ? left.filter((other) => other !== name) : [...left, name])
-                }
+                onChange={() => setLeft(toggledIn(left, name))}
               >
                 <b>{name}</b> <small>{change}</small>
               </Checkbox>

@@ -1,7 +1,9 @@
 import { addBackupTarget, removeBackupTarget, type TargetView } from "@pi-controller/backups/contract";
 import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
+import { Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { Field, PasswordField, SelectField, useDraft } from "../forms/fields.tsx";
@@ -18,16 +20,12 @@ interface Properties {
 export function TargetsPanel({ targets, onChange }: Properties) {
   const client = useClient();
   const may = useMay();
-  const submission = useSubmission();
+  const submission = useSubmission(onChange);
   const [isAdding, setAdding] = useState(false);
   const remove = ({ id, node }: TargetView) =>
-    submission.run(async () => {
-      await client.call(removeBackupTarget, { id, node });
-      onChange();
-    });
+    submission.run(() => client.call(removeBackupTarget, { id, node }));
   return (
-    <section class="panel" aria-label="Copies elsewhere">
-      <h2>Copies elsewhere</h2>
+    <Panel title="Copies elsewhere">
       <ListTable
         label="Copies elsewhere"
         rows={targets}
@@ -49,26 +47,20 @@ export function TargetsPanel({ targets, onChange }: Properties) {
         ]}
         actions={(target) =>
           may("delete", "backups") && (
-            <button
-              type="button"
+            <Button
+              text="Remove"
+              of={target.place}
               disabled={submission.busy}
-              aria-label={`Remove ${target.place}`}
               title="The copies stay where they are"
               onClick={() => void remove(target)}
-            >
-              Remove
-            </button>
+            />
           )
         }
       />
       <SubmissionError of={submission} />
-      {may("update", "backups") && (
-        <button type="button" onClick={() => setAdding(true)}>
-          Add a place
-        </button>
-      )}
+      {may("update", "backups") && <Button text="Add a place" onClick={() => setAdding(true)} />}
       {isAdding && <AddTargetDialog onDone={onChange} onClose={() => setAdding(false)} />}
-    </section>
+    </Panel>
   );
 }
 
@@ -136,7 +128,7 @@ function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
       onSubmit={add}
       onClose={onClose}
     >
-      <SelectField label="Kind" value={kind} onChange={(text) => setKind(text as Kind)} choices={kinds} />
+      <SelectField label="Kind" value={kind} onChange={setKind} choices={kinds} />
       <SelectField
         label="Node that copies there"
         {...field("node")}

@@ -10,10 +10,11 @@ import {
 } from "@pi-controller/clusters/contract";
 import type { OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
-import { Icon } from "../components/icon.tsx";
+import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { Facts } from "../components/panel.tsx";
+import { BackLink } from "../components/pages.tsx";
+import { Facts, Panel } from "../components/panel.tsx";
 import { Ago, FromNow } from "../components/time.tsx";
 import { useClient, useMay, usePinRights } from "../context.ts";
 import { saveText } from "../forms/files.tsx";
@@ -33,11 +34,7 @@ export function ClusterPage({ id }: { readonly id: string }) {
   const latest = useLatestOperation(id);
   return (
     <>
-      <p class="back">
-        <a href="clusters">
-          <Icon name="back" /> All clusters
-        </a>
-      </p>
+      <BackLink href="clusters" text="All clusters" />
       {loaded.error?.code === "NOT_FOUND" ? (
         <>
           <section class="empty">
@@ -82,31 +79,28 @@ function Details({ cluster, latest, onChange }: Properties) {
         <ClusterBadge state={cluster.state} />
         <div class="title-actions">
           {mayChange && (
-            <button type="button" disabled={isBusy} onClick={() => setOpen("add")}>
-              <Icon name="plus" /> Add nodes
-            </button>
+            <Button text="Add nodes" icon="plus" disabled={isBusy} onClick={() => setOpen("add")} />
           )}
-          {mayChange && (
-            <button type="button" disabled={isBusy} onClick={() => setOpen("upgrade")}>
-              Upgrade
-            </button>
-          )}
+          {mayChange && <Button text="Upgrade" disabled={isBusy} onClick={() => setOpen("upgrade")} />}
           {may("delete", "clusters", cluster.id) && (
-            <button type="button" class="danger" disabled={isBusy} onClick={() => setOpen("delete")}>
-              <Icon name="remove" /> Delete
-            </button>
+            <Button
+              text="Delete"
+              icon="remove"
+              look="danger"
+              disabled={isBusy}
+              onClick={() => setOpen("delete")}
+            />
           )}
         </div>
       </div>
       <p class="muted">{cluster.summary}</p>
       <LatestOperation latest={latest} onChange={onChange} />
-      <section class="panel" aria-label="Nodes of the cluster">
-        <h2>Nodes</h2>
+      <Panel title="Nodes" label="Nodes of the cluster">
         <Nodes
           cluster={cluster}
           onRemove={mayChange && !isBusy && cluster.nodes.length > 1 ? setOpen : undefined}
         />
-      </section>
+      </Panel>
       {mayWithPins("list") && hasStarted(cluster) && <ClusterPinsPanel cluster={cluster} />}
       <div class="columns">
         {may("get", "kubeconfigs", cluster.id) && <Access cluster={cluster} />}
@@ -194,15 +188,7 @@ function Nodes({
             end === null ? <span class="muted">unknown</span> : <FromNow timestamp={end} />,
         },
       ]}
-      {...(onRemove === undefined
-        ? {}
-        : {
-            actions: (node: ClusterNodeView) => (
-              <button type="button" aria-label={`Remove ${node.name}`} onClick={() => onRemove(node)}>
-                Remove
-              </button>
-            ),
-          })}
+      actions={onRemove && ((node) => <Button text="Remove" of={node.name} onClick={() => onRemove(node)} />)}
     />
   );
 }
@@ -217,23 +203,24 @@ function Access({ cluster }: { readonly cluster: ClusterView }) {
     saveText(file, await client.call(clusterKubeconfig, { id: cluster.id, via }));
   };
   return (
-    <section class="panel" aria-label="Access">
-      <h2>Access</h2>
+    <Panel title="Access">
       <p>The kubeconfig file gives full control of the cluster. Keep it as safe as a password.</p>
-      <button type="button" disabled={submission.busy} onClick={() => void submission.run(download)}>
-        <Icon name="download" /> {submission.busy ? "Downloading…" : "Download kubeconfig"}
-      </button>
+      <Button
+        text={submission.busy ? "Downloading…" : "Download kubeconfig"}
+        icon="download"
+        disabled={submission.busy}
+        onClick={() => void submission.run(download)}
+      />
       <SubmissionError of={submission} />
       <code class="block">kubectl --kubeconfig {file} get nodes</code>
-    </section>
+    </Panel>
   );
 }
 
 function About({ cluster }: { readonly cluster: ClusterView }) {
   const { apiUrls, asOf, createdAt, createdBy, datastore, disable, network, version } = cluster;
   return (
-    <section class="panel" aria-label="About the cluster">
-      <h2>About</h2>
+    <Panel title="About" label="About the cluster">
       <Facts
         facts={[
           ["K3s", version],
@@ -250,6 +237,6 @@ function About({ cluster }: { readonly cluster: ClusterView }) {
           ["Last checked", <Ago key="asked" timestamp={asOf} />],
         ]}
       />
-    </section>
+    </Panel>
   );
 }

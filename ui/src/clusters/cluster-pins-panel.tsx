@@ -6,13 +6,14 @@ import {
   listClusterPins,
 } from "@pi-controller/kubernetes/contract";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { CopyField } from "../components/copy-field.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { List, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
-import { newestEvent } from "../events/event-feed.ts";
 import { nodePath, pinsPath } from "../route/route.ts";
-import { useLoaded, useSession } from "../session/session-context.ts";
+import { useChanges, useLoaded } from "../session/session-context.ts";
 import { ClusterPinBadge } from "./cluster-state.tsx";
 
 /** What waits for a pin is no event of the mesh: it is asked for again at each so many refreshes of the page. */
@@ -31,13 +32,10 @@ spec:
 /** What runs in a cluster and holds pins of its nodes, or waits for some. */
 export function ClusterPinsPanel({ cluster }: { readonly cluster: ClusterView }) {
   const { id } = cluster;
-  const { feed, refreshes } = useSession();
-  const event = newestEvent(feed.value, ({ type }) => type.startsWith("gpio."));
-  const round = Math.floor(refreshes.value / REFRESHES_PER_LOOK);
-  const loaded = useLoaded((client, call) => client.call(listClusterPins, { id }, call), [id, event, round]);
+  const changes = useChanges(({ type }) => type.startsWith("gpio."), REFRESHES_PER_LOOK);
+  const loaded = useLoaded((client, call) => client.call(listClusterPins, { id }, call), [id, changes]);
   return (
-    <section class="panel" aria-label="Pins">
-      <h2>Pins</h2>
+    <Panel title="Pins">
       <LoadedContent loaded={loaded}>
         {(pins) => (
           <>
@@ -46,7 +44,7 @@ export function ClusterPinsPanel({ cluster }: { readonly cluster: ClusterView })
           </>
         )}
       </LoadedContent>
-    </section>
+    </Panel>
   );
 }
 
@@ -62,13 +60,8 @@ function FirstPin() {
   );
 }
 
-function Pins({
-  cluster,
-  pins: { items, total },
-}: {
-  readonly cluster: ClusterView;
-  readonly pins: ClusterPins;
-}) {
+function Pins({ cluster, pins }: { readonly cluster: ClusterView; readonly pins: ClusterPins }) {
+  const { items, total } = pins;
   const [showsAll, setShowsAll] = useState(false);
   const shown = showsAll ? items : items.slice(0, MOST_AT_FIRST);
   return (
@@ -77,7 +70,6 @@ function Pins({
         label="Pins of the cluster"
         rows={shown}
         keyOf={({ kind, name, namespace }) => `${kind} ${namespace}/${name}`}
-        empty={null}
         columns={[
           {
             label: "Object",
@@ -118,9 +110,7 @@ function Pins({
         ]}
       />
       {shown.length < items.length && (
-        <button type="button" onClick={() => setShowsAll(true)}>
-          Show all {items.length}
-        </button>
+        <Button text={`Show all ${items.length}`} onClick={() => setShowsAll(true)} />
       )}
       {showsAll && items.length < total && (
         <p class="warning">
@@ -157,6 +147,10 @@ const limitTexts: Readonly<Record<string, string>> = {
   "power-budget": "Power",
 };
 
+function limitText({ hard, resource, used }: ClusterPinQuota["limits"][number]): string {
+  return `${limitTexts[resource] ?? resource}: ${used ?? "unknown"} of ${hard}`;
+}
+
 function Quotas({ quotas }: { readonly quotas: readonly ClusterPinQuota[] }) {
   return (
     <>
@@ -165,21 +159,12 @@ function Quotas({ quotas }: { readonly quotas: readonly ClusterPinQuota[] }) {
         label="Quotas of the cluster"
         rows={quotas}
         keyOf={({ name, namespace }) => `${namespace}/${name}`}
-        empty={null}
         columns={[
           { label: "Namespace", cell: ({ namespace }) => namespace },
           { label: "Quota", cell: ({ name }) => name },
           {
             label: "Used",
-            cell: ({ limits }) => (
-              <ul class="plain">
-                {limits.map(({ hard, resource, used }) => (
-                  <li key={resource}>
-                    {limitTexts[resource] ?? resource}: {used ?? "unknown"} of {hard}
-                  </li>
-                ))}
-              </ul>
-            ),
+            cell: ({ limits }) => <List look="plain" items={limits.map(limitText)} />,
           },
         ]}
       />

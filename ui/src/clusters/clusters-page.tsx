@@ -12,7 +12,8 @@ import { ReleasesPanel } from "./releases-panel.tsx";
 
 /** All Kubernetes clusters of the mesh, and the way to a new one. */
 export function ClustersPage() {
-  const mayCreate = useMay()("create", "clusters");
+  const may = useMay();
+  const mayCreate = may("create", "clusters");
   const changeKey = useChangeKey();
   const clusters = useLoaded((client, call) => client.call(listClusters, {}, call), [changeKey]);
   return (
@@ -32,7 +33,7 @@ export function ClustersPage() {
           items.length === 0 ? <NoClusters mayCreate={mayCreate} /> : <List clusters={items} />
         }
       </LoadedContent>
-      <ReleasesPanel />
+      {may("list", "k3s-releases") && <ReleasesPanel />}
     </>
   );
 }
@@ -57,7 +58,6 @@ function List({ clusters }: { readonly clusters: readonly ClusterView[] }) {
         label="Clusters"
         rows={clusters}
         keyOf={({ id }) => id}
-        empty={null}
         columns={[
           { label: "Name", cell: ({ id }) => <a href={clusterPath(id)}>{id}</a> },
           {

@@ -8,10 +8,11 @@ import {
 import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import type * as z from "zod";
-import { Icon } from "../components/icon.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { BackLink } from "../components/pages.tsx";
 import { useClient } from "../context.ts";
-import { Field, SelectField, useDraft } from "../forms/fields.tsx";
+import { Checkbox, Field, SelectField, toggledIn, useDraft } from "../forms/fields.tsx";
+import { filledIn } from "../forms/filled-in.ts";
 import { Form } from "../forms/form.tsx";
 import { navigate } from "../route/location.ts";
 import { clusterPath } from "../route/route.ts";
@@ -47,7 +48,7 @@ export function CreateClusterPage() {
       const role = roles.get(node);
       return role === undefined ? { node } : { node, role };
     }),
-    ...(version.trim() === "" ? {} : { version: version.trim() }),
+    ...filledIn({ version: version.trim() }),
     network: { flannelBackend: backend },
     disable: left,
   } as Wanted;
@@ -62,11 +63,7 @@ export function CreateClusterPage() {
   };
   return (
     <>
-      <p class="back">
-        <a href="clusters">
-          <Icon name="back" /> All clusters
-        </a>
-      </p>
+      <BackLink href="clusters" text="All clusters" />
       <div class="title">
         <h1>Create cluster</h1>
       </div>
@@ -97,18 +94,13 @@ export function CreateClusterPage() {
               <fieldset>
                 <legend>Included components</legend>
                 {components.map(([name, label]) => (
-                  <label key={name} class="choice choice-line">
-                    <input
-                      type="checkbox"
-                      checked={!left.includes(name)}
-                      onChange={() =>
-                        setLeft(
-                          left.includes(name) ? left.filter((other) => other !== name) : [...left, name],
-                        )
-                      }
-                    />
+                  <Checkbox
+                    key={name}
+                    checked={!left.includes(name)}
+                    onChange={() => setLeft(toggledIn(left, name))}
+                  >
                     {label}
-                  </label>
+                  </Checkbox>
                 ))}
               </fieldset>
             </div>

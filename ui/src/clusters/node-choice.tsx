@@ -1,8 +1,10 @@
 import { listClusters } from "@pi-controller/clusters/contract";
 import type { NodeView } from "@pi-controller/schema";
 import { StateBadge } from "../components/badges.tsx";
+import { Button } from "../components/button.tsx";
 import { shortModel } from "../format/names.ts";
 import { formatBytes } from "../format/quantity.ts";
+import { toggledIn } from "../forms/fields.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
 
 interface Properties {
@@ -25,19 +27,15 @@ export function NodeChoice({ chosen, cluster, onChange }: Properties) {
     .filter(({ kind }) => kind === "peer")
     .toSorted((left, right) => left.name.localeCompare(right.name));
   const free = nodes.filter((node) => refusalOf(node, taken) === null).map(({ id }) => id);
-  const toggle = (id: string) =>
-    onChange(chosen.includes(id) ? chosen.filter((other) => other !== id) : [...chosen, id]);
   return (
     <fieldset class="node-choice" disabled={clusters.value === null && clusters.error === null}>
       <legend>Nodes</legend>
       {free.length > 1 && (
-        <button
-          type="button"
-          class="inline"
+        <Button
+          text={free.length === chosen.length ? "Clear selection" : `Select all ${free.length}`}
+          look="inline"
           onClick={() => onChange(free.length === chosen.length ? [] : free)}
-        >
-          {free.length === chosen.length ? "Clear selection" : `Select all ${free.length}`}
-        </button>
+        />
       )}
       {nodes.map((node) => {
         const refusal = refusalOf(node, taken);
@@ -47,7 +45,7 @@ export function NodeChoice({ chosen, cluster, onChange }: Properties) {
               type="checkbox"
               checked={chosen.includes(node.id)}
               disabled={refusal !== null && !chosen.includes(node.id)}
-              onChange={() => toggle(node.id)}
+              onChange={() => onChange(toggledIn(chosen, node.id))}
             />
             <span>
               <b>{node.name}</b> <small>{refusal ?? describe(node)}</small>

@@ -2,8 +2,11 @@ import type { CallOptions, Client } from "@pi-controller/client";
 import type { ClusterChange, ClusterRole, NodeFinding, PlannedNode } from "@pi-controller/clusters/contract";
 import { MeshError } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { Icon, type IconName } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
+import { List } from "../components/panel.tsx";
+import { asChoices, Select } from "../forms/fields.tsx";
 import { StepList } from "../operations/operation-panel.tsx";
 import { type Loaded, useLoaded } from "../session/session-context.ts";
 import { browserClock } from "../time/page-clock.ts";
@@ -27,19 +30,12 @@ export function PlanView({ plan, onCheckAgain, onRole }: Properties) {
   const { nodes, operation } = plan;
   return (
     <div class="plan">
-      {operation.remarks.length > 0 && (
-        <ul class="bullets">
-          {operation.remarks.map((remark) => (
-            <li key={remark}>{remark}</li>
-          ))}
-        </ul>
-      )}
+      {operation.remarks.length > 0 && <List look="bullets" items={operation.remarks} />}
       {nodes.length > 0 && (
         <ListTable
           label="Nodes in the plan"
           rows={nodes}
           keyOf={({ node }) => node}
-          empty={null}
           columns={[
             { label: "Node", cell: ({ name }) => <b>{name}</b> },
             { label: "Role", cell: (node) => <Role node={node} onRole={onRole} /> },
@@ -52,15 +48,10 @@ export function PlanView({ plan, onCheckAgain, onRole }: Properties) {
           <p class="problem" role="status">
             Fix the problems above to continue, or remove the nodes that have them.
           </p>
-          <button type="button" onClick={onCheckAgain}>
-            Check again
-          </button>
+          <Button text="Check again" onClick={onCheckAgain} />
         </div>
       )}
-      <details>
-        <summary>All {operation.steps.length} steps</summary>
-        <StepList steps={operation.steps} />
-      </details>
+      <StepList steps={operation.steps} />
     </div>
   );
 }
@@ -71,14 +62,12 @@ function Role({ node, onRole }: { readonly node: PlannedNode; readonly onRole: P
       {onRole === undefined ? (
         node.role
       ) : (
-        <select
+        <Select
           aria-label={`Role of ${node.name}`}
           value={node.role}
-          onChange={(event) => onRole(node.node, event.currentTarget.value as ClusterRole)}
-        >
-          <option value="server">server</option>
-          <option value="agent">agent</option>
-        </select>
+          choices={asChoices<ClusterRole>(["server", "agent"])}
+          onChange={(role) => onRole(node.node, role)}
+        />
       )}
       <small>{node.reason}</small>
     </div>

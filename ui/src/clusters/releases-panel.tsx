@@ -10,12 +10,14 @@ import {
 } from "@pi-controller/clusters/contract";
 import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { Panel } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
 import { Field, FileField } from "../forms/fields.tsx";
-import { useUpload } from "../forms/files.tsx";
+import { UploadDialog } from "../forms/files.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
@@ -24,23 +26,16 @@ import { type ReleaseVersion, versionsOf } from "./release-versions.ts";
 /** The files that K3s is installed from: what the mesh has of them, and how to get more without internet. */
 export function ReleasesPanel() {
   const { refreshes } = useSession();
-  const may = useMay();
-  const maySee = may("list", "k3s-releases");
-  const loaded = useLoaded(
-    async (client, call) => (maySee ? client.call(listReleases, {}, call) : null),
-    [refreshes.value],
-  );
-  if (!maySee) return null;
+  const loaded = useLoaded((client, call) => client.call(listReleases, {}, call), [refreshes.value]);
   return (
-    <section class="panel" aria-label="K3s files">
-      <h2>K3s files</h2>
+    <Panel title="K3s files">
       <p class="muted">
         Only one node needs these files: the others copy them from it, even without internet.
       </p>
       <LoadedContent loaded={loaded}>
-        {(list) => list !== null && <Releases list={list} onChange={loaded.reload} />}
+        {(list) => <Releases list={list} onChange={loaded.reload} />}
       </LoadedContent>
-    </section>
+    </Panel>
   );
 }
 
@@ -51,18 +46,17 @@ interface Properties {
 
 function Releases({ list, onChange }: Properties) {
   const client = useClient();
-  const submission = useSubmission();
+  const submission = useSubmission(onChange);
   const [open, setOpen] = useState<"upload" | ReleaseVersion | null>(null);
   const may = useMay();
   const mayAdd = may("create", "k3s-releases");
   const versions = versionsOf(list);
   const architectures = useArchitectures();
   const newest = list.available.find((version) => versions.every((known) => known.version !== version));
-  const act = (work: () => Promise<unknown>) =>
-    submission.run(async () => {
-      await work();
-      onChange();
-    });
+  const confirm = ({ files, version }: ReleaseVersion) =>
+    submission.run(() => client.call(confirmRelease, { version, hashes: files.map(({ sha256 }) => sha256) }));
+  const download = (version: string) =>
+    submission.run(() => client.call(downloadRelease, { version, architectures }));
   return (
     <>
       <ListTable
@@ -79,25 +73,14 @@ function Releases({ list, onChange }: Properties) {
         actions={(release) => (
           <>
             {!release.confirmed && mayAdd && (
-              <button
-                type="button"
+              <Button
+                text="Confirm"
                 title="The user who added these files no longer has the right to, so nodes do not install them"
-                onClick={() =>
-                  void act(() =>
-                    client.call(confirmRelease, {
-                      version: release.version,
-                      hashes: release.files.map(({ sha256 }) => sha256),
-                    }),
-                  )
-                }
-              >
-                Confirm
-              </button>
+                onClick={() => void confirm(release)}
+              />
             )}
             {may("delete", "k3s-releases", release.version) && (
-              <button type="button" aria-label={`Delete ${release.version}`} onClick={() => setOpen(release)}>
-                Delete
-              </button>
+              <Button text="Delete" of={release.version} onClick={() => setOpen(release)} />
             )}
           </>
         )}
@@ -107,22 +90,31 @@ function Releases({ list, onChange }: Properties) {
       {mayAdd && (
         <div class="toolbar">
           {newest !== undefined && (
-            <button
-              type="button"
+            <Button
+              text={`Download ${newest}`}
               disabled={submission.busy}
-              onClick={() => void act(() => client.call(downloadRelease, { version: newest, architectures }))}
-            >
-              Download {newest}
-            </button>
+              onClick={() => void download(newest)}
+            />
           )}
-          <button type="button" onClick={() => setOpen("upload")}>
-            Upload a file
-          </button>
+          <Button text="Upload a file" onClick={() => setOpen("upload")} />
         </div>
       )}
-      {open === "upload" && <UploadDialog onDone={onChange} onClose={() => setOpen(null)} />}
+      {open === "upload" && <UploadReleaseDialog onDone={onChange} onClose={() => setOpen(null)} />}
       {open !== null && typeof open === "object" && (
-        <DeleteDialog release={open} onDone={onChange} onClose={() => setOpen(null)} />
+        <FormDialog
+          title={`Delete the files of K3s ${open.version}?`}
+          action="Delete files"
+          busyText="Deleting…"
+          danger
+          onSubmit={() => client.call(deleteRelease, { version: open.version })}
+          onDone={onChange}
+          onClose={() => setOpen(null)}
+        >
+          <p>
+            They are deleted from all nodes. Clusters that run this version keep working, but you need the
+            files again to add nodes to them.
+          </p>
+        </FormDialog>
       )}
     </>
   );
@@ -164,25 +156,6 @@ function Transfers({ transfers }: { readonly transfers: readonly ReleaseTransfer
   );
 }
 
-function DeleteDialog({ release, ...dialog }: DialogCallbacks & { readonly release: ReleaseVersion }) {
-  const client = useClient();
-  return (
-    <FormDialog
-      title={`Delete the files of K3s ${release.version}?`}
-      action="Delete files"
-      busyText="Deleting…"
-      danger
-      onSubmit={() => client.call(deleteRelease, { version: release.version })}
-      {...dialog}
-    >
-      <p>
-        They are deleted from all nodes. Clusters that run this version keep working, but you need the files
-        again to add nodes to them.
-      </p>
-    </FormDialog>
-  );
-}
-
 function filesText(files: ReleaseVersion["files"]): string {
   const kinds = Map.groupBy(files, ({ architecture }) => architecture);
   return [...kinds.entries()]
@@ -193,29 +166,21 @@ function filesText(files: ReleaseVersion["files"]): string {
 }
 
 /** Brings a file of K3s into the mesh from the computer that shows this page. */
-function UploadDialog({ onDone, onClose }: DialogCallbacks) {
+function UploadReleaseDialog(dialog: DialogCallbacks) {
   const [version, setVersion] = useState("");
   const [file, setFile] = useState<File | null>(null);
-  const { progress, send } = useUpload();
-  const upload = async () => {
-    if (file === null) return;
+  const uploads = () => {
+    if (file === null) return [];
     const input = { version: version.trim(), fileName: file.name };
     const { fileName, ...rest } = parseInput(uploadReleaseFile.input, input, "file");
     const path = uploadReleaseFile.http.path
       .replace("{version}", encodeURIComponent(rest.version))
       .replace("{fileName}", encodeURIComponent(fileName));
-    if (await send([{ path, file }], onDone)) onClose();
+    return [{ path, file }];
   };
   const isNamed = file === null || releaseFileNameSchema.safeParse(file.name).success;
   return (
-    <FormDialog
-      title="Upload K3s file"
-      action="Upload"
-      busyText="Uploading…"
-      disabled={file === null || !isNamed}
-      onSubmit={upload}
-      onClose={onClose}
-    >
+    <UploadDialog title="Upload K3s file" disabled={file === null || !isNamed} uploads={uploads} {...dialog}>
       <p>
         Save k3s-arm64 and k3s-airgap-images-arm64.tar.zst from the{" "}
         <a href="https://github.com/k3s-io/k3s/releases" target="_blank" rel="noreferrer">
@@ -237,7 +202,6 @@ function UploadDialog({ onDone, onClose }: DialogCallbacks) {
         name="fileName"
         onChoose={setFile}
       />
-      {progress !== null && <progress aria-label="Upload" max={1} value={progress} />}
-    </FormDialog>
+    </UploadDialog>
   );
 }

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { Icon } from "./icon.tsx";
+import { Button } from "./button.tsx";
 
 interface Properties {
   readonly label: string;
@@ -31,14 +31,13 @@ export function CopyField({ label, text, autoFocus = true }: Properties) {
         spellcheck={false}
         onFocus={(event) => event.currentTarget.select()}
       />
-      <button
-        type="button"
-        class={autoFocus ? "primary" : ""}
+      <Button
+        text={copied ? "Copied" : "Copy"}
+        icon={copied ? "alive" : "copy"}
+        look={autoFocus ? "primary" : undefined}
         autoFocus={autoFocus}
         onClick={() => void copy()}
-      >
-        <Icon name={copied ? "alive" : "copy"} /> {copied ? "Copied" : "Copy"}
-      </button>
+      />
       <p class="visually-hidden" role="status">
         {copied ? `${label}: copied` : ""}
       </p>

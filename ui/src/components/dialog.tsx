@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef } from "preact/hooks";
+import { Button } from "./button.tsx";
 import { CopyField } from "./copy-field.tsx";
 
 interface Properties {
@@ -47,9 +48,7 @@ export function DoneDialog({ title, onClose, children }: DoneProperties) {
     <Dialog title={title} onClose={onClose}>
       <p role="status">{children}</p>
       <div class="actions">
-        <button type="button" class="primary" autoFocus onClick={onClose}>
-          Done
-        </button>
+        <Button text="Done" look="primary" autoFocus onClick={onClose} />
       </div>
     </Dialog>
   );
@@ -78,9 +77,7 @@ export function ShownOnceDialog({ title, warning, label, secret, onClose, childr
         <CopyField label={label} text={secret} />
         {children}
         <div class="actions">
-          <button type="button" onClick={onClose}>
-            I have saved it
-          </button>
+          <Button text="I have saved it" onClick={onClose} />
         </div>
       </div>
     </Dialog>

@@ -1,4 +1,6 @@
 import type { ComponentChildren } from "preact";
+import type { Loaded } from "../session/session-context.ts";
+import { LoadedContent } from "./loaded-content.tsx";
 
 interface Column<Row> {
   readonly label: string;
@@ -13,9 +15,9 @@ interface Properties<Row> {
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
   /** Buttons at the end of a row. */
-  readonly actions?: (row: Row) => ComponentChildren;
+  readonly actions?: ((row: Row) => ComponentChildren) | undefined;
   /** Shown in the place of a table without rows. */
-  readonly empty: ComponentChildren;
+  readonly empty?: ComponentChildren;
 }
 
 /** A list as a table, or on a narrow screen as a card each. The roles are kept where CSS would lose them. */
@@ -61,25 +63,11 @@ export function ListTable<Row>({ label, columns, rows, keyOf, actions, empty }: 
   );
 }
 
-interface RowButtonProperties {
-  readonly action: string;
-  /** What the row is about: screen readers hear it with the action. */
-  readonly of: string;
-  /** Something is lost by it. */
-  readonly danger?: boolean;
-  readonly onClick: () => void;
+interface LoadedProperties<Row> extends Omit<Properties<Row>, "rows"> {
+  readonly loaded: Pick<Loaded<readonly Row[]>, "value" | "error" | "reload">;
 }
 
-/** What can be done with one row of a list. */
-export function RowButton({ action, of, danger = false, onClick }: RowButtonProperties) {
-  return (
-    <button
-      type="button"
-      class={danger ? "danger" : undefined}
-      aria-label={`${action} ${of}`}
-      onClick={onClick}
-    >
-      {action}
-    </button>
-  );
+/** A `ListTable` of rows that the peer is asked for. */
+export function LoadedTable<Row>({ loaded, ...table }: LoadedProperties<Row>) {
+  return <LoadedContent loaded={loaded}>{(rows) => <ListTable {...table} rows={rows} />}</LoadedContent>;
 }

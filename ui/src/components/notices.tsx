@@ -1,6 +1,8 @@
 import { storageAdvice } from "@pi-controller/schema";
+import type { ComponentChildren } from "preact";
 import { useIdentity } from "../context.ts";
 import { formatClockError } from "../format/time.ts";
+import { Button } from "./button.tsx";
 import { Icon } from "./icon.tsx";
 
 /** Says that the node's clock is wrong, while it is, and what to do. */
@@ -9,8 +11,7 @@ export function ClockNotice() {
   if (status === null || status.clock === null) return null;
   const { behindByMs } = status.clock;
   return (
-    <section class="banner banner-warning" role="status" aria-label="Clock">
-      <Icon name="suspect" />
+    <Banner kind="warning" label="Clock" role="status">
       <p>
         <strong>
           The clock of {status.nodeName} is {formatClockError(behindByMs)}.
@@ -19,7 +20,7 @@ export function ClockNotice() {
         <code>sudo timedatectl set-ntp true</code> on the node, or set its clock by hand. Until then it uses
         the time of the other nodes, and everyone can still log in.
       </p>
-    </section>
+    </Banner>
   );
 }
 
@@ -30,8 +31,7 @@ export function StorageNotice() {
   if (status === null || problem === null) return null;
   const { is, remedy } = storageAdvice[problem];
   return (
-    <section class="banner banner-warning" role="status" aria-label="Disk">
-      <Icon name="suspect" />
+    <Banner kind="warning" label="Disk" role="status">
       <p>
         <strong>
           The disk of {status.nodeName} {is}.
@@ -39,7 +39,7 @@ export function StorageNotice() {
         Pins in use keep working, and the emergency stop works. Changes that need to be saved are refused for
         now. {remedy}.
       </p>
-    </section>
+    </Banner>
   );
 }
 
@@ -52,9 +52,27 @@ export function ReloadAdvice() {
   return (
     <p>
       If the node is running, it may have a new certificate that this browser does not trust yet.{" "}
-      <button type="button" class="inline" onClick={() => window.location.reload()}>
-        Reload the page
-      </button>
+      <Button text="Reload the page" look="inline" onClick={() => window.location.reload()} />
     </p>
+  );
+}
+
+const bannerIcons = { info: "info", warning: "suspect", bad: "dead", stop: "stop" } as const;
+
+interface BannerProperties {
+  readonly kind: keyof typeof bannerIcons;
+  readonly label: string;
+  /** Left out where the text ticks, or an announcer says the same. */
+  readonly role?: "status" | "alert";
+  readonly children: ComponentChildren;
+}
+
+/** What stands above every page for as long as it holds. */
+export function Banner({ kind, label, role, children }: BannerProperties) {
+  return (
+    <section class={`banner banner-${kind}`} role={role} aria-label={label}>
+      <Icon name={bannerIcons[kind]} />
+      {children}
+    </section>
   );
 }

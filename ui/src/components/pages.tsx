@@ -1,5 +1,7 @@
 import type { ComponentChildren, ComponentType, FunctionComponent } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { Button } from "./button.tsx";
+import { Icon } from "./icon.tsx";
 
 interface Properties {
   readonly title: string;
@@ -106,9 +108,18 @@ export function PageLoader<PageProperties>({ page, properties }: PageLoaderPrope
   return (
     <section class="empty" role="alert">
       <p>This page could not be loaded.</p>
-      <button type="button" onClick={() => window.location.reload()}>
-        Reload
-      </button>
+      <Button text="Reload" onClick={() => window.location.reload()} />
     </section>
+  );
+}
+
+/** Leads from one thing back to the list of all. */
+export function BackLink({ href, text }: { readonly href: string; readonly text: string }) {
+  return (
+    <p class="back">
+      <a href={href}>
+        <Icon name="back" /> {text}
+      </a>
+    </p>
   );
 }

@@ -10,7 +10,7 @@ interface Properties {
   readonly children: ComponentChildren;
 }
 
-/** The frame of a part of the security area. */
+/** A panel that introduces a list. */
 export function Section({ title, lead, actions, children }: Properties) {
   const titleId = useId();
   return (
@@ -29,10 +29,15 @@ export function Section({ title, lead, actions, children }: Properties) {
 
 export type Fact = readonly [name: string, value: ComponentChildren];
 
+interface FactsProperties {
+  readonly facts: readonly (Fact | null)[];
+  readonly look?: "facts" | "facts panel" | "tiles";
+}
+
 /** Names and values side by side. A fact of null is left out. */
-export function Facts({ facts }: { readonly facts: readonly (Fact | null)[] }) {
+export function Facts({ facts, look = "facts" }: FactsProperties) {
   return (
-    <dl class="facts">
+    <dl class={look}>
       {facts
         .filter((fact) => fact !== null)
         .map(([name, value]) => (
@@ -43,4 +48,41 @@ export function Facts({ facts }: { readonly facts: readonly (Fact | null)[] }) {
         ))}
     </dl>
   );
+}
+
+interface PanelProperties {
+  readonly title: string;
+  /** What screen readers call it, where that is not its title. */
+  readonly label?: string;
+  readonly children: ComponentChildren;
+}
+
+export function Panel({ title, label = title, children }: PanelProperties) {
+  return (
+    <section class="panel" aria-label={label}>
+      <h2>{title}</h2>
+      {children}
+    </section>
+  );
+}
+
+interface ListProperties {
+  readonly items: readonly ComponentChildren[];
+  readonly look?: "plain" | "bullets";
+}
+
+/** One item a line, for items that keep no state. */
+export function List({ items, look }: ListProperties) {
+  return (
+    <ul class={look}>
+      {items.map((item, index) => (
+        <li key={index}>{item}</li>
+      ))}
+    </ul>
+  );
+}
+
+/** Addresses or names, one a line. */
+export function CodeList({ texts }: { readonly texts: readonly string[] }) {
+  return <List look="plain" items={texts.map((text) => <code key={text}>{text}</code>)} />;
 }

@@ -1,3 +1,5 @@
+import { Button } from "./button.tsx";
+
 interface Properties {
   readonly all: boolean;
   readonly onChange: (all: boolean) => void;
@@ -7,12 +9,19 @@ interface Properties {
 export function OwnOrAllChoice({ all, onChange }: Properties) {
   return (
     <div class="counts" role="group" aria-label="Owner">
-      <button type="button" aria-pressed={!all} onClick={() => onChange(false)}>
-        Mine
-      </button>
-      <button type="button" aria-pressed={all} onClick={() => onChange(true)}>
-        All
-      </button>
+      <Button text="Mine" aria-pressed={!all} onClick={() => onChange(false)} />
+      <Button text="All" aria-pressed={all} onClick={() => onChange(true)} />
     </div>
+  );
+}
+
+/** Says that a list is limited to what came of one request; nothing for an empty id. */
+export function RequestFilter({ id, onClear }: { readonly id: string; readonly onClear: () => void }) {
+  if (id === "") return null;
+  return (
+    <span class="filter-chip">
+      Request <code>{id}</code>
+      <Button text="Show all" look="quiet" onClick={onClear} />
+    </span>
   );
 }

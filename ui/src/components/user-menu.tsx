@@ -7,6 +7,7 @@ import { NewPassword, newPasswordProblem } from "../forms/new-password.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { path } from "../route/location.ts";
 import { securityPath } from "../route/route.ts";
+import { Button } from "./button.tsx";
 import { DoneDialog } from "./dialog.tsx";
 import { Icon } from "./icon.tsx";
 
@@ -48,20 +49,14 @@ export function UserMenu() {
             <b>{principal.userName}</b>
             <span class="muted">{roles}</span>
           </p>
-          {principal.userId !== null && (
-            <button type="button" onClick={() => setChanging(true)}>
-              Change password
-            </button>
-          )}
+          {principal.userId !== null && <Button text="Change password" onClick={() => setChanging(true)} />}
           <a href={securityPath("sessions")}>My sessions</a>
           <a href={securityPath("api-tokens")}>My API tokens</a>
-          <button
-            type="button"
+          <Button
+            text={submission.busy ? "Logging out…" : "Log out"}
             disabled={submission.busy}
             onClick={() => void submission.run(() => identity.logout())}
-          >
-            {submission.busy ? "Logging out…" : "Log out"}
-          </button>
+          />
           <SubmissionError of={submission} what="Could not log out" />
         </div>
       )}

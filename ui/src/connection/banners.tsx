@@ -1,6 +1,7 @@
 import { useRef } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
-import { ClockNotice, ReloadAdvice, StorageNotice } from "../components/notices.tsx";
+import { Banner, ClockNotice, ReloadAdvice, StorageNotice } from "../components/notices.tsx";
 import { formatDuration } from "../format/time.ts";
 import { SessionEndBanner } from "../identity/session-end-banner.tsx";
 import { useHeldHere } from "../pins/held-here.ts";
@@ -44,8 +45,7 @@ function LostBanner() {
   // Rounded up: "in 0 s" would be now.
   const retry = retryAt === null ? "trying now" : `retrying in ${formatDuration(retryAt - now + 999)}`;
   return (
-    <section class="banner banner-bad" aria-label="Connection">
-      <Icon name="dead" />
+    <Banner kind="bad" label="Connection">
       <div>
         <p>
           <strong>
@@ -57,10 +57,8 @@ function LostBanner() {
         {failures >= CERTIFICATE_SUSPECTED && <ReloadAdvice />}
         <OtherPeers />
       </div>
-      <button type="button" onClick={() => session.refreshNow()}>
-        Retry now
-      </button>
-    </section>
+      <Button text="Retry now" onClick={() => session.refreshNow()} />
+    </Banner>
   );
 }
 
@@ -88,8 +86,7 @@ function OrphanBanner() {
   const view = mesh.value?.value;
   if (lost.value || view?.unknownTo === undefined) return null;
   return (
-    <section class="banner banner-warning" role="status" aria-label="Not in the mesh">
-      <Icon name="suspect" />
+    <Banner kind="warning" label="Not in the mesh" role="status">
       <p>
         <strong>
           {view.name} is no longer accepted by {view.unknownTo.map(nameOf).sort().join(", ")} and the rest of
@@ -98,7 +95,7 @@ function OrphanBanner() {
         The node that approved it was revoked or lost. To add it again, choose <b>Leave mesh</b> on this
         node’s <a href="mesh">Mesh</a> page, then approve it on the Nodes page of another node.
       </p>
-    </section>
+    </Banner>
   );
 }
 
@@ -106,12 +103,11 @@ function TroubleBanner() {
   const { trouble } = useSession();
   if (trouble.value === null) return null;
   return (
-    <section class="banner banner-warning" role="status" aria-label="Problem">
-      <Icon name="suspect" />
+    <Banner kind="warning" label="Problem" role="status">
       <p>
         <strong>This node could not load some data:</strong> {trouble.value}
       </p>
-    </section>
+    </Banner>
   );
 }
 
@@ -126,14 +122,13 @@ function PartitionBanner() {
   const some = names.slice(0, 6).join(", ");
   const more = names.length > 6 ? ` and ${names.length - 6} more` : "";
   return (
-    <section class="banner banner-warning" role="status" aria-label="Partition">
-      <Icon name="suspect" />
+    <Banner kind="warning" label="Partition" role="status">
       <p>
         <strong>{mesh.value?.value.name} has lost contact with part of the mesh:</strong> {some}
         {more} unreachable{ageMs === null ? "" : ` for ${formatDuration(ageMs)}`}. Both sides keep working,
         and sync when they reconnect.
       </p>
-    </section>
+    </Banner>
   );
 }
 
@@ -144,15 +139,12 @@ function VersionBanner() {
   first.current ??= version;
   if (version === first.current) return null;
   return (
-    <section class="banner banner-info" role="status" aria-label="Update">
-      <Icon name="info" />
+    <Banner kind="info" label="Update" role="status">
       <p>
         This node was updated to version {version}. The page is still from version {first.current}.
       </p>
-      <button type="button" onClick={() => window.location.reload()}>
-        Reload
-      </button>
-    </section>
+      <Button text="Reload" onClick={() => window.location.reload()} />
+    </Banner>
   );
 }
 
@@ -162,8 +154,7 @@ function LostLeasesBanner() {
   const losses = held.losses.value;
   if (losses.length === 0) return null;
   return (
-    <section class="banner banner-warning" role="alert" aria-label="Lost reservations">
-      <Icon name="suspect" />
+    <Banner kind="warning" label="Lost reservations" role="alert">
       <div>
         {losses.map(({ id, resource, nodeName, reason }) => (
           <p key={id}>
@@ -174,10 +165,8 @@ function LostLeasesBanner() {
           </p>
         ))}
       </div>
-      <button type="button" onClick={() => held.forgetLosses()}>
-        Dismiss
-      </button>
-    </section>
+      <Button text="Dismiss" onClick={() => held.forgetLosses()} />
+    </Banner>
   );
 }
 

@@ -1,7 +1,8 @@
 import { keepMachine } from "@pi-controller/identity/contract";
 import type { NodeMachine, NodeView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { Icon } from "../components/icon.tsx";
+import { Button } from "../components/button.tsx";
+import { Banner } from "../components/notices.tsx";
 import { useMay } from "../context.ts";
 import { formatMoment } from "../format/time.ts";
 import { ConfirmDialog } from "../forms/form.tsx";
@@ -20,8 +21,7 @@ export function DuplicateBanner() {
   const duplicated = (nodes.value?.value ?? []).filter(({ machines }) => machines !== undefined);
   if (duplicated.length === 0 && choice === null) return null;
   return (
-    <section class="banner banner-stop" aria-label="One identity on two machines">
-      <Icon name="stop" />
+    <Banner kind="stop" label="One identity on two machines">
       <div>
         {duplicated.map((node) => (
           <div key={node.id}>
@@ -36,9 +36,11 @@ export function DuplicateBanner() {
                   <MachineName machine={machine} />, running since {formatMoment(machine.startedAt)}
                 </p>
                 {may("revoke", "nodes", node.id) && (
-                  <button type="button" disabled={lost.value} onClick={() => setChoice({ node, machine })}>
-                    Keep this one
-                  </button>
+                  <Button
+                    text="Keep this one"
+                    disabled={lost.value}
+                    onClick={() => setChoice({ node, machine })}
+                  />
                 )}
               </div>
             ))}
@@ -46,7 +48,7 @@ export function DuplicateBanner() {
         ))}
       </div>
       {choice !== null && <KeepMachineDialog {...choice} onClose={() => setChoice(null)} />}
-    </section>
+    </Banner>
   );
 }
 
@@ -66,10 +68,8 @@ function KeepMachineDialog({ node, machine, onClose }: KeepMachineProperties) {
       title={`Keep this machine as ${node.name}?`}
       action="Keep machine"
       busyText="Saving…"
-      onConfirm={async (password) => {
-        await session.client.call(keepMachine, { id: node.id, run: machine.run, password });
-        session.refreshNow();
-      }}
+      onSubmit={(password) => session.client.call(keepMachine, { id: node.id, run: machine.run, password })}
+      onDone={() => session.refreshNow()}
       onClose={onClose}
     >
       <p>

@@ -1,20 +1,13 @@
-import type { CallOptions } from "@pi-controller/client";
-import { MeshError, type MeshEvent } from "@pi-controller/schema";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import type { CallOptions, Client } from "@pi-controller/client";
+import type { MeshEvent } from "@pi-controller/schema";
+import { useMemo } from "preact/hooks";
 import { Icon, type IconName } from "../components/icon.tsx";
 import { formatMoment, formatTime } from "../format/time.ts";
+import { filledIn } from "../forms/filled-in.ts";
 import { nodePath } from "../route/route.ts";
-import { shortId, useNameOf, useSession } from "../session/session-context.ts";
+import { shortId, useNameOf, usePages, useSession } from "../session/session-context.ts";
 import { type EventFilter, type FeedItem, itemId, matchesEvent, mergeTimeline } from "./event-feed.ts";
 import { describeEvent, type Severity, subjectOf } from "./event-text.ts";
-
-/** Older events are loaded up to so many; the log is for looking back, not for browsing a year. */
-const MAX_LOADED = 2000;
-
-interface Loaded {
-  readonly events: readonly MeshEvent[];
-  readonly cursor: string | null;
-}
 
 interface EventLog {
   /** Live and older events that match, and notices of what was missed; newest first. */
@@ -34,59 +27,33 @@ interface EventLog {
  */
 export function useEventLog(filter: EventFilter, pageSize: number): EventLog {
   const session = useSession();
-  const [loaded, setLoaded] = useState<Loaded | null>(null);
-  const [problem, setProblem] = useState<string | null>(null);
   const { type, node, correlation } = filter;
   const gaps = session.gaps.value;
   const { reconnects, phase } = session.connection.value;
   const { items: live } = session.feed.value;
 
-  useEffect(() => setLoaded(null), [type, node, correlation]);
-
-  const read = async (cursor: string | null, call: CallOptions) => {
-    const query = {
-      limit: pageSize,
-      ...(type === "" ? {} : { type }),
-      ...(node === "" ? {} : { node }),
-      ...(correlation === "" ? {} : { correlationId: correlation }),
-      ...(cursor === null ? {} : { cursor }),
-    };
-    try {
-      const { items, nextCursor } = await session.client.events.list(query, call);
-      setProblem(null);
-      setLoaded((before) => {
-        // Older ones that come after the filter has changed belong to nothing any more.
-        if (cursor !== null && before?.cursor !== cursor) return before;
-        const newer = cursor === null ? [] : (before?.events ?? []);
-        return { events: [...newer, ...items].slice(0, MAX_LOADED), cursor: nextCursor };
-      });
-    } catch (error) {
-      if (!(error instanceof MeshError)) throw error;
-      if (error.code !== "CANCELLED") setProblem(error.message);
-    }
-  };
-
-  const connected = phase === "connected";
-  useEffect(() => {
-    const cancelled = new AbortController();
-    void read(null, { signal: cancelled.signal });
-    return () => cancelled.abort();
-  }, [session, type, node, correlation, pageSize, gaps, reconnects, connected]);
+  const read = (client: Client, cursor: string | null, call: CallOptions) =>
+    client.events.list(
+      { limit: pageSize, ...filledIn({ type, node, correlationId: correlation, cursor }) },
+      call,
+    );
+  const {
+    value: page,
+    error,
+    more,
+    loadMore,
+  } = usePages(read, {
+    dropOn: [type, node, correlation],
+    readOn: [pageSize, gaps, reconnects, phase === "connected"],
+  });
 
   const items = useMemo(() => {
     const matching = live.filter(
       (item) => item.kind === "notice" || matchesEvent(item.event, { type, node, correlation }),
     );
-    return mergeTimeline(matching, loaded?.events ?? []);
-  }, [live, loaded, type, node, correlation]);
-  const cursor = loaded?.cursor ?? null;
-  return {
-    items,
-    loading: loaded === null && problem === null,
-    problem,
-    more: cursor !== null && (loaded?.events.length ?? 0) < MAX_LOADED,
-    loadMore: () => void read(cursor, {}),
-  };
+    return mergeTimeline(matching, page?.items ?? []);
+  }, [live, page, type, node, correlation]);
+  return { items, loading: page === null && error === null, problem: error?.message ?? null, more, loadMore };
 }
 
 const icons: Readonly<Record<Severity, IconName>> = {

@@ -1,6 +1,8 @@
 import { useState } from "preact/hooks";
-import { Icon } from "../components/icon.tsx";
+import { Button } from "../components/button.tsx";
+import { RequestFilter } from "../components/toolbar.tsx";
 import { formatDuration } from "../format/time.ts";
+import { ALL, asChoices, InlineSelect } from "../forms/fields.tsx";
 import { query, replaceQuery } from "../route/location.ts";
 import { shortId, useSession } from "../session/session-context.ts";
 import { eventTypeChoices, type FeedItem } from "./event-feed.ts";
@@ -34,36 +36,25 @@ export function EventsPage() {
       <div class="title">
         <h1>Events</h1>
         <StreamState paused={paused !== null} />
-        <button
-          type="button"
+        <Button
+          text={paused === null ? "Pause" : waiting > 0 ? `Resume (${waiting} new)` : "Resume"}
+          icon={paused === null ? "pause" : "play"}
           aria-pressed={paused !== null}
           onClick={() =>
             setPaused(paused === null ? { items: log.items, arrived: feed.value.arrived } : null)
           }
-        >
-          <Icon name={paused === null ? "pause" : "play"} />
-          {paused === null ? "Pause" : waiting > 0 ? `Resume (${waiting} new)` : "Resume"}
-        </button>
+        />
       </div>
       <div class="toolbar">
         <TypeFilter value={filter.type} onChange={(type) => change({ type })} />
         <NodeFilter value={filter.node} onChange={(node) => change({ node })} />
-        {filter.correlation !== "" && (
-          <span class="filter-chip">
-            Request <code>{filter.correlation}</code>
-            <button type="button" class="quiet" onClick={() => change({ correlation: "" })}>
-              Show all
-            </button>
-          </span>
-        )}
+        <RequestFilter id={filter.correlation} onClear={() => change({ correlation: "" })} />
       </div>
       <section class="panel" aria-label="Event list">
         {log.problem !== null && <p class="problem">Could not load the events: {log.problem}</p>}
         {log.loading ? <p class="muted">Loading…</p> : <EventList items={paused?.items ?? log.items} />}
         {log.more && paused === null && (
-          <button type="button" class="quiet" onClick={log.loadMore}>
-            Show older events
-          </button>
+          <Button text="Show older events" look="quiet" onClick={log.loadMore} />
         )}
       </section>
     </>
@@ -90,38 +81,15 @@ interface FilterProperties {
 }
 
 function TypeFilter({ value, onChange }: FilterProperties) {
-  const choices = eventTypeChoices();
-  return (
-    <label>
-      Type{" "}
-      <select value={value} onChange={(event) => onChange(event.currentTarget.value)}>
-        <option value="">all</option>
-        {(value === "" || choices.includes(value) ? choices : [value, ...choices]).map((choice) => (
-          <option key={choice} value={choice}>
-            {choice}
-          </option>
-        ))}
-      </select>
-    </label>
-  );
+  const known = eventTypeChoices();
+  const types = value === "" || known.includes(value) ? known : [value, ...known];
+  return <InlineSelect label="Type" value={value} choices={[ALL, ...asChoices(types)]} onChange={onChange} />;
 }
 
 function NodeFilter({ value, onChange }: FilterProperties) {
   const nodes = useSession().nodes.value?.value ?? [];
   const sorted = [...nodes].sort((left, right) => (left.name < right.name ? -1 : 1));
-  const known = value === "" || nodes.some(({ id }) => id === value);
-  return (
-    <label>
-      Node{" "}
-      <select value={value} onChange={(event) => onChange(event.currentTarget.value)}>
-        <option value="">all</option>
-        {!known && <option value={value}>{shortId(value)}</option>}
-        {sorted.map(({ id, name }) => (
-          <option key={id} value={id}>
-            {name}
-          </option>
-        ))}
-      </select>
-    </label>
-  );
+  const choices = sorted.map(({ id, name }) => [id, name] as const);
+  if (value !== "" && !nodes.some(({ id }) => id === value)) choices.unshift([value, shortId(value)]);
+  return <InlineSelect label="Node" value={value} choices={[ALL, ...choices]} onChange={onChange} />;
 }

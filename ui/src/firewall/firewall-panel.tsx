@@ -1,5 +1,6 @@
 import { listFirewalls, type NodeFirewall, removeFirewall } from "@pi-controller/firewall/contract";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { useClient, useMay } from "../context.ts";
@@ -54,14 +55,10 @@ function Firewalls({ items, everywhere, reload }: Properties) {
       <div class="panel-title">
         <h2>Firewall</h2>
         {may("update", "firewall") && (
-          <button type="button" disabled={isDisabled} onClick={() => setOpen(true)}>
-            {isOn ? "Change" : "Turn on"}
-          </button>
+          <Button text={isOn ? "Change" : "Turn on"} disabled={isDisabled} onClick={() => setOpen(true)} />
         )}
         {isOn && may("delete", "firewall") && (
-          <button type="button" disabled={isDisabled} onClick={() => void turnOff()}>
-            Turn off
-          </button>
+          <Button text="Turn off" disabled={isDisabled} onClick={() => void turnOff()} />
         )}
       </div>
       <SubmissionError of={submission} />

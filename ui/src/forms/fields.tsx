@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { useIdentity } from "../context.ts";
-import { type Submission, useProblems } from "./submission.tsx";
+import { useProblems } from "./submission.tsx";
 
 interface FrameProperties {
   readonly label: ComponentChildren;
@@ -113,23 +113,81 @@ export function FileField({ onChoose, ...frame }: FileProperties) {
   );
 }
 
-interface SelectProperties extends Omit<FrameProperties, "children"> {
-  readonly value: string;
-  readonly onChange: (value: string) => void;
-  readonly choices: readonly (readonly [value: string, label: string])[];
+/** What there is to choose from: each value with what it is called. */
+type Choices<Value extends string = string> = readonly (readonly [value: Value, label: string])[];
+
+/** The choice of a filter that leaves nothing out. */
+export const ALL = ["", "all"] as const;
+
+/** The choices of a table from each value to what it is called, in its order. */
+export function choicesOf<Value extends string>(labels: Readonly<Record<Value, string>>): Choices<Value> {
+  return Object.entries<string>(labels).map(([value, label]) => [value as Value, label]);
 }
 
-export function SelectField({ value, onChange, choices, ...frame }: SelectProperties) {
+/** Values that are called what they are. */
+export function asChoices<Value extends string>(values: readonly Value[]): Choices<Value> {
+  return values.map((value) => [value, value]);
+}
+
+interface SelectProperties<Value extends string> {
+  readonly value: Value;
+  readonly onChange: (value: Value) => void;
+  readonly choices: Choices<NoInfer<Value>>;
+}
+
+export function Select<Value extends string>(
+  properties: SelectProperties<Value> & { readonly "aria-label"?: string },
+) {
+  const { choices, onChange, ...attributes } = properties;
+  return (
+    <select {...attributes} onChange={(event) => onChange(event.currentTarget.value as Value)}>
+      {choices.map(([choice, label]) => (
+        <option key={choice} value={choice}>
+          {label}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+export function SelectField<Value extends string>(
+  properties: SelectProperties<Value> & Omit<FrameProperties, "children">,
+) {
+  const { value, onChange, choices, ...frame } = properties;
+  return (
+    <FieldFrame {...frame}>
+      {(attributes) => <Select {...attributes} value={value} onChange={onChange} choices={choices} />}
+    </FieldFrame>
+  );
+}
+
+/** A choice with its label in the same line, as in a toolbar. */
+export function InlineSelect<Value extends string>({
+  label,
+  ...select
+}: SelectProperties<Value> & { readonly label: string }) {
+  return (
+    <label>
+      {label} <Select {...select} />
+    </label>
+  );
+}
+
+/** For a key or a certificate, as several lines of text. */
+export function PemField({ value, onInput, placeholder = "", ...frame }: Properties) {
   return (
     <FieldFrame {...frame}>
       {(attributes) => (
-        <select {...attributes} value={value} onChange={(event) => onChange(event.currentTarget.value)}>
-          {choices.map(([choice, label]) => (
-            <option key={choice} value={choice}>
-              {label}
-            </option>
-          ))}
-        </select>
+        <textarea
+          {...attributes}
+          class="code"
+          rows={5}
+          value={value}
+          placeholder={placeholder}
+          autoComplete="off"
+          spellcheck={false}
+          onInput={(event) => onInput(event.currentTarget.value)}
+        />
       )}
     </FieldFrame>
   );
@@ -150,15 +208,13 @@ export function Checkbox({ checked, onChange, children }: CheckboxProperties) {
   );
 }
 
-interface PasswordFieldProperties {
+interface PasswordFieldProperties extends Omit<FrameProperties, "children"> {
   readonly label: string;
   readonly value: string;
-  readonly onInput: (value: string) => void;
-  /** Tells password managers whether to fill one in or to make one up. */
+  readonly onInput: (
+    value: string,
+  ) => void /** Tells password managers whether to fill one in or to make one up. */;
   readonly kind: "current-password" | "new-password";
-  readonly hint?: ComponentChildren;
-  readonly name?: string | undefined;
-  readonly problem?: string | undefined;
   readonly autoFocus?: boolean;
 }
 
@@ -205,13 +261,11 @@ export function PasswordField({
 interface ConfirmProperties {
   readonly value: string;
   readonly onInput: (value: string) => void;
-  /** Of the form that it stands in, which it finds by itself as well. */
-  readonly submission?: Submission;
   readonly autoFocus?: boolean;
 }
 
 /** Asks for the acting user's own password again, as whatever changes who may do what takes it. */
-export function ConfirmPassword({ submission: _found, ...field }: ConfirmProperties) {
+export function ConfirmPassword(field: ConfirmProperties) {
   const submission = useProblems("password");
   const userName = useIdentity().principal.value?.userName ?? "";
   const problem = submission.problemOf("password");
@@ -278,4 +332,9 @@ export function fieldsOf<Draft extends object>(draft: Draft, change: (draft: Dra
 export function useDraft<Draft extends object>(initial: Draft | (() => Draft)) {
   const [draft, setDraft] = useState(initial);
   return [draft, fieldsOf(draft, setDraft), setDraft] as const;
+}
+
+/** What is chosen once the box of `name` has been clicked. */
+export function toggledIn(chosen: readonly string[], name: string): readonly string[] {
+  return chosen.includes(name) ? chosen.filter((other) => other !== name) : [...chosen, name];
 }

@@ -1,7 +1,9 @@
 import { errorOfAnswer } from "@pi-controller/client";
 import { MeshError, parseJson } from "@pi-controller/schema";
+import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { ownUrl } from "../route/location.ts";
+import { type DialogCallbacks, FormDialog } from "./form.tsx";
 
 interface Upload {
   /** Of the API. */
@@ -9,43 +11,42 @@ interface Upload {
   readonly file: File;
 }
 
-interface Uploading {
-  /** Of all files together, 0 to 1; null while none is sent. */
-  readonly progress: number | null;
-  /**
-   * Sends files one after the other.
-   *
-   * @param onSent called after each
-   * @returns false when the dialog was closed meanwhile
-   * @throws MeshError as `uploadFile`
-   */
-  readonly send: (uploads: readonly Upload[], onSent: () => void) => Promise<boolean>;
+interface Properties extends DialogCallbacks {
+  readonly title: string;
+  readonly disabled: boolean;
+  /** What is to be sent. @throws MeshError that names the field that is wrong */
+  readonly uploads: () => readonly Upload[];
+  readonly children: ComponentChildren;
 }
 
-/** Files that a dialog sends. When it is closed, that ends. */
-export function useUpload(): Uploading {
+/** Sends files one after the other, and calls `onDone` after each. Closing it ends the upload. */
+export function UploadDialog({ uploads, onDone, children, ...dialog }: Properties) {
+  // Of all files together, 0 to 1; null while none is sent.
   const [progress, setProgress] = useState<number | null>(null);
   const running = useRef<AbortController | null>(null);
   useEffect(() => () => running.current?.abort(), []);
-  return {
-    progress,
-    async send(uploads, onSent) {
-      running.current = new AbortController();
-      const { signal } = running.current;
-      try {
-        for (const [index, { file, path }] of uploads.entries()) {
-          const onProgress = (ratio: number) => setProgress((index + ratio) / uploads.length);
-          await uploadFile(path, file, { onProgress, signal });
-          onSent();
-        }
-        return true;
-      } catch (error) {
-        setProgress(null);
-        if (error instanceof MeshError && error.code === "CANCELLED") return false;
-        throw error;
+  const send = async () => {
+    const all = uploads();
+    running.current = new AbortController();
+    const { signal } = running.current;
+    try {
+      for (const [index, { file, path }] of all.entries()) {
+        const onProgress = (ratio: number) => setProgress((index + ratio) / all.length);
+        await uploadFile(path, file, { onProgress, signal });
+        onDone();
       }
-    },
+      dialog.onClose();
+    } catch (error) {
+      setProgress(null);
+      if (!(error instanceof MeshError && error.code === "CANCELLED")) throw error;
+    }
   };
+  return (
+    <FormDialog {...dialog} action="Upload" busyText="Uploading…" onSubmit={send}>
+      {children}
+      {progress !== null && <progress aria-label="Upload" max={1} value={progress} />}
+    </FormDialog>
+  );
 }
 
 /**

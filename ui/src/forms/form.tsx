@@ -1,8 +1,10 @@
 import type { CallOptions } from "@pi-controller/client";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { Icon } from "../components/icon.tsx";
+import { Problem } from "../components/loaded-content.tsx";
 import { formatCountdown } from "../format/time.ts";
 import { useSecond } from "../time/page-clock.ts";
 import { ConfirmPassword } from "./fields.tsx";
@@ -53,11 +55,7 @@ export function Form(properties: FormProperties) {
         if (!locked && !disabled) void submission.run(properties.onSubmit);
       }}
     >
-      {general !== null && (
-        <p class="problem" role="alert">
-          {general}
-        </p>
-      )}
+      <Problem text={general} />
       {submission.lockedUntil !== null && (
         <Lockout until={submission.lockedUntil} what={submission.error?.message ?? "Too many attempts."} />
       )}
@@ -114,11 +112,13 @@ export interface DialogCallbacks {
   readonly onClose: () => void;
 }
 
-interface FormDialogProperties extends Omit<FormProperties, "secondary">, Partial<DialogCallbacks> {
+interface FormDialogProperties<Result> extends Omit<FormProperties, "secondary"> {
   readonly title: string;
   readonly cancel?: string;
   /** Holds more than a column of fields. */
   readonly wide?: boolean;
+  readonly onSubmit: () => Promise<Result>;
+  readonly onDone?: (result: Result) => void;
   readonly onClose: () => void;
 }
 
@@ -126,57 +126,45 @@ interface FormDialogProperties extends Omit<FormProperties, "secondary">, Partia
  * A dialog that does one thing: what it takes, what went wrong, and the two buttons. With `onDone` it closes by itself after that;
  * otherwise `onSubmit` says how it goes on.
  */
-export function FormDialog(properties: FormDialogProperties) {
+export function FormDialog<Result>(properties: FormDialogProperties<Result>) {
   const { title, onSubmit, onDone, onClose, cancel = "Cancel", wide = false, ...form } = properties;
   const submit = async () => {
-    await onSubmit();
+    const result = await onSubmit();
     if (onDone === undefined) return;
-    onDone();
+    onDone(result);
     onClose();
   };
   return (
     <Dialog title={title} onClose={onClose} wide={wide}>
-      <Form
-        {...form}
-        onSubmit={submit}
-        secondary={
-          <button type="button" onClick={onClose}>
-            {cancel}
-          </button>
-        }
-      />
+      <Form {...form} onSubmit={submit} secondary={<Button text={cancel} onClick={onClose} />} />
     </Dialog>
   );
 }
 
-interface ConfirmProperties {
-  readonly title: string;
-  readonly action: string;
-  readonly busyText: string;
-  /** Does it, with the user's password. @throws MeshError */
-  readonly onConfirm: (password: string) => Promise<void>;
-  readonly onClose: () => void;
-  /** What will happen. */
-  readonly children: ComponentChildren;
+interface PasswordDialogProperties<Result> extends Omit<FormDialogProperties<Result>, "onSubmit"> {
+  /** The password is the first thing to fill in. */
+  readonly autoFocus?: boolean;
+  readonly onSubmit: (password: string) => Promise<Result>;
+}
+
+/** A `FormDialog` that ends by asking for the user's own password, and cannot be sent without it. */
+export function PasswordDialog<Result>(properties: PasswordDialogProperties<Result>) {
+  const { autoFocus = false, children, disabled = false, onSubmit, ...dialog } = properties;
+  const [password, setPassword] = useState("");
+  return (
+    <FormDialog {...dialog} disabled={disabled || password === ""} onSubmit={() => onSubmit(password)}>
+      {children}
+      <ConfirmPassword value={password} onInput={setPassword} autoFocus={autoFocus} />
+    </FormDialog>
+  );
 }
 
 /** Makes sure that something is meant that cannot be undone, by asking for the user's password. */
-export function ConfirmDialog({ onConfirm, onClose, children, ...form }: ConfirmProperties) {
-  const [password, setPassword] = useState("");
+export function ConfirmDialog({ children, ...dialog }: PasswordDialogProperties<unknown> & DialogCallbacks) {
   return (
-    <FormDialog
-      {...form}
-      danger
-      disabled={password === ""}
-      onSubmit={async () => {
-        await onConfirm(password);
-        onClose();
-      }}
-      onClose={onClose}
-    >
+    <PasswordDialog {...dialog} danger autoFocus>
       <div class="stack">{children}</div>
-      <ConfirmPassword value={password} onInput={setPassword} autoFocus />
-    </FormDialog>
+    </PasswordDialog>
   );
 }
 

@@ -1,4 +1,5 @@
 import type { Labels } from "@pi-controller/schema";
+import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import { useProblems } from "./submission.tsx";
 
@@ -43,23 +44,25 @@ export function LabelEditor({ rows, onChange }: LabelEditorProperties) {
   const { problemOf } = useProblems("labels");
   const replace = (changed: LabelRow) =>
     onChange(rows.map((row) => (row.number === changed.number ? changed : row)));
+  const repeated = repeatedKeys(rows);
   return (
-    <fieldset class="labels">
-      <legend>Labels</legend>
-      {rows.map((row) => (
-        <LabelRowEditor
-          key={row.number}
-          row={row}
-          problem={problemOf(`labels.${row.key.trim()}`)}
-          onChange={replace}
-          onRemove={() => onChange(rows.filter(({ number }) => number !== row.number))}
-        />
-      ))}
-      {problemOf("labels") !== undefined && <p class="problem">{problemOf("labels")}</p>}
-      <button type="button" class="quiet" onClick={() => onChange(addRow(rows))}>
-        <Icon name="plus" /> Add a label
-      </button>
-    </fieldset>
+    <>
+      <fieldset class="labels">
+        <legend>Labels</legend>
+        {rows.map((row) => (
+          <LabelRowEditor
+            key={row.number}
+            row={row}
+            problem={problemOf(`labels.${row.key.trim()}`)}
+            onChange={replace}
+            onRemove={() => onChange(rows.filter(({ number }) => number !== row.number))}
+          />
+        ))}
+        {problemOf("labels") !== undefined && <p class="problem">{problemOf("labels")}</p>}
+        <Button text="Add a label" icon="plus" look="quiet" onClick={() => onChange(addRow(rows))} />
+      </fieldset>
+      {repeated.length > 0 && <p class="problem">Duplicate keys: {repeated.join(", ")}</p>}
+    </>
   );
 }
 

@@ -1,6 +1,7 @@
 import { type FieldProblem, MeshError } from "@pi-controller/schema";
 import { createContext } from "preact";
 import { useContext, useEffect, useState } from "preact/hooks";
+import { Problem } from "../components/loaded-content.tsx";
 import { browserClock } from "../time/page-clock.ts";
 
 /** How an attempt to save something stands. */
@@ -19,8 +20,8 @@ export interface Submission {
   readonly run: (attempt: () => Promise<unknown>) => Promise<void>;
 }
 
-/** Keeps the state of a form's attempts to save. */
-export function useSubmission(): Submission {
+/** Keeps the state of a form's attempts to save. @param onDone called after each one that worked */
+export function useSubmission(onDone?: () => void): Submission {
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<MeshError | null>(null);
   const [lockedUntil, setLockedUntil] = useState<number | null>(null);
@@ -37,6 +38,7 @@ export function useSubmission(): Submission {
       setError(null);
       try {
         await attempt();
+        onDone?.();
       } catch (caught) {
         if (!(caught instanceof MeshError)) throw caught;
         setError(caught);
@@ -87,12 +89,7 @@ export function lockoutMs({ code, details }: MeshError): number | null {
 
 /** What went wrong with something that a button does. @param what could not be done, as a sentence that goes on with the reason */
 export function SubmissionError({ of, what }: { readonly of: Submission; readonly what?: string }) {
-  if (of.error === null) return null;
-  return (
-    <p class="problem" role="alert">
-      {what === undefined ? of.error.message : `${what}: ${of.error.message}`}
-    </p>
-  );
+  return <Problem what={what} text={of.error?.message} />;
 }
 
 type Problems = Pick<Submission, "error" | "problemOf" | "problemUnder">;

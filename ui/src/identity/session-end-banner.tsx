@@ -1,6 +1,6 @@
 import type { PrincipalView } from "@pi-controller/schema";
 import { useEffect, useRef } from "preact/hooks";
-import { Icon } from "../components/icon.tsx";
+import { Banner } from "../components/notices.tsx";
 import { useIdentity, usePeerNow, usePrincipal } from "../context.ts";
 import { formatCountdown } from "../format/time.ts";
 
@@ -21,15 +21,14 @@ export function SessionEndBanner() {
   }, [kind, over]);
   if (end === null || over) return null;
   return (
-    <section class="banner banner-info" aria-label="Session">
-      <Icon name="info" />
+    <Banner kind="info" label="Session">
       <p>
         <span class="visually-hidden" role="status">
           Your session ends soon.
         </span>
         <strong>Your session ends in {formatCountdown(end.remainingMs)}.</strong> {advice[end.kind]}
       </p>
-    </section>
+    </Banner>
   );
 }
 

@@ -1,3 +1,4 @@
+import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import { StartPage } from "../components/pages.tsx";
 import { useIdentity } from "../context.ts";
@@ -34,9 +35,7 @@ export function FarewellPage() {
           </>
         )}
         {kind === "left" && (
-          <button type="button" onClick={() => window.location.assign(ownUrl)}>
-            Open this node’s set-up page
-          </button>
+          <Button text="Open this node’s set-up page" onClick={() => window.location.assign(ownUrl)} />
         )}
       </section>
     </StartPage>

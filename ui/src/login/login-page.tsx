@@ -1,6 +1,7 @@
 import { loginRequestSchema, parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Icon } from "../components/icon.tsx";
+import { Problem } from "../components/loaded-content.tsx";
 import { ClockNotice, StorageNotice } from "../components/notices.tsx";
 import { StartPage } from "../components/pages.tsx";
 import { useClient, useIdentity } from "../context.ts";
@@ -77,11 +78,7 @@ function OidcButton() {
   if (oidc === null && error === "") return null;
   return (
     <div class="other-login">
-      {error !== "" && (
-        <p class="problem" role="alert">
-          {error}
-        </p>
-      )}
+      <Problem text={error || null} />
       {oidc !== null && (
         <>
           <p class="muted">or</p>

@@ -5,7 +5,9 @@ import {
   setMeshAddress,
 } from "@pi-controller/mesh-address/contract";
 import { useEffect, useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { List } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
@@ -23,7 +25,7 @@ export function AddressPanel() {
   const { lost } = useSession();
   const mayChange = useMay()("update", "mesh");
   const loaded = useLoaded((asked, call) => asked.call(getMeshAddress, {}, call));
-  const submission = useSubmission();
+  const submission = useSubmission(loaded.reload);
   // Each node says within seconds what its part is.
   const isSettling = loaded.value?.nodes.some(({ state }) => state === "unknown") === true;
   useEffect(() => {
@@ -32,25 +34,21 @@ export function AddressPanel() {
     return () => clearTimeout(timer);
   }, [loaded.value]);
   const [isOpen, setOpen] = useState(false);
-  const remove = () =>
-    submission.run(async () => {
-      await client.call(removeMeshAddress, {});
-      loaded.reload();
-    });
+  const remove = () => submission.run(() => client.call(removeMeshAddress, {}));
   const address = loaded.value?.address ?? null;
   return (
     <section class="panel" aria-label="Virtual address">
       <div class="panel-title">
         <h2>Virtual address</h2>
         {mayChange && (
-          <button type="button" disabled={lost.value} onClick={() => setOpen(true)}>
-            {address === null ? "Choose" : "Change"}
-          </button>
+          <Button
+            text={address === null ? "Choose" : "Change"}
+            disabled={lost.value}
+            onClick={() => setOpen(true)}
+          />
         )}
         {mayChange && address !== null && (
-          <button type="button" disabled={lost.value || submission.busy} onClick={() => void remove()}>
-            Remove
-          </button>
+          <Button text="Remove" disabled={lost.value || submission.busy} onClick={() => void remove()} />
         )}
       </div>
       <SubmissionError of={submission} />
@@ -69,6 +67,10 @@ const states = {
   unknown: "not known",
 };
 
+function partText({ name, problem, state }: MeshAddress["nodes"][number]): string {
+  return `${name}: ${states[state]}${problem === null ? "" : `. ${problem}`}`;
+}
+
 function Nodes({ value: { address, nodes } }: { readonly value: MeshAddress }) {
   if (address === null) return <p class="muted">None. With one, a node that is on always answers there.</p>;
   return (
@@ -76,14 +78,7 @@ function Nodes({ value: { address, nodes } }: { readonly value: MeshAddress }) {
       <p>
         <code>{address}</code>
       </p>
-      <ul class="bullets">
-        {nodes.map(({ id, name, problem, state }) => (
-          <li key={id}>
-            {name}: {states[state]}
-            {problem !== null && `. ${problem}`}
-          </li>
-        ))}
-      </ul>
+      <List look="bullets" items={nodes.map(partText)} />
     </>
   );
 }
@@ -103,10 +98,8 @@ function AddressDialog({ present, onSet, onClose }: DialogProperties) {
       action="Save"
       busyText="Looking whether it is free…"
       disabled={address.trim() === ""}
-      onSubmit={async () => {
-        onSet(await client.call(setMeshAddress, { address: address.trim() }, CHECKED));
-        onClose();
-      }}
+      onSubmit={() => client.call(setMeshAddress, { address: address.trim() }, CHECKED)}
+      onDone={onSet}
       onClose={onClose}
     >
       <p>The nodes take turns at it. Each one needs keepalived: sudo apt install keepalived</p>

@@ -1,9 +1,11 @@
 import { confirmationSchema, parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
+import { Panel } from "../components/panel.tsx";
 import { actOnOneself, farewellOf } from "../connection/other-peers.ts";
 import { useClient, useIdentity, useMayWithAuthority } from "../context.ts";
-import { ConfirmPassword, Field } from "../forms/fields.tsx";
-import { CONFIRMED_AT_OTHER_NODE, FormDialog } from "../forms/form.tsx";
+import { Field } from "../forms/fields.tsx";
+import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { usePeerName, useSession } from "../session/session-context.ts";
 
 /** The way out of the mesh for the node that answers; nothing for somebody who may not send it there. */
@@ -15,17 +17,14 @@ export function LeavePanel() {
   const mayLeave = useMayWithAuthority()("revoke", "nodes");
   if (!mayLeave || id === undefined) return null;
   return (
-    <section class="panel" aria-label="Leave mesh">
-      <h2>Leave mesh</h2>
+    <Panel title="Leave mesh">
       <p>
         Removes {name} from the mesh and erases its keys and data, so that you can move it to another mesh or
         give it away. If a node is lost or stolen, open its page and revoke it instead.
       </p>
-      <button type="button" class="danger" disabled={lost.value} onClick={() => setLeaving(true)}>
-        Leave mesh…
-      </button>
+      <Button text="Leave mesh…" look="danger" disabled={lost.value} onClick={() => setLeaving(true)} />
       {leaving && <LeaveDialog name={name} onClose={() => setLeaving(false)} />}
-    </section>
+    </Panel>
   );
 }
 
@@ -40,20 +39,19 @@ function LeaveDialog({ name, onClose }: LeaveProperties) {
   const identity = useIdentity();
   const session = useSession();
   const [typed, setTyped] = useState("");
-  const [password, setPassword] = useState("");
   const others = (session.nodes.value?.value ?? []).filter((node) => !node.self && node.kind === "peer");
-  const leave = async () => {
+  const leave = async (password: string) => {
     const confirmation = parseInput(confirmationSchema, { password }, "confirmation");
     await actOnOneself(name, () => client.leaveMesh(confirmation, CONFIRMED_AT_OTHER_NODE));
     identity.bidFarewell(farewellOf("left", name, session.nodes.value?.value ?? []));
   };
   return (
-    <FormDialog
+    <PasswordDialog
       title={`Remove ${name} from the mesh?`}
-      action={"Leave mesh"}
+      action="Leave mesh"
       busyText="Leaving…"
       danger
-      disabled={typed.trim() !== name || password === ""}
+      disabled={typed.trim() !== name}
       onSubmit={leave}
       onClose={onClose}
     >
@@ -79,7 +77,6 @@ function LeaveDialog({ name, onClose }: LeaveProperties) {
             : undefined
         }
       />
-      <ConfirmPassword value={password} onInput={setPassword} />
-    </FormDialog>
+    </PasswordDialog>
   );
 }

@@ -1,6 +1,7 @@
 import { type MeshView, membershipStateSchema } from "@pi-controller/schema";
 import { Icon } from "../components/icon.tsx";
-import { type Fact, Facts } from "../components/panel.tsx";
+import { NotHeardYet } from "../components/loaded-content.tsx";
+import { CodeList, type Fact, Facts, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useMay } from "../context.ts";
 import { FirewallPanel } from "../firewall/firewall-panel.tsx";
@@ -13,28 +14,24 @@ import { AddressPanel } from "./address-panel.tsx";
 import { LeavePanel } from "./leave-panel.tsx";
 
 export function MeshPage() {
-  const { mesh, connection } = useSession();
+  const { mesh } = useSession();
   const may = useMay();
   const view = mesh.value?.value;
-  if (view === undefined) {
-    return <p class="empty">{connection.value.phase === "lost" ? "No data yet." : "Loading…"}</p>;
-  }
+  if (view === undefined) return <NotHeardYet />;
   return (
     <>
       <div class="title">
         <h1>Mesh, seen from {view.name}</h1>
       </div>
       <div class="columns">
-        <section class="panel" aria-label="This node">
-          <h2>This node</h2>
+        <Panel title="This node">
           <Facts facts={peerFacts(view)} />
-        </section>
-        <section class="panel" aria-label="Shared data">
-          <h2>Shared data</h2>
+        </Panel>
+        <Panel title="Shared data">
           <Facts facts={stateFacts(view)} />
-        </section>
+        </Panel>
       </div>
-      <UpgradesPanel />
+      {may("list", "upgrades") && <UpgradesPanel />}
       <AddressPanel />
       {may("list", "firewall") && <FirewallPanel />}
       <Connections view={view} />
@@ -57,16 +54,7 @@ function peerFacts(view: MeshView): readonly Fact[] {
     ["Started", <Ago key="started" timestamp={view.startedAt} />],
     ["Boot epoch", String(view.bootEpoch)],
     ["Clock", formatMoment(view.asOf)],
-    [
-      "Mesh addresses",
-      <ul key="addresses" class="plain">
-        {view.addresses.map((address) => (
-          <li key={address}>
-            <code>{address}</code>
-          </li>
-        ))}
-      </ul>,
-    ],
+    ["Mesh addresses", <CodeList key="addresses" texts={view.addresses} />],
   ];
 }
 
@@ -140,8 +128,7 @@ function Connections({ view }: { readonly view: MeshView }) {
 
 function Discovery({ view }: { readonly view: MeshView }) {
   return (
-    <section class="panel" aria-label="Discovery">
-      <h2>Discovery (mDNS)</h2>
+    <Panel title="Discovery (mDNS)" label="Discovery">
       {view.discovery.length === 0 ? (
         <p class="muted">Off: this node only finds nodes given with --join.</p>
       ) : (
@@ -156,6 +143,6 @@ function Discovery({ view }: { readonly view: MeshView }) {
           ))}
         </ul>
       )}
-    </section>
+    </Panel>
   );
 }

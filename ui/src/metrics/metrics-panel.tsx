@@ -7,9 +7,11 @@ import {
 } from "@pi-controller/schema";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { knownFlags, RemoteValue, ThrottlingFlags, throttlingFlags } from "../components/measurements.tsx";
+import { Facts } from "../components/panel.tsx";
 import { type PeerClock, peerTime } from "../connection/peer-clock.ts";
 import { formatByteRate, formatBytes, formatCelsius, formatPercent } from "../format/quantity.ts";
 import { formatDuration } from "../format/time.ts";
+import { InlineSelect } from "../forms/fields.tsx";
 import { useSession } from "../session/session-context.ts";
 import { Chart, type ChartShape } from "./chart.tsx";
 import { mergeSamples, metricsSeries } from "./series.ts";
@@ -33,26 +35,41 @@ const networkShape: ChartShape = {
   steps: Array.from({ length: 25 }, (_, power) => 2 ** (power + 8)),
 };
 
+/** In minutes. */
 const spans = [
-  { minutes: 5, label: "5 min" },
-  { minutes: 15, label: "15 min" },
-  { minutes: 60, label: "1 h" },
+  ["5", "5 min"],
+  ["15", "15 min"],
+  ["60", "1 h"],
 ] as const;
 
 /** What a node measures: now, and as charts up to now. */
 export function MetricsPanel({ node }: { readonly node: NodeView }) {
   const session = useSession();
   const history = useMetricsHistory(node.id);
-  const [minutes, setMinutes] = useState<number>(spans[0].minutes);
+  const [minutes, setMinutes] = useState<string>(spans[0][0]);
   const { nodeClock, samples } = history;
   const lastTime = timeOf(samples.at(-1)) ?? session.wallClock();
   // The charts go on to the right while nothing comes, so that silence is seen.
   const to = nodeClock === null ? lastTime : Math.max(peerTime(nodeClock, session.now.value), lastTime);
-  const from = to - minutes * 60_000;
+  const from = to - Number(minutes) * 60_000;
   const series = useMemo(
     () => metricsSeries(samples.filter((sample) => (timeOf(sample) ?? 0) >= from)),
     [samples, from],
   );
+  const network = [
+    { label: "in", values: series.received },
+    { label: "out", values: series.sent },
+  ];
+  const charts = [
+    { title: "CPU", shape: percentShape, lines: [{ label: "CPU", values: series.cpu }] },
+    {
+      title: "Temperature",
+      shape: temperatureShape,
+      lines: [{ label: "Temperature", values: series.temperature }],
+    },
+    { title: "Memory", shape: percentShape, lines: [{ label: "Memory", values: series.memory }] },
+    { title: "Network, bytes per second", shape: networkShape, lines: network },
+  ];
   const shared = {
     times: series.times,
     live: node.metrics.status === "current" && !session.lost.value,
@@ -62,16 +79,7 @@ export function MetricsPanel({ node }: { readonly node: NodeView }) {
     <section class="panel" aria-label="Measurements">
       <div class="panel-title">
         <h2>Measurements</h2>
-        <label>
-          Show{" "}
-          <select value={String(minutes)} onChange={(event) => setMinutes(Number(event.currentTarget.value))}>
-            {spans.map((span) => (
-              <option key={span.label} value={String(span.minutes)}>
-                {span.label}
-              </option>
-            ))}
-          </select>
-        </label>
+        <InlineSelect label="Show" value={minutes} choices={spans} onChange={setMinutes} />
       </div>
       <CurrentValues node={node} />
       {history.problem !== null && <p class="problem">Could not load the history: {history.problem}</p>}
@@ -79,33 +87,9 @@ export function MetricsPanel({ node }: { readonly node: NodeView }) {
         <p class="muted">No measurements from this node yet.</p>
       ) : (
         <div class="charts">
-          <Chart
-            title="CPU"
-            shape={percentShape}
-            lines={[{ label: "CPU", values: series.cpu }]}
-            {...shared}
-          />
-          <Chart
-            title="Temperature"
-            shape={temperatureShape}
-            lines={[{ label: "Temperature", values: series.temperature }]}
-            {...shared}
-          />
-          <Chart
-            title="Memory"
-            shape={percentShape}
-            lines={[{ label: "Memory", values: series.memory }]}
-            {...shared}
-          />
-          <Chart
-            title="Network, bytes per second"
-            shape={networkShape}
-            lines={[
-              { label: "in", values: series.received },
-              { label: "out", values: series.sent },
-            ]}
-            {...shared}
-          />
+          {charts.map((chart) => (
+            <Chart key={chart.title} {...chart} {...shared} />
+          ))}
         </div>
       )}
     </section>
@@ -123,37 +107,23 @@ function CurrentValues({ node }: { readonly node: NodeView }) {
   ) => <RemoteValue node={node} select={select} format={format} />;
   const ofTotal = ([used, total]: readonly [number, number]) =>
     `${formatBytes(used)} of ${formatBytes(total)}`;
+  const disk = ({ diskUsedBytes: used, diskTotalBytes: total }: MetricsSample) =>
+    used === null || total === null ? null : ([used, total] as const);
+  const loadText = (load: readonly number[]) => load.map((part) => part.toFixed(2)).join("  ");
   return (
-    <dl class="tiles">
-      <Tile name="CPU">{value((sample) => sample.cpuUsage, formatPercent)}</Tile>
-      <Tile name="Load, 1 5 15 min">
-        {value(
-          (sample) => sample.load,
-          (load) => load.map((part) => part.toFixed(2)).join("  "),
-        )}
-      </Tile>
-      <Tile name="Temperature">{value((sample) => sample.temperatureCelsius, formatCelsius)}</Tile>
-      <Tile name="Memory">
-        {value((sample) => [sample.memoryUsedBytes, sample.memoryTotalBytes] as const, ofTotal)}
-      </Tile>
-      <Tile name="Disk">
-        {value(
-          ({ diskUsedBytes: used, diskTotalBytes: total }) =>
-            used === null || total === null ? null : ([used, total] as const),
-          ofTotal,
-        )}
-      </Tile>
-      <Tile name="Running for">
-        {value(
-          (sample) => sample.uptimeSeconds * 1000,
-          (uptimeMs) => formatDuration(uptimeMs),
-        )}
-      </Tile>
-      <Tile name="Peer’s memory">{value((sample) => sample.processMemoryBytes, formatBytes)}</Tile>
-      <Tile name="Power and heat">
-        <PowerState node={node} />
-      </Tile>
-    </dl>
+    <Facts
+      look="tiles"
+      facts={[
+        ["CPU", value((sample) => sample.cpuUsage, formatPercent)],
+        ["Load, 1 5 15 min", value((sample) => sample.load, loadText)],
+        ["Temperature", value((sample) => sample.temperatureCelsius, formatCelsius)],
+        ["Memory", value((sample) => [sample.memoryUsedBytes, sample.memoryTotalBytes] as const, ofTotal)],
+        ["Disk", value(disk, ofTotal)],
+        ["Running for", value((sample) => sample.uptimeSeconds * 1000, formatDuration)],
+        ["Peer’s memory", value((sample) => sample.processMemoryBytes, formatBytes)],
+        ["Power and heat", <PowerState key="power" node={node} />],
+      ]}
+    />
   );
 }
 
@@ -172,15 +142,6 @@ function PowerState({ node }: { readonly node: NodeView }) {
           .join(", ") || (flags.throttled === undefined ? "voltage good, heat unknown" : "good")
       }
     />
-  );
-}
-
-function Tile({ name, children }: { readonly name: string; readonly children: preact.ComponentChildren }) {
-  return (
-    <div>
-      <dt>{name}</dt>
-      <dd>{children}</dd>
-    </div>
   );
 }
 

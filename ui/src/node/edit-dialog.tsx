@@ -1,5 +1,6 @@
 import { MeshError, type NodeView, nodeUpdateSchema, parseInput } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { Field, fieldsOf } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
 import { LabelEditor, type LabelRow, labelsOf, repeatedKeys, rowsOf } from "../forms/label-editor.tsx";
@@ -59,7 +60,6 @@ export function EditDialog({ id, onClose }: Properties) {
     }
   };
 
-  const repeated = repeatedKeys(draft.rows);
   const field = fieldsOf(draft, setDraft);
   return (
     <FormDialog
@@ -67,7 +67,7 @@ export function EditDialog({ id, onClose }: Properties) {
       action="Save"
       busyText="Saving…"
       submission={submission}
-      disabled={revision === null || repeated.length > 0}
+      disabled={revision === null || repeatedKeys(draft.rows).length > 0}
       onSubmit={save}
       onClose={onClose}
     >
@@ -77,15 +77,13 @@ export function EditDialog({ id, onClose }: Properties) {
             <b>Someone else changed this node in the meantime, so your changes were not saved.</b> The form
             now shows their changes. Review them, then save again if needed.
           </p>
-          <button
-            type="button"
+          <Button
+            text="Restore my changes"
             onClick={() => {
               setDraft(overtaken);
               setOvertaken(null);
             }}
-          >
-            Restore my changes
-          </button>
+          />
         </div>
       )}
       {/* What is typed before the form is filled would be lost. */}
@@ -105,7 +103,6 @@ export function EditDialog({ id, onClose }: Properties) {
           <LabelEditor rows={draft.rows} onChange={(rows) => setDraft({ ...draft, rows })} />
         </>
       )}
-      {repeated.length > 0 && <p class="problem">Duplicate keys: {repeated.join(", ")}</p>}
     </FormDialog>
   );
 }

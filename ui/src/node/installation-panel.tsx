@@ -2,18 +2,12 @@ import { type Provisioning, provisionNode } from "@pi-controller/provisioning/co
 import type { NodeView } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
 import { Fingerprint } from "../components/badges.tsx";
+import { Button } from "../components/button.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { useClient, useMay } from "../context.ts";
-import {
-  Checkbox,
-  ConfirmPassword,
-  Field,
-  FieldFrame,
-  PasswordField,
-  SelectField,
-} from "../forms/fields.tsx";
-import { CONFIRMED, FormDialog } from "../forms/form.tsx";
-import { useSubmission } from "../forms/submission.tsx";
+import { Checkbox, Field, PasswordField, PemField, SelectField, useDraft } from "../forms/fields.tsx";
+import { filledIn } from "../forms/filled-in.ts";
+import { CONFIRMED, PasswordDialog } from "../forms/form.tsx";
 import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useLatestOperation } from "../operations/use-operation.ts";
 import { query } from "../route/location.ts";
@@ -34,9 +28,7 @@ export function InstallationPanel({ node }: { readonly node: NodeView }) {
         <div class="section-head">
           <p>Pi-Controller is not installed on this machine yet, so there are no measurements.</p>
           {mayInstall && !isRunning && (
-            <button type="button" class="primary" disabled={lost.value} onClick={() => setOpen(true)}>
-              Install
-            </button>
+            <Button text="Install" look="primary" disabled={lost.value} onClick={() => setOpen(true)} />
           )}
         </div>
       </section>
@@ -58,21 +50,12 @@ const ways = [
   ["password", "Password"],
   ["key", "Private key"],
 ] as const;
-const shownFields = [
-  "userName",
-  "sshPassword",
-  "privateKey",
-  "passphrase",
-  "sudoPassword",
-  "password",
-] as const;
 
 const TYPED_AFTER_MS = 500;
 
 /** Installs the peer on a machine by SSH: its host key is compared first, then somebody logs in. */
 function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
   const client = useClient();
-  const submission = useSubmission();
   const [portText, setPortText] = useState("22");
   const [port, setPort] = useState<number | null>(22);
   const isPort = /^\d{1,5}$/.test(portText) && Number(portText) > 0 && Number(portText) < 65_536;
@@ -89,23 +72,19 @@ function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
   /** The key that the user has compared: none that came later counts as compared. */
   const [comparedKey, setComparedKey] = useState<string | null>(null);
   const isCompared = hostKey !== null && comparedKey === hostKey;
-  const [userName, setUserName] = useState("pi");
-  const [way, setWay] = useState<string>("password");
-  const [sshPassword, setSshPassword] = useState("");
-  const [privateKey, setPrivateKey] = useState("");
-  const [passphrase, setPassphrase] = useState("");
-  const [sudoPassword, setSudoPassword] = useState("");
-  const [password, setPassword] = useState("");
-  const install = async () => {
+  const [draft, field] = useDraft({
+    userName: "pi",
+    sshPassword: "",
+    privateKey: "",
+    passphrase: "",
+    sudoPassword: "",
+  });
+  const { userName, sshPassword, privateKey, passphrase, sudoPassword } = draft;
+  const [way, setWay] = useState<"password" | "key">("password");
+  const install = async (password: string) => {
     if (hostKey === null || !isCompared || port === null) return;
     const login =
-      way === "password"
-        ? { sshPassword }
-        : {
-            privateKey,
-            ...(passphrase === "" ? {} : { passphrase }),
-            ...(sudoPassword === "" ? {} : { sudoPassword }),
-          };
+      way === "password" ? { sshPassword } : { privateKey, ...filledIn({ passphrase, sudoPassword }) };
     const { operation } = await client.call(
       provisionNode,
       { id: node.id, port, hostKey, userName, password, ...login },
@@ -116,13 +95,11 @@ function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
   };
   const secret = way === "password" ? sshPassword : privateKey;
   return (
-    <FormDialog
+    <PasswordDialog
       title={`Install Pi-Controller on ${node.name}`}
       action="Install"
       busyText="Starting…"
-      submission={submission}
-      shownFields={shownFields}
-      disabled={!isCompared || userName === "" || secret === "" || password === ""}
+      disabled={!isCompared || userName === "" || secret === ""}
       onSubmit={install}
       onClose={onClose}
     >
@@ -151,59 +128,34 @@ function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
         inputMode="numeric"
         problem={isPort ? undefined : "Enter a number from 1 to 65535."}
       />
-      <Field
-        label="User on that machine"
-        value={userName}
-        onInput={setUserName}
-        hint="root, or a user who can use sudo."
-        problem={submission.problemOf("userName")}
-      />
+      <Field label="User on that machine" {...field("userName")} hint="root, or a user who can use sudo." />
       <SelectField label="Log in with" value={way} onChange={setWay} choices={ways} />
       {way === "password" ? (
         <PasswordField
           label={`Password of ${userName === "" ? "that user" : userName}`}
-          value={sshPassword}
-          onInput={setSshPassword}
+          {...field("sshPassword")}
           kind="new-password"
           hint="For SSH and sudo. It is only kept in memory, until the installation ends."
-          problem={submission.problemOf("sshPassword")}
         />
       ) : (
         <>
-          <FieldFrame
+          <PemField
             label="Private key"
+            {...field("privateKey")}
             hint="In OpenSSH format. It is only kept in memory, until the installation ends."
-            problem={submission.problemOf("privateKey")}
-          >
-            {(attributes) => (
-              <textarea
-                {...attributes}
-                class="code"
-                rows={5}
-                value={privateKey}
-                autoComplete="off"
-                spellcheck={false}
-                onInput={(event) => setPrivateKey(event.currentTarget.value)}
-              />
-            )}
-          </FieldFrame>
+          />
           <PasswordField
             label="Passphrase of the key (if any)"
-            value={passphrase}
-            onInput={setPassphrase}
+            {...field("passphrase")}
             kind="new-password"
-            problem={submission.problemOf("passphrase")}
           />
           <PasswordField
             label="Password for sudo (if needed)"
-            value={sudoPassword}
-            onInput={setSudoPassword}
+            {...field("sudoPassword")}
             kind="new-password"
-            problem={submission.problemOf("sudoPassword")}
           />
         </>
       )}
-      <ConfirmPassword value={password} onInput={setPassword} submission={submission} />
-    </FormDialog>
+    </PasswordDialog>
   );
 }

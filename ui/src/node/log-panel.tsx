@@ -8,9 +8,10 @@ import {
 } from "@pi-controller/logs/contract";
 import { MeshError, type NodeId, type NodeView } from "@pi-controller/schema";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { Icon } from "../components/icon.tsx";
+import { Button } from "../components/button.tsx";
 import { useClient } from "../context.ts";
 import { formatMoment, formatTime } from "../format/time.ts";
+import { choicesOf, InlineSelect } from "../forms/fields.tsx";
 import { useSession } from "../session/session-context.ts";
 
 const levelNames: Readonly<Record<LogLevel, string>> = {
@@ -19,6 +20,8 @@ const levelNames: Readonly<Record<LogLevel, string>> = {
   warn: "warnings and errors",
   error: "errors",
 };
+const levels = logLevels.map((level) => [level, levelNames[level]] as const);
+const sources = choicesOf({ peer: "Pi-Controller", k3s: "K3s" });
 
 /** What a node writes into its log, as it comes. */
 export function LogPanel({ node }: { readonly node: NodeView }) {
@@ -30,34 +33,26 @@ export function LogPanel({ node }: { readonly node: NodeView }) {
     <section class="panel" aria-label="Log">
       <div class="panel-title">
         <h2>Log</h2>
-        <button type="button" aria-pressed={isPaused} onClick={() => setPaused(!isPaused)}>
-          <Icon name={isPaused ? "play" : "pause"} /> {isPaused ? "Resume" : "Pause"}
-        </button>
+        <Button
+          text={isPaused ? "Resume" : "Pause"}
+          icon={isPaused ? "play" : "pause"}
+          aria-pressed={isPaused}
+          onClick={() => setPaused(!isPaused)}
+        />
       </div>
       <div class="toolbar">
-        <label>
-          Of{" "}
-          <select
-            value={filter.source}
-            onChange={({ currentTarget }) => change({ source: currentTarget.value as LogFilter["source"] })}
-          >
-            <option value="peer">Pi-Controller</option>
-            <option value="k3s">K3s</option>
-          </select>
-        </label>
-        <label>
-          Show{" "}
-          <select
-            value={filter.level}
-            onChange={({ currentTarget }) => change({ level: currentTarget.value as LogLevel })}
-          >
-            {logLevels.map((level) => (
-              <option key={level} value={level}>
-                {levelNames[level]}
-              </option>
-            ))}
-          </select>
-        </label>
+        <InlineSelect
+          label="Of"
+          value={filter.source}
+          choices={sources}
+          onChange={(source) => change({ source })}
+        />
+        <InlineSelect
+          label="Show"
+          value={filter.level}
+          choices={levels}
+          onChange={(level) => change({ level })}
+        />
         <label>
           With{" "}
           <input

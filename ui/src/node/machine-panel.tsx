@@ -5,12 +5,11 @@ import {
   showProtection,
 } from "@pi-controller/machine/contract";
 import type { NodeView } from "@pi-controller/schema";
-import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { useClient, useMay } from "../context.ts";
 import { formatDuration } from "../format/time.ts";
-import { ConfirmPassword } from "../forms/fields.tsx";
-import { CONFIRMED_AT_OTHER_NODE, FormDialog } from "../forms/form.tsx";
+import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import type { AcceptedRestart } from "../session/peer-session.ts";
 import { useLoaded, useSession } from "../session/session-context.ts";
 
@@ -36,15 +35,13 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
       <div class="panel-title">
         <h2>Machine</h2>
         {mayChange && value.available && (
-          <button type="button" disabled={isDisabled} onClick={() => setOpen("protection")}>
-            {isWanted ? "End protection" : "Protect from power cuts"}
-          </button>
+          <Button
+            text={isWanted ? "End protection" : "Protect from power cuts"}
+            disabled={isDisabled}
+            onClick={() => setOpen("protection")}
+          />
         )}
-        {mayChange && (
-          <button type="button" disabled={isDisabled} onClick={() => setOpen("restart")}>
-            Restart
-          </button>
-        )}
+        {mayChange && <Button text="Restart" disabled={isDisabled} onClick={() => setOpen("restart")} />}
       </div>
       {restart !== null && (
         <p class={restart.underWay ? undefined : "warning"} role="status">
@@ -54,14 +51,15 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
       {value.available && <Standing protection={value} />}
       {mayChange && value.obstacle !== undefined && <p>{value.obstacle}</p>}
       {open === "protection" && (
-        <ConfirmDialog
+        <PasswordDialog
           title={isWanted ? `End the protection of ${node.name}?` : `Protect ${node.name} from power cuts?`}
           action={isWanted ? "End protection" : "Protect"}
-          act={async (password) =>
-            replace(
-              await client.call(protectNode, { id, protected: !isWanted, password }, CONFIRMED_AT_OTHER_NODE),
-            )
+          busyText="Working…"
+          autoFocus
+          onSubmit={(password) =>
+            client.call(protectNode, { id, protected: !isWanted, password }, CONFIRMED_AT_OTHER_NODE)
           }
+          onDone={replace}
           onClose={close}
         >
           {isWanted ? (
@@ -75,16 +73,16 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
               some minutes.
             </p>
           )}
-        </ConfirmDialog>
+        </PasswordDialog>
       )}
       {open === "restart" && (
-        <ConfirmDialog
+        <PasswordDialog
           title={`Restart ${node.name}?`}
           action="Restart"
-          act={async (password) => {
-            await client.call(restartNode, { id, password }, CONFIRMED_AT_OTHER_NODE);
-            session.noteRestart(node);
-          }}
+          busyText="Working…"
+          autoFocus
+          onSubmit={(password) => client.call(restartNode, { id, password }, CONFIRMED_AT_OTHER_NODE)}
+          onDone={() => session.noteRestart(node)}
           onClose={close}
         >
           <p>
@@ -92,7 +90,7 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
             own until the node is back.
           </p>
           {node.self && <p>This page is served by {node.name}. It comes back by itself.</p>}
-        </ConfirmDialog>
+        </PasswordDialog>
       )}
     </section>
   );
@@ -112,35 +110,6 @@ function Standing({ protection }: { readonly protection: NodeProtection }) {
         <b> {afterRestart ? "It is protected" : "It can be written"} once the machine has restarted.</b>
       )}
     </p>
-  );
-}
-
-interface DialogProperties {
-  readonly title: string;
-  readonly action: string;
-  readonly act: (password: string) => Promise<void>;
-  readonly onClose: () => void;
-  readonly children: ComponentChildren;
-}
-
-function ConfirmDialog({ title, action, act, onClose, children }: DialogProperties) {
-  const [password, setPassword] = useState("");
-  const submit = async () => {
-    await act(password);
-    onClose();
-  };
-  return (
-    <FormDialog
-      title={title}
-      action={action}
-      busyText="Working…"
-      disabled={password === ""}
-      onSubmit={submit}
-      onClose={onClose}
-    >
-      {children}
-      <ConfirmPassword value={password} onInput={setPassword} autoFocus />
-    </FormDialog>
   );
 }
 

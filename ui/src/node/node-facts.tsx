@@ -1,7 +1,7 @@
 import { getNodeWear } from "@pi-controller/nodes/contract";
 import { type Board, formatDiskBytes, type NodeView, type NodeWear } from "@pi-controller/schema";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { type Fact, Facts } from "../components/panel.tsx";
+import { CodeList, type Fact, Facts, Panel } from "../components/panel.tsx";
 import { newestEvent } from "../events/event-feed.ts";
 import { formatBytes } from "../format/quantity.ts";
 import { formatClockError, formatMoment } from "../format/time.ts";
@@ -12,18 +12,16 @@ import { useLoaded, useSession } from "../session/session-context.ts";
 export function NodeFacts({ node }: { readonly node: NodeView }) {
   return (
     <div class="columns">
-      <section class="panel" aria-label="Node">
-        <h2>Node</h2>
+      <Panel title="Node">
         <Facts facts={nodeFacts(node)} />
-      </section>
-      <section class="panel" aria-label="Board">
-        <h2>Board</h2>
+      </Panel>
+      <Panel title="Board">
         {node.board === null ? (
           <p class="muted">Not known yet: the node has not reported its hardware.</p>
         ) : (
           <Facts facts={boardFacts(node.board)} />
         )}
-      </section>
+      </Panel>
     </div>
   );
 }
@@ -52,15 +50,7 @@ function nodeFacts(node: NodeView): readonly (Fact | null)[] {
 
 function list(values: readonly string[]) {
   if (values.length === 0) return <span class="muted">unknown</span>;
-  return (
-    <ul class="plain">
-      {values.map((value) => (
-        <li key={value}>
-          <code>{value}</code>
-        </li>
-      ))}
-    </ul>
-  );
+  return <CodeList texts={values} />;
 }
 
 function boardFacts(board: Board): readonly (Fact | null)[] {
@@ -99,11 +89,10 @@ export function WearPanel({ id }: { readonly id: string }) {
   if (value === null) return null;
   const isAlarming = value.state === "near-end" || value.state === "wears-fast";
   return (
-    <section class="panel" aria-label="Wear of the disk">
-      <h2>Wear of the disk</h2>
+    <Panel title="Wear of the disk">
       <p class={isAlarming ? "warning" : undefined}>{value.summary}</p>
       <Facts facts={wearFacts(value)} />
-    </section>
+    </Panel>
   );
 }
 
@@ -143,13 +132,12 @@ export function PinsPanel({ node }: { readonly node: NodeView }) {
     [node.id, event],
   );
   return (
-    <section class="panel" aria-label="Pins">
-      <h2>Pins</h2>
+    <Panel title="Pins">
       <LoadedContent loaded={loaded}>{(counts) => <p>{countsText(counts)}</p>}</LoadedContent>
       <a class="button" href={pinsPath("pins", { node: node.id })}>
         Open pin header
       </a>
-    </section>
+    </Panel>
   );
 }
 

@@ -1,8 +1,10 @@
 import type { NodeView } from "@pi-controller/schema";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Labels, StateBadge, stateMeanings } from "../components/badges.tsx";
-import { Icon } from "../components/icon.tsx";
-import { lazyPage, PageLoader } from "../components/pages.tsx";
+import { Button } from "../components/button.tsx";
+import { NotHeardYet } from "../components/loaded-content.tsx";
+import { BackLink, lazyPage, PageLoader } from "../components/pages.tsx";
+import { Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useMay, useMayWithAuthority, usePinRights } from "../context.ts";
 import { EventList, useEventLog } from "../events/event-log.tsx";
@@ -25,7 +27,7 @@ const logPanel = lazyPage(async () => (await import("./log-panel.tsx")).LogPanel
 
 /** Everything about one node. */
 export function NodePage({ id }: { readonly id: string }) {
-  const { nodes, connection } = useSession();
+  const { nodes } = useSession();
   const known = nodes.value;
   const node = known?.value.find((candidate) => candidate.id === id);
   const successor = useSuccessor(id, node, known?.value);
@@ -34,15 +36,11 @@ export function NodePage({ id }: { readonly id: string }) {
   }, [successor?.id]);
   return (
     <>
-      <p class="back">
-        <a href="./">
-          <Icon name="back" /> All nodes
-        </a>
-      </p>
+      <BackLink href="./" text="All nodes" />
       {node !== undefined ? (
         <NodeDetails node={node} />
       ) : known === null ? (
-        <p class="empty">{connection.value.phase === "lost" ? "No data yet." : "Loading…"}</p>
+        <NotHeardYet />
       ) : (
         <section class="empty">
           <h1>Node not found</h1>
@@ -92,19 +90,25 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
         <Labels labels={{ ...node.labels, ...node.labelTexts }} />
         <div class="title-actions">
           {may("update", "nodes", node.id) && (
-            <button type="button" disabled={lost.value} onClick={() => setOpen("edit")}>
-              <Icon name="pencil" /> Edit
-            </button>
+            <Button text="Edit" icon="pencil" disabled={lost.value} onClick={() => setOpen("edit")} />
           )}
           {mayRemove && (
-            <button type="button" class="danger" disabled={lost.value} onClick={() => setOpen("remove")}>
-              <Icon name="remove" /> Remove
-            </button>
+            <Button
+              text="Remove"
+              icon="remove"
+              look="danger"
+              disabled={lost.value}
+              onClick={() => setOpen("remove")}
+            />
           )}
           {mayRevoke && (
-            <button type="button" class="danger" disabled={lost.value} onClick={() => setOpen("revoke")}>
-              <Icon name="lock" /> Revoke
-            </button>
+            <Button
+              text="Revoke"
+              icon="lock"
+              look="danger"
+              disabled={lost.value}
+              onClick={() => setOpen("revoke")}
+            />
           )}
         </div>
       </div>
@@ -157,9 +161,7 @@ function NodeLog({ node }: { readonly node: NodeView }) {
     <section class="panel" aria-label="Log">
       <div class="panel-title">
         <h2>Log</h2>
-        <button type="button" onClick={() => setOpen(true)}>
-          Show the log
-        </button>
+        <Button text="Show the log" onClick={() => setOpen(true)} />
       </div>
     </section>
   );
@@ -168,15 +170,10 @@ function NodeLog({ node }: { readonly node: NodeView }) {
 function NodeEvents({ id }: { readonly id: string }) {
   const log = useEventLog({ type: "", node: id, correlation: "" }, 20);
   return (
-    <section class="panel" aria-label="Events of this node">
-      <h2>Events</h2>
+    <Panel title="Events" label="Events of this node">
       <EventList items={log.items} ofOneNode />
       {log.problem !== null && <p class="problem">{log.problem}</p>}
-      {log.more && (
-        <button type="button" class="quiet" onClick={log.loadMore}>
-          Show older events
-        </button>
-      )}
-    </section>
+      {log.more && <Button text="Show older events" look="quiet" onClick={log.loadMore} />}
+    </Panel>
   );
 }

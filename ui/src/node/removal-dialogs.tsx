@@ -1,10 +1,12 @@
 import { type NodeView, parseInput, revocationRequestSchema } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { actOnOneself, farewellOf } from "../connection/other-peers.ts";
 import { useClient, useIdentity } from "../context.ts";
-import { ConfirmPassword, Field } from "../forms/fields.tsx";
-import { CONFIRMED_AT_OTHER_NODE, FormDialog } from "../forms/form.tsx";
+import { Field } from "../forms/fields.tsx";
+import { filledIn } from "../forms/filled-in.ts";
+import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { navigate } from "../route/location.ts";
 import { useSession } from "../session/session-context.ts";
@@ -34,12 +36,13 @@ export function RemoveDialog({ node, onClose }: Properties) {
       <p>You can register it again at any time.</p>
       <SubmissionError of={submission} what="Could not remove the node" />
       <div class="actions">
-        <button type="button" onClick={onClose} autoFocus>
-          Cancel
-        </button>
-        <button type="button" class="danger solid" disabled={submission.busy} onClick={() => void remove()}>
-          {submission.busy ? "Removing…" : "Remove node"}
-        </button>
+        <Button text="Cancel" onClick={onClose} autoFocus />
+        <Button
+          text={submission.busy ? "Removing…" : "Remove node"}
+          look="danger solid"
+          disabled={submission.busy}
+          onClick={() => void remove()}
+        />
       </div>
     </Dialog>
   );
@@ -57,12 +60,8 @@ export function RevokeDialog({ node, onClose }: RevokeProperties) {
   const identity = useIdentity();
   const [typed, setTyped] = useState("");
   const [reason, setReason] = useState("");
-  const [password, setPassword] = useState("");
-  const revoke = async () => {
-    const request = {
-      ...(reason.trim() === "" ? {} : { reason: reason.trim() }),
-      password,
-    };
+  const revoke = async (password: string) => {
+    const request = { ...filledIn({ reason: reason.trim() }), password };
     const parsed = parseInput(revocationRequestSchema, request, "revocation");
     const act = () => client.revokeNode(node.id, parsed, CONFIRMED_AT_OTHER_NODE);
     if (node.self) {
@@ -76,13 +75,12 @@ export function RevokeDialog({ node, onClose }: RevokeProperties) {
     navigate("./");
   };
   return (
-    <FormDialog
+    <PasswordDialog
       title={`Revoke ${node.name}?`}
-      action={"Revoke node"}
+      action="Revoke node"
       busyText="Revoking…"
       danger
-      cancel="Cancel"
-      disabled={typed.trim() !== node.name || password === ""}
+      disabled={typed.trim() !== node.name}
       onSubmit={revoke}
       onClose={onClose}
     >
@@ -123,7 +121,6 @@ export function RevokeDialog({ node, onClose }: RevokeProperties) {
         hint="Shown to all admins."
         name="reason"
       />
-      <ConfirmPassword value={password} onInput={setPassword} />
-    </FormDialog>
+    </PasswordDialog>
   );
 }

@@ -4,8 +4,9 @@ import { Fingerprint } from "../components/badges.tsx";
 import { DoneDialog } from "../components/dialog.tsx";
 import { Facts } from "../components/panel.tsx";
 import { useClient } from "../context.ts";
-import { ConfirmPassword, Field } from "../forms/fields.tsx";
-import { CONFIRMED_AT_OTHER_NODE, FormDialog } from "../forms/form.tsx";
+import { Field } from "../forms/fields.tsx";
+import { filledIn } from "../forms/filled-in.ts";
+import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { LabelEditor, type LabelRow, labelsOf, repeatedKeys } from "../forms/label-editor.tsx";
 import { useSession } from "../session/session-context.ts";
 import { CodeField } from "../setup/code-field.tsx";
@@ -24,16 +25,14 @@ export function ApproveDialog({ node, onClose }: Properties) {
   const [code, setCode] = useState("");
   const [name, setName] = useState(node.name);
   const [rows, setRows] = useState<readonly LabelRow[]>([]);
-  const [password, setPassword] = useState("");
   const [admitted, setAdmitted] = useState(false);
   const entered = readSetupCode(code);
-  const repeated = repeatedKeys(rows);
 
-  const approve = async () => {
+  const approve = async (password: string) => {
     const labels = labelsOf(rows);
     const approval = {
       code: entered.state === "complete" ? entered.code : "",
-      ...(name.trim() === "" ? {} : { name: name.trim() }),
+      ...filledIn({ name: name.trim() }),
       ...(Object.keys(labels).length === 0 ? {} : { labels }),
       password,
     };
@@ -54,11 +53,11 @@ export function ApproveDialog({ node, onClose }: Properties) {
     );
   }
   return (
-    <FormDialog
+    <PasswordDialog
       title={`Approve ${node.name}?`}
       action="Approve"
-      busyText={"Approving…"}
-      disabled={entered.state !== "complete" || password === "" || repeated.length > 0}
+      busyText="Approving…"
+      disabled={entered.state !== "complete" || repeatedKeys(rows).length > 0}
       onSubmit={approve}
       onClose={onClose}
     >
@@ -80,8 +79,6 @@ export function ApproveDialog({ node, onClose }: Properties) {
       />
       <Field label="Name" value={name} onInput={setName} name="name" />
       <LabelEditor rows={rows} onChange={setRows} />
-      {repeated.length > 0 && <p class="problem">Duplicate keys: {repeated.join(", ")}</p>}
-      <ConfirmPassword value={password} onInput={setPassword} />
-    </FormDialog>
+    </PasswordDialog>
   );
 }

@@ -1,11 +1,13 @@
 import { type FoundMachine, findMachines } from "@pi-controller/provisioning/contract";
 import { nodeRegistrationSchema, parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { ListTable } from "../components/list-table.tsx";
-import { LoadedContent } from "../components/loaded-content.tsx";
+import { LoadedContent, Problem } from "../components/loaded-content.tsx";
 import { useClient } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
+import { filledIn } from "../forms/filled-in.ts";
 import { Form, FormDialog } from "../forms/form.tsx";
 import { LabelEditor, type LabelRow, labelsOf, repeatedKeys } from "../forms/label-editor.tsx";
 import { navigate } from "../route/location.ts";
@@ -20,12 +22,10 @@ export function RegisterDialog({ onClose }: { readonly onClose: () => void }) {
 
   const register = async () => {
     const labels = labelsOf(rows);
+    const macAddress = draft.macAddress.trim().toLowerCase().replaceAll("-", ":");
     const registration = {
       address: draft.address.trim(),
-      ...(draft.name.trim() === "" ? {} : { name: draft.name.trim() }),
-      ...(draft.macAddress.trim() === ""
-        ? {}
-        : { macAddress: draft.macAddress.trim().toLowerCase().replaceAll("-", ":") }),
+      ...filledIn({ name: draft.name.trim(), macAddress }),
       ...(Object.keys(labels).length === 0 ? {} : { labels }),
     };
     const { value } = await session.client.nodes.create(
@@ -38,13 +38,12 @@ export function RegisterDialog({ onClose }: { readonly onClose: () => void }) {
     navigate(nodePath(value.id));
   };
 
-  const repeated = repeatedKeys(rows);
   return (
     <FormDialog
       title="Register machine"
       action="Register"
       busyText="Registering…"
-      disabled={repeated.length > 0}
+      disabled={repeatedKeys(rows).length > 0}
       onSubmit={register}
       onClose={onClose}
     >
@@ -58,7 +57,6 @@ export function RegisterDialog({ onClose }: { readonly onClose: () => void }) {
       <Field label="Name (optional)" {...field("name")} placeholder="pi-kitchen" />
       <Field label="MAC address (optional)" {...field("macAddress")} placeholder="dc:a6:32:01:02:03" />
       <LabelEditor rows={rows} onChange={setRows} />
-      {repeated.length > 0 && <p class="problem">Duplicate keys: {repeated.join(", ")}</p>}
     </FormDialog>
   );
 }
@@ -135,21 +133,13 @@ export function FindMachinesDialog({ onClose }: { readonly onClose: () => void }
             </>
           )}
         </LoadedContent>
-        {problem !== null && (
-          <p class="problem" role="alert">
-            {problem}
-          </p>
-        )}
+        <Problem text={problem} />
         <Form
           action="Search"
           busyText="Searching…"
           disabled={range.trim() === ""}
           onSubmit={search}
-          secondary={
-            <button type="button" onClick={onClose}>
-              Close
-            </button>
-          }
+          secondary={<Button text="Close" onClick={onClose} />}
         >
           <Field
             label="Network"

@@ -1,5 +1,7 @@
 import { useState } from "preact/hooks";
-import { Icon } from "../components/icon.tsx";
+import { Button } from "../components/button.tsx";
+import { NotHeardYet } from "../components/loaded-content.tsx";
+import { List } from "../components/panel.tsx";
 import { useMay, useMayWithAuthority } from "../context.ts";
 import { query } from "../route/location.ts";
 import { securityPath } from "../route/route.ts";
@@ -13,7 +15,7 @@ import { AddNodeDialog, PendingPanel } from "./pending-nodes.tsx";
 const FIRST_ROWS = 150;
 
 export function NodesPage() {
-  const { nodes, connection, lost } = useSession();
+  const { nodes, lost } = useSession();
   const [open, setOpen] = useState<"add" | "find" | "register" | null>(null);
   const may = useMay();
   const mayAdd = useMayWithAuthority()("approve", "pending-nodes");
@@ -33,23 +35,23 @@ export function NodesPage() {
         <div class="title-actions">
           {may("create", "nodes") && (
             <>
-              <button type="button" disabled={lost.value} onClick={() => setOpen("find")}>
-                Find Raspberry Pis
-              </button>
-              <button type="button" disabled={lost.value} onClick={() => setOpen("register")}>
-                Register machine
-              </button>
+              <Button text="Find Raspberry Pis" disabled={lost.value} onClick={() => setOpen("find")} />
+              <Button text="Register machine" disabled={lost.value} onClick={() => setOpen("register")} />
             </>
           )}
           {mayAdd && (
-            <button type="button" class="primary" disabled={lost.value} onClick={() => setOpen("add")}>
-              <Icon name="plus" /> Add node
-            </button>
+            <Button
+              text="Add node"
+              icon="plus"
+              look="primary"
+              disabled={lost.value}
+              onClick={() => setOpen("add")}
+            />
           )}
         </div>
       </div>
       {all === undefined ? (
-        <p class="empty">{connection.value.phase === "lost" ? "No data yet." : "Loading…"}</p>
+        <NotHeardYet />
       ) : (
         <>
           <PendingPanel />
@@ -60,9 +62,7 @@ export function NodesPage() {
             <p class="empty">No matching nodes.</p>
           )}
           {shown.length < matching.length && (
-            <button type="button" onClick={() => setShowAll(true)}>
-              Show all {matching.length}
-            </button>
+            <Button text={`Show all ${matching.length}`} onClick={() => setShowAll(true)} />
           )}
           {all.length === 1 && all[0]?.self && mayAdd && <FirstSteps onAdd={() => setOpen("add")} />}
         </>
@@ -90,9 +90,7 @@ function FirstSteps({ onAdd }: { readonly onAdd: () => void }) {
         </li>
         <li>Compare the fingerprint, then approve it with its set-up code.</li>
       </ol>
-      <button type="button" onClick={onAdd}>
-        <Icon name="plus" /> Add a node
-      </button>
+      <Button text="Add a node" icon="plus" onClick={onAdd} />
       <p>
         <b>Adding many nodes?</b> Put a <a href={securityPath("join-tokens")}>join token</a> on their cards,
         and they join automatically.
@@ -110,13 +108,11 @@ function FirstSteps({ onAdd }: { readonly onAdd: () => void }) {
       {failed.length > 0 && (
         <>
           <h3>Why mDNS may find no nodes</h3>
-          <ul>
-            {failed.map((discovery) => (
-              <li key={`${discovery.interface} ${discovery.address}`}>
-                {discovery.interface} {discovery.address}: {discovery.reason}
-              </li>
-            ))}
-          </ul>
+          <List
+            items={failed.map(
+              ({ interface: name, address, reason }) => `${name} ${address}: ${reason ?? ""}`,
+            )}
+          />
         </>
       )}
     </section>

@@ -1,6 +1,7 @@
 import { type PendingNode, parseInput, pendingNodeLookupSchema } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Fingerprint } from "../components/badges.tsx";
+import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { Ago } from "../components/time.tsx";
@@ -81,11 +82,7 @@ export function AddNodeDialog({ onClose }: { readonly onClose: () => void }) {
             busyText="Looking…"
             disabled={address.trim() === ""}
             onSubmit={lookUp}
-            secondary={
-              <button type="button" onClick={onClose}>
-                Close
-              </button>
-            }
+            secondary={<Button text="Close" onClick={onClose} />}
           >
             <Field
               label="Not listed?"
@@ -116,6 +113,9 @@ interface PendingListProperties {
 /** Nodes that wait, each with its fingerprint and the way to admit it. */
 function PendingList({ nodes, onApprove }: PendingListProperties) {
   const mayApprove = useMayWithAuthority()("approve", "pending-nodes");
+  const approve = (node: PendingNode) => (
+    <Button text="Approve" of={node.name} look="primary" onClick={() => onApprove(node)} />
+  );
   return (
     <ListTable
       label="Nodes waiting for approval"
@@ -129,20 +129,7 @@ function PendingList({ nodes, onApprove }: PendingListProperties) {
         { label: "Address", cell: ({ addresses }) => <Address addresses={addresses} /> },
         { label: "State", cell: stateOf },
       ]}
-      {...(mayApprove
-        ? {
-            actions: (node: PendingNode) => (
-              <button
-                type="button"
-                class="primary"
-                aria-label={`Approve ${node.name}`}
-                onClick={() => onApprove(node)}
-              >
-                Approve
-              </button>
-            ),
-          }
-        : {})}
+      actions={mayApprove ? approve : undefined}
     />
   );
 }

@@ -1,6 +1,7 @@
 import "../style/operations.css";
 import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { Icon, type IconName } from "../components/icon.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { Ago } from "../components/time.tsx";
@@ -34,6 +35,7 @@ interface Properties {
 
 /** How far an operation has come: one bar for all of it, the current step of each node, and what went wrong. */
 function OperationPanel({ operation, onChange }: Properties) {
+  const client = useClient();
   const [cancelling, setCancelling] = useState(false);
   const mayCancel = useMay()("update", "operations") && operation.cancellable;
   const { problem, state, title } = operation;
@@ -48,11 +50,7 @@ function OperationPanel({ operation, onChange }: Properties) {
             <Ago timestamp={operation.createdAt} />
           </p>
         </div>
-        {mayCancel && (
-          <button type="button" onClick={() => setCancelling(true)}>
-            Cancel
-          </button>
-        )}
+        {mayCancel && <Button text="Cancel" onClick={() => setCancelling(true)} />}
       </div>
       <div class="operation-bar">
         <progress max={100} value={percent} aria-label={title} />
@@ -71,12 +69,20 @@ function OperationPanel({ operation, onChange }: Properties) {
           <NodeLine key={progress.node} progress={progress} />
         ))}
       </ul>
-      <details>
-        <summary>All {operation.steps.length} steps</summary>
-        <StepList steps={operation.steps} />
-      </details>
+      <StepList steps={operation.steps} />
       {cancelling && (
-        <CancelDialog operation={operation} onChange={onChange} onClose={() => setCancelling(false)} />
+        <FormDialog
+          title={`Cancel “${operation.title}”?`}
+          action="Cancel operation"
+          cancel="Keep running"
+          busyText="Cancelling…"
+          danger
+          onSubmit={() => client.operations.cancel(operation.id)}
+          onDone={onChange}
+          onClose={() => setCancelling(false)}
+        >
+          <p>Running steps are stopped, and finished steps are rolled back. This can take a few minutes.</p>
+        </FormDialog>
       )}
     </section>
   );
@@ -102,40 +108,23 @@ function NodeLine({ progress }: { readonly progress: NodeProgress }) {
   );
 }
 
-/** Every step with its node, in the order of the plan. */
+/** Every step with its node, in the order of the plan; folded at first. */
 export function StepList({ steps }: { readonly steps: readonly OperationStepView[] }) {
   return (
-    <ol class="operation-steps">
-      {steps.map((step) => (
-        <li key={step.id} class={`step-${step.state}`}>
-          <Icon name={stepIcons[step.state]} />
-          <span>
-            <b>{step.nodeName}</b>: {step.title}
-            {step.problem !== null && <small class="problem"> {step.problem.message}</small>}
-          </span>
-        </li>
-      ))}
-    </ol>
-  );
-}
-
-function CancelDialog({ operation, onChange, onClose }: Properties & { readonly onClose: () => void }) {
-  const client = useClient();
-  return (
-    <FormDialog
-      title={`Cancel “${operation.title}”?`}
-      action="Cancel operation"
-      cancel="Keep running"
-      busyText="Cancelling…"
-      danger
-      onSubmit={async () => {
-        onChange(await client.operations.cancel(operation.id));
-        onClose();
-      }}
-      onClose={onClose}
-    >
-      <p>Running steps are stopped, and finished steps are rolled back. This can take a few minutes.</p>
-    </FormDialog>
+    <details>
+      <summary>All {steps.length} steps</summary>
+      <ol class="operation-steps">
+        {steps.map((step) => (
+          <li key={step.id} class={`step-${step.state}`}>
+            <Icon name={stepIcons[step.state]} />
+            <span>
+              <b>{step.nodeName}</b>: {step.title}
+              {step.problem !== null && <small class="problem"> {step.problem.message}</small>}
+            </span>
+          </li>
+        ))}
+      </ol>
+    </details>
   );
 }
 

@@ -1,8 +1,7 @@
 import type { OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
 import { useMay } from "../context.ts";
-import { newestEvent } from "../events/event-feed.ts";
-import { type Loaded, useLoaded, useSession } from "../session/session-context.ts";
+import { type Loaded, useChanges, useLoaded } from "../session/session-context.ts";
 import { useSecond } from "../time/page-clock.ts";
 
 /** While something runs its steps are asked for so often; events bring most of it sooner. */
@@ -10,12 +9,7 @@ const ASK_EVERY_MS = 2_000;
 
 /** Changes when something of the operations or clusters may have changed: on events, and now and then. */
 export function useChangeKey(): string {
-  const { feed, refreshes } = useSession();
-  const event = newestEvent(
-    feed.value,
-    ({ type }) => type.startsWith("operation.") || type.startsWith("kubernetes."),
-  );
-  return `${event} ${refreshes.value}`;
+  return useChanges(({ type }) => type.startsWith("operation.") || type.startsWith("kubernetes."), 1);
 }
 
 /** The last operation about something, as about a cluster, kept fresh while it runs; null when there was none. */

@@ -1,4 +1,5 @@
 import type { GpioChange } from "@pi-controller/schema";
+import { Panel } from "../components/panel.tsx";
 import { formatMoment } from "../format/time.ts";
 import type { LiveLevels } from "./live-levels.ts";
 import { formatDutyCycle } from "./pin-signal.ts";
@@ -13,8 +14,7 @@ const causes: Readonly<Record<GpioChange["cause"], string>> = {
 /** What has happened at the pins since the page was opened, newest first, as the owner's kernel stamped it. */
 export function ChangesPanel({ live }: { readonly live: LiveLevels }) {
   return (
-    <section class="panel" aria-label="Pin changes">
-      <h2>Changes</h2>
+    <Panel title="Changes" label="Pin changes">
       {live.recent.length === 0 ? (
         <p class="muted">
           No changes since this page was opened. Inputs only report changes if they were reserved with edge
@@ -31,7 +31,7 @@ export function ChangesPanel({ live }: { readonly live: LiveLevels }) {
           ))}
         </ol>
       )}
-    </section>
+    </Panel>
   );
 }
 

@@ -1,5 +1,6 @@
 import { type GpioValue, type GpioView, MeshError, type PwmMode } from "@pi-controller/schema";
 import { useRef, useState } from "preact/hooks";
+import { Problem } from "../components/loaded-content.tsx";
 import { usePinRights } from "../context.ts";
 import { Field, FieldFrame, SelectField } from "../forms/fields.tsx";
 import { problemsOf } from "../forms/submission.tsx";
@@ -17,7 +18,9 @@ interface Properties {
   readonly onChanged: () => void;
 }
 
+/** For how long a value is kept for an owner that is away. */
 const APPLY_WITHIN_MS = 600_000;
+const APPLY_WITHIN_CHOICES_MS = [60_000, APPLY_WITHIN_MS, 3_600_000, 86_400_000] as const;
 
 export function DrivePanel({ view, signal, isAway, isStopped, onChanged }: Properties) {
   const { lost } = useSession();
@@ -31,7 +34,15 @@ export function DrivePanel({ view, signal, isAway, isStopped, onChanged }: Prope
   return (
     <div class="drive">
       {isAway && !lost.value && (
-        <ApplyWithin nodeName={view.nodeName} valueMs={applyWithinMs} onChange={setApplyWithinMs} />
+        <SelectField
+          label={`${view.nodeName} is offline. Save new values for it`}
+          value={String(applyWithinMs)}
+          onChange={(text) => setApplyWithinMs(Number(text))}
+          choices={APPLY_WITHIN_CHOICES_MS.map(
+            (choice) => [String(choice), `for ${formatTerm(choice)}`] as const,
+          )}
+          hint="The value is set when the node is back, if the reservation is still valid."
+        />
       )}
       {mode.kind === "output" ? (
         <div class="drive-levels" role="group" aria-label={`Level of ${resource}`}>
@@ -51,33 +62,8 @@ export function DrivePanel({ view, signal, isAway, isStopped, onChanged }: Prope
       ) : (
         <PwmControl view={view} mode={mode} signal={signal} disabled={disabled} writer={writer} />
       )}
-      {writer.error !== null && (
-        <p class="problem" role="alert">
-          Could not set the pin: {writer.error.message}
-        </p>
-      )}
+      <Problem what="Could not set the pin" text={writer.error?.message} />
     </div>
-  );
-}
-
-interface ApplyWithinProperties {
-  readonly nodeName: string;
-  readonly valueMs: number;
-  readonly onChange: (valueMs: number) => void;
-}
-
-const CHOICES_MS = [60_000, 600_000, 3_600_000, 86_400_000] as const;
-
-/** For how long a value is kept for an owner that is away. */
-function ApplyWithin({ nodeName, valueMs, onChange }: ApplyWithinProperties) {
-  return (
-    <SelectField
-      label={`${nodeName} is offline. Save new values for it`}
-      value={String(valueMs)}
-      onChange={(text) => onChange(Number(text))}
-      choices={CHOICES_MS.map((choice) => [String(choice), `for ${formatTerm(choice)}`] as const)}
-      hint="The value is set when the node is back, if the reservation is still valid."
-    />
   );
 }
 

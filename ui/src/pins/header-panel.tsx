@@ -1,5 +1,6 @@
 import { bcmSchema, type HeaderPin } from "@pi-controller/schema";
 import { useRef, useState } from "preact/hooks";
+import { Panel } from "../components/panel.tsx";
 import { usePrincipal } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
 import { headerRows, neighbour, type PlaceState, pinName, placeState } from "./header-layout.ts";
@@ -149,8 +150,7 @@ export function LineChooser({ context }: { readonly context: PinsContext }) {
   const [number, setNumber] = useState("");
   const line = bcmSchema.safeParse(number.trim() === "" ? Number.NaN : Number(number));
   return (
-    <section class="panel" aria-label={`Lines of ${context.node.nodeName}`}>
-      <h2>Lines</h2>
+    <Panel title="Lines" label={`Lines of ${context.node.nodeName}`}>
       <p class="muted">The pin header of this board is not known. Use the line numbers of its GPIO chip.</p>
       <form
         class="drive-frequency"
@@ -172,6 +172,6 @@ export function LineChooser({ context }: { readonly context: PinsContext }) {
           Show
         </button>
       </form>
-    </section>
+    </Panel>
   );
 }

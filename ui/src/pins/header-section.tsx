@@ -1,10 +1,11 @@
 import type { GpioView, NodeGpio, NodeId } from "@pi-controller/schema";
 import { StateBadge } from "../components/badges.tsx";
 import { Icon } from "../components/icon.tsx";
-import { LoadedContent } from "../components/loaded-content.tsx";
-import { Facts } from "../components/panel.tsx";
+import { LoadedContent, NotHeardYet, Problem } from "../components/loaded-content.tsx";
+import { Facts, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useMay } from "../context.ts";
+import { InlineSelect } from "../forms/fields.tsx";
 import { query, replaceQuery } from "../route/location.ts";
 import { shortId, useNameOf, useSession } from "../session/session-context.ts";
 import { StopButton } from "../stops/stop-button.tsx";
@@ -19,40 +20,31 @@ import { type NodePins, useNodePins } from "./use-node-pins.ts";
 
 /** The header of one node, which the address bar remembers. */
 export function HeaderSection() {
-  const { nodes, connection } = useSession();
+  const { nodes } = useSession();
   const nameOf = useNameOf();
   const maySeeNodes = useMay()("list", "nodes");
   const known = nodes.value?.value ?? [];
   const id = chosenNode(query.value.get("node"), known);
   if (id === null) {
-    const waiting = connection.value.phase === "lost" ? "No data yet." : "Loading…";
+    if (maySeeNodes) return <NotHeardYet />;
     return (
       <p class="empty">
-        {maySeeNodes
-          ? waiting
-          : "You don’t have access to the list of nodes. Choose a pin under Reservations instead."}
+        You don’t have access to the list of nodes. Choose a pin under Reservations instead.
       </p>
     );
   }
   const candidates = nodesWithPins(known);
   const node = candidates.find((candidate) => candidate.id === id);
+  const choices = candidates.map((each) => [each.id, each.name] as const);
   return (
     <>
       <div class="toolbar">
-        <label>
-          Node{" "}
-          <select
-            value={id}
-            onChange={(event) => replaceQuery({ node: event.currentTarget.value, resource: null })}
-          >
-            {node === undefined && <option value={id}>{shortId(id)}</option>}
-            {candidates.map(({ id: choice, name }) => (
-              <option key={choice} value={choice}>
-                {name}
-              </option>
-            ))}
-          </select>
-        </label>
+        <InlineSelect
+          label="Node"
+          value={id}
+          choices={node === undefined ? [[id, shortId(id)], ...choices] : choices}
+          onChange={(chosen) => replaceQuery({ node: chosen, resource: null })}
+        />
         {node !== undefined && <StateBadge state={node.membership.state} />}
         <StopButton node={{ id, name: nameOf(id) }} />
       </div>
@@ -99,11 +91,7 @@ function Shown({ context }: { readonly context: PinsContext }) {
   return (
     <>
       <DriverNotice node={node} pins={pins} />
-      {pins.views.error !== null && (
-        <p class="problem" role="alert">
-          Could not load the reservations: {pins.views.error.message}
-        </p>
-      )}
+      <Problem what="Could not load the reservations" text={pins.views.error?.message} />
       {(hasHeader || hasBuses || node.problem === null) && (
         <div class="pins-columns">
           {hasHeader && <HeaderPanel context={context} />}
@@ -174,8 +162,7 @@ function LimitsFacts({ node }: { readonly node: NodeGpio }) {
   const { pinMilliamperes, totalMilliamperes, boardMilliwatts, source } = node.limits;
   if (node.header.length === 0) return null;
   return (
-    <section class="panel" aria-label="Electrical limits">
-      <h2>Electrical limits</h2>
+    <Panel title="Electrical limits">
       <Facts
         facts={[
           ["Levels", "3.3 V. 5 V destroys a pin."],
@@ -190,6 +177,6 @@ function LimitsFacts({ node }: { readonly node: NodeGpio }) {
           ["Source", source],
         ]}
       />
-    </section>
+    </Panel>
   );
 }

@@ -9,8 +9,8 @@ import {
 import { type GpioView, MeshError, type ReservationId, reservationIdSchema } from "@pi-controller/schema";
 import { signal } from "@preact/signals";
 import { createContext } from "preact";
-import { useContext } from "preact/hooks";
 import * as z from "zod";
+import { useProvided } from "../context.ts";
 
 /** A lease that ended though this page renewed it. */
 interface LostLease {
@@ -211,9 +211,7 @@ export const HeldHereContext = createContext<HeldHere | null>(null);
 
 /** The reservations that this page renews. */
 export function useHeldHere(): HeldHere {
-  const held = useContext(HeldHereContext);
-  if (held === null) throw new MeshError("INTERNAL", "A component stands outside of a user's session");
-  return held;
+  return useProvided(HeldHereContext, "a user's session");
 }
 
 /** A reservation that a page renews, or waits for. */

@@ -2,8 +2,10 @@ import { shownHolder } from "@pi-controller/kubernetes/contract";
 import { type GpioView, MeshError, parseInput, transferSchema } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { usePinRights } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
+import { filledIn } from "../forms/filled-in.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
@@ -37,19 +39,17 @@ export function ReservationActions({ view, mine, onChanged }: Properties) {
       <SubmissionError of={submission} what="Could not release it" />
       <div class="actions actions-left">
         {mine && may("delete", view.namespace) && (
-          <button type="button" disabled={lost.value || submission.busy} onClick={() => void release()}>
-            {isGranted ? "Release" : "Leave queue"}
-          </button>
+          <Button
+            text={isGranted ? "Release" : "Leave queue"}
+            disabled={lost.value || submission.busy}
+            onClick={() => void release()}
+          />
         )}
         {mine && isGranted && may("update", view.namespace) && (
-          <button type="button" disabled={lost.value} onClick={() => setOpen("transfer")}>
-            Hand over
-          </button>
+          <Button text="Hand over" disabled={lost.value} onClick={() => setOpen("transfer")} />
         )}
         {!mine && may("revoke", view.namespace) && (
-          <button type="button" class="danger" disabled={lost.value} onClick={() => setOpen("force")}>
-            Force release
-          </button>
+          <Button text="Force release" look="danger" disabled={lost.value} onClick={() => setOpen("force")} />
         )}
       </div>
       {open === "transfer" && <TransferDialog view={view} onDone={onChanged} onClose={close} />}
@@ -70,11 +70,7 @@ function TransferDialog({ view, ...dialog }: TransferProperties) {
   const transfer = async () => {
     const { id, token } = view;
     if (token === null) throw new MeshError("FAILED_PRECONDITION", "This reservation has ended");
-    const change = {
-      token,
-      to: draft.to.trim(),
-      ...(draft.purpose.trim() === "" ? {} : { purpose: draft.purpose.trim() }),
-    };
+    const change = { token, to: draft.to.trim(), ...filledIn({ purpose: draft.purpose.trim() }) };
     await client.gpio.transfer(id, parseInput(transferSchema, change, "transfer"));
     // Its new token is not ours: what is renewed here would be told that it is lost.
     held.letGo(id);

@@ -1,5 +1,6 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
 import type { GpioChange, GpioView } from "@pi-controller/schema";
+import { Button } from "../components/button.tsx";
 import { usePrincipal } from "../context.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
@@ -109,9 +110,7 @@ function LeaseControl({ view }: { readonly view: GpioView }) {
         {view.ttlMs < HIDDEN_TAB_MS && (
           <p class="muted">Keep this tab visible: browsers slow down tabs in the background.</p>
         )}
-        <button type="button" onClick={() => held.letGo(view.id)}>
-          Stop renewing
-        </button>
+        <Button text="Stop renewing" onClick={() => held.letGo(view.id)} />
       </div>
     );
   }
@@ -122,13 +121,11 @@ function LeaseControl({ view }: { readonly view: GpioView }) {
         .
       </p>
       <SubmissionError of={submission} />
-      <button
-        type="button"
+      <Button
+        text="Renew while this page is open"
         disabled={lost.value || submission.busy || state === "taking"}
         onClick={() => void submission.run(() => held.keep(view))}
-      >
-        Renew while this page is open
-      </button>
+      />
     </div>
   );
 }

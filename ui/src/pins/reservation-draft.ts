@@ -4,6 +4,7 @@ import {
   type ReservationRequest,
   reservationRequestSchema,
 } from "@pi-controller/schema";
+import { filledIn } from "../forms/filled-in.ts";
 import { kindOf } from "./resource.ts";
 
 /** What is in the form of a reservation: numbers are text until they are sent. */
@@ -89,7 +90,7 @@ export function requestOf(
     ...place,
     mode: isPin ? modeOf(draft) : { kind: kindOf(place.resource) },
     namespace: draft.namespace.trim(),
-    ...(draft.name.trim() === "" ? {} : { name: draft.name.trim() }),
+    ...filledIn({ name: draft.name.trim() }),
     purpose: draft.purpose.trim(),
     ttlMs: draft.isLease ? numberIn(draft.ttlMs) : null,
     onExpire: isDriven ? draft.onExpire : "input",

@@ -4,10 +4,10 @@ import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { Section } from "../components/panel.tsx";
 import { usePrincipal } from "../context.ts";
-import { newestEvent } from "../events/event-feed.ts";
+import { ALL, asChoices, InlineSelect } from "../forms/fields.tsx";
 import { query, replaceQuery } from "../route/location.ts";
 import { pinsPath } from "../route/route.ts";
-import { useLoaded, useNameOf, useSession } from "../session/session-context.ts";
+import { useChanges, useLoaded, useNameOf, useSession } from "../session/session-context.ts";
 import { useSecond } from "../time/page-clock.ts";
 import { HolderName, ObservedValue } from "./reservation-facts.tsx";
 import {
@@ -27,14 +27,13 @@ const REFRESHES_PER_LOOK = 3;
 export function ReservationsSection() {
   const session = useSession();
   const filter = parseReservationFilter(query.value);
-  const event = newestEvent(session.feed.value, ({ type }) => type.startsWith("gpio."));
-  const round = Math.floor(session.refreshes.value / REFRESHES_PER_LOOK);
+  const changes = useChanges(({ type }) => type.startsWith("gpio."), REFRESHES_PER_LOOK);
   const loaded = useLoaded(
     async (client, call) => {
       const page = await client.gpio.list({ ...reservationQuery(filter), limit: MOST_SHOWN }, call);
       return { ...page, heardAt: session.monotonic() };
     },
-    [filter.node, filter.namespace, filter.state, event, round],
+    [filter.node, filter.namespace, filter.state, changes],
   );
   return (
     <Section title="Reservations" lead="All reserved pins and devices, and who is waiting for them.">
@@ -142,50 +141,24 @@ function ReservationToolbar({ filter, views }: ReservationToolbarProperties) {
   const namespaces = new Set([...views.map(({ namespace }) => namespace), filter.namespace].filter(Boolean));
   return (
     <div class="toolbar">
-      <Choice
+      <InlineSelect
         label="Node"
         value={filter.node}
-        choices={nodeChoices}
+        choices={[ALL, ...nodeChoices]}
         onChange={(node) => replaceQuery({ node })}
       />
-      <Choice
+      <InlineSelect
         label="Namespace"
         value={filter.namespace}
-        choices={[...namespaces].toSorted().map((name) => [name, name] as const)}
+        choices={[ALL, ...asChoices([...namespaces].toSorted())]}
         onChange={(namespace) => replaceQuery({ namespace })}
       />
-      <Choice
+      <InlineSelect
         label="State"
         value={filter.state}
-        choices={[
-          ["granted", "holds"],
-          ["waiting", "waits"],
-        ]}
+        choices={[ALL, ["granted", "holds"], ["waiting", "waits"]]}
         onChange={(state) => replaceQuery({ state })}
       />
     </div>
-  );
-}
-
-interface ChoiceProperties {
-  readonly label: string;
-  readonly value: string;
-  readonly choices: readonly (readonly [value: string, label: string])[];
-  readonly onChange: (value: string) => void;
-}
-
-function Choice({ label, value, choices, onChange }: ChoiceProperties) {
-  return (
-    <label>
-      {label}{" "}
-      <select value={value} onChange={(event) => onChange(event.currentTarget.value)}>
-        <option value="">all</option>
-        {choices.map(([choice, text]) => (
-          <option key={choice} value={choice}>
-            {text}
-          </option>
-        ))}
-      </select>
-    </label>
   );
 }

@@ -36,6 +36,8 @@ export function ReserveDialog({ node, resource, pwm, isTaken, ...dialog }: Prope
     if (request.ttlMs === null) await client.gpio.reserve(request);
     else await held.reserve(request);
   };
+  const isDriven = kind === "output" || kind === "pwm";
+  const pin = node.header.find(({ gpio }) => gpio !== null && pinResource(gpio) === resource);
   const form = { draft, field, onChange: setDraft } as const;
   return (
     <FormDialog
@@ -51,7 +53,7 @@ export function ReserveDialog({ node, resource, pwm, isTaken, ...dialog }: Prope
         <SelectField
           label="Use as"
           value={kind}
-          onChange={(chosen) => setDraft({ ...draft, kind: kinds.find((one) => one === chosen) ?? "output" })}
+          onChange={(chosen) => setDraft({ ...draft, kind: chosen })}
           choices={[
             ["output", "Output: drive it low or high"],
             ["input", "Input: read it"],
@@ -65,22 +67,14 @@ export function ReserveDialog({ node, resource, pwm, isTaken, ...dialog }: Prope
       {kind === "pwm" && <PwmFields {...form} pwm={pwm} />}
       <Field label="Name (optional)" {...field("name")} placeholder="garden-pump" />
       <Field label="Purpose (optional)" {...field("purpose")} placeholder="Waters the tomatoes" />
-      <LeaseFields
-        {...form}
-        isDriven={kind === "output" || kind === "pwm"}
-        powerUpPull={
-          node.header.find(({ gpio }) => gpio !== null && pinResource(gpio) === resource)?.powerUpPull
-        }
-      />
+      <LeaseFields {...form} isDriven={isDriven} powerUpPull={pin?.powerUpPull} />
       {isTaken && (
         <Field label="Wait at most, in seconds" {...field("waitSeconds", "waitMs")} inputMode="numeric" />
       )}
-      <MoreFields {...form} isTaken={isTaken} isDriven={kind === "output" || kind === "pwm"} />
+      <MoreFields {...form} isTaken={isTaken} isDriven={isDriven} />
     </FormDialog>
   );
 }
-
-const kinds = ["input", "output", "pwm"] as const;
 
 /** What each part of the form of a reservation is given. */
 interface FormPart {
@@ -191,14 +185,13 @@ function PwmFields({ draft, field, onChange, pwm }: FormPart & { readonly pwm: N
   );
 }
 
+interface LeaseProperties extends FormPart {
+  readonly isDriven: boolean;
+  readonly powerUpPull: HeaderPin["powerUpPull"];
+}
+
 /** For how long it is held, and what becomes of the pin after that. */
-function LeaseFields({
-  draft,
-  field,
-  onChange,
-  isDriven,
-  powerUpPull,
-}: FormPart & { readonly isDriven: boolean; readonly powerUpPull: HeaderPin["powerUpPull"] }) {
+function LeaseFields({ draft, field, onChange, isDriven, powerUpPull }: LeaseProperties) {
   const onExpire = onExpireSchema.options.find((option) => option === draft.onExpire) ?? "input";
   return (
     <>
@@ -222,8 +215,7 @@ function LeaseFields({
       {isDriven && (
         <SelectField
           label="When it ends, the pin becomes"
-          value={onExpire}
-          onChange={(chosen) => onChange({ ...draft, onExpire: chosen })}
+          {...field("onExpire")}
           choices={[
             ["input", "an input"],
             ["low", "low"],
@@ -231,7 +223,6 @@ function LeaseFields({
             ["hold", "unchanged"],
           ]}
           hint={`${onExpireText(onExpire, powerUpPull)} The node does this on its own, even without a connection.`}
-          name="onExpire"
         />
       )}
     </>
@@ -301,7 +292,7 @@ function MoreFields({ draft, field, onChange, isTaken, isDriven }: MoreFieldsPro
           <SelectField
             label="After a restart of the node"
             value={draft.keep}
-            onChange={(keep) => onChange({ ...draft, keep: keep === "yes" || keep === "no" ? keep : "auto" })}
+            onChange={(keep) => onChange({ ...draft, keep })}
             choices={[
               ["auto", "restore the last value, if it has no lease"],
               ["yes", "always restore the last value (slower: saves each write to disk)"],

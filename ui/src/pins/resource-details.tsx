@@ -1,6 +1,7 @@
 import type { GpioView, HeaderPin, NodeGpio } from "@pi-controller/schema";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { Facts } from "../components/panel.tsx";
+import { Button } from "../components/button.tsx";
+import { Facts, List } from "../components/panel.tsx";
 import { usePinRights, usePrincipal } from "../context.ts";
 import { useSession } from "../session/session-context.ts";
 import type { PinsContext } from "./header-section.tsx";
@@ -80,14 +81,12 @@ function Reservations({ context, pin, resource, about }: Properties) {
       )}
       {refusal !== null && <p class="notice">{refusal}</p>}
       {mayReserve && refusal === null && !isMine && canServe && (
-        <button
-          type="button"
-          class={isTaken ? "" : "primary"}
+        <Button
+          text={isTaken ? "Join queue" : `Reserve ${resource}`}
+          look={isTaken ? undefined : "primary"}
           disabled={lost.value || node.status === "unknown"}
           onClick={() => setReserving(true)}
-        >
-          {isTaken ? "Join queue" : `Reserve ${resource}`}
-        </button>
+        />
       )}
       {reserving && (
         <ReserveDialog
@@ -112,7 +111,12 @@ function refusalOf(pin: HeaderPin): string | null {
 
 /** What a pin can, whoever holds it. */
 function PinFacts({ pin, node }: { readonly pin: HeaderPin; readonly node: NodeGpio }) {
-  const pwm = node.pwm.filter(({ gpio }) => gpio === pin.gpio);
+  const pwm = node.pwm
+    .filter(({ gpio }) => gpio === pin.gpio)
+    .map(
+      ({ method, channel, minFrequencyHz, maxFrequencyHz }) =>
+        `${method} (${channel}), ${formatFrequency(minFrequencyHz)} to ${formatFrequency(maxFrequencyHz)}`,
+    );
   return (
     <Facts
       facts={[
@@ -130,19 +134,7 @@ function PinFacts({ pin, node }: { readonly pin: HeaderPin; readonly node: NodeG
             </ul>
           ),
         ],
-        pwm.length === 0
-          ? null
-          : [
-              "PWM",
-              <ul key="pwm" class="plain">
-                {pwm.map(({ method, channel, minFrequencyHz, maxFrequencyHz }) => (
-                  <li key={`${method} ${channel}`}>
-                    {method} ({channel}), {formatFrequency(minFrequencyHz)} to{" "}
-                    {formatFrequency(maxFrequencyHz)}
-                  </li>
-                ))}
-              </ul>,
-            ],
+        pwm.length === 0 ? null : ["PWM", <List key="pwm" look="plain" items={pwm} />],
         (pin.powerUpPull ?? null) === null ? null : ["At power-up", `input, pulled ${pin.powerUpPull}`],
         pin.bus === null ? null : ["Used by bus", pin.bus],
         pin.reservedFor === null ? null : ["Used for", pin.reservedFor],

@@ -1,4 +1,5 @@
 import type { GpioView, Holder, NodeId, NodeView, PrincipalView } from "@pi-controller/schema";
+import { filledIn } from "../forms/filled-in.ts";
 
 /** Nodes that may have pins, by name: where no peer runs there is nobody to ask. */
 export function nodesWithPins(nodes: readonly NodeView[]): readonly NodeView[] {
@@ -32,12 +33,8 @@ export function parseReservationFilter(query: URLSearchParams): ReservationFilte
 }
 
 /** As the API takes it. */
-export function reservationQuery({ node, namespace, state }: ReservationFilter) {
-  return {
-    ...(node === "" ? {} : { node }),
-    ...(namespace === "" ? {} : { namespace }),
-    ...(state === "" ? {} : { state }),
-  };
+export function reservationQuery(filter: ReservationFilter) {
+  return filledIn(filter);
 }
 
 /** By node, then as pins are counted, then in the order of the line. */

@@ -1,8 +1,7 @@
 import type { GpioView, NodeGpio, NodeId } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
 import { usePinRights } from "../context.ts";
-import { newestEvent } from "../events/event-feed.ts";
-import { type Loaded, useLoaded, useSession } from "../session/session-context.ts";
+import { type Loaded, useChanges, useLoaded, useSession } from "../session/session-context.ts";
 import { type LiveLevels, noLevels, withChanges, withInterruption, withLink } from "./live-levels.ts";
 
 /** Reservations of a node, and this page's monotonic time when they were told. */
@@ -29,12 +28,11 @@ const MOST_VIEWS = 500;
 export function useNodePins(node: NodeId): NodePins {
   const session = useSession();
   const live = useLiveLevels(node);
-  const event = newestEvent(
-    session.feed.value,
+  const changes = useChanges(
     (one) => one.node === node && (one.type.startsWith("gpio.") || one.type.startsWith("cluster.node.")),
+    REFRESHES_PER_LOOK,
   );
-  const round = Math.floor(session.refreshes.value / REFRESHES_PER_LOOK);
-  const dependencies = [node, event, round, live.gaps, live.interrupted];
+  const dependencies = [node, changes, live.gaps, live.interrupted];
   const described = useLoaded((client, call) => client.gpio.node(node, call), dependencies);
   const views = useLoaded<HeardViews>(async (client, call) => {
     const { items } = await client.gpio.list({ node, limit: MOST_VIEWS }, call);

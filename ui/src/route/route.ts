@@ -38,13 +38,9 @@ export function parseRoute(path: string): Route {
   if (parts.length === 0) return { page: "nodes" };
   const page = plainPages.find((name) => name === first);
   if (parts.length === 1 && page !== undefined) return { page };
-  if (parts.length === 2 && first === "nodes" && second !== undefined) {
+  if (parts.length === 2 && (first === "nodes" || first === "clusters") && second !== undefined) {
     const id = decode(second);
-    if (id !== null) return { page: "node", id };
-  }
-  if (parts.length === 2 && first === "clusters" && second !== undefined) {
-    const id = decode(second);
-    if (id !== null) return { page: "cluster", id };
+    if (id !== null) return { page: first === "nodes" ? "node" : "cluster", id };
   }
   if (first === "security" && parts.length <= 2) {
     const section = securitySections.find((name) => name === (second ?? "overview"));

@@ -8,16 +8,21 @@ import {
 } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { CredentialBadge } from "../components/badges.tsx";
+import { Button } from "../components/button.tsx";
 import { DoneDialog, ShownOnceDialog } from "../components/dialog.tsx";
-import { Icon } from "../components/icon.tsx";
-import { ListTable, RowButton } from "../components/list-table.tsx";
-import { LoadedContent } from "../components/loaded-content.tsx";
-import { Section } from "../components/panel.tsx";
+import { LoadedTable } from "../components/list-table.tsx";
+import { List, Section } from "../components/panel.tsx";
 import { FromNow } from "../components/time.tsx";
 import { OwnOrAllChoice } from "../components/toolbar.tsx";
 import { useClient, useMay, useMayWithAuthority, usePrincipal } from "../context.ts";
 import { ConfirmPassword, Field, SelectField, useDraft } from "../forms/fields.tsx";
-import { CONFIRMED, ConfirmDialog, type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import {
+  CONFIRMED,
+  ConfirmDialog,
+  type DialogCallbacks,
+  FormDialog,
+  PasswordDialog,
+} from "../forms/form.tsx";
 import { ownUrl, query, replaceQuery } from "../route/location.ts";
 import { useLoaded, useNameOf } from "../session/session-context.ts";
 import { RuleEditor } from "./roles/rule-editor.tsx";
@@ -42,48 +47,40 @@ export function ApiTokensSection() {
         // A token belongs to a user of the mesh; one whom a provider alone knows has no key to sign it with.
         userId !== null && (
           <>
-            <button type="button" onClick={() => replaceQuery({ terminal: "login" })}>
-              Log in a terminal
-            </button>
-            <button type="button" class="primary" onClick={() => setCreating(true)}>
-              <Icon name="plus" /> New API token
-            </button>
+            <Button text="Log in a terminal" onClick={() => replaceQuery({ terminal: "login" })} />
+            <Button text="New API token" icon="plus" look="primary" onClick={() => setCreating(true)} />
           </>
         )
       }
     >
       {mayAll && <OwnOrAllChoice all={all} onChange={setAll} />}
-      <LoadedContent loaded={loaded}>
-        {(tokens) => (
-          <ListTable
-            label="API tokens"
-            rows={tokens}
-            keyOf={({ id }) => id}
-            empty={<p>{all ? "No API tokens yet." : "No API tokens yet."}</p>}
-            columns={[
-              {
-                label: "Name",
-                cell: ({ id, name }) => (
-                  <>
-                    <b>{name}</b> <code>{id}</code>
-                  </>
-                ),
-              },
-              ...(all ? [{ label: "User", cell: ({ userName }: ApiTokenView) => userName }] : []),
-              { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
-              { label: "Expires", cell: ({ expiresAt }) => <FromNow timestamp={expiresAt} /> },
-              { label: "Permissions", cell: scopeOf },
-              { label: "Created on", cell: ({ node }) => nameOf(node) },
-            ]}
-            actions={(token) =>
-              token.state === "valid" &&
-              (token.userId === userId || mayRevokeAll) && (
-                <RowButton action="Revoke" of={token.name} danger onClick={() => setRevoking(token)} />
-              )
-            }
-          />
-        )}
-      </LoadedContent>
+      <LoadedTable
+        label="API tokens"
+        loaded={loaded}
+        keyOf={({ id }) => id}
+        empty={<p>No API tokens yet.</p>}
+        columns={[
+          {
+            label: "Name",
+            cell: ({ id, name }) => (
+              <>
+                <b>{name}</b> <code>{id}</code>
+              </>
+            ),
+          },
+          ...(all ? [{ label: "User", cell: ({ userName }: ApiTokenView) => userName }] : []),
+          { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
+          { label: "Expires", cell: ({ expiresAt }) => <FromNow timestamp={expiresAt} /> },
+          { label: "Permissions", cell: scopeOf },
+          { label: "Created on", cell: ({ node }) => nameOf(node) },
+        ]}
+        actions={(token) =>
+          token.state === "valid" &&
+          (token.userId === userId || mayRevokeAll) && (
+            <Button text="Revoke" of={token.name} look="danger" onClick={() => setRevoking(token)} />
+          )
+        }
+      />
       {userId !== null && query.value.has("terminal") && (
         <TerminalLoginDialog onDone={loaded.reload} onClose={() => replaceQuery({ terminal: null })} />
       )}
@@ -94,10 +91,8 @@ export function ApiTokensSection() {
           action="Revoke token"
           busyText="Revoking…"
           onClose={() => setRevoking(null)}
-          onConfirm={async (password) => {
-            await client.apiTokens.revoke(revoking.id, { password }, CONFIRMED);
-            loaded.reload();
-          }}
+          onSubmit={(password) => client.apiTokens.revoke(revoking.id, { password }, CONFIRMED)}
+          onDone={loaded.reload}
         >
           <p>Programs that use it lose access to all nodes within seconds.</p>
         </ConfirmDialog>
@@ -108,13 +103,7 @@ export function ApiTokensSection() {
 
 function scopeOf({ scope }: ApiTokenView) {
   if (scope === null) return "same as the user";
-  return (
-    <ul class="plain">
-      {scope.map((rule) => (
-        <li key={JSON.stringify(rule)}>{ruleText(rule)}</li>
-      ))}
-    </ul>
-  );
+  return <List look="plain" items={scope.map(ruleText)} />;
 }
 
 const lifetimes = [
@@ -131,9 +120,8 @@ function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
   const [draft, field] = useDraft({ name: "", days: "90" });
   const [limited, setLimited] = useState(false);
   const [drafts, setDrafts] = useState<readonly RuleDraft[]>(() => addDraft([]));
-  const [password, setPassword] = useState("");
   const [created, setCreated] = useState<NewApiToken | null>(null);
-  const create = async () => {
+  const create = async (password: string) => {
     const request = {
       name: draft.name.trim(),
       expiresInDays: Number(draft.days),
@@ -147,12 +135,11 @@ function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
   };
   if (created !== null) return <CreatedDialog token={created} onClose={onClose} />;
   return (
-    <FormDialog
+    <PasswordDialog
       title="New API token"
       action="Create token"
       wide={limited}
       busyText="Creating…"
-      disabled={password === ""}
       onSubmit={create}
       onClose={onClose}
     >
@@ -174,8 +161,7 @@ function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
         ]}
       />
       {limited && <RuleEditor legend="The token" drafts={drafts} onChange={setDrafts} name="scope" />}
-      <ConfirmPassword value={password} onInput={setPassword} />
-    </FormDialog>
+    </PasswordDialog>
   );
 }
 

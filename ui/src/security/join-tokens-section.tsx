@@ -7,16 +7,16 @@ import {
 } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { CredentialBadge } from "../components/badges.tsx";
+import { Button } from "../components/button.tsx";
 import { CopyField } from "../components/copy-field.tsx";
 import { ShownOnceDialog } from "../components/dialog.tsx";
-import { Icon } from "../components/icon.tsx";
-import { ListTable, RowButton } from "../components/list-table.tsx";
-import { LoadedContent } from "../components/loaded-content.tsx";
+import { LoadedTable } from "../components/list-table.tsx";
 import { Section } from "../components/panel.tsx";
 import { FromNow } from "../components/time.tsx";
 import { useClient, useMayWithAuthority } from "../context.ts";
-import { ConfirmPassword, Field, SelectField, useDraft } from "../forms/fields.tsx";
-import { CONFIRMED, ConfirmDialog, type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { Field, SelectField, useDraft } from "../forms/fields.tsx";
+import { filledIn } from "../forms/filled-in.ts";
+import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../forms/form.tsx";
 import { useLoaded } from "../session/session-context.ts";
 
 /** Tokens with which nodes join by themselves. */
@@ -27,9 +27,7 @@ export function JoinTokensSection() {
   const [revoking, setRevoking] = useState<JoinTokenView | null>(null);
   const may = useMayWithAuthority();
   const create = may("create", "join-tokens") && (
-    <button type="button" class="primary" onClick={() => setCreating(true)}>
-      <Icon name="plus" /> New join token
-    </button>
+    <Button text="New join token" icon="plus" look="primary" onClick={() => setCreating(true)} />
   );
   return (
     <Section
@@ -37,41 +35,37 @@ export function JoinTokensSection() {
       lead="A Raspberry Pi with a join token on its card joins the mesh automatically: flash, plug in, done. Anyone who has the token can add nodes, so keep its lifetime short."
       actions={create}
     >
-      <LoadedContent loaded={loaded}>
-        {(tokens) => (
-          <ListTable
-            label="Join tokens"
-            rows={tokens}
-            keyOf={({ id }) => id}
-            empty={<p>No join tokens yet. You only need one to add nodes without approving each of them.</p>}
-            columns={[
-              {
-                label: "Label",
-                cell: ({ id, label }) => (
-                  <>
-                    <b>{label || "no label"}</b> <code>{id}</code>
-                  </>
-                ),
-              },
-              { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
-              { label: "Used", cell: usesOf },
-              { label: "Expires", cell: ({ expiresAt }) => <FromNow timestamp={expiresAt} /> },
-              { label: "Created by", cell: ({ createdBy }) => createdBy },
-            ]}
-            actions={(token) =>
-              token.state === "valid" &&
-              may("revoke", "join-tokens", token.id) && (
-                <RowButton
-                  action="Revoke"
-                  of={token.label || token.id}
-                  danger
-                  onClick={() => setRevoking(token)}
-                />
-              )
-            }
-          />
-        )}
-      </LoadedContent>
+      <LoadedTable
+        label="Join tokens"
+        loaded={loaded}
+        keyOf={({ id }) => id}
+        empty={<p>No join tokens yet. You only need one to add nodes without approving each of them.</p>}
+        columns={[
+          {
+            label: "Label",
+            cell: ({ id, label }) => (
+              <>
+                <b>{label || "no label"}</b> <code>{id}</code>
+              </>
+            ),
+          },
+          { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
+          { label: "Used", cell: usesOf },
+          { label: "Expires", cell: ({ expiresAt }) => <FromNow timestamp={expiresAt} /> },
+          { label: "Created by", cell: ({ createdBy }) => createdBy },
+        ]}
+        actions={(token) =>
+          token.state === "valid" &&
+          may("revoke", "join-tokens", token.id) && (
+            <Button
+              text="Revoke"
+              of={token.label || token.id}
+              look="danger"
+              onClick={() => setRevoking(token)}
+            />
+          )
+        }
+      />
       {creating && <CreateJoinTokenDialog onDone={loaded.reload} onClose={() => setCreating(false)} />}
       {revoking !== null && (
         <ConfirmDialog
@@ -79,10 +73,8 @@ export function JoinTokensSection() {
           action="Revoke token"
           busyText="Revoking…"
           onClose={() => setRevoking(null)}
-          onConfirm={async (password) => {
-            await client.joinTokens.revoke(revoking.id, { password }, CONFIRMED);
-            loaded.reload();
-          }}
+          onSubmit={(password) => client.joinTokens.revoke(revoking.id, { password }, CONFIRMED)}
+          onDone={loaded.reload}
         >
           <p>No more nodes can join with it. Nodes that have already joined stay in the mesh.</p>
         </ConfirmDialog>
@@ -112,11 +104,10 @@ const lifetimes = [
 function CreateJoinTokenDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const [draft, field] = useDraft({ label: "", uses: "1", hours: "24" });
-  const [password, setPassword] = useState("");
   const [created, setCreated] = useState<NewJoinToken | null>(null);
-  const create = async () => {
+  const create = async (password: string) => {
     const request = {
-      ...(draft.label.trim() === "" ? {} : { label: draft.label.trim() }),
+      ...filledIn({ label: draft.label.trim() }),
       expiresInHours: Number(draft.hours),
       uses: draft.uses.trim() === "" ? Number.NaN : Number(draft.uses),
       password,
@@ -128,11 +119,10 @@ function CreateJoinTokenDialog({ onDone, onClose }: DialogCallbacks) {
   };
   if (created !== null) return <CreatedDialog token={created} onClose={onClose} />;
   return (
-    <FormDialog
+    <PasswordDialog
       title="New join token"
       action="Create token"
       busyText="Creating…"
-      disabled={password === ""}
       onSubmit={create}
       onClose={onClose}
     >
@@ -145,8 +135,7 @@ function CreateJoinTokenDialog({ onDone, onClose }: DialogCallbacks) {
       />
       <Field label="Number of nodes that can join" {...field("uses")} inputMode="numeric" />
       <SelectField label="Valid for" {...field("hours", "expiresInHours")} choices={lifetimes} />
-      <ConfirmPassword value={password} onInput={setPassword} />
-    </FormDialog>
+    </PasswordDialog>
   );
 }
 

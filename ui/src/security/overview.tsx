@@ -1,5 +1,5 @@
 import { Fingerprint } from "../components/badges.tsx";
-import { Facts } from "../components/panel.tsx";
+import { Facts, List, Panel } from "../components/panel.tsx";
 import { FromNow } from "../components/time.tsx";
 import { useIdentity, useMay, useMayWithAuthority, usePrincipal } from "../context.ts";
 import { securityPath } from "../route/route.ts";
@@ -21,8 +21,7 @@ export function Overview() {
 function You() {
   const principal = usePrincipal();
   return (
-    <section class="panel" aria-label="You">
-      <h2>You</h2>
+    <Panel title="You">
       <Facts
         facts={[
           ["User name", <b key="name">{principal.userName}</b>],
@@ -39,11 +38,7 @@ function You() {
             principal.rules.length === 0 ? (
               "log in only"
             ) : (
-              <ul key="rules" class="plain">
-                {principal.rules.map((rule) => (
-                  <li key={JSON.stringify(rule)}>{ruleText(rule)}</li>
-                ))}
-              </ul>
+              <List key="rules" look="plain" items={principal.rules.map(ruleText)} />
             ),
           ],
           [
@@ -54,7 +49,7 @@ function You() {
           ],
         ]}
       />
-    </section>
+    </Panel>
   );
 }
 
@@ -71,8 +66,7 @@ function ThisNode() {
   const mayLeave = useMayWithAuthority()("revoke", "nodes");
   if (status === null) return null;
   return (
-    <section class="panel" aria-label="This node">
-      <h2>This node</h2>
+    <Panel title="This node">
       <Facts
         facts={[
           ["Mesh", <b key="mesh">{status.meshDisplayName ?? status.meshName}</b>],
@@ -87,7 +81,7 @@ function ThisNode() {
           page.
         </p>
       )}
-    </section>
+    </Panel>
   );
 }
 
@@ -113,8 +107,7 @@ function Tasks() {
     },
   ] as const;
   return (
-    <section class="panel" aria-label="Common tasks">
-      <h2>Common tasks</h2>
+    <Panel title="Common tasks">
       <ul class="bullets">
         {tasks
           .filter(({ show }) => show)
@@ -124,6 +117,6 @@ function Tasks() {
             </li>
           ))}
       </ul>
-    </section>
+    </Panel>
   );
 }

@@ -1,7 +1,6 @@
 import type { SessionView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { ListTable } from "../components/list-table.tsx";
-import { LoadedContent } from "../components/loaded-content.tsx";
+import { LoadedTable } from "../components/list-table.tsx";
 import { Section } from "../components/panel.tsx";
 import { Ago, FromNow } from "../components/time.tsx";
 import { OwnOrAllChoice } from "../components/toolbar.tsx";
@@ -36,61 +35,55 @@ export function SessionsSection() {
     >
       {may("list", "sessions") && <OwnOrAllChoice all={all} onChange={setAll} />}
       <SubmissionError of={submission} what="Could not end the session" />
-      <LoadedContent loaded={loaded}>
-        {(sessions) => (
-          <ListTable
-            label="Sessions"
-            rows={sessions}
-            keyOf={({ id }) => id}
-            empty={<p>No sessions.</p>}
-            columns={[
-              {
-                label: "Browser",
-                cell: ({ userAgent, current }) => (
-                  <>
-                    <b title={userAgent}>{browserName(userAgent)}</b>{" "}
-                    {current && <span class="tag">current</span>}
-                  </>
-                ),
-              },
-              ...(all ? [{ label: "User", cell: ({ userName }: SessionView) => userName }] : []),
-              { label: "From", cell: ({ address }) => <code>{address}</code> },
-              {
-                label: "Logged in",
-                cell: ({ createdAt, via }) => (
-                  <>
-                    <Ago timestamp={createdAt} /> {via === "oidc" ? "with provider" : "with password"}
-                  </>
-                ),
-              },
-              { label: "Last used", cell: ({ lastUsedAt }) => <Ago timestamp={lastUsedAt} /> },
-              {
-                label: "Expires",
-                cell: ({ idleExpiresAt, expiresAt }) => (
-                  <FromNow timestamp={idleExpiresAt < expiresAt ? idleExpiresAt : expiresAt} />
-                ),
-              },
-            ]}
-            actions={(session) =>
-              (session.userId === userId || may("delete", "sessions", session.id)) && (
-                <button
-                  type="button"
-                  class="danger"
-                  disabled={submission.busy}
-                  aria-label={
-                    session.current
-                      ? undefined
-                      : `End the session of ${session.userName} from ${session.address}`
-                  }
-                  onClick={() => void end(session)}
-                >
-                  {session.current ? "Log out" : "End"}
-                </button>
-              )
-            }
-          />
-        )}
-      </LoadedContent>
+      <LoadedTable
+        label="Sessions"
+        loaded={loaded}
+        keyOf={({ id }) => id}
+        empty={<p>No sessions.</p>}
+        columns={[
+          {
+            label: "Browser",
+            cell: ({ userAgent, current }) => (
+              <>
+                <b title={userAgent}>{browserName(userAgent)}</b>{" "}
+                {current && <span class="tag">current</span>}
+              </>
+            ),
+          },
+          ...(all ? [{ label: "User", cell: ({ userName }: SessionView) => userName }] : []),
+          { label: "From", cell: ({ address }) => <code>{address}</code> },
+          {
+            label: "Logged in",
+            cell: ({ createdAt, via }) => (
+              <>
+                <Ago timestamp={createdAt} /> {via === "oidc" ? "with provider" : "with password"}
+              </>
+            ),
+          },
+          { label: "Last used", cell: ({ lastUsedAt }) => <Ago timestamp={lastUsedAt} /> },
+          {
+            label: "Expires",
+            cell: ({ idleExpiresAt, expiresAt }) => (
+              <FromNow timestamp={idleExpiresAt < expiresAt ? idleExpiresAt : expiresAt} />
+            ),
+          },
+        ]}
+        actions={(session) =>
+          (session.userId === userId || may("delete", "sessions", session.id)) && (
+            <button
+              type="button"
+              class="danger"
+              disabled={submission.busy}
+              aria-label={
+                session.current ? undefined : `End the session of ${session.userName} from ${session.address}`
+              }
+              onClick={() => void end(session)}
+            >
+              {session.current ? "Log out" : "End"}
+            </button>
+          )
+        }
+      />
     </Section>
   );
 }

@@ -1,18 +1,16 @@
 import type { CallOptions, Client } from "@pi-controller/client";
-import { MeshError, type NodeView } from "@pi-controller/schema";
+import { MeshError, type MeshEvent, type NodeView } from "@pi-controller/schema";
 import { createContext } from "preact";
-import { useContext, useEffect, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { ageOf } from "../connection/peer-clock.ts";
-import { useIdentity } from "../context.ts";
+import { useIdentity, useProvided } from "../context.ts";
+import { newestEvent } from "../events/event-feed.ts";
 import type { PeerSession } from "./peer-session.ts";
 
 export const SessionContext = createContext<PeerSession | null>(null);
 
 export function useSession(): PeerSession {
-  const session = useContext(SessionContext);
-  if (session === null)
-    throw new MeshError("INTERNAL", "A component stands outside of the session's context");
-  return session;
+  return useProvided(SessionContext, "the session's context");
 }
 
 /** How long ago a moment of the peer's clock was, in ms by now; null when it never was or nobody knows. */
@@ -89,4 +87,75 @@ export function useLoaded<Value>(
     return () => cancelled.abort();
   }, [session, round, reconnects, ...dependencies]);
   return { value, error, reload: () => setRound(round + 1), replace: setValue };
+}
+
+/**
+ * A dependency for `useLoaded` that changes with each live event that matches, and at every so many refreshes of the
+ * session: not all that happens is an event, and events may be missed.
+ */
+export function useChanges(matches: (event: MeshEvent) => boolean, everyRefreshes: number): string {
+  const { feed, refreshes } = useSession();
+  return `${newestEvent(feed.value, matches)} ${Math.floor(refreshes.value / everyRefreshes)}`;
+}
+
+/** Older entries are loaded up to so many; a log is for looking back, not for browsing a year. */
+const MAX_ENTRIES = 2000;
+
+interface LogPage {
+  readonly items: readonly unknown[];
+  readonly nextCursor: string | null;
+}
+
+interface PagesOptions {
+  /** What was read is dropped when one of these changes. */
+  readonly dropOn: readonly unknown[];
+  /** The newest page is read again when one of these changes. */
+  readonly readOn: readonly unknown[];
+  /** For how long they must have stayed the same first. */
+  readonly settleMs?: number;
+}
+
+/** A log that is read newest first, page after page; `value` has all that was read so far as one page. */
+export function usePages<Page extends LogPage>(
+  load: (client: Client, cursor: string | null, call: CallOptions) => Promise<Page>,
+  { dropOn, readOn, settleMs }: PagesOptions,
+) {
+  const session = useSession();
+  const [value, setValue] = useState<Page | null>(null);
+  const [error, setError] = useState<MeshError | null>(null);
+  const [round, setRound] = useState(0);
+  const read = async (cursor: string | null, call: CallOptions) => {
+    try {
+      const answer = await load(session.client, cursor, call);
+      setError(null);
+      setValue((before) => {
+        if (cursor === null) return answer;
+        // Older ones that come after the filter has changed belong to nothing any more.
+        if (before?.nextCursor !== cursor) return before;
+        return { ...answer, items: [...before.items, ...answer.items].slice(0, MAX_ENTRIES) };
+      });
+    } catch (caught) {
+      if (!(caught instanceof MeshError)) throw caught;
+      if (caught.code !== "CANCELLED") setError(caught);
+    }
+  };
+  useEffect(() => setValue(null), dropOn);
+  useEffect(() => {
+    const cancelled = new AbortController();
+    const begin = () => void read(null, { signal: cancelled.signal });
+    const timer = settleMs === undefined ? begin() : setTimeout(begin, settleMs);
+    return () => {
+      clearTimeout(timer);
+      cancelled.abort();
+    };
+  }, [session, round, ...dropOn, ...readOn]);
+  const cursor = value?.nextCursor ?? null;
+  return {
+    value,
+    error,
+    reload: () => setRound(round + 1),
+    /** There are older ones. */
+    more: cursor !== null && (value?.items.length ?? 0) < MAX_ENTRIES,
+    loadMore: () => void read(cursor, {}),
+  };
 }

@@ -1,5 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
+import { Problem } from "../components/loaded-content.tsx";
 import { Field } from "../forms/fields.tsx";
 import { readSetupCode } from "./setup-code.ts";
 
@@ -36,11 +38,7 @@ export function CodeField({ value, onInput, hint, autoFocus = false }: Propertie
         hint={progress}
         name="code"
       />
-      {canScan() && !scanning && (
-        <button type="button" onClick={() => setScanning(true)}>
-          Scan with camera
-        </button>
-      )}
+      {canScan() && !scanning && <Button text="Scan with camera" onClick={() => setScanning(true)} />}
       {scanning && <CameraScanner onCode={take} onClose={() => setScanning(false)} />}
     </div>
   );
@@ -81,13 +79,9 @@ function CameraScanner({ onCode, onClose }: CameraScannerProperties) {
           </p>
         </>
       ) : (
-        <p class="problem" role="alert">
-          {problem}
-        </p>
+        <Problem text={problem} />
       )}
-      <button type="button" class="quiet" onClick={onClose}>
-        {problem === null ? "Stop camera" : "Close"}
-      </button>
+      <Button text={problem === null ? "Stop camera" : "Close"} look="quiet" onClick={onClose} />
     </div>
   );
 }

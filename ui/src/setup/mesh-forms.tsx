@@ -21,9 +21,11 @@ export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
   const identity = useIdentity();
   const submission = useSubmission();
   const [code, setCode] = useState(codeInAddress.value);
-  const [meshName, setMeshName] = useState("Home");
-  const [nodeName, setNodeName] = useState(status.nodeName);
-  const [userName, setUserName] = useState("admin");
+  const [{ meshName, nodeName, userName }, field] = useDraft({
+    meshName: "Home",
+    nodeName: status.nodeName,
+    userName: "admin",
+  });
   const [entry, setEntry] = useState({ password: "", repeated: "" });
   const lockedUntil = useLockFromStatus(status);
   const locked = useLocked(lockedUntil);
@@ -62,19 +64,15 @@ export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
       />
       <Field
         label="Mesh name"
-        value={meshName}
-        onInput={setMeshName}
+        {...field("meshName", "meshDisplayName")}
         hint="For example Home, Workshop or Greenhouse."
-        name="meshDisplayName"
       />
-      <Field label="Node name" value={nodeName} onInput={setNodeName} name="nodeName" />
+      <Field label="Node name" {...field("nodeName")} />
       <Field
         label="User name"
-        value={userName}
-        onInput={setUserName}
+        {...field("userName")}
         autoComplete="username"
         hint="For logging in on every node of the mesh."
-        name="userName"
       />
       <NewPassword
         label="Password"

@@ -1,7 +1,9 @@
 import { useState } from "preact/hooks";
 import { Fingerprint } from "../components/badges.tsx";
+import { Button } from "../components/button.tsx";
 import { ClockNotice, ReloadAdvice } from "../components/notices.tsx";
 import { StartPage } from "../components/pages.tsx";
+import { Facts } from "../components/panel.tsx";
 import { useIdentity } from "../context.ts";
 import { formatCountdown } from "../format/time.ts";
 import { browserClock, useSecond } from "../time/page-clock.ts";
@@ -33,20 +35,13 @@ function SetupPage() {
           another node, or set this one up again.
         </p>
       )}
-      <dl class="facts panel">
-        <div>
-          <dt>Name</dt>
-          <dd>
-            <b>{status.nodeName}</b>
-          </dd>
-        </div>
-        <div>
-          <dt>Fingerprint</dt>
-          <dd>
-            <Fingerprint text={status.fingerprint} />
-          </dd>
-        </div>
-      </dl>
+      <Facts
+        look="facts panel"
+        facts={[
+          ["Name", <b key="name">{status.nodeName}</b>],
+          ["Fingerprint", <Fingerprint key="fingerprint" text={status.fingerprint} />],
+        ]}
+      />
       <ClockNotice />
       {identity.problem.value !== null && (
         <section class="warning stack" role="status" aria-label="Connection">
@@ -128,9 +123,7 @@ function ClaimingPage() {
             page, and confirm the browser’s warning. Then log in with the name and password that you have just
             chosen. To avoid the warning in future, see Security, Certificates.
           </p>
-          <button type="button" class="primary" onClick={() => window.location.reload()}>
-            Reload the page
-          </button>
+          <Button text="Reload the page" look="primary" onClick={() => window.location.reload()} />
         </section>
       )}
     </StartPage>

@@ -1,9 +1,8 @@
-import { type EmergencyStop, MeshError, type NodeId, type StopList } from "@pi-controller/schema";
+import type { EmergencyStop, NodeId, StopList } from "@pi-controller/schema";
 import { createContext } from "preact";
-import { useContext, useRef } from "preact/hooks";
-import { useMay } from "../context.ts";
-import { newestEvent } from "../events/event-feed.ts";
-import { type Loaded, useLoaded, useSession } from "../session/session-context.ts";
+import { useRef } from "preact/hooks";
+import { useMay, useProvided } from "../context.ts";
+import { type Loaded, useChanges, useLoaded } from "../session/session-context.ts";
 
 /** An emergency stop that stands, with whose outputs are off. */
 export interface StandingStop extends EmergencyStop {
@@ -48,9 +47,7 @@ export const StopsContext = createContext<Loaded<StopList> | null>(null);
 
 /** Emergency stops that stand; `value` is null until they are known, and for who may not see them. */
 export function useStops(): Loaded<StopList> {
-  const stops = useContext(StopsContext);
-  if (stops === null) throw new MeshError("INTERNAL", "A component stands outside of a user's session");
-  return stops;
+  return useProvided(StopsContext, "a user's session");
 }
 
 /** Asked at each so many refreshes of the page, beside at every event about stops. */
@@ -62,14 +59,12 @@ const NO_STOPS: StopList = { mesh: [], nodes: [], unconfirmed: [] };
  * told in the answer to setting it alone: that is kept until all nodes may go on.
  */
 export function useLoadedStops(): Loaded<StopList> {
-  const { feed, refreshes } = useSession();
   const maySee = useMay()("list", "gpio-stops");
-  const event = newestEvent(feed.value, ({ type }) => type.startsWith("gpio.stop."));
-  const round = Math.floor(refreshes.value / REFRESHES_PER_LOOK);
+  const changes = useChanges(({ type }) => type.startsWith("gpio.stop."), REFRESHES_PER_LOOK);
   const unconfirmed = useRef<readonly NodeId[]>([]);
   const loaded = useLoaded(
     async (client, call) => (maySee ? client.gpio.stops(call) : NO_STOPS),
-    [event, round, maySee],
+    [changes, maySee],
   );
   const list = loaded.value;
   if (list === null) return loaded;

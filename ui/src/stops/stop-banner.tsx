@@ -1,6 +1,7 @@
 import type { NodeView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { Icon } from "../components/icon.tsx";
+import { Button } from "../components/button.tsx";
+import { Banner } from "../components/notices.tsx";
 import { useMay } from "../context.ts";
 import { formatAgo, formatMoment } from "../format/time.ts";
 import { FormDialog } from "../forms/form.tsx";
@@ -22,16 +23,17 @@ export function StopBanner() {
   const isFirst = ({ node }: StandingStop, index: number) =>
     stops.findIndex((other) => other.node === node) === index;
   return (
-    <section class="banner banner-stop" aria-label="Emergency stop">
-      <Icon name="stop" />
+    <Banner kind="stop" label="Emergency stop">
       <div>
         {stops.map((stop, index) => (
           <div key={stop.id} class="stop-line">
             <StopText stop={stop} />
             {mayClear && isFirst(stop, index) && (
-              <button type="button" disabled={lost.value} onClick={() => setClearing(stop)}>
-                Clear {stop.nodeName === null ? "for all nodes" : `for ${stop.nodeName}`}
-              </button>
+              <Button
+                text={`Clear ${stop.nodeName === null ? "for all nodes" : `for ${stop.nodeName}`}`}
+                disabled={lost.value}
+                onClick={() => setClearing(stop)}
+              />
             )}
           </div>
         ))}
@@ -50,7 +52,7 @@ export function StopBanner() {
         {lost.value && <p>This is the last known state: the node is not responding.</p>}
       </div>
       {clearing !== null && <ClearStopDialog stop={clearing} onClose={() => setClearing(null)} />}
-    </section>
+    </Banner>
   );
 }
 
@@ -85,17 +87,14 @@ interface ClearStopProperties {
 function ClearStopDialog({ stop, onClose }: ClearStopProperties) {
   const { client } = useSession();
   const stops = useStops();
-  const clear = async () => {
-    stops.replace(await client.gpio.clear(stop.node));
-    onClose();
-  };
   return (
     <FormDialog
       title={`Clear emergency stop of ${stop.nodeName ?? "all nodes"}?`}
       action="Clear stop"
       busyText="Clearing…"
       danger
-      onSubmit={clear}
+      onSubmit={() => client.gpio.clear(stop.node)}
+      onDone={stops.replace}
       onClose={onClose}
     >
       <p>

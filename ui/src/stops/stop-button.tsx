@@ -47,11 +47,6 @@ function StopDialog({ node, onClose }: StopProperties) {
   const there = otherPeers(nodes.value?.value ?? [], new URL(window.location.href));
   // A pass is good at the node that gets it, and not passed on: a single node is stopped there alone.
   const others = node === null ? there : there.filter(({ id }) => id === node.id);
-  const stop = async () => {
-    const wanted = { node: node?.id ?? null, reason: reason.trim() };
-    stops.replace(await stopAnywhere(client, others, pass, wanted));
-    onClose();
-  };
   const where = node === null ? "all nodes" : node.name;
   return (
     <FormDialog
@@ -59,7 +54,8 @@ function StopDialog({ node, onClose }: StopProperties) {
       action={`Stop ${where}`}
       busyText="Stopping…"
       danger
-      onSubmit={stop}
+      onSubmit={() => stopAnywhere(client, others, pass, { node: node?.id ?? null, reason: reason.trim() })}
+      onDone={stops.replace}
       onClose={onClose}
     >
       <p>

@@ -1,5 +1,6 @@
 import { MeshError, type StopList } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
+import { Problem } from "../components/loaded-content.tsx";
 import { StartPage } from "../components/pages.tsx";
 import { ownUrl } from "../route/location.ts";
 import { clientWith, readStopLink } from "./stop-elsewhere.ts";
@@ -21,9 +22,7 @@ export function StopPage({ fragment }: { readonly fragment: string }) {
   if ("problem" in outcome) {
     return (
       <StartPage title="The stop failed">
-        <p class="problem" role="alert">
-          {outcome.problem}
-        </p>
+        <Problem text={outcome.problem} />
         <p>
           <a class="button" href="./">
             Log in and stop from there

@@ -6,15 +6,17 @@ import {
   startSystemUpgrade,
 } from "@pi-controller/upgrades/contract";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { Panel } from "../components/panel.tsx";
 import { useMay } from "../context.ts";
 import { Field, SelectField } from "../forms/fields.tsx";
 import { CONFIRMED } from "../forms/form.tsx";
 import { useChangeKey } from "../operations/use-operation.ts";
 import { nodePath } from "../route/route.ts";
 import { useLoaded, useSession } from "../session/session-context.ts";
-import { PlannedUpgradeDialog } from "./upgrade-dialog.tsx";
+import { PlannedUpgradeDialog, type UpgradeCallbacks } from "./upgrade-dialog.tsx";
 
 interface Properties {
   /** Of the last upgrade, of whatever kind; there is one at a time. */
@@ -34,8 +36,7 @@ export function SystemsPanel({ latest, onStarted }: Properties) {
   const [isOpen, setOpen] = useState(false);
   const isRunning = latest !== null && latest.endedAt === null;
   return (
-    <section class="panel" aria-label="Systems">
-      <h2>Operating systems</h2>
+    <Panel title="Operating systems" label="Systems">
       <LoadedContent loaded={loaded}>
         {({ items }) => {
           const able = items.filter(({ obstacle }) => obstacle === null);
@@ -45,7 +46,6 @@ export function SystemsPanel({ latest, onStarted }: Properties) {
                 label="Systems of the nodes"
                 rows={items}
                 keyOf={({ id }) => id}
-                empty={null}
                 columns={[
                   { label: "Node", cell: ({ id, name }) => <a href={nodePath(id)}>{name}</a> },
                   { label: "System", cell: ({ operatingSystem }) => operatingSystem ?? "unknown" },
@@ -61,9 +61,11 @@ export function SystemsPanel({ latest, onStarted }: Properties) {
               />
               {able.length > 0 && may("create", "upgrades") && (
                 <div class="toolbar">
-                  <button type="button" disabled={isRunning || lost.value} onClick={() => setOpen(true)}>
-                    Upgrade systems…
-                  </button>
+                  <Button
+                    text="Upgrade systems…"
+                    disabled={isRunning || lost.value}
+                    onClick={() => setOpen(true)}
+                  />
                 </div>
               )}
               {isOpen && (
@@ -73,7 +75,7 @@ export function SystemsPanel({ latest, onStarted }: Properties) {
           );
         }}
       </LoadedContent>
-    </section>
+    </Panel>
   );
 }
 
@@ -81,13 +83,8 @@ const ALL = "";
 
 function SystemUpgradeDialog({
   nodes,
-  onStarted,
-  onClose,
-}: {
-  readonly nodes: readonly NodeSystemView[];
-  readonly onStarted: (operation: OperationView) => void;
-  readonly onClose: () => void;
-}) {
+  ...dialog
+}: UpgradeCallbacks & { readonly nodes: readonly NodeSystemView[] }) {
   const [node, setNode] = useState(ALL);
   const [release, setRelease] = useState("");
   const only = node === ALL ? {} : { node };
@@ -98,9 +95,7 @@ function SystemUpgradeDialog({
       chosen={node}
       plan={(client, call) => client.call(planSystemUpgrade, only, call)}
       start={(client, password) => client.call(startSystemUpgrade, { ...wanted, password }, CONFIRMED)}
-      fields={["release"]}
-      onStarted={onStarted}
-      onClose={onClose}
+      {...dialog}
     >
       <p>
         Each node makes the newer system beside the one that runs, and restarts with it. If a node does not

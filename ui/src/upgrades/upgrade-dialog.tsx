@@ -4,79 +4,63 @@ import { planUpgrade, startUpgrade } from "@pi-controller/upgrades/contract";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { List } from "../components/panel.tsx";
 import { useClient } from "../context.ts";
-import { ConfirmPassword, SelectField } from "../forms/fields.tsx";
-import { CONFIRMED, FormDialog } from "../forms/form.tsx";
-import { useSubmission } from "../forms/submission.tsx";
+import { asChoices, SelectField } from "../forms/fields.tsx";
+import { CONFIRMED, PasswordDialog } from "../forms/form.tsx";
 import { StepList } from "../operations/operation-panel.tsx";
 import { useLoaded } from "../session/session-context.ts";
 
-interface Properties {
+export interface UpgradeCallbacks {
+  readonly onStarted: (operation: OperationView) => void;
+  readonly onClose: () => void;
+}
+
+interface Properties extends UpgradeCallbacks {
   readonly title: string;
   /** What the plan depends on. */
   readonly chosen: string;
   readonly plan: (client: Client, call: Parameters<Client["call"]>[2]) => Promise<OperationView>;
   readonly start: (client: Client, password: string) => Promise<OperationView>;
-  /** Fields of the form besides the password. */
-  readonly fields?: readonly string[];
-  readonly onStarted: (operation: OperationView) => void;
-  readonly onClose: () => void;
   /** What goes before the plan. */
   readonly children: ComponentChildren;
 }
 
 /** Shows what an upgrade will do, and starts it. */
 export function PlannedUpgradeDialog(properties: Properties) {
-  const { children, chosen, fields = [], onClose, onStarted, start, title } = properties;
+  const { children, chosen, onClose, onStarted, start, title } = properties;
   const client = useClient();
-  const submission = useSubmission();
-  const [password, setPassword] = useState("");
   const plan = useLoaded((asked, call) => properties.plan(asked, call), [chosen]);
   return (
-    <FormDialog
+    <PasswordDialog
       title={title}
       action="Upgrade"
       busyText="Starting…"
       wide
-      submission={submission}
-      shownFields={["password", ...fields]}
-      disabled={plan.value === null || plan.error !== null || password === ""}
-      onSubmit={async () => {
-        onStarted(await start(client, password));
-        onClose();
-      }}
+      disabled={plan.value === null || plan.error !== null}
+      onSubmit={(password) => start(client, password)}
+      onDone={onStarted}
       onClose={onClose}
     >
       {children}
       <LoadedContent loaded={plan}>
         {({ remarks, steps }) => (
           <div class="plan">
-            <ul class="bullets">
-              {remarks.map((remark) => (
-                <li key={remark}>{remark}</li>
-              ))}
-            </ul>
-            <details>
-              <summary>All {steps.length} steps</summary>
-              <StepList steps={steps} />
-            </details>
+            <List look="bullets" items={remarks} />
+            <StepList steps={steps} />
           </div>
         )}
       </LoadedContent>
-      <ConfirmPassword value={password} onInput={setPassword} submission={submission} />
-    </FormDialog>
+    </PasswordDialog>
   );
 }
 
-interface UpgradeProperties {
-  /** The newest one first. */
-  readonly versions: readonly string[];
-  readonly onStarted: (operation: OperationView) => void;
-  readonly onClose: () => void;
+interface UpgradeProperties extends UpgradeCallbacks {
+  /** The newest one first. */ readonly versions: readonly string[];
 }
 
 /** Brings Pi-Controller itself to another version. */
-export function UpgradeDialog({ versions, onStarted, onClose }: UpgradeProperties) {
+export function UpgradeDialog({ versions, ...dialog }: UpgradeProperties) {
   const [version, setVersion] = useState(versions[0] ?? "");
   return (
     <PlannedUpgradeDialog
@@ -84,20 +68,14 @@ export function UpgradeDialog({ versions, onStarted, onClose }: UpgradePropertie
       chosen={version}
       plan={(client, call) => client.call(planUpgrade, { version }, call)}
       start={(client, password) => client.call(startUpgrade, { version, password }, CONFIRMED)}
-      onStarted={onStarted}
-      onClose={onClose}
+      {...dialog}
     >
       <p>
         Nodes are upgraded one after the other. If the new version does not work on one of them, that node and
         all others go back to the version they have now.
       </p>
       {versions.length > 1 && (
-        <SelectField
-          label="Version"
-          value={version}
-          onChange={setVersion}
-          choices={versions.map((each) => [each, each] as const)}
-        />
+        <SelectField label="Version" value={version} onChange={setVersion} choices={asChoices(versions)} />
       )}
     </PlannedUpgradeDialog>
   );

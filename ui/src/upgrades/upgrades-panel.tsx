@@ -10,14 +10,16 @@ import {
   uploadPackage,
 } from "@pi-controller/upgrades/contract";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { Panel } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
 import { FieldFrame } from "../forms/fields.tsx";
-import { useUpload } from "../forms/files.tsx";
-import { FormDialog } from "../forms/form.tsx";
-import { useSubmission } from "../forms/submission.tsx";
+import { UploadDialog } from "../forms/files.tsx";
+import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useChangeKey, useLatestOperation } from "../operations/use-operation.ts";
 import { nodePath } from "../route/route.ts";
@@ -29,38 +31,27 @@ import {
   sharableNodes,
 } from "./package-versions.ts";
 import { SystemsPanel } from "./systems-panel.tsx";
-import { UpgradeDialog } from "./upgrade-dialog.tsx";
+import { type UpgradeCallbacks, UpgradeDialog } from "./upgrade-dialog.tsx";
 
 /** Which version each node runs, and the way to a newer one for all of them. */
 export function UpgradesPanel() {
-  const may = useMay();
-  const maySee = may("list", "upgrades");
   const changeKey = useChangeKey();
   const latest = useLatestOperation(UPGRADE_SUBJECT);
   const loaded = useLoaded(
-    async (client, call) => (maySee ? client.call(listUpgrades, {}, call) : null),
+    (client, call) => client.call(listUpgrades, {}, call),
     [changeKey, latest.value?.endedAt],
   );
-  if (!maySee) return null;
   const isRunning = latest.value !== null && latest.value.endedAt === null;
   return (
     <>
       <LatestOperation latest={latest} onChange={loaded.reload} />
-      <section class="panel" aria-label="Versions">
-        <h2>Versions of Pi-Controller</h2>
+      <Panel title="Versions of Pi-Controller" label="Versions">
         <LoadedContent loaded={loaded}>
-          {(list) =>
-            list !== null && (
-              <Versions
-                list={list}
-                isRunning={isRunning}
-                onChange={loaded.reload}
-                onStarted={latest.replace}
-              />
-            )
-          }
+          {(list) => (
+            <Versions list={list} isRunning={isRunning} onChange={loaded.reload} onStarted={latest.replace} />
+          )}
         </LoadedContent>
-      </section>
+      </Panel>
       <SystemsPanel latest={latest.value} onStarted={latest.replace} />
     </>
   );
@@ -70,31 +61,34 @@ interface Properties {
   readonly list: UpgradeList;
   readonly isRunning: boolean;
   readonly onChange: () => void;
-  readonly onStarted: Parameters<typeof UpgradeDialog>[0]["onStarted"];
+  readonly onStarted: UpgradeCallbacks["onStarted"];
 }
 
 function Versions({ list, isRunning, onChange, onStarted }: Properties) {
   const client = useClient();
   const { lost } = useSession();
-  const submission = useSubmission();
+  const submission = useSubmission(onChange);
   const [open, setOpen] = useState<"upload" | "upgrade" | PackageVersion | null>(null);
   const may = useMay();
   const mayUpgrade = may("create", "upgrades");
   const packages = packageVersionsOf(list);
   const newest = packages.find(({ isConfirmed }) => isConfirmed)?.version;
   const sharable = mayUpgrade && list.sharing?.state !== "running" ? sharableNodes(list) : [];
-  const share = (node: NodeVersionView) =>
-    submission.run(async () => {
-      await client.call(sharePackage, { id: node.id });
-      onChange();
-    });
+  const share = ({ id }: NodeVersionView) => void submission.run(() => client.call(sharePackage, { id }));
+  const shareButton = (node: NodeVersionView) =>
+    sharable.includes(node) && (
+      <Button
+        text={`Share ${node.version}`}
+        disabled={submission.busy || lost.value}
+        onClick={() => share(node)}
+      />
+    );
   return (
     <>
       <ListTable
         label="Versions of the nodes"
         rows={list.items}
         keyOf={({ id }) => id}
-        empty={null}
         columns={[
           { label: "Node", cell: ({ id, name }) => <a href={nodePath(id)}>{name}</a> },
           { label: "Version", cell: ({ version }) => version ?? "unknown" },
@@ -106,20 +100,7 @@ function Versions({ list, isRunning, onChange, onStarted }: Properties) {
             },
           },
         ]}
-        {...(sharable.length === 0
-          ? {}
-          : {
-              actions: (node: NodeVersionView) =>
-                sharable.includes(node) && (
-                  <button
-                    type="button"
-                    disabled={submission.busy || lost.value}
-                    onClick={() => void share(node)}
-                  >
-                    Share {node.version}
-                  </button>
-                ),
-            })}
+        actions={sharable.length === 0 ? undefined : shareButton}
       />
       <h3>Packages</h3>
       <ListTable
@@ -144,9 +125,7 @@ function Versions({ list, isRunning, onChange, onStarted }: Properties) {
         ]}
         actions={(chosen) =>
           may("delete", "upgrades", chosen.version) && (
-            <button type="button" aria-label={`Delete ${chosen.version}`} onClick={() => setOpen(chosen)}>
-              Delete
-            </button>
+            <Button text="Delete" of={chosen.version} onClick={() => setOpen(chosen)} />
           )
         }
       />
@@ -155,26 +134,18 @@ function Versions({ list, isRunning, onChange, onStarted }: Properties) {
           {list.sharing.reason ?? "A node is packing its version. That can take some minutes."}
         </p>
       )}
-      {submission.error !== null && (
-        <p class="problem" role="alert">
-          {submission.error.message}
-        </p>
-      )}
+      <SubmissionError of={submission} />
       {mayUpgrade && (
         <div class="toolbar">
           {newest !== undefined && (
-            <button
-              type="button"
-              class="primary"
+            <Button
+              text="Upgrade…"
+              look="primary"
               disabled={isRunning || lost.value}
               onClick={() => setOpen("upgrade")}
-            >
-              Upgrade…
-            </button>
+            />
           )}
-          <button type="button" disabled={lost.value} onClick={() => setOpen("upload")}>
-            Upload a package
-          </button>
+          <Button text="Upload a package" disabled={lost.value} onClick={() => setOpen("upload")} />
         </div>
       )}
       {open === "upload" && <UploadPackageDialog onDone={onChange} onClose={() => setOpen(null)} />}
@@ -186,7 +157,17 @@ function Versions({ list, isRunning, onChange, onStarted }: Properties) {
         />
       )}
       {open !== null && typeof open === "object" && (
-        <DeleteDialog version={open.version} onDone={onChange} onClose={() => setOpen(null)} />
+        <FormDialog
+          title={`Delete the packages of ${open.version}?`}
+          action="Delete packages"
+          busyText="Deleting…"
+          danger
+          onSubmit={() => client.call(deletePackages, { version: open.version })}
+          onDone={onChange}
+          onClose={() => setOpen(null)}
+        >
+          <p>They are deleted from all nodes. Nodes that run this version keep it.</p>
+        </FormDialog>
       )}
     </>
   );
@@ -199,71 +180,26 @@ function noteOn(node: NodeVersionView, list: UpgradeList): string | null {
   return newer === undefined ? null : `Can be upgraded to ${newer}`;
 }
 
-function DeleteDialog({
-  version,
-  onDone,
-  onClose,
-}: {
-  readonly version: string;
-  readonly onDone: () => void;
-  readonly onClose: () => void;
-}) {
-  const client = useClient();
-  const submission = useSubmission();
-  return (
-    <FormDialog
-      title={`Delete the packages of ${version}?`}
-      action="Delete packages"
-      busyText="Deleting…"
-      danger
-      submission={submission}
-      shownFields={[]}
-      onSubmit={async () => {
-        await client.call(deletePackages, { version });
-        onDone();
-        onClose();
-      }}
-      onClose={onClose}
-    >
-      <p>They are deleted from all nodes. Nodes that run this version keep it.</p>
-    </FormDialog>
-  );
-}
-
 /** Brings packages into the mesh from the computer that shows this page. */
-function UploadPackageDialog({
-  onDone,
-  onClose,
-}: {
-  readonly onDone: () => void;
-  readonly onClose: () => void;
-}) {
-  const submission = useSubmission();
+function UploadPackageDialog(dialog: DialogCallbacks) {
   const [files, setFiles] = useState<readonly File[]>([]);
-  const { progress, send } = useUpload();
-  const upload = async () => {
-    const uploads = files.map((file) => {
+  const uploads = () =>
+    files.map((file) => {
       const { fileName } = parseInput(uploadPackage.input, { fileName: file.name }, "file");
       return { file, path: uploadPackage.http.path.replace("{fileName}", encodeURIComponent(fileName)) };
     });
-    if (await send(uploads, onDone)) onClose();
-  };
   return (
-    <FormDialog
+    <UploadDialog
       title="Upload packages of Pi-Controller"
-      action="Upload"
-      busyText="Uploading…"
-      submission={submission}
-      shownFields={["fileName"]}
       disabled={files.length === 0}
-      onSubmit={upload}
-      onClose={onClose}
+      uploads={uploads}
+      {...dialog}
     >
       <p>
         Choose the Debian package for each architecture that your nodes have, such as
         pi-controller_0.2.0_arm64.deb. Nothing is installed yet.
       </p>
-      <FieldFrame label="Files" problem={submission.problemOf("fileName")}>
+      <FieldFrame label="Files" name="fileName">
         {(attributes) => (
           <input
             {...attributes}
@@ -274,7 +210,6 @@ function UploadPackageDialog({
           />
         )}
       </FieldFrame>
-      {progress !== null && <progress aria-label="Upload" max={1} value={progress} />}
-    </FormDialog>
+    </UploadDialog>
   );
 }

@@ -89,9 +89,7 @@ function I2cForm({ view, token, onExchanged }: ExchangeProperties) {
       <SelectField
         label="Transaction"
         value={draft.op}
-        onChange={(chosen) =>
-          setDraft({ ...draft, op: operations.find(([op]) => op === chosen)?.[0] ?? "read" })
-        }
+        onChange={(op) => setDraft({ ...draft, op })}
         choices={operations}
       />
       {draft.op.endsWith("-register") && (

@@ -1,83 +1,55 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
-import type { I2cScan, NodeGpio } from "@pi-controller/schema";
+import type { I2cScan } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
+import { Button } from "../../components/button.tsx";
+import { Panel } from "../../components/panel.tsx";
 import { Ago } from "../../components/time.tsx";
 import { usePinRights } from "../../context.ts";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { useSession } from "../../session/session-context.ts";
 import type { PinsContext } from "../header-section.tsx";
-import { i2cResource, kindOf, spiResource } from "../resource.ts";
-import { type ScanCell, scanRows } from "./exchanges.ts";
+import { i2cResource, spiResource } from "../resource.ts";
+import { formatHexBytes, type ScanCell, scanRows } from "./exchanges.ts";
 
 export function BusesPanel({ context }: { readonly context: PinsContext }) {
-  const { node, views, chosen, onChoose } = context;
-  const holderOf = (resource: string) => {
-    const view = views.find((each) => each.resource === resource && each.state === "granted");
-    return view === undefined ? null : shownHolder(view).who;
-  };
+  const { node } = context;
   return (
-    <section class="panel" aria-label="Buses">
-      <h2>Buses</h2>
+    <Panel title="Buses">
       {node.i2cBuses.map((bus) => (
-        <I2cBus
-          key={bus}
-          node={node}
-          bus={bus}
-          devices={views.flatMap(({ resource, state }) =>
-            kindOf(resource) === "i2c" && resource.startsWith(`i2c-${bus}:`) && state === "granted"
-              ? [resource]
-              : [],
-          )}
-          holderOf={holderOf}
-          chosen={chosen}
-          onChoose={onChoose}
-        />
+        <I2cBus key={bus} bus={bus} context={context} />
       ))}
       {node.spiDevices.length > 0 && (
         <div class="bus">
           <h3>SPI</h3>
-          <DeviceButtons
-            resources={node.spiDevices.map(spiResource)}
-            holderOf={holderOf}
-            chosen={chosen}
-            onChoose={onChoose}
-          />
+          <DeviceButtons resources={node.spiDevices.map(spiResource)} context={context} />
         </div>
       )}
-    </section>
+    </Panel>
   );
 }
 
-interface I2cBusProperties {
-  readonly node: NodeGpio;
-  readonly bus: number;
-  /** Devices of the bus that are reserved. */
-  readonly devices: readonly string[];
-  readonly holderOf: (resource: string) => string | null;
-  readonly chosen: string | null;
-  readonly onChoose: (resource: string) => void;
-}
-
 /** An I2C bus: what answers on it, and what of that is reserved. */
-function I2cBus({ node, bus, devices, holderOf, chosen, onChoose }: I2cBusProperties) {
+function I2cBus({ bus, context }: { readonly bus: number; readonly context: PinsContext }) {
+  const { node, views } = context;
+  const reserved = views
+    .filter(({ resource, state }) => resource.startsWith(`i2c-${bus}:`) && state === "granted")
+    .map(({ resource }) => resource);
   const { client, lost } = useSession();
   const mayScan = usePinRights()("create");
   const submission = useSubmission();
   const [scan, setScan] = useState<I2cScan | null>(null);
   const found = scan === null ? [] : scan.addresses.map((address) => i2cResource(bus, address));
-  const shown = [...new Set([...found, ...devices])].toSorted();
+  const shown = [...new Set([...found, ...reserved])].toSorted();
   return (
     <div class="bus">
       <div class="panel-title">
         <h3>I2C bus {bus}</h3>
         {mayScan && (
-          <button
-            type="button"
+          <Button
+            text={submission.busy ? "Scanning…" : `Scan bus ${bus}`}
             disabled={lost.value || submission.busy || node.status === "unknown"}
             onClick={() => void submission.run(async () => setScan(await client.gpio.scan(node.node, bus)))}
-          >
-            {submission.busy ? "Scanning…" : `Scan bus ${bus}`}
-          </button>
+          />
         )}
       </div>
       <SubmissionError of={submission} what="The scan failed" />
@@ -90,12 +62,12 @@ function I2cBus({ node, bus, devices, holderOf, chosen, onChoose }: I2cBusProper
           <ScanTable
             bus={bus}
             answering={scan.addresses}
-            reserved={new Set(devices.map((device) => Number(device.split(":")[1])))}
+            reserved={new Set(reserved.map((device) => Number(device.split(":")[1])))}
           />
         </>
       )}
       {shown.length > 0 ? (
-        <DeviceButtons resources={shown} holderOf={holderOf} chosen={chosen} onChoose={onChoose} />
+        <DeviceButtons resources={shown} context={context} />
       ) : (
         scan === null && <p class="muted">No reserved devices on this bus. Scan the bus to find devices.</p>
       )}
@@ -108,22 +80,22 @@ function answersText(count: number): string {
   return count === 1 ? "1 device found" : `${count} devices found`;
 }
 
-interface DeviceButtonsProperties {
-  readonly resources: readonly string[];
-  readonly holderOf: (resource: string) => string | null;
-  readonly chosen: string | null;
-  readonly onChoose: (resource: string) => void;
-}
-
-function DeviceButtons({ resources, holderOf, chosen, onChoose }: DeviceButtonsProperties) {
+function DeviceButtons({
+  resources,
+  context,
+}: {
+  readonly resources: string[];
+  readonly context: PinsContext;
+}) {
+  const { views, chosen, onChoose } = context;
   return (
     <ul class="devices">
       {resources.map((resource) => {
-        const holder = holderOf(resource);
+        const view = views.find((each) => each.resource === resource && each.state === "granted");
         return (
           <li key={resource}>
             <button type="button" aria-pressed={resource === chosen} onClick={() => onChoose(resource)}>
-              {resource} {holder !== null && <small>reserved by {holder}</small>}
+              {resource} {view !== undefined && <small>reserved by {shownHolder(view).who}</small>}
             </button>
           </li>
         );
@@ -138,12 +110,10 @@ interface ScanTableProperties {
   readonly reserved: ReadonlySet<number>;
 }
 
-const meanings: Readonly<Record<ScanCell["state"], string>> = {
-  outside: "",
-  silent: "--",
-  answers: "",
-  reserved: "",
-};
+function cellText({ address, state }: ScanCell): string {
+  if (state === "outside") return "";
+  return state === "silent" ? "--" : `${formatHexBytes([address])}${state === "reserved" ? "*" : ""}`;
+}
 
 /** Addresses as `i2cdetect` draws them. */
 function ScanTable({ bus, answering, reserved }: ScanTableProperties) {
@@ -166,9 +136,7 @@ function ScanTable({ bus, answering, reserved }: ScanTableProperties) {
               <th scope="row">{row}0</th>
               {cells.map(({ address, state }) => (
                 <td key={address} class={`scan-${state}`}>
-                  {state === "answers" || state === "reserved"
-                    ? address.toString(16).padStart(2, "0") + (state === "reserved" ? "*" : "")
-                    : meanings[state]}
+                  {cellText({ address, state })}
                 </td>
               ))}
             </tr>

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { LoadedContent } from "../../components/loaded-content.tsx";
 import { Facts, Section } from "../../components/panel.tsx";
 import { useMay } from "../../context.ts";
-import { Field, SelectField } from "../../forms/fields.tsx";
+import { choicesOf, Field, SelectField } from "../../forms/fields.tsx";
 import { Form } from "../../forms/form.tsx";
 import { useLoaded, useSession } from "../../session/session-context.ts";
 
@@ -72,14 +72,14 @@ function PolicyForm({ policy, onSaved }: Properties) {
     onSaved(await client.gpio.setPolicy(parseInput(gpioPolicySchema, body, "policy")));
     setSaved(true);
   };
-  const acts = Object.entries(actTexts);
+  const acts = choicesOf(actTexts);
   return (
     <div class="policy">
       <Form action="Save" busyText="Saving…" onSubmit={save}>
         <SelectField
           label="On under-voltage"
           value={draft.onUnderVoltage}
-          onChange={(act) => change({ onUnderVoltage: act === "stop" ? "stop" : "nothing" })}
+          onChange={(onUnderVoltage) => change({ onUnderVoltage })}
           choices={acts}
           hint="Switching off loads can keep the board running."
           name="onUnderVoltage"
@@ -87,15 +87,15 @@ function PolicyForm({ policy, onSaved }: Properties) {
         <SelectField
           label="On overheating"
           value={draft.onOverTemperature}
-          onChange={(act) => change({ onOverTemperature: act === "stop" ? "stop" : "nothing" })}
+          onChange={(onOverTemperature) => change({ onOverTemperature })}
           choices={acts}
           name="onOverTemperature"
         />
         <SelectField
           label="Stop lasts until"
           value={draft.clear}
-          onChange={(clear) => change({ clear: clear === "with-the-alarm" ? "with-the-alarm" : "by-hand" })}
-          choices={Object.entries(clearTexts)}
+          onChange={(clear) => change({ clear })}
+          choices={choicesOf(clearTexts)}
           name="clear"
         />
         <Field

@@ -1,11 +1,10 @@
 import type { GpioQuotaView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { Icon } from "../../components/icon.tsx";
-import { ListTable, RowButton } from "../../components/list-table.tsx";
-import { LoadedContent } from "../../components/loaded-content.tsx";
+import { Button } from "../../components/button.tsx";
+import { LoadedTable } from "../../components/list-table.tsx";
 import { Meter } from "../../components/measurements.tsx";
 import { Section } from "../../components/panel.tsx";
-import { useMay } from "../../context.ts";
+import { useClient, useMay } from "../../context.ts";
 import { Field, useDraft } from "../../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
 import { useLoaded, useSession } from "../../session/session-context.ts";
@@ -17,8 +16,9 @@ type Open =
 
 /** What each namespace may hold at most, and what of that it holds. */
 export function QuotasSection() {
+  const client = useClient();
   const may = useMay();
-  const loaded = useLoaded((client, call) => client.gpio.quotas(call));
+  const loaded = useLoaded((peer, call) => peer.gpio.quotas(call));
   const [open, setOpen] = useState<Open | null>(null);
   const close = () => setOpen(null);
   return (
@@ -27,59 +27,68 @@ export function QuotasSection() {
       lead="How much each namespace can reserve in the whole mesh. While nodes are disconnected from each other, a namespace can briefly exceed its quota."
       actions={
         may("create", "gpio-quotas") && (
-          <button type="button" class="primary" onClick={() => setOpen({ kind: "edit", quota: null })}>
-            <Icon name="plus" /> New quota
-          </button>
+          <Button
+            text="New quota"
+            icon="plus"
+            look="primary"
+            onClick={() => setOpen({ kind: "edit", quota: null })}
+          />
         )
       }
     >
-      <LoadedContent loaded={loaded}>
-        {(quotas) => (
-          <ListTable
-            label="Quotas"
-            rows={quotas}
-            keyOf={({ namespace }) => namespace}
-            empty={<p>No quotas yet: all namespaces are unlimited.</p>}
-            columns={[
-              { label: "Namespace", cell: ({ namespace }) => <b>{namespace}</b> },
-              ...quotaFields.map(([field, label, unit]) => ({
-                label,
-                cell: (quota: GpioQuotaView) => {
-                  const { text, ratio } = quotaUse(quota, field, unit);
-                  return (
-                    <span class="value">
-                      {text}
-                      {ratio !== null && <Meter ratio={ratio} />}
-                    </span>
-                  );
-                },
-              })),
-            ]}
-            actions={(quota) => (
-              <>
-                {may("create", "gpio-quotas") && (
-                  <RowButton
-                    action="Change"
-                    of={`quota of ${quota.namespace}`}
-                    onClick={() => setOpen({ kind: "edit", quota })}
-                  />
-                )}
-                {may("delete", "gpio-quotas") && (
-                  <RowButton
-                    action="Remove"
-                    of={`quota of ${quota.namespace}`}
-                    danger
-                    onClick={() => setOpen({ kind: "remove", quota })}
-                  />
-                )}
-              </>
+      <LoadedTable
+        label="Quotas"
+        loaded={loaded}
+        keyOf={({ namespace }) => namespace}
+        empty={<p>No quotas yet: all namespaces are unlimited.</p>}
+        columns={[
+          { label: "Namespace", cell: ({ namespace }) => <b>{namespace}</b> },
+          ...quotaFields.map(([field, label, unit]) => ({
+            label,
+            cell: (quota: GpioQuotaView) => {
+              const { text, ratio } = quotaUse(quota, field, unit);
+              return (
+                <span class="value">
+                  {text}
+                  {ratio !== null && <Meter ratio={ratio} />}
+                </span>
+              );
+            },
+          })),
+        ]}
+        actions={(quota) => (
+          <>
+            {may("create", "gpio-quotas") && (
+              <Button
+                text="Change"
+                of={`quota of ${quota.namespace}`}
+                onClick={() => setOpen({ kind: "edit", quota })}
+              />
             )}
-          />
+            {may("delete", "gpio-quotas") && (
+              <Button
+                text="Remove"
+                of={`quota of ${quota.namespace}`}
+                look="danger"
+                onClick={() => setOpen({ kind: "remove", quota })}
+              />
+            )}
+          </>
         )}
-      </LoadedContent>
+      />
       {open?.kind === "edit" && <QuotaDialog quota={open.quota} onDone={loaded.reload} onClose={close} />}
       {open?.kind === "remove" && (
-        <RemoveQuotaDialog quota={open.quota} onDone={loaded.reload} onClose={close} />
+        <FormDialog
+          title={`Remove quota of ${open.quota.namespace}?`}
+          action="Remove quota"
+          busyText="Removing…"
+          danger
+          onSubmit={() => client.gpio.removeQuota(open.quota.namespace)}
+          onDone={loaded.reload}
+          onClose={close}
+        >
+          <p>{open.quota.namespace} can then reserve any number of free pins and devices.</p>
+        </FormDialog>
       )}
     </Section>
   );
@@ -121,27 +130,6 @@ function QuotaDialog({ quota, ...dialog }: QuotaProperties) {
           placeholder="no limit"
         />
       ))}
-    </FormDialog>
-  );
-}
-
-interface RemoveQuotaProperties extends DialogCallbacks {
-  readonly quota: GpioQuotaView;
-}
-
-/** Makes sure that a namespace shall have no limit any more. */
-function RemoveQuotaDialog({ quota, ...dialog }: RemoveQuotaProperties) {
-  const { client } = useSession();
-  return (
-    <FormDialog
-      title={`Remove quota of ${quota.namespace}?`}
-      action="Remove quota"
-      busyText="Removing…"
-      danger
-      onSubmit={() => client.gpio.removeQuota(quota.namespace)}
-      {...dialog}
-    >
-      <p>{quota.namespace} can then reserve any number of free pins and devices.</p>
     </FormDialog>
   );
 }

@@ -1,4 +1,5 @@
 import type { AuditListQuery } from "@pi-controller/client";
+import { filledIn } from "../../forms/filled-in.ts";
 
 /** What of an audit log is shown. Empty means all; of the node, the one that answers. */
 export interface AuditFilter {
@@ -8,20 +9,14 @@ export interface AuditFilter {
   readonly correlation: string;
 }
 
-const outcomes = ["allowed", "denied", "failed"] as const;
+export const outcomes = ["allowed", "denied", "failed"] as const;
 
 /** The filter as the API takes it. An outcome that is none, as typed into the address bar, is left out. */
 export function queryOfFilter(filter: AuditFilter, cursor: string | null, limit: number): AuditListQuery {
   const outcome = outcomes.find((name) => name === filter.outcome);
   const actor = filter.actor.trim().slice(0, 64);
-  return {
-    limit,
-    ...(filter.node === "" ? {} : { node: filter.node }),
-    ...(actor === "" ? {} : { actor }),
-    ...(outcome === undefined ? {} : { outcome }),
-    ...(filter.correlation === "" ? {} : { correlationId: filter.correlation.slice(0, 64) }),
-    ...(cursor === null ? {} : { cursor }),
-  };
+  const correlationId = filter.correlation.slice(0, 64);
+  return { limit, ...filledIn({ node: filter.node, actor, outcome, correlationId, cursor }) };
 }
 
 /** Reads the filter out of the query of the address bar. */

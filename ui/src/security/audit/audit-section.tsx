@@ -1,31 +1,36 @@
-import type { CallOptions } from "@pi-controller/client";
-import { type AuditPage, type AuditRecord, MeshError } from "@pi-controller/schema";
-import { useEffect, useState } from "preact/hooks";
+import type { AuditPage, AuditRecord } from "@pi-controller/schema";
+import { Button } from "../../components/button.tsx";
 import { Icon } from "../../components/icon.tsx";
 import { ListTable } from "../../components/list-table.tsx";
 import { LoadedContent } from "../../components/loaded-content.tsx";
 import { Section } from "../../components/panel.tsx";
+import { RequestFilter } from "../../components/toolbar.tsx";
 import { formatMoment, formatTime } from "../../format/time.ts";
+import { ALL, asChoices, InlineSelect } from "../../forms/fields.tsx";
 import { query, replaceQuery } from "../../route/location.ts";
-import { useNameOf, useSession } from "../../session/session-context.ts";
-import { type AuditFilter, auditFilterOf, queryOfFilter } from "./audit-filter.ts";
+import { useNameOf, usePages, useSession } from "../../session/session-context.ts";
+import { type AuditFilter, auditFilterOf, outcomes, queryOfFilter } from "./audit-filter.ts";
+
+const PAGE_SIZE = 100;
+/** What is typed is asked for once it rests. */
+const SETTLE_MS = 250;
 
 /** Who did what, and what was refused, on one node. */
 export function AuditSection() {
   const filter = auditFilterOf(query.value);
-  const log = useAuditLog(filter);
+  const { node, actor, outcome, correlation } = filter;
+  const log = usePages(
+    (client, cursor, call) => client.audit.list(queryOfFilter(filter, cursor, PAGE_SIZE), call),
+    { dropOn: [node], readOn: [actor, outcome, correlation], settleMs: SETTLE_MS },
+  );
   return (
     <Section
       title="Audit"
       lead="Each node records all changes and all refused requests. The records are chained, so that tampering is detected."
-      actions={
-        <button type="button" class="quiet" onClick={log.reload}>
-          Refresh
-        </button>
-      }
+      actions={<Button text="Refresh" look="quiet" onClick={log.reload} />}
     >
       <Filters filter={filter} />
-      <LoadedContent loaded={{ value: log.page, error: log.error, reload: log.reload }}>
+      <LoadedContent loaded={log}>
         {(page) => (
           <>
             <Chain page={page} />
@@ -33,47 +38,33 @@ export function AuditSection() {
           </>
         )}
       </LoadedContent>
-      {log.more && (
-        <button type="button" class="quiet" onClick={log.loadMore}>
-          Show older records
-        </button>
-      )}
+      {log.more && <Button text="Show older records" look="quiet" onClick={log.loadMore} />}
     </Section>
   );
 }
 
 function Filters({ filter }: { readonly filter: AuditFilter }) {
   const nodes = useSession().nodes.value?.value ?? [];
-  const peers = nodes
-    .filter(({ kind }) => kind === "peer")
-    .sort((left, right) => (left.name < right.name ? -1 : 1));
+  const others = nodes
+    .filter(({ kind, self }) => kind === "peer" && !self)
+    .sort((left, right) => (left.name < right.name ? -1 : 1))
+    .map(
+      ({ id, name, membership: { state } }) => [id, state === "alive" ? name : `${name} (${state})`] as const,
+    );
   return (
     <div class="toolbar">
-      <label>
-        Node{" "}
-        <select value={filter.node} onChange={(event) => replaceQuery({ node: event.currentTarget.value })}>
-          <option value="">this node</option>
-          {peers
-            .filter(({ self }) => !self)
-            .map(({ id, name, membership }) => (
-              <option key={id} value={id}>
-                {membership.state === "alive" ? name : `${name} (${membership.state})`}
-              </option>
-            ))}
-        </select>
-      </label>
-      <label>
-        Outcome{" "}
-        <select
-          value={filter.outcome}
-          onChange={(event) => replaceQuery({ outcome: event.currentTarget.value })}
-        >
-          <option value="">all</option>
-          <option value="allowed">allowed</option>
-          <option value="denied">denied</option>
-          <option value="failed">failed</option>
-        </select>
-      </label>
+      <InlineSelect
+        label="Node"
+        value={filter.node}
+        choices={[["", "this node"], ...others]}
+        onChange={(node) => replaceQuery({ node })}
+      />
+      <InlineSelect
+        label="Outcome"
+        value={filter.outcome}
+        choices={[ALL, ...asChoices(outcomes)]}
+        onChange={(outcome) => replaceQuery({ outcome })}
+      />
       <input
         type="search"
         class="search"
@@ -83,14 +74,7 @@ function Filters({ filter }: { readonly filter: AuditFilter }) {
         value={filter.actor}
         onInput={(event) => replaceQuery({ actor: event.currentTarget.value })}
       />
-      {filter.correlation !== "" && (
-        <span class="filter-chip">
-          Request <code>{filter.correlation}</code>
-          <button type="button" class="quiet" onClick={() => replaceQuery({ correlation: null })}>
-            Show all
-          </button>
-        </span>
-      )}
+      <RequestFilter id={filter.correlation} onClear={() => replaceQuery({ correlation: null })} />
     </div>
   );
 }
@@ -173,62 +157,4 @@ function What({ action, target }: { readonly action: string; readonly target: st
       {action} {target !== "" && <code title={target}>{nameOf(target)}</code>}
     </>
   );
-}
-
-const PAGE_SIZE = 100;
-const MAX_LOADED = 2000;
-/** What is typed is asked for once it rests. */
-const SETTLE_MS = 250;
-
-interface AuditLog {
-  /** All that was read so far, as one page; null before the first answer. */
-  readonly page: AuditPage | null;
-  readonly error: MeshError | null;
-  readonly more: boolean;
-  readonly loadMore: () => void;
-  readonly reload: () => void;
-}
-
-/** The audit log of a node, newest first, page after page. */
-function useAuditLog(filter: AuditFilter): AuditLog {
-  const session = useSession();
-  const [page, setPage] = useState<AuditPage | null>(null);
-  const [error, setError] = useState<MeshError | null>(null);
-  const [round, setRound] = useState(0);
-  const { node, actor, outcome, correlation } = filter;
-
-  const read = async (cursor: string | null, call: CallOptions) => {
-    try {
-      const answer = await session.client.audit.list(queryOfFilter(filter, cursor, PAGE_SIZE), call);
-      setError(null);
-      setPage((before) => {
-        if (cursor === null) return answer;
-        // Older ones that come after the filter has changed belong to nothing any more.
-        if (before?.nextCursor !== cursor) return before;
-        return { ...answer, items: [...before.items, ...answer.items].slice(0, MAX_LOADED) };
-      });
-    } catch (caught) {
-      if (!(caught instanceof MeshError)) throw caught;
-      if (caught.code !== "CANCELLED") setError(caught);
-    }
-  };
-
-  useEffect(() => setPage(null), [node]);
-  useEffect(() => {
-    const cancelled = new AbortController();
-    const timer = setTimeout(() => void read(null, { signal: cancelled.signal }), SETTLE_MS);
-    return () => {
-      clearTimeout(timer);
-      cancelled.abort();
-    };
-  }, [session, node, actor, outcome, correlation, round]);
-
-  const cursor = page?.nextCursor ?? null;
-  return {
-    page,
-    error,
-    more: cursor !== null && (page?.items.length ?? 0) < MAX_LOADED,
-    loadMore: () => void read(cursor, {}),
-    reload: () => setRound(round + 1),
-  };
 }

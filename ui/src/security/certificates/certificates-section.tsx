@@ -1,7 +1,8 @@
 import type { CertificateList, CertificateView } from "@pi-controller/schema";
+import { Button } from "../../components/button.tsx";
 import { ListTable } from "../../components/list-table.tsx";
 import { LoadedContent } from "../../components/loaded-content.tsx";
-import { Section } from "../../components/panel.tsx";
+import { CodeList, Section } from "../../components/panel.tsx";
 import { useClient, useMay, usePeerNow } from "../../context.ts";
 import { formatFromNow, formatMoment } from "../../format/time.ts";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
@@ -39,9 +40,11 @@ function Certificates({ loaded }: { readonly loaded: Loaded<CertificateList> }) 
       lead="The root certificate signs one authority per node, limited to that node’s names. Each node uses it to renew its own certificate."
       actions={
         mayRenew && (
-          <button type="button" disabled={submission.busy} onClick={() => void renew()}>
-            {submission.busy ? "Renewing…" : `Renew certificate of ${peerName}`}
-          </button>
+          <Button
+            text={submission.busy ? "Renewing…" : `Renew certificate of ${peerName}`}
+            disabled={submission.busy}
+            onClick={() => void renew()}
+          />
         )
       }
     >
@@ -107,15 +110,7 @@ function sorted(items: readonly CertificateView[], nameOf: (id: string) => strin
 
 function namesOf({ names }: CertificateView) {
   if (names.length === 0) return <span class="muted">signing only</span>;
-  return (
-    <ul class="plain">
-      {names.map((name) => (
-        <li key={name}>
-          <code>{name}</code>
-        </li>
-      ))}
-    </ul>
-  );
+  return <CodeList texts={names} />;
 }
 
 interface ExpiryBarProperties {

@@ -6,17 +6,16 @@ import {
 } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { CredentialBadge } from "../../components/badges.tsx";
+import { Button } from "../../components/button.tsx";
 import { CopyField } from "../../components/copy-field.tsx";
 import { Dialog } from "../../components/dialog.tsx";
-import { Icon } from "../../components/icon.tsx";
-import { ListTable, RowButton } from "../../components/list-table.tsx";
-import { LoadedContent } from "../../components/loaded-content.tsx";
+import { LoadedTable } from "../../components/list-table.tsx";
 import { Section } from "../../components/panel.tsx";
 import { FromNow } from "../../components/time.tsx";
 import { OwnOrAllChoice } from "../../components/toolbar.tsx";
 import { useClient, useMay, useMayWithAuthority, usePrincipal } from "../../context.ts";
-import { ConfirmPassword, Field, FieldFrame, SelectField, useDraft } from "../../forms/fields.tsx";
-import { CONFIRMED, ConfirmDialog, type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
+import { Field, PemField, SelectField, useDraft } from "../../forms/fields.tsx";
+import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
 import { ownUrl } from "../../route/location.ts";
 import { useLoaded } from "../../session/session-context.ts";
 
@@ -35,44 +34,38 @@ export function ClientCertificatesSection() {
       lead="For programs that log in with their own key over TLS, instead of sending a token."
       actions={
         may("create", "client-certificates") && (
-          <button type="button" class="primary" onClick={() => setIssuing(true)}>
-            <Icon name="plus" /> New client certificate
-          </button>
+          <Button text="New client certificate" icon="plus" look="primary" onClick={() => setIssuing(true)} />
         )
       }
     >
       {mayAll && <OwnOrAllChoice all={all} onChange={setAll} />}
-      <LoadedContent loaded={loaded}>
-        {(certificates) => (
-          <ListTable
-            label="Client certificates"
-            rows={certificates}
-            keyOf={({ fingerprint }) => fingerprint}
-            empty={<p>{all ? "No client certificates yet." : "No client certificates yet."}</p>}
-            columns={[
-              { label: "Name", cell: ({ name }) => <b>{name}</b> },
-              { label: "User", cell: ({ userName }) => userName },
-              { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
-              { label: "Expires", cell: ({ expiresAt }) => <FromNow timestamp={expiresAt} /> },
-              {
-                label: "SHA-256",
-                cell: ({ fingerprint }) => <code title={fingerprint}>{fingerprint.slice(0, 23)}…</code>,
-              },
-            ]}
-            actions={(certificate) =>
-              certificate.state === "valid" &&
-              may("revoke", "client-certificates", certificate.fingerprint) && (
-                <RowButton
-                  action="Revoke"
-                  of={certificate.name}
-                  danger
-                  onClick={() => setRevoking(certificate)}
-                />
-              )
-            }
-          />
-        )}
-      </LoadedContent>
+      <LoadedTable
+        label="Client certificates"
+        loaded={loaded}
+        keyOf={({ fingerprint }) => fingerprint}
+        empty={<p>No client certificates yet.</p>}
+        columns={[
+          { label: "Name", cell: ({ name }) => <b>{name}</b> },
+          { label: "User", cell: ({ userName }) => userName },
+          { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
+          { label: "Expires", cell: ({ expiresAt }) => <FromNow timestamp={expiresAt} /> },
+          {
+            label: "SHA-256",
+            cell: ({ fingerprint }) => <code title={fingerprint}>{fingerprint.slice(0, 23)}…</code>,
+          },
+        ]}
+        actions={(certificate) =>
+          certificate.state === "valid" &&
+          may("revoke", "client-certificates", certificate.fingerprint) && (
+            <Button
+              text="Revoke"
+              of={certificate.name}
+              look="danger"
+              onClick={() => setRevoking(certificate)}
+            />
+          )
+        }
+      />
       {issuing && <IssueClientCertificateDialog onDone={loaded.reload} onClose={() => setIssuing(false)} />}
       {revoking !== null && (
         <ConfirmDialog
@@ -80,10 +73,10 @@ export function ClientCertificatesSection() {
           action="Revoke certificate"
           busyText="Revoking…"
           onClose={() => setRevoking(null)}
-          onConfirm={async (password) => {
-            await client.clientCertificates.revoke(revoking.fingerprint, { password }, CONFIRMED);
-            loaded.reload();
-          }}
+          onSubmit={(password) =>
+            client.clientCertificates.revoke(revoking.fingerprint, { password }, CONFIRMED)
+          }
+          onDone={loaded.reload}
         >
           <p>Programs that log in with it lose access.</p>
         </ConfirmDialog>
@@ -107,15 +100,14 @@ function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const principal = usePrincipal();
   const users = useUserChoices();
-  const [draft, field, setDraft] = useDraft({
+  const [draft, field] = useDraft({
     name: "",
     userId: principal.userId ?? "",
     request: "",
     days: "365",
   });
-  const [password, setPassword] = useState("");
   const [issued, setIssued] = useState<NewClientCertificate | null>(null);
-  const issue = async () => {
+  const issue = async (password: string) => {
     const body = {
       userId: draft.userId,
       name: draft.name.trim(),
@@ -133,11 +125,10 @@ function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
   };
   if (issued !== null) return <IssuedDialog certificate={issued} onClose={onClose} />;
   return (
-    <FormDialog
+    <PasswordDialog
       title="New client certificate"
       action="Create certificate"
       busyText="Creating…"
-      disabled={password === ""}
       onSubmit={issue}
       onClose={onClose}
     >
@@ -147,22 +138,13 @@ function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
       </p>
       <Field label="Name" {...field("name")} autoFocus placeholder="backup machine" />
       <SelectField label="Used as" {...field("userId")} choices={users} />
-      <FieldFrame label="Certificate request (client.csr)" name="request">
-        {(attributes) => (
-          <textarea
-            {...attributes}
-            class="code"
-            rows={5}
-            value={draft.request}
-            placeholder="-----BEGIN CERTIFICATE REQUEST-----"
-            spellcheck={false}
-            onInput={(event) => setDraft({ ...draft, request: event.currentTarget.value })}
-          />
-        )}
-      </FieldFrame>
+      <PemField
+        label="Certificate request (client.csr)"
+        {...field("request")}
+        placeholder="-----BEGIN CERTIFICATE REQUEST-----"
+      />
       <SelectField label="Valid for" {...field("days", "expiresInDays")} choices={lifetimes} />
-      <ConfirmPassword value={password} onInput={setPassword} />
-    </FormDialog>
+    </PasswordDialog>
   );
 }
 
@@ -199,9 +181,7 @@ function IssuedDialog({ certificate, onClose }: IssuedProperties) {
           </code>
         </p>
         <div class="actions">
-          <button type="button" onClick={onClose}>
-            Done
-          </button>
+          <Button text="Done" onClick={onClose} />
         </div>
       </div>
     </Dialog>

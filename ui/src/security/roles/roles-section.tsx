@@ -1,13 +1,12 @@
 import { parseInput, type RoleView, roleChangeSchema, roleNameSchema } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import * as z from "zod";
-import { Icon } from "../../components/icon.tsx";
-import { ListTable, RowButton } from "../../components/list-table.tsx";
-import { LoadedContent } from "../../components/loaded-content.tsx";
-import { Section } from "../../components/panel.tsx";
+import { Button } from "../../components/button.tsx";
+import { LoadedTable } from "../../components/list-table.tsx";
+import { List, Section } from "../../components/panel.tsx";
 import { useClient, useMayWithAuthority } from "../../context.ts";
-import { ConfirmPassword, Field, useDraft } from "../../forms/fields.tsx";
-import { CONFIRMED, ConfirmDialog, type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
+import { Field, useDraft } from "../../forms/fields.tsx";
+import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
 import { useLoaded } from "../../session/session-context.ts";
 import { RuleEditor } from "./rule-editor.tsx";
 import { addDraft, draftsOf, rulesOf, ruleText } from "./rules.ts";
@@ -29,58 +28,53 @@ export function RolesSection() {
       lead="Users have the permissions of all their roles combined."
       actions={
         may("update", "roles") && (
-          <button type="button" class="primary" onClick={() => setOpen({ kind: "edit", role: null })}>
-            <Icon name="plus" /> New role
-          </button>
+          <Button
+            text="New role"
+            icon="plus"
+            look="primary"
+            onClick={() => setOpen({ kind: "edit", role: null })}
+          />
         )
       }
     >
-      <LoadedContent loaded={loaded}>
-        {(roles) => (
-          <ListTable
-            label="Roles"
-            rows={roles}
-            keyOf={({ name }) => name}
-            empty={<p>No roles yet.</p>}
-            columns={[
-              {
-                label: "Name",
-                cell: ({ name, builtIn }) => (
-                  <>
-                    <b>{name}</b> {builtIn && <span class="tag">built in</span>}
-                  </>
-                ),
-              },
-              {
-                label: "Description",
-                cell: ({ description }) => description || <span class="muted">none</span>,
-              },
-              { label: "Permissions", cell: ({ rules }) => <Rules rules={rules} /> },
-            ]}
-            actions={(role) =>
-              !role.builtIn && (
-                <>
-                  {may("update", "roles", role.name) && (
-                    <RowButton
-                      action="Change"
-                      of={role.name}
-                      onClick={() => setOpen({ kind: "edit", role })}
-                    />
-                  )}
-                  {may("delete", "roles", role.name) && (
-                    <RowButton
-                      action="Remove"
-                      of={role.name}
-                      danger
-                      onClick={() => setOpen({ kind: "remove", role })}
-                    />
-                  )}
-                </>
-              )
-            }
-          />
-        )}
-      </LoadedContent>
+      <LoadedTable
+        label="Roles"
+        loaded={loaded}
+        keyOf={({ name }) => name}
+        empty={<p>No roles yet.</p>}
+        columns={[
+          {
+            label: "Name",
+            cell: ({ name, builtIn }) => (
+              <>
+                <b>{name}</b> {builtIn && <span class="tag">built in</span>}
+              </>
+            ),
+          },
+          {
+            label: "Description",
+            cell: ({ description }) => description || <span class="muted">none</span>,
+          },
+          { label: "Permissions", cell: ({ rules }) => <Rules rules={rules} /> },
+        ]}
+        actions={(role) =>
+          !role.builtIn && (
+            <>
+              {may("update", "roles", role.name) && (
+                <Button text="Change" of={role.name} onClick={() => setOpen({ kind: "edit", role })} />
+              )}
+              {may("delete", "roles", role.name) && (
+                <Button
+                  text="Remove"
+                  of={role.name}
+                  look="danger"
+                  onClick={() => setOpen({ kind: "remove", role })}
+                />
+              )}
+            </>
+          )
+        }
+      />
       {open?.kind === "edit" && (
         <RoleDialog
           role={open.role}
@@ -95,10 +89,8 @@ export function RolesSection() {
           action="Remove role"
           busyText="Removing…"
           onClose={close}
-          onConfirm={async (password) => {
-            await client.roles.remove(open.role.name, { password }, CONFIRMED);
-            loaded.reload();
-          }}
+          onSubmit={(password) => client.roles.remove(open.role.name, { password }, CONFIRMED)}
+          onDone={loaded.reload}
         >
           <p>You can only remove a role that no user has.</p>
         </ConfirmDialog>
@@ -109,13 +101,7 @@ export function RolesSection() {
 
 function Rules({ rules }: { readonly rules: RoleView["rules"] }) {
   if (rules.length === 0) return <span class="muted">nothing</span>;
-  return (
-    <ul class="plain">
-      {rules.map((rule) => (
-        <li key={JSON.stringify(rule)}>{ruleText(rule)}</li>
-      ))}
-    </ul>
-  );
+  return <List look="plain" items={rules.map(ruleText)} />;
 }
 
 interface RoleProperties extends DialogCallbacks {
@@ -130,8 +116,7 @@ function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
   const client = useClient();
   const [draft, field] = useDraft({ name: role?.name ?? "", description: role?.description ?? "" });
   const [drafts, setDrafts] = useState(() => (role === null ? addDraft([]) : draftsOf(role.rules)));
-  const [password, setPassword] = useState("");
-  const save = async () => {
+  const save = async (password: string) => {
     const nameRule = roleNameSchema.refine(
       (text) => role !== null || !taken.includes(text),
       "This name is already taken",
@@ -141,19 +126,17 @@ function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
     await client.roles.put(name, parseInput(roleChangeSchema, change, "role"), CONFIRMED);
   };
   return (
-    <FormDialog
+    <PasswordDialog
       title={role === null ? "New role" : `Change role ${role.name}`}
       action="Save"
       wide
       busyText="Saving…"
-      disabled={password === ""}
       onSubmit={save}
       {...dialog}
     >
       {role === null && <Field label="Name" {...field("name")} autoFocus placeholder="gardener" />}
       <Field label="Description (optional)" {...field("description")} />
       <RuleEditor legend="Users with this role" drafts={drafts} onChange={setDrafts} name="rules" />
-      <ConfirmPassword value={password} onInput={setPassword} />
-    </FormDialog>
+    </PasswordDialog>
   );
 }

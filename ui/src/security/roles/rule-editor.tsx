@@ -1,5 +1,7 @@
 import { resources, verbs } from "@pi-controller/schema";
+import { Button } from "../../components/button.tsx";
 import { Icon } from "../../components/icon.tsx";
+import { Problem } from "../../components/loaded-content.tsx";
 import { Field } from "../../forms/fields.tsx";
 import { useProblems } from "../../forms/submission.tsx";
 import { addDraft, problemText, type RuleDraft, toggled } from "./rules.ts";
@@ -32,9 +34,7 @@ export function RuleEditor({ legend, drafts, name, onChange }: Properties) {
         />
       ))}
       {listProblem !== undefined && <p class="problem">{listProblem}</p>}
-      <button type="button" class="quiet" onClick={() => onChange(addDraft(drafts))}>
-        <Icon name="plus" /> Add a rule
-      </button>
+      <Button text="Add a rule" icon="plus" look="quiet" onClick={() => onChange(addDraft(drafts))} />
     </fieldset>
   );
 }
@@ -87,11 +87,7 @@ function RuleDraftEditor({ draft, title, problem, onChange, onRemove }: RuleProp
           code
         />
       </div>
-      {problem !== undefined && (
-        <p class="problem" role="alert">
-          {problem}
-        </p>
-      )}
+      <Problem text={problem} />
     </fieldset>
   );
 }

@@ -7,8 +7,9 @@ import {
 } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { useClient, useIdentity } from "../../context.ts";
-import { ConfirmPassword, Field, SelectField, useDraft } from "../../forms/fields.tsx";
-import { CONFIRMED, type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
+import { Checkbox, Field, SelectField, toggledIn, useDraft } from "../../forms/fields.tsx";
+import { filledIn } from "../../forms/filled-in.ts";
+import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
 import { NewPassword, newPasswordProblem } from "../../forms/new-password.tsx";
 import { useProblems } from "../../forms/submission.tsx";
 import { useLoaded } from "../../session/session-context.ts";
@@ -20,24 +21,23 @@ export function CreateUserDialog(dialog: DialogCallbacks) {
   const [draft, field] = useDraft({ name: "", displayName: "", subject: "" });
   const [roles, setRoles] = useState<readonly string[]>(["monitor"]);
   const [entry, setEntry] = useState({ password: "", repeated: "" });
-  const [password, setPassword] = useState("");
-  const create = async () => {
+  const create = async (password: string) => {
     const creation = {
       name: draft.name.trim(),
       ...(draft.displayName.trim() === "" ? {} : { displayName: draft.displayName }),
       roles,
       newPassword: entry.password,
-      ...(draft.subject.trim() === "" ? {} : { oidcSubject: draft.subject.trim() }),
+      ...filledIn({ oidcSubject: draft.subject.trim() }),
       password,
     };
     await client.users.create(parseInput(userCreationSchema, creation, "user"), CONFIRMED);
   };
   return (
-    <FormDialog
+    <PasswordDialog
       title="New user"
       action="Create user"
       busyText="Creating…"
-      disabled={password === "" || newPasswordProblem(entry) !== null}
+      disabled={newPasswordProblem(entry) !== null}
       onSubmit={create}
       {...dialog}
     >
@@ -60,8 +60,7 @@ export function CreateUserDialog(dialog: DialogCallbacks) {
           hint="Lets the user also log in through the provider."
         />
       )}
-      <ConfirmPassword value={password} onInput={setPassword} />
-    </FormDialog>
+    </PasswordDialog>
   );
 }
 
@@ -82,23 +81,18 @@ export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
   });
   const [resetting, setResetting] = useState(false);
   const [repeated, setRepeated] = useState("");
-  const [password, setPassword] = useState("");
   const entry = { password: draft.newPassword, repeated };
   const changes = changesOf(user, resetting ? draft : { ...draft, newPassword: "" });
-  const save = async () => {
+  const save = async (password: string) => {
     const change = parseInput(userChangeSchema, { ...changes, password }, "change");
     await client.users.update(user.id, change, CONFIRMED);
   };
   return (
-    <FormDialog
+    <PasswordDialog
       title={`Change ${user.name}`}
       action="Save"
       busyText="Saving…"
-      disabled={
-        password === "" ||
-        Object.keys(changes).length === 0 ||
-        (resetting && newPasswordProblem(entry) !== null)
-      }
+      disabled={Object.keys(changes).length === 0 || (resetting && newPasswordProblem(entry) !== null)}
       onSubmit={save}
       {...dialog}
     >
@@ -120,12 +114,9 @@ export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
       {user.self ? (
         <p class="hint">To change your own password, use the menu at the top: it keeps your API tokens.</p>
       ) : (
-        <label class="choice choice-line">
-          <input type="checkbox" checked={resetting} onChange={() => setResetting(!resetting)} />
-          <span>
-            <b>Reset password</b> <span class="muted">Ends all sessions and API tokens of this user.</span>
-          </span>
-        </label>
+        <Checkbox checked={resetting} onChange={setResetting}>
+          <b>Reset password</b> <span class="muted">Ends all sessions and API tokens of this user.</span>
+        </Checkbox>
       )}
       {resetting && (
         <NewPassword
@@ -139,8 +130,7 @@ export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
           name="newPassword"
         />
       )}
-      <ConfirmPassword value={password} onInput={setPassword} />
-    </FormDialog>
+    </PasswordDialog>
   );
 }
 
@@ -184,18 +174,13 @@ function RoleChoice({ chosen, onChange }: RoleChoiceProperties) {
     <fieldset class="roles">
       <legend>Roles</legend>
       {choices.map(({ name, description }) => (
-        <label key={name} class="choice choice-line">
-          <input
-            type="checkbox"
-            checked={chosen.includes(name)}
-            onChange={() =>
-              onChange(chosen.includes(name) ? chosen.filter((other) => other !== name) : [...chosen, name])
-            }
-          />
-          <span>
-            <b>{name}</b> <span class="muted">{description}</span>
-          </span>
-        </label>
+        <Checkbox
+          key={name}
+          checked={chosen.includes(name)}
+          onChange={() => onChange(toggledIn(chosen, name))}
+        >
+          <b>{name}</b> <span class="muted">{description}</span>
+        </Checkbox>
       ))}
       {loaded.error !== null && <p class="problem">{loaded.error.message}</p>}
       {problem !== undefined && <p class="problem">{problem}</p>}

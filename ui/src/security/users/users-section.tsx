@@ -1,8 +1,7 @@
 import type { UserView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
-import { Icon } from "../../components/icon.tsx";
-import { ListTable, RowButton } from "../../components/list-table.tsx";
-import { LoadedContent } from "../../components/loaded-content.tsx";
+import { Button } from "../../components/button.tsx";
+import { LoadedTable } from "../../components/list-table.tsx";
 import { Section } from "../../components/panel.tsx";
 import { Ago } from "../../components/time.tsx";
 import { useClient, useIdentity, useMayWithAuthority } from "../../context.ts";
@@ -34,73 +33,60 @@ export function UsersSection() {
       lead="Every user can log in on every node of the mesh."
       actions={
         may("create", "users") && (
-          <button type="button" class="primary" onClick={() => setOpen({ kind: "create" })}>
-            <Icon name="plus" /> New user
-          </button>
+          <Button text="New user" icon="plus" look="primary" onClick={() => setOpen({ kind: "create" })} />
         )
       }
     >
-      <LoadedContent loaded={loaded}>
-        {(users) => (
-          <ListTable
-            label="Users"
-            rows={users}
-            keyOf={({ id }) => id}
-            empty={<p>No users yet.</p>}
-            columns={[
-              {
-                label: "Name",
-                cell: ({ name, displayName, self }) => (
-                  <>
-                    <b>{displayName ?? name}</b>{" "}
-                    {displayName !== undefined && <span class="muted">{name}</span>}{" "}
-                    {self && <span class="tag">you</span>}
-                  </>
-                ),
-              },
-              { label: "Roles", cell: ({ roles }) => roles.join(", ") || <span class="muted">none</span> },
-              { label: "State", cell: stateOf },
-              {
-                label: "Provider",
-                cell: ({ oidcSubject }) =>
-                  oidcSubject === null ? <span class="muted">not linked</span> : <code>{oidcSubject}</code>,
-              },
-              { label: "Changed", cell: ({ updatedAt }) => <Ago timestamp={updatedAt} /> },
-            ]}
-            actions={(user) => (
+      <LoadedTable
+        label="Users"
+        loaded={loaded}
+        keyOf={({ id }) => id}
+        empty={<p>No users yet.</p>}
+        columns={[
+          {
+            label: "Name",
+            cell: ({ name, displayName, self }) => (
               <>
-                {may("update", "users", user.id) && (
-                  <RowButton
-                    action="Change"
-                    of={user.name}
-                    onClick={() => setOpen({ kind: "change", user })}
-                  />
-                )}
-                {may("delete", "users", user.id) && !user.self && (
-                  <RowButton
-                    action="Remove"
-                    of={user.name}
-                    danger
-                    onClick={() => setOpen({ kind: "remove", user })}
-                  />
-                )}
+                <b>{displayName ?? name}</b> {displayName !== undefined && <span class="muted">{name}</span>}{" "}
+                {self && <span class="tag">you</span>}
               </>
+            ),
+          },
+          { label: "Roles", cell: ({ roles }) => roles.join(", ") || <span class="muted">none</span> },
+          { label: "State", cell: stateOf },
+          {
+            label: "Provider",
+            cell: ({ oidcSubject }) =>
+              oidcSubject === null ? <span class="muted">not linked</span> : <code>{oidcSubject}</code>,
+          },
+          { label: "Changed", cell: ({ updatedAt }) => <Ago timestamp={updatedAt} /> },
+        ]}
+        actions={(user) => (
+          <>
+            {may("update", "users", user.id) && (
+              <Button text="Change" of={user.name} onClick={() => setOpen({ kind: "change", user })} />
             )}
-          />
+            {may("delete", "users", user.id) && !user.self && (
+              <Button
+                text="Remove"
+                of={user.name}
+                look="danger"
+                onClick={() => setOpen({ kind: "remove", user })}
+              />
+            )}
+          </>
         )}
-      </LoadedContent>
+      />
       {open?.kind === "create" && <CreateUserDialog onDone={saved} onClose={close} />}
       {open?.kind === "change" && <ChangeUserDialog user={open.user} onDone={saved} onClose={close} />}
       {open?.kind === "remove" && (
         <ConfirmDialog
           title={`Remove ${open.user.name}?`}
-          action={"Remove user"}
+          action="Remove user"
           busyText="Removing…"
           onClose={close}
-          onConfirm={async (password) => {
-            await client.users.remove(open.user.id, { password }, CONFIRMED);
-            loaded.reload();
-          }}
+          onSubmit={(password) => client.users.remove(open.user.id, { password }, CONFIRMED)}
+          onDone={loaded.reload}
         >
           <p>
             {open.user.name} can no longer log in, and their sessions, API tokens and client certificates stop

@@ -1,0 +1,7 @@
+type FilledIn<Values> = { [Key in keyof Values]?: Exclude<Values[Key], "" | null | undefined> };
+
+/** The values that are there: a form or a filter says "none" by empty text, and the API by leaving the key out. */
+export function filledIn<const Values extends object>(values: Values): FilledIn<Values> {
+  const entries = Object.entries(values).filter(([, value]) => (value ?? "") !== "");
+  return Object.fromEntries(entries) as FilledIn<Values>;
+}

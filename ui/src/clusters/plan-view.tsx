@@ -3,7 +3,7 @@ import type { ClusterChange, ClusterRole, NodeFinding, PlannedNode } from "@pi-c
 import { MeshError } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
-import { Icon, type IconName } from "../components/icon.tsx";
+import { Icon, type IconLook } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { List } from "../components/panel.tsx";
 import { asChoices, Select } from "../forms/fields.tsx";
@@ -11,10 +11,10 @@ import { StepList } from "../operations/operation-panel.tsx";
 import { type Loaded, useLoaded } from "../session/session-context.ts";
 import { browserClock } from "../time/page-clock.ts";
 
-const findingIcons: Readonly<Record<NodeFinding["kind"], IconName>> = {
-  repair: "info",
-  warning: "suspect",
-  problem: "dead",
+const findingIcons: Readonly<Record<NodeFinding["kind"], IconLook>> = {
+  repair: { name: "info" },
+  warning: { name: "suspect", tone: "suspect" },
+  problem: { name: "dead", tone: "dead" },
 };
 
 interface Properties {
@@ -29,7 +29,7 @@ interface Properties {
 export function PlanView({ plan, onCheckAgain, onRole }: Properties) {
   const { nodes, operation } = plan;
   return (
-    <div class="plan">
+    <div class="stack">
       {operation.remarks.length > 0 && <List look="bullets" items={operation.remarks} />}
       {nodes.length > 0 && (
         <ListTable
@@ -44,7 +44,7 @@ export function PlanView({ plan, onCheckAgain, onRole }: Properties) {
         />
       )}
       {!plan.canStart && (
-        <div class="refused">
+        <div class="with-remedy">
           <p class="problem" role="status">
             Fix the problems above to continue, or remove the nodes that have them.
           </p>
@@ -79,8 +79,8 @@ function Findings({ findings }: { readonly findings: readonly NodeFinding[] }) {
   return (
     <ul class="findings">
       {findings.map(({ kind, message, advice }) => (
-        <li key={message} class={`finding-${kind}`}>
-          <Icon name={findingIcons[kind]} />
+        <li key={message}>
+          <Icon {...findingIcons[kind]} />
           <span>
             {message}
             {advice !== null && <small> {advice}</small>}

@@ -133,7 +133,7 @@ function Transfers({ transfers }: { readonly transfers: readonly ReleaseTransfer
   const shown = transfers.filter(({ state }) => state !== "done");
   if (shown.length === 0) return null;
   return (
-    <ul class="transfers">
+    <ul class="rows transfers">
       {shown.map(({ doneBytes, fileName, reason, state, totalBytes, version }) => (
         <li key={`${version} ${fileName}`}>
           <span>

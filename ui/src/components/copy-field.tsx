@@ -21,7 +21,7 @@ export function CopyField({ label, text, autoFocus = true }: Properties) {
   }, [copied]);
   const copy = async () => setCopied(await copyText(text, field.current));
   return (
-    <div class="copy-field">
+    <div class="rows copy-field">
       <textarea
         ref={field}
         aria-label={label}

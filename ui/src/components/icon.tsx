@@ -1,4 +1,4 @@
-/** Shapes drawn in a 16 x 16 box with the colour of the text around them. */
+/** Shapes drawn in a 16 x 16 box. */
 const paths = {
   alive: "M8 1.5a6.5 6.5 0 1 0 0 13 6.5 6.5 0 0 0 0-13Zm3.2 4.9L7.4 10.9 4.8 8.3",
   suspect: "M8 2 1.5 13.5h13L8 2Zm0 4.6v3.1m0 1.7v.3",
@@ -24,10 +24,20 @@ const paths = {
 
 export type IconName = keyof typeof paths;
 
+/** A colour of `style/tokens.css`. */
+export type Tone = "alive" | "suspect" | "dead" | "left" | "unknown" | "accent" | "muted";
+
+export interface IconLook {
+  readonly name: IconName;
+  /** That of the text around it when left out. */
+  readonly tone?: Tone;
+}
+
 /** A picture that stands beside words that say the same: screen readers skip it. */
-export function Icon({ name }: { readonly name: IconName }) {
+export function Icon({ name, tone }: IconLook) {
+  const style = tone === undefined ? undefined : { color: `var(--${tone})` };
   return (
-    <svg class="icon" viewBox="0 0 16 16" aria-hidden="true" focusable="false">
+    <svg class="icon" style={style} viewBox="0 0 16 16" aria-hidden="true" focusable="false">
       <path d={paths[name]} />
     </svg>
   );

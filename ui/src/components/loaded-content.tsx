@@ -13,7 +13,7 @@ export function LoadedContent<Value>({ loaded, children }: Properties<Value>) {
   return (
     <>
       {error !== null && (
-        <div class="refused" role="alert">
+        <div class="with-remedy" role="alert">
           <p class="problem">
             {error.code === "PERMISSION_DENIED" ? "You don’t have access to this. " : ""}
             {error.message}

@@ -8,7 +8,7 @@ interface Properties {
 /** Chooses between what is one's own and what is everybody's. */
 export function OwnOrAllChoice({ all, onChange }: Properties) {
   return (
-    <div class="counts" role="group" aria-label="Owner">
+    <div class="button-group" role="group" aria-label="Owner">
       <Button text="Mine" aria-pressed={!all} onClick={() => onChange(false)} />
       <Button text="All" aria-pressed={all} onClick={() => onChange(true)} />
     </div>

@@ -1,7 +1,7 @@
 import type { CallOptions, Client } from "@pi-controller/client";
 import type { MeshEvent } from "@pi-controller/schema";
 import { useMemo } from "preact/hooks";
-import { Icon, type IconName } from "../components/icon.tsx";
+import { Icon, type IconLook } from "../components/icon.tsx";
 import { formatMoment, formatTime } from "../format/time.ts";
 import { filledIn } from "../forms/filled-in.ts";
 import { nodePath } from "../route/route.ts";
@@ -56,11 +56,11 @@ export function useEventLog(filter: EventFilter, pageSize: number): EventLog {
   return { items, loading: page === null && error === null, problem: error?.message ?? null, more, loadMore };
 }
 
-const icons: Readonly<Record<Severity, IconName>> = {
-  good: "alive",
-  info: "info",
-  warning: "suspect",
-  bad: "dead",
+const icons: Readonly<Record<Severity, IconLook>> = {
+  good: { name: "alive", tone: "alive" },
+  info: { name: "info", tone: "muted" },
+  warning: { name: "suspect", tone: "suspect" },
+  bad: { name: "dead", tone: "dead" },
 };
 
 interface ListProperties {
@@ -103,12 +103,12 @@ function EventRow({ event, now, nameOf, linked }: RowProperties) {
   const subject = subjectOf(event, useSession().names.value) ?? shortId(event.node);
   const witness = event.source === event.node ? "" : `Seen by ${nameOf(event.source)}. `;
   return (
-    <li class={`event event-${severity}`}>
+    <li class="event">
       <time dateTime={event.timestamp} title={formatMoment(event.timestamp)}>
         {formatTime(Date.parse(event.timestamp), now)}
       </time>
       <p>
-        <Icon name={icons[severity]} />{" "}
+        <Icon {...icons[severity]} />{" "}
         {linked ? <a href={nodePath(event.node)}>{subject}</a> : <b>{subject}</b>} {text}
       </p>
       <code title={`${witness}Correlation id: ${event.correlationId}`}>{event.type}</code>

@@ -108,7 +108,7 @@ interface NamedPreview extends FirewallPreview {
 
 function Preview({ closes, name, openings, rules }: NamedPreview) {
   return (
-    <div class="plan" role="status">
+    <div class="stack" role="status">
       {closes.length === 0 ? (
         <p>Nothing that runs on {name} now is closed.</p>
       ) : (

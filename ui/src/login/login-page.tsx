@@ -77,7 +77,7 @@ function OidcButton() {
   const error = lastProviderError();
   if (oidc === null && error === "") return null;
   return (
-    <div class="other-login">
+    <div class="rows">
       <Problem text={error || null} />
       {oidc !== null && (
         <>

@@ -132,7 +132,7 @@ function Discovery({ view }: { readonly view: MeshView }) {
       {view.discovery.length === 0 ? (
         <p class="muted">Off: this node only finds nodes given with --join.</p>
       ) : (
-        <ul class="discovery">
+        <ul class="rows discovery">
           {view.discovery.map(({ interface: name, address, status, reason }) => (
             <li key={`${name} ${address}`}>
               <span class={`badge badge-${status === "active" ? "alive" : "dead"}`}>

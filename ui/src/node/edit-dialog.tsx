@@ -72,7 +72,7 @@ export function EditDialog({ id, onClose }: Properties) {
       onClose={onClose}
     >
       {overtaken !== null && (
-        <div class="conflict" role="alert">
+        <div class="warning with-remedy" role="alert">
           <p>
             <b>Someone else changed this node in the meantime, so your changes were not saved.</b> The form
             now shows their changes. Review them, then save again if needed.

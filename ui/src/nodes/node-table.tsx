@@ -96,7 +96,7 @@ function NodeRow({ node }: { readonly node: NodeView }) {
         <Ago timestamp={node.lastSeen} />
       </td>
       {node.kind === "manual" ? (
-        <td role="cell" class="cell-nothing" colSpan={3}>
+        <td role="cell" class="cell-nothing muted" colSpan={3}>
           Pi-Controller is not running there.
         </td>
       ) : (
@@ -154,7 +154,7 @@ export function NodesToolbar({ nodes, filter, order }: NodesToolbarProperties) {
   const counts = countStates(nodes);
   return (
     <div class="toolbar">
-      <div class="counts" role="group" aria-label="Filter by state">
+      <div class="button-group" role="group" aria-label="Filter by state">
         <button
           type="button"
           class="count"
@@ -167,12 +167,12 @@ export function NodesToolbar({ nodes, filter, order }: NodesToolbarProperties) {
           <button
             key={state}
             type="button"
-            class={`count count-${state}`}
+            class="count"
             aria-pressed={filter.state === state}
             disabled={counts[state] === 0 && filter.state !== state}
             onClick={() => replaceQuery({ state: filter.state === state ? null : state })}
           >
-            <Icon name={state} /> <b>{counts[state]}</b> {state}
+            <Icon name={state} tone={state} /> <b>{counts[state]}</b> {state}
           </button>
         ))}
       </div>

@@ -2,7 +2,7 @@ import "../style/operations.css";
 import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
-import { Icon, type IconName } from "../components/icon.tsx";
+import { Icon, type IconLook } from "../components/icon.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
@@ -19,13 +19,13 @@ const stateTexts: Readonly<Record<OperationView["state"], string>> = {
   cancelled: "Cancelled",
 };
 
-const stepIcons: Readonly<Record<OperationStepView["state"], IconName>> = {
-  waiting: "pause",
-  running: "play",
-  done: "alive",
-  failed: "dead",
-  undoing: "back",
-  undone: "left",
+const stepIcons: Readonly<Record<OperationStepView["state"], IconLook>> = {
+  waiting: { name: "pause", tone: "muted" },
+  running: { name: "play", tone: "accent" },
+  done: { name: "alive", tone: "alive" },
+  failed: { name: "dead", tone: "dead" },
+  undoing: { name: "back", tone: "accent" },
+  undone: { name: "left", tone: "muted" },
 };
 
 interface Properties {
@@ -91,8 +91,8 @@ function OperationPanel({ operation, onChange }: Properties) {
 function NodeLine({ progress }: { readonly progress: NodeProgress }) {
   const { current, done, name, total } = progress;
   return (
-    <li class={`operation-node step-${current?.state ?? "done"}`}>
-      <Icon name={stepIcons[current?.state ?? "done"]} />
+    <li class="operation-node">
+      <Icon {...stepIcons[current?.state ?? "done"]} />
       <b>{name}</b>
       <span>
         {current === null ? "Done" : current.title}
@@ -115,8 +115,8 @@ export function StepList({ steps }: { readonly steps: readonly OperationStepView
       <summary>All {steps.length} steps</summary>
       <ol class="operation-steps">
         {steps.map((step) => (
-          <li key={step.id} class={`step-${step.state}`}>
-            <Icon name={stepIcons[step.state]} />
+          <li key={step.id}>
+            <Icon {...stepIcons[step.state]} />
             <span>
               <b>{step.nodeName}</b>: {step.title}
               {step.problem !== null && <small class="problem"> {step.problem.message}</small>}

@@ -102,7 +102,7 @@ function LeaseControl({ view }: { readonly view: GpioView }) {
   const end = endText(view);
   if (state === "renewing") {
     return (
-      <div class="notice lease">
+      <div class="notice with-remedy">
         <p role="status">
           <b>This page renews the lease while it is open.</b> If you close it, or it loses the connection, the
           lease expires within {term}; {end}.
@@ -115,7 +115,7 @@ function LeaseControl({ view }: { readonly view: GpioView }) {
     );
   }
   return (
-    <div class="warning lease">
+    <div class="warning with-remedy">
       <p>
         <b>This page does not renew the lease.</b> Unless a program renews it, it expires within {term}; {end}
         .

@@ -27,7 +27,7 @@ export function CodeField({ value, onInput, hint, autoFocus = false }: Propertie
     onInput(code);
   };
   return (
-    <div class="code-entry">
+    <div class="rows">
       <Field
         label="Set-up code"
         value={value}
@@ -68,7 +68,7 @@ function CameraScanner({ onCode, onClose }: CameraScannerProperties) {
     return () => stopped.abort();
   }, []);
   return (
-    <div class="scanner">
+    <div class="rows scanner">
       {problem === null ? (
         <>
           <video ref={video} muted playsInline aria-label="Camera view" />

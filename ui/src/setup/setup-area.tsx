@@ -100,7 +100,7 @@ function ClaimingPage() {
   return (
     <StartPage title="Creating the mesh">
       <section class="panel" aria-label="Progress">
-        <ol class="progress">
+        <ol class="rows progress">
           <li class="done">Create keys, certificates and your user</li>
           <li class={member ? "done" : "doing"} aria-current={member ? undefined : "step"}>
             Restart the node as a member of the mesh{member ? "" : `… ${formatCountdown(waitedMs)}`}

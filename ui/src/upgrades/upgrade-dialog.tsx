@@ -45,7 +45,7 @@ export function PlannedUpgradeDialog(properties: Properties) {
       {children}
       <LoadedContent loaded={plan}>
         {({ remarks, steps }) => (
-          <div class="plan">
+          <div class="stack">
             <List look="bullets" items={remarks} />
             <StepList steps={steps} />
           </div>

@@ -19,7 +19,7 @@ export function BusesPanel({ context }: { readonly context: PinsContext }) {
         <I2cBus key={bus} bus={bus} context={context} />
       ))}
       {node.spiDevices.length > 0 && (
-        <div class="bus">
+        <div class="rows bus">
           <h3>SPI</h3>
           <DeviceButtons resources={node.spiDevices.map(spiResource)} context={context} />
         </div>
@@ -41,7 +41,7 @@ function I2cBus({ bus, context }: { readonly bus: number; readonly context: Pins
   const found = scan === null ? [] : scan.addresses.map((address) => i2cResource(bus, address));
   const shown = [...new Set([...found, ...reserved])].toSorted();
   return (
-    <div class="bus">
+    <div class="rows bus">
       <div class="panel-title">
         <h3>I2C bus {bus}</h3>
         {mayScan && (
@@ -89,7 +89,7 @@ function DeviceButtons({
 }) {
   const { views, chosen, onChoose } = context;
   return (
-    <ul class="devices">
+    <ul class="button-group">
       {resources.map((resource) => {
         const view = views.find((each) => each.resource === resource && each.state === "granted");
         return (

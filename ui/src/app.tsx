@@ -114,7 +114,7 @@ function Page() {
   );
 }
 
-/** In the place of a page that the user's roles do not let him see. */
+/** In the place of a page that the user's roles do not let them see. */
 function NotAllowed({ what }: { readonly what: string }) {
   const { userName, roles } = usePrincipal();
   return (

@@ -64,8 +64,8 @@ function accessOf(verb: Access["verb"], resource: Access["resource"], name: stri
 }
 
 /**
- * May the principal do something that also takes the authority of the mesh, which his password unseals? An admin
- * whom an OpenID provider alone knows has the right and no such password.
+ * May the principal do something that also takes the authority of the mesh, which their password unseals? An admin
+ * who is known only to an OpenID provider has the right, but no such password.
  */
 export function canWithAuthority(principal: PrincipalView, access: Access): boolean {
   return principal.canUnseal && rulesAllow(principal.rules, access);

@@ -9,7 +9,7 @@ import { StopsContext, useLoadedStops } from "./stops/standing-stops.ts";
 import { StopPass, StopPassContext } from "./stops/stop-elsewhere.ts";
 import { browserClock, tabVisibility } from "./time/page-clock.ts";
 
-/** The application for the user who is logged in. Nothing of it outlives him: it starts anew for the next one. */
+/** The application for the user who is logged in. Nothing of it outlives their login: it starts anew for the next one. */
 export function SignedIn() {
   const client = useClient();
   const identity = useIdentity();

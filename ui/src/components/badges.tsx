@@ -2,7 +2,7 @@ import type { MembershipState, NodeView } from "@pi-controller/schema";
 import { useSession } from "../session/session-context.ts";
 import { Icon } from "./icon.tsx";
 
-/** What each state means, for who hovers or asks. */
+/** What each state means, shown on hover and on the node's page. */
 export const stateMeanings: Readonly<Record<MembershipState, string>> = {
   alive: "answers",
   suspect: "did not respond just now; other nodes are checking",

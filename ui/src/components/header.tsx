@@ -18,7 +18,7 @@ const pages = [
   { path: "events", label: "Events", names: ["events"], resource: "events", verb: "list" },
   { path: "mesh", label: "Mesh", names: ["mesh"], resource: "mesh", verb: "get" },
   { path: "backups", label: "Backups", names: ["backups"], resource: "backups", verb: "list" },
-  // Everybody has sessions of his own there.
+  // Everybody has sessions of their own there.
   { path: "security", label: "Security", names: ["security"], resource: null, verb: "get" },
 ] as const;
 

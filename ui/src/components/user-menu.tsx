@@ -11,7 +11,7 @@ import { Button } from "./button.tsx";
 import { DoneDialog } from "./dialog.tsx";
 import { Icon } from "./icon.tsx";
 
-/** Who is logged in, and what he can do about himself. */
+/** Who is logged in, and what they can do with their own account. */
 export function UserMenu() {
   const identity = useIdentity();
   const principal = usePrincipal();

@@ -59,7 +59,7 @@ interface KeepMachineProperties {
   readonly onClose: () => void;
 }
 
-/** Ends that a node runs on several machines. */
+/** Chooses which of several machines stays the node. */
 function KeepMachineDialog({ node, machine, onClose }: KeepMachineProperties) {
   const session = useSession();
   const others = (node.machines ?? []).filter(({ run }) => run !== machine.run);

@@ -42,7 +42,7 @@ function bestUrl(apiUrls: readonly string[], page: URL): URL | undefined {
     .filter(({ protocol, hostname }) => /^https?:$/.test(protocol) && ADDRESS.test(hostname))
     .filter(({ origin }) => origin !== page.origin);
   const alike = usable.filter((url) => isLoopback(url) === isLoopback(page));
-  // Whoever opened an address of IPv6 may have no IPv4.
+  // A user who opened an IPv6 address may have no IPv4.
   return alike.find((url) => isIpv6(url) === isIpv6(page)) ?? alike[0] ?? usable[0];
 }
 

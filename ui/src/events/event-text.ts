@@ -27,7 +27,7 @@ export function describeEvent(event: MeshEvent, nameOf: (id: string) => string):
 /** Ids inside of sentences that peers wrote: an Ed25519 peer id in base58 (libp2p's "Peer Ids"). */
 const PEER_ID = /12D3KooW[1-9A-HJ-NP-Za-km-z]{44}/g;
 
-/** Who the event is about: the name in the roster, or that which a node had that is there no more. */
+/** Which node the event is about: the name in the roster, or that which a node had that is there no more. */
 export function subjectOf(event: MeshEvent, names: ReadonlyMap<string, string>): string | null {
   const { name } = event.data;
   return names.get(event.node) ?? (typeof name === "string" ? name : null);

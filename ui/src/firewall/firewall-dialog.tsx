@@ -136,7 +136,7 @@ function Preview({ closes, name, openings, rules }: NamedPreview) {
 }
 
 const EVERY_MS = 1_000;
-/** A firewall answers to nothing, so that whoever is locked out waits. */
+/** A firewall drops packets silently, so a page that is locked out only notices by waiting. */
 const ANSWERS_WITHIN_MS = 4_000;
 
 /**

@@ -61,7 +61,7 @@ export function formatClockError(behindByMs: number): string {
 const timeFormat = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 const dateTimeFormat = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
 
-/** A timestamp with its date, in the time zone of whoever looks. What is no timestamp is given back as it is. */
+/** A timestamp with its date, in the browser's time zone. Anything else is returned as it is. */
 export function formatMoment(timestamp: string): string {
   if (Number.isNaN(Date.parse(timestamp))) return timestamp;
   return dateTimeFormat.format(new Date(timestamp));

@@ -159,7 +159,7 @@ export function PasswordDialog<Result>(properties: PasswordDialogProperties<Resu
   );
 }
 
-/** Makes sure that something is meant that cannot be undone, by asking for the user's password. */
+/** Confirms something that cannot be undone, by asking for the user's password. */
 export function ConfirmDialog({ children, ...dialog }: PasswordDialogProperties<unknown> & DialogCallbacks) {
   return (
     <PasswordDialog {...dialog} danger autoFocus>

@@ -24,7 +24,7 @@ export function AddressPanel() {
   const client = useClient();
   const { lost } = useSession();
   const mayChange = useMay()("update", "mesh");
-  const loaded = useLoaded((asked, call) => asked.call(getMeshAddress, {}, call));
+  const loaded = useLoaded((peer, call) => peer.call(getMeshAddress, {}, call));
   const submission = useSubmission(loaded.reload);
   // Each node says within seconds what its part is.
   const isSettling = loaded.value?.nodes.some(({ state }) => state === "unknown") === true;

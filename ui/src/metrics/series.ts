@@ -113,7 +113,7 @@ export function networkRate(previous: MetricsSample, current: MetricsSample): Ne
 }
 
 /**
- * What a chart shows, in a sentence for who cannot see it.
+ * What a chart shows, in a sentence for people who cannot see it.
  *
  * @param format writes a value with its unit
  */

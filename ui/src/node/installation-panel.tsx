@@ -17,7 +17,7 @@ import { useLoaded, useSession } from "../session/session-context.ts";
 export function InstallationPanel({ node }: { readonly node: NodeView }) {
   const { lost } = useSession();
   const may = useMay();
-  /** Whoever comes from a list of machines has chosen that already. */
+  /** A user who comes from the list of found machines has asked for it already. */
   const [isOpen, setOpen] = useState(() => query.value.has("install"));
   const latest = useLatestOperation(node.id);
   const isRunning = latest.value !== null && latest.value.endedAt === null;
@@ -65,7 +65,7 @@ function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
     return () => clearTimeout(typed);
   }, [isPort, portText]);
   const found = useLoaded(
-    async (asked, call) => (port === null ? null : asked.call(provisionNode, { id: node.id, port }, call)),
+    async (peer, call) => (port === null ? null : peer.call(provisionNode, { id: node.id, port }, call)),
     [node.id, port],
   );
   const hostKey = found.error === null && String(port) === portText ? (found.value?.hostKey ?? null) : null;

@@ -22,7 +22,7 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
   const mayChange = useMay()("update", "machines", id);
   // What was chosen counts from its next start on.
   const { value, replace } = useLoaded(
-    (asked, call) => asked.call(showProtection, { id }, call),
+    (peer, call) => peer.call(showProtection, { id }, call),
     [id, node.membership.bootEpoch, restart === null],
   );
   const [open, setOpen] = useState<"protection" | "restart" | null>(null);

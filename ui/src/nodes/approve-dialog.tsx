@@ -18,7 +18,7 @@ interface Properties {
   readonly onClose: () => void;
 }
 
-/** Admits a pending node: the code proves that it is the one at hand, the password that an admin wants it. */
+/** Admits a pending node: the code proves that it is the right one, the password that an admin wants it. */
 export function ApproveDialog({ node, onClose }: Properties) {
   const client = useClient();
   const session = useSession();

@@ -30,7 +30,7 @@ export function RegisterDialog({ onClose }: { readonly onClose: () => void }) {
     };
     const { value } = await session.client.nodes.create(
       parseInput(nodeRegistrationSchema, registration, "registration"),
-      // The peer dials the address first, and waits for whoever answers to join.
+      // The peer dials the address first, and waits for the node that answers to join.
       { timeoutMs: 30_000 },
     );
     session.noteNode(value);
@@ -68,7 +68,7 @@ const REGISTER_TIMEOUT_MS = 30_000;
 export function FindMachinesDialog({ onClose }: { readonly onClose: () => void }) {
   const client = useClient();
   const session = useSession();
-  const known = useLoaded((asked, call) => asked.call(findMachines, {}, call), []);
+  const known = useLoaded((peer, call) => peer.call(findMachines, {}, call), []);
   const [typed, setTyped] = useState<string | null>(null);
   const [searched, setSearched] = useState<readonly FoundMachine[] | null>(null);
   const [problem, setProblem] = useState<string | null>(null);

@@ -134,7 +134,7 @@ function PendingList({ nodes, onApprove }: PendingListProperties) {
   );
 }
 
-/** Where it is; all of its addresses for who hovers. */
+/** Where it is; all of its addresses are shown on hover. */
 export function Address({ addresses }: { readonly addresses: readonly string[] }) {
   const [best] = addresses;
   if (best === undefined) return <span class="muted">unknown</span>;

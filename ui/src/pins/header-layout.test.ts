@@ -61,7 +61,7 @@ describe("placeState", () => {
     ["a free pin", headerPinOf({}), "free", ""],
     ["a pin of a bus that is on", headerPinOf({ bus: "i2c-1" }), "bus", "i2c-1"],
     ["a pin for the board", headerPinOf({ reservedFor: "the ID EEPROM" }), "reserved", "board"],
-    ["one held by somebody whom one may not see", headerPinOf({ reservation: view.id }), "held", "held"],
+    ["one whose holder the user may not see", headerPinOf({ reservation: view.id }), "held", "held"],
   ])("shows %s", (_, pin, look, note) => {
     expect(placeState(pin, null, false, null)).toMatchObject({ look, note, sign: "", said: "" });
   });

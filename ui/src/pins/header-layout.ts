@@ -45,7 +45,7 @@ export interface PlaceState {
   /** The sign in the dot: `H`, `L`, `%`, `?`; empty where nothing is known of a level. */
   readonly sign: string;
   readonly level: "high" | "low" | null;
-  /** What the sign says, in words, for who cannot see the drawing. */
+  /** What the sign says, in words, for people who cannot see the drawing. */
   readonly said: string;
 }
 

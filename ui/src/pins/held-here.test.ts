@@ -140,7 +140,7 @@ describe("reservations that a page holds", () => {
     expect(last.losses.value).toEqual([]);
   });
 
-  it("are refused to whoever asks, when the owner refuses", async () => {
+  it("are refused to the caller when the owner refuses", async () => {
     const { held, owner } = page();
     owner.isOver = true;
     await expect(held.reserve(terms)).rejects.toMatchObject({ code: "NOT_FOUND" });

@@ -23,7 +23,7 @@ interface LostLease {
 /** `waiting`: this page renews it as soon as it is granted. `taking`: it is being asked for. */
 type KeptState = "renewing" | "waiting" | "taking";
 
-/** Whether its owner can be asked again is found out so often. */
+/** How often an owner that is out of reach is tried again. */
 const ASK_AGAIN_MS = 1_000;
 const OUT_OF_REACH: ReadonlySet<string> = new Set(["UNAVAILABLE", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED"]);
 

@@ -14,7 +14,7 @@ describe("signalOf", () => {
     expect(signalOf(viewOf({}), older, false)).toMatchObject({ status: "current", level: "low" });
   });
 
-  it("leaves out what was told of whoever held the pin before", () => {
+  it("leaves out changes from the pin's previous holder", () => {
     const other = changeOf({ reservation: "35f129ca-01M7Z2Q8RYM41HBYW3D5MX32FA" });
     expect(signalOf(viewOf({}), other, false).level).toBe("low");
   });

@@ -98,7 +98,7 @@ interface ForceReleaseProperties extends DialogCallbacks {
   readonly view: GpioView;
 }
 
-/** Takes a reservation from whoever holds it or waits, after a warning. */
+/** Takes a reservation from the user who holds it or waits for it, after a warning. */
 function ForceReleaseDialog({ view, ...dialog }: ForceReleaseProperties) {
   const { client } = useSession();
   const { resource, onExpire, mode, state } = view;

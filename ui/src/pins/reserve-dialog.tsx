@@ -12,7 +12,7 @@ import { formatTerm, onExpireText } from "./texts.ts";
 interface Properties extends DialogCallbacks {
   readonly node: NodeGpio;
   readonly resource: string;
-  /** What the pin can do of PWM. */
+  /** The kinds of PWM that the pin has. */
   readonly pwm: NodeGpio["pwm"];
   /** Somebody has it: one can wait for it. */
   readonly isTaken: boolean;
@@ -145,7 +145,7 @@ function InputFields({ draft, field, onChange }: FormPart) {
   );
 }
 
-/** What PWM takes, with what the pin can do of it. */
+/** The settings of PWM, with the ranges that the pin has. */
 function PwmFields({ draft, field, onChange, pwm }: FormPart & { readonly pwm: NodeGpio["pwm"] }) {
   const ranges = pwm.map(
     ({ method, channel, minFrequencyHz, maxFrequencyHz }) =>

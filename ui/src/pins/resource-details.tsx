@@ -11,7 +11,7 @@ import { ReserveDialog } from "./reserve-dialog.tsx";
 import { kindOf, pinResource } from "./resource.ts";
 import { isHolder } from "./selection.ts";
 
-/** What is chosen: what it can, who holds it or waits for it, and what one may do with it. */
+/** What is chosen: what it can do, who holds it or waits for it, and what one may do with it. */
 export function ResourceDetails({ context }: { readonly context: PinsContext }) {
   const { node, views, chosen } = context;
   const section = useRef<HTMLElement>(null);
@@ -55,7 +55,7 @@ function Reservations({ context, pin, resource, about }: Properties) {
   const waiting = about
     .filter(({ state }) => state === "waiting")
     .toSorted((one, other) => (one.position ?? 0) - (other.position ?? 0));
-  // Who holds it, or stands in line already, has no more to ask for.
+  // A user who holds it, or is in its queue already, has nothing more to ask for.
   const isMine = about.some((view) => isHolder(principal, view.holder));
   // Buses may be there where GPIO is not.
   const canServe = node.problem === null || kindOf(resource) !== "pin";
@@ -109,7 +109,7 @@ function refusalOf(pin: HeaderPin): string | null {
   return `This pin is used by ${pin.bus}. Reserve a device on that bus instead, or turn the bus off in the board’s config.txt.`;
 }
 
-/** What a pin can, whoever holds it. */
+/** What a pin can do, reserved or not. */
 function PinFacts({ pin, node }: { readonly pin: HeaderPin; readonly node: NodeGpio }) {
   const pwm = node.pwm
     .filter(({ gpio }) => gpio === pin.gpio)

@@ -52,7 +52,7 @@ function compare(one: string, other: string): number {
   return one < other ? -1 : one > other ? 1 : 0;
 }
 
-/** Whether the user is the one that holds a reservation. Somebody whom a provider alone knows has no id but a name. */
+/** Whether the user is the one that holds a reservation. A user known only to a provider has a name, but no id. */
 export function isHolder(principal: Pick<PrincipalView, "userId" | "userName">, holder: Holder): boolean {
   return holder.userId === null
     ? principal.userId === null && holder.userName === principal.userName

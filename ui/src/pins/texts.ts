@@ -40,7 +40,7 @@ export function modeText(mode: GpioMode): string {
   }
 }
 
-/** What the owner does with the pin once the lease is over, for whoever chooses. */
+/** What the owner does with the pin once the lease is over, as a hint for the user who chooses. */
 export function onExpireText(onExpire: OnExpire, powerUpPull: HeaderPin["powerUpPull"]): string {
   return onExpire === "input" ? inputTexts[powerUpPull ?? "unknown"] : onExpireTexts[onExpire];
 }

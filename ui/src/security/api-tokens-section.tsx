@@ -44,7 +44,7 @@ export function ApiTokensSection() {
       title={all ? "API tokens of all users" : "Your API tokens"}
       lead="For programs and scripts. They send it as a bearer token, and it works on every node of the mesh."
       actions={
-        // A token belongs to a user of the mesh; one whom a provider alone knows has no key to sign it with.
+        // A token belongs to a user of the mesh; one known only to a provider has no key to sign it with.
         userId !== null && (
           <>
             <Button text="Log in a terminal" onClick={() => replaceQuery({ terminal: "login" })} />
@@ -114,7 +114,7 @@ const lifetimes = [
   ["3650", "10 years"],
 ] as const;
 
-/** Makes an API token for the user himself and shows it, once. */
+/** Makes an API token for the logged-in user and shows it, once. */
 function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const [draft, field] = useDraft({ name: "", days: "90" });

@@ -19,7 +19,7 @@ describe("shownSections", () => {
     expect(shownSections(principalOf(builtInRoles.admin.rules))).toEqual(securitySections);
   });
 
-  it("shows a monitor what is his own and what is public", () => {
+  it("shows a monitor what is their own and what is public", () => {
     expect(shownSections(principalOf(builtInRoles.monitor.rules))).toEqual([
       "overview",
       "sessions",

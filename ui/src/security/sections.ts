@@ -14,7 +14,7 @@ export const sectionTitles: Readonly<Record<SecuritySection, string>> = {
   audit: "Audit",
 };
 
-/** Where everybody sees at least what is his own, or what is public. */
+/** Where everybody sees at least what is their own, or what is public. */
 const everybodys: readonly SecuritySection[] = [
   "overview",
   "sessions",

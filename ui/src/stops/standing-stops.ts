@@ -45,7 +45,7 @@ export function stopAnnouncement(stops: readonly StandingStop[]): string {
 
 export const StopsContext = createContext<Loaded<StopList> | null>(null);
 
-/** Emergency stops that stand; `value` is null until they are known, and for who may not see them. */
+/** Emergency stops that stand; `value` is null until they are known, and for a user who may not see them. */
 export function useStops(): Loaded<StopList> {
   return useProvided(StopsContext, "a user's session");
 }
@@ -55,7 +55,7 @@ const REFRESHES_PER_LOOK = 2;
 const NO_STOPS: StopList = { mesh: [], nodes: [], unconfirmed: [] };
 
 /**
- * Asks for the stops when the page opens, when an event tells of one, and now and then. Who did not confirm a stop is
+ * Asks for the stops when the page opens, when an event tells of one, and now and then. Which nodes did not confirm a stop is
  * told in the answer to setting it alone: that is kept until all nodes may go on.
  */
 export function useLoadedStops(): Loaded<StopList> {

@@ -8,7 +8,7 @@ import { FormDialog } from "../forms/form.tsx";
 import { useAge, useNameOf, useSession } from "../session/session-context.ts";
 import { type StandingStop, standingStops, stopCause, useStops } from "./standing-stops.ts";
 
-/** On every page while any emergency stop stands: whose outputs are off, by whom, since when and why. */
+/** On every page while any emergency stop stands: whose outputs are off, who stopped them, when and why. */
 export function StopBanner() {
   const { lost, nodes } = useSession();
   const nameOf = useNameOf();

@@ -14,12 +14,12 @@ interface WantedStop {
 /** The path of the page that stops outputs with a pass alone, at every node. */
 export const STOP_PATH = "/emergency-stop";
 
-/** A peer that is there has answered by then, and who waits for a stop does not wait for one that is not. */
+/** A peer that is running has answered by then; an emergency stop must not wait for one that is not. */
 const OWN_PEER_MS = 600;
 const SILENT: ReadonlySet<string> = new Set(["UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"]);
 
 /**
- * Stops outputs by way of this page's own peer, and where that is silent by all others at once: whoever answers first is
+ * Stops outputs by way of this page's own peer, and where that is silent by all others at once: the first answer is
  * enough, and by its key it is one stop.
  *
  * @param pass null: there is none, so that no other peer can be asked
@@ -105,7 +105,7 @@ export class StopPass {
     this.#clock = clock;
   }
 
-  /** Null: there never was one. One that has expired is refused by whoever gets it. */
+  /** Null: there never was one. One that has expired is refused by every node. */
   get token(): string | null {
     return this.#token;
   }
@@ -136,7 +136,7 @@ export class StopPass {
 
 export const StopPassContext = createContext<StopPass | null>(null);
 
-/** Null for who may not stop anything elsewhere. */
+/** Null for a user who may not stop anything elsewhere. */
 export function useStopPass(): StopPass | null {
   return useContext(StopPassContext);
 }

@@ -8,7 +8,7 @@ import { clientWith, readStopLink } from "./stop-elsewhere.ts";
 type Outcome = { readonly stopped: StopList } | { readonly problem: string };
 
 /**
- * Stops outputs at once, without a login: for whoever came from a page whose own peer has gone, and whose browser did not
+ * Stops outputs at once, without a login: for a user who came from a page whose own peer has gone, and whose browser did not
  * trust this one yet.
  *
  * @param fragment of the address, as it was when the page was opened

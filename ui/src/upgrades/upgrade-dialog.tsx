@@ -30,7 +30,7 @@ interface Properties extends UpgradeCallbacks {
 export function PlannedUpgradeDialog(properties: Properties) {
   const { children, chosen, onClose, onStarted, start, title } = properties;
   const client = useClient();
-  const plan = useLoaded((asked, call) => properties.plan(asked, call), [chosen]);
+  const plan = useLoaded(properties.plan, [chosen]);
   return (
     <PasswordDialog
       title={title}

@@ -68,7 +68,7 @@ interface ChangeUserProperties extends DialogCallbacks {
   readonly user: UserView;
 }
 
-/** Changes what a user may, whether he may log in, and gives him a new password when he has lost his. */
+/** Changes a user's roles and whether they may log in, and resets a password that they have lost. */
 export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
   const client = useClient();
   const status = useIdentity().status.value;

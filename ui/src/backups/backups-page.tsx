@@ -20,10 +20,10 @@ import { SelectField } from "../forms/fields.tsx";
 import { saveText } from "../forms/files.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
-import { DeleteBackupDialog, TrialState } from "./backup-row.tsx";
 import { ClusterBackupsPanel } from "./cluster-backups-panel.tsx";
 import { KitPanel } from "./kit-panel.tsx";
 import { LostNodesPanel } from "./lost-nodes-panel.tsx";
+import { type BackupsProperties, DeleteBackupDialog, TrialState } from "./panel-parts.tsx";
 import { RestorePartDialog } from "./restore-part-dialog.tsx";
 import { TargetsPanel } from "./targets-panel.tsx";
 
@@ -58,11 +58,11 @@ export function BackupsPage() {
           <>
             <Summary list={list} />
             <LostNodesPanel list={list} onChange={loaded.reload} />
-            <KitPanel kit={list.kit} onChange={loaded.reload} />
+            <KitPanel list={list} onChange={loaded.reload} />
             {hasKit && <List list={list} onChange={loaded.reload} />}
             {hasKit && <ClusterBackupsPanel list={list} onChange={loaded.reload} />}
-            {hasKit && <TargetsPanel targets={list.targets} onChange={loaded.reload} />}
-            {hasKit && <SchedulePanel schedule={list.schedule} onChange={loaded.reload} />}
+            {hasKit && <TargetsPanel list={list} onChange={loaded.reload} />}
+            {hasKit && <SchedulePanel list={list} onChange={loaded.reload} />}
           </>
         )}
       </LoadedContent>
@@ -93,7 +93,7 @@ interface Opened {
   readonly backup: BackupView;
 }
 
-function List({ list, onChange }: { readonly list: BackupList; readonly onChange: () => void }) {
+function List({ list, onChange }: BackupsProperties) {
   const client = useClient();
   const may = useMay();
   const [opened, setOpened] = useState<Opened | null>(null);
@@ -164,13 +164,8 @@ const intervals = [
 ] as const;
 const counts = ["7", "14", "30", "100"] as const;
 
-interface ScheduleProperties {
-  readonly schedule: BackupSchedule;
-  readonly onChange: () => void;
-}
-
 /** When the mesh is backed up, and for how long backups are kept. */
-function SchedulePanel({ schedule, onChange }: ScheduleProperties) {
+function SchedulePanel({ list: { schedule }, onChange }: BackupsProperties) {
   const client = useClient();
   const submission = useSubmission(onChange);
   const mayChange = useMay()("update", "backups");

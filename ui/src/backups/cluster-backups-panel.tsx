@@ -1,5 +1,4 @@
 import {
-  type BackupList,
   type ClusterBackupView,
   downloadClusterBackup,
   savedClusterIdSchema,
@@ -21,12 +20,7 @@ import { UploadDialog } from "../forms/files.tsx";
 import type { DialogCallbacks } from "../forms/form.tsx";
 import { navigate } from "../route/location.ts";
 import { clusterPath } from "../route/route.ts";
-import { DeleteBackupDialog, TrialState } from "./backup-row.tsx";
-
-interface Properties {
-  readonly list: BackupList;
-  readonly onChange: () => void;
-}
+import { type BackupsProperties, DeleteBackupDialog, TrialState } from "./panel-parts.tsx";
 
 type Open =
   | { readonly act: "upload" }
@@ -36,7 +30,7 @@ type Open =
 const pathOf = (id: string) => downloadClusterBackup.http.path.replace("{id}", id);
 
 /** What is in clusters, as it was saved with the mesh or uploaded. */
-export function ClusterBackupsPanel({ list, onChange }: Properties) {
+export function ClusterBackupsPanel({ list, onChange }: BackupsProperties) {
   const may = useMay();
   const [open, setOpen] = useState<Open | null>(null);
   const close = () => setOpen(null);

@@ -1,4 +1,4 @@
-import { createKit, type KitView } from "@pi-controller/backups/contract";
+import { createKit } from "@pi-controller/backups/contract";
 import { useState } from "preact/hooks";
 import { encode } from "uqr";
 import { Button } from "../components/button.tsx";
@@ -8,14 +8,10 @@ import { useClient, useMay } from "../context.ts";
 import { formatMoment } from "../format/time.ts";
 import { saveText } from "../forms/files.tsx";
 import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../forms/form.tsx";
-
-interface Properties {
-  readonly kit: KitView | null;
-  readonly onChange: () => void;
-}
+import type { BackupsProperties } from "./panel-parts.tsx";
 
 /** The page on paper whose key opens the backups. */
-export function KitPanel({ kit, onChange }: Properties) {
+export function KitPanel({ list: { kit }, onChange }: BackupsProperties) {
   const mayCreate = useMay()("update", "backups");
   const [open, setOpen] = useState(false);
   return (

@@ -1,5 +1,4 @@
 import {
-  type BackupList,
   forgetLostNode,
   type LostNode,
   type ReplacementResult,
@@ -14,14 +13,10 @@ import { formatMoment } from "../format/time.ts";
 import { SelectField } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { useSession } from "../session/session-context.ts";
-
-interface Properties {
-  readonly list: BackupList;
-  readonly onChange: () => void;
-}
+import type { BackupsProperties } from "./panel-parts.tsx";
 
 /** After a restore: nodes whose place no machine has taken yet. */
-export function LostNodesPanel({ list, onChange }: Properties) {
+export function LostNodesPanel({ list, onChange }: BackupsProperties) {
   const may = useMay();
   const [open, setOpen] = useState<{ readonly node: LostNode; readonly act: "replace" | "forget" } | null>(
     null,

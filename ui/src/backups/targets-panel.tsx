@@ -10,14 +10,10 @@ import { Field, PasswordField, SelectField, useDraft } from "../forms/fields.tsx
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
-
-interface Properties {
-  readonly targets: readonly TargetView[];
-  readonly onChange: () => void;
-}
+import type { BackupsProperties } from "./panel-parts.tsx";
 
 /** Places outside of the mesh that have copies of the backups. */
-export function TargetsPanel({ targets, onChange }: Properties) {
+export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties) {
   const client = useClient();
   const may = useMay();
   const submission = useSubmission(onChange);

@@ -1,6 +1,6 @@
 import { usePeerNow } from "../context.ts";
-import { formatAgo, formatFromNow, formatMoment } from "../format/time.ts";
-import { useAge } from "../session/session-context.ts";
+import { formatAgo, formatFromNow, formatMoment, formatTime } from "../format/time.ts";
+import { useAge, useSession } from "../session/session-context.ts";
 
 /** How long ago a moment of the peer's clock was; it counts on by itself. */
 export function Ago({ timestamp }: { readonly timestamp: string | null }) {
@@ -19,6 +19,16 @@ export function FromNow({ timestamp }: { readonly timestamp: string }) {
   return (
     <time dateTime={timestamp} title={formatMoment(timestamp)}>
       {now === null ? formatMoment(timestamp) : formatFromNow(timestamp, now)}
+    </time>
+  );
+}
+
+/** The time of a line in a log; with its date unless that is today. */
+export function TimeOfDay({ timestamp }: { readonly timestamp: string }) {
+  const now = useSession().wallClock();
+  return (
+    <time dateTime={timestamp} title={formatMoment(timestamp)}>
+      {formatTime(Date.parse(timestamp), now)}
     </time>
   );
 }

@@ -10,6 +10,7 @@ import { useSession } from "../session/session-context.ts";
 
 interface Choice {
   readonly node: NodeView;
+  /** The one that stays the node. */
   readonly machine: NodeMachine;
 }
 
@@ -52,15 +53,8 @@ export function DuplicateBanner() {
   );
 }
 
-interface KeepMachineProperties {
-  readonly node: NodeView;
-  /** The one that stays the node. */
-  readonly machine: NodeMachine;
-  readonly onClose: () => void;
-}
-
 /** Chooses which of several machines stays the node. */
-function KeepMachineDialog({ node, machine, onClose }: KeepMachineProperties) {
+function KeepMachineDialog({ node, machine, onClose }: Choice & { readonly onClose: () => void }) {
   const session = useSession();
   const others = (node.machines ?? []).filter(({ run }) => run !== machine.run);
   return (

@@ -2,7 +2,8 @@ import type { CallOptions, Client } from "@pi-controller/client";
 import type { MeshEvent } from "@pi-controller/schema";
 import { useMemo } from "preact/hooks";
 import { Icon, type IconLook } from "../components/icon.tsx";
-import { formatMoment, formatTime } from "../format/time.ts";
+import { TimeOfDay } from "../components/time.tsx";
+import { formatTime } from "../format/time.ts";
 import { filledIn } from "../forms/filled-in.ts";
 import { nodePath } from "../route/route.ts";
 import { shortId, useNameOf, usePages, useSession } from "../session/session-context.ts";
@@ -37,16 +38,12 @@ export function useEventLog(filter: EventFilter, pageSize: number): EventLog {
       { limit: pageSize, ...filledIn({ type, node, correlationId: correlation, cursor }) },
       call,
     );
-  const {
-    value: page,
-    error,
-    more,
-    loadMore,
-  } = usePages(read, {
+  const log = usePages(read, {
     dropOn: [type, node, correlation],
     readOn: [pageSize, gaps, reconnects, phase === "connected"],
   });
 
+  const { value: page, error, more, loadMore } = log;
   const items = useMemo(() => {
     const matching = live.filter(
       (item) => item.kind === "notice" || matchesEvent(item.event, { type, node, correlation }),
@@ -71,13 +68,12 @@ interface ListProperties {
 
 export function EventList({ items, ofOneNode = false }: ListProperties) {
   const now = useSession().wallClock();
-  const nameOf = useNameOf();
   if (items.length === 0) return <p class="muted">No events yet.</p>;
   return (
     <ol class="events" aria-label="Events, newest first">
       {items.map((item) =>
         item.kind === "event" ? (
-          <EventRow key={itemId(item)} event={item.event} now={now} nameOf={nameOf} linked={!ofOneNode} />
+          <EventRow key={itemId(item)} event={item.event} linked={!ofOneNode} />
         ) : (
           <li key={itemId(item)} class="event event-notice">
             <time>{formatTime(item.time, now)}</time>
@@ -91,22 +87,14 @@ export function EventList({ items, ofOneNode = false }: ListProperties) {
   );
 }
 
-interface RowProperties {
-  readonly event: MeshEvent;
-  readonly now: number;
-  readonly nameOf: (id: string) => string;
-  readonly linked: boolean;
-}
-
-function EventRow({ event, now, nameOf, linked }: RowProperties) {
+function EventRow({ event, linked }: { readonly event: MeshEvent; readonly linked: boolean }) {
+  const nameOf = useNameOf();
   const { severity, text } = describeEvent(event, nameOf);
   const subject = subjectOf(event, useSession().names.value) ?? shortId(event.node);
   const witness = event.source === event.node ? "" : `Seen by ${nameOf(event.source)}. `;
   return (
     <li class="event">
-      <time dateTime={event.timestamp} title={formatMoment(event.timestamp)}>
-        {formatTime(Date.parse(event.timestamp), now)}
-      </time>
+      <TimeOfDay timestamp={event.timestamp} />
       <p>
         <Icon {...icons[severity]} />{" "}
         {linked ? <a href={nodePath(event.node)}>{subject}</a> : <b>{subject}</b>} {text}

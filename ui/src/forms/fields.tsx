@@ -3,13 +3,16 @@ import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { useIdentity } from "../context.ts";
 import { useProblems } from "./submission.tsx";
 
-interface FrameProperties {
+interface Labelled {
   readonly label: ComponentChildren;
   readonly hint?: ComponentChildren;
   /** Of the field, as the peer calls it: what is wrong with it is then taken from the form around it. */
   readonly name?: string | undefined;
   /** What is wrong with the value, where that is known otherwise. */
   readonly problem?: string | undefined;
+}
+
+interface FrameProperties extends Labelled {
   /** The control; the attributes tie it to its label, hint and problem. */
   readonly children: (attributes: ControlAttributes) => ComponentChildren;
 }
@@ -50,7 +53,7 @@ export function FieldFrame({ label, hint, name, problem: known, children }: Fram
   );
 }
 
-interface Properties extends Omit<FrameProperties, "children"> {
+interface Properties extends Labelled {
   readonly value: string;
   readonly onInput: (value: string) => void;
   readonly autoFocus?: boolean;
@@ -94,7 +97,7 @@ export function Field({
   );
 }
 
-interface FileProperties extends Omit<FrameProperties, "children"> {
+interface FileProperties extends Labelled {
   readonly onChoose: (file: File | null) => void;
 }
 
@@ -135,10 +138,7 @@ interface SelectProperties<Value extends string> {
   readonly choices: Choices<NoInfer<Value>>;
 }
 
-export function Select<Value extends string>(
-  properties: SelectProperties<Value> & { readonly "aria-label"?: string },
-) {
-  const { choices, onChange, ...attributes } = properties;
+export function Select<Value extends string>({ choices, onChange, ...attributes }: SelectProperties<Value>) {
   return (
     <select {...attributes} onChange={(event) => onChange(event.currentTarget.value as Value)}>
       {choices.map(([choice, label]) => (
@@ -150,9 +150,7 @@ export function Select<Value extends string>(
   );
 }
 
-export function SelectField<Value extends string>(
-  properties: SelectProperties<Value> & Omit<FrameProperties, "children">,
-) {
+export function SelectField<Value extends string>(properties: SelectProperties<Value> & Labelled) {
   const { value, onChange, choices, ...frame } = properties;
   return (
     <FieldFrame {...frame}>
@@ -208,24 +206,14 @@ export function Checkbox({ checked, onChange, children }: CheckboxProperties) {
   );
 }
 
-interface PasswordFieldProperties extends Omit<FrameProperties, "children"> {
+interface PasswordProperties extends Omit<Properties, "placeholder" | "autoComplete" | "inputMode" | "code"> {
   readonly label: string;
-  readonly value: string;
-  readonly onInput: (
-    value: string,
-  ) => void /** Tells password managers whether to fill one in or to make one up. */;
+  /** Tells password managers whether to fill one in or to make one up. */
   readonly kind: "current-password" | "new-password";
-  readonly autoFocus?: boolean;
 }
 
 /** A password to fill in, which one can look at. */
-export function PasswordField({
-  value,
-  onInput,
-  kind,
-  autoFocus = false,
-  ...frame
-}: PasswordFieldProperties) {
+export function PasswordField({ value, onInput, kind, autoFocus = false, ...frame }: PasswordProperties) {
   const [shown, setShown] = useState(false);
   const input = useAutoFocus<HTMLInputElement>(autoFocus);
   return (
@@ -258,14 +246,8 @@ export function PasswordField({
   );
 }
 
-interface ConfirmProperties {
-  readonly value: string;
-  readonly onInput: (value: string) => void;
-  readonly autoFocus?: boolean;
-}
-
 /** Asks for the acting user's own password again, as whatever changes who may do what takes it. */
-export function ConfirmPassword(field: ConfirmProperties) {
+export function ConfirmPassword(field: Pick<Properties, "value" | "onInput" | "autoFocus">) {
   const submission = useProblems("password");
   const userName = useIdentity().principal.value?.userName ?? "";
   const problem = submission.problemOf("password");

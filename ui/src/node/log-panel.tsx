@@ -9,10 +9,9 @@ import {
 import { MeshError, type NodeId, type NodeView } from "@pi-controller/schema";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
+import { TimeOfDay } from "../components/time.tsx";
 import { useClient } from "../context.ts";
-import { formatMoment, formatTime } from "../format/time.ts";
 import { choicesOf, InlineSelect } from "../forms/fields.tsx";
-import { useSession } from "../session/session-context.ts";
 
 const levelNames: Readonly<Record<LogLevel, string>> = {
   debug: "everything",
@@ -70,14 +69,8 @@ export function LogPanel({ node }: { readonly node: NodeView }) {
   );
 }
 
-interface LinesProperties {
-  readonly entries: readonly LogEntry[];
-  readonly isLoading: boolean;
-}
-
 /** Newest first, as events are: nothing has to be scrolled to see what happens now. */
-function LogLines({ entries, isLoading }: LinesProperties) {
-  const now = useSession().wallClock();
+function LogLines({ entries, isLoading }: Omit<NodeLog, "problem">) {
   if (entries.length === 0) return <p class="muted">{isLoading ? "Loading…" : "Nothing yet."}</p>;
   return (
     // Can be scrolled with the keyboard alone.
@@ -85,9 +78,7 @@ function LogLines({ entries, isLoading }: LinesProperties) {
     <ol class="log-lines" aria-label="Log, newest first" tabIndex={0}>
       {entries.toReversed().map((entry, index) => (
         <li key={entries.length - index} class={`log-${entry.level}`}>
-          <time dateTime={entry.time} title={formatMoment(entry.time)}>
-            {formatTime(Date.parse(entry.time), now)}
-          </time>
+          <TimeOfDay timestamp={entry.time} />
           <span class="log-level">{entry.level}</span>
           <span>
             {entry.component !== null && <b>{entry.component} </b>}

@@ -97,9 +97,7 @@ function NodeLine({ progress }: { readonly progress: NodeProgress }) {
       <span>
         {current === null ? "Done" : current.title}
         {current?.message && <small> {current.message}</small>}
-        {current?.progress !== null && current?.progress !== undefined && (
-          <small> {Math.floor(current.progress * 100)} %</small>
-        )}
+        {typeof current?.progress === "number" && <small> {Math.floor(current.progress * 100)} %</small>}
       </span>
       <small>
         {done} of {total}

@@ -4,13 +4,13 @@ import { Panel } from "../components/panel.tsx";
 import { usePrincipal } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
 import { headerRows, neighbour, type PlaceState, pinName, placeState } from "./header-layout.ts";
-import type { PinsContext } from "./header-section.tsx";
 import { signalOf } from "./pin-signal.ts";
 import { pinResource } from "./resource.ts";
 import { isHolder } from "./selection.ts";
+import type { PinsProperties } from "./use-node-pins.ts";
 
 /** The header as it lies on the board. The arrow keys walk over it, as it is one stop of the tab key. */
-export function HeaderPanel({ context }: { readonly context: PinsContext }) {
+export function HeaderPanel({ context }: PinsProperties) {
   const { node, views, pins, chosen, onChoose } = context;
   const principal = usePrincipal();
   const grid = useRef<HTMLOListElement>(null);
@@ -146,7 +146,7 @@ function PinPlace({ pin, state, isChosen, isReachable, onLook, onKey, onChoose }
 }
 
 /** In the place of a header where a board has none that is known: its lines have numbers alone. */
-export function LineChooser({ context }: { readonly context: PinsContext }) {
+export function LineChooser({ context }: PinsProperties) {
   const [number, setNumber] = useState("");
   const line = bcmSchema.safeParse(number.trim() === "" ? Number.NaN : Number(number));
   return (

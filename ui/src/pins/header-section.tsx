@@ -1,4 +1,4 @@
-import type { GpioView, NodeGpio, NodeId } from "@pi-controller/schema";
+import type { NodeGpio, NodeId } from "@pi-controller/schema";
 import { StateBadge } from "../components/badges.tsx";
 import { Icon } from "../components/icon.tsx";
 import { LoadedContent, NotHeardYet, Problem } from "../components/loaded-content.tsx";
@@ -16,7 +16,7 @@ import type { LiveLevels } from "./live-levels.ts";
 import { parseResource } from "./resource.ts";
 import { ResourceDetails } from "./resource-details.tsx";
 import { chosenNode, nodesWithPins } from "./selection.ts";
-import { type NodePins, useNodePins } from "./use-node-pins.ts";
+import { type NodePins, type PinsProperties, useNodePins } from "./use-node-pins.ts";
 
 /** The header of one node, which the address bar remembers. */
 export function HeaderSection() {
@@ -54,16 +54,6 @@ export function HeaderSection() {
   );
 }
 
-/** What is shown of a node's pins, and what it is shown from. */
-export interface PinsContext {
-  readonly node: NodeGpio;
-  readonly views: readonly GpioView[];
-  readonly pins: NodePins;
-  /** `GPIO18`, `i2c-1:0x48`, `spi-0.0`; null while nothing is chosen. */
-  readonly chosen: string | null;
-  readonly onChoose: (resource: string) => void;
-}
-
 function NodePinsView({ id }: { readonly id: NodeId }) {
   const pins = useNodePins(id);
   const chosen = parseResource(query.value.get("resource"));
@@ -84,7 +74,7 @@ function NodePinsView({ id }: { readonly id: NodeId }) {
   );
 }
 
-function Shown({ context }: { readonly context: PinsContext }) {
+function Shown({ context }: PinsProperties) {
   const { node, pins } = context;
   const hasHeader = node.header.length > 0;
   const hasBuses = node.i2cBuses.length > 0 || node.spiDevices.length > 0;

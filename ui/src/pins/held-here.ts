@@ -12,6 +12,12 @@ import { createContext } from "preact";
 import * as z from "zod";
 import { useProvided } from "../context.ts";
 
+interface Components {
+  readonly client: Pick<Client, "gpio">;
+  readonly clock: ClientClock;
+  readonly memory: HeldMemory;
+}
+
 /** A lease that ended though this page renewed it. */
 interface LostLease {
   readonly id: ReservationId;
@@ -46,15 +52,7 @@ export class HeldHere {
   readonly #remembered = new Map<ReservationId, Remembered>();
   #stopped = false;
 
-  constructor({
-    client,
-    clock,
-    memory,
-  }: {
-    readonly client: Pick<Client, "gpio">;
-    readonly clock: ClientClock;
-    readonly memory: HeldMemory;
-  }) {
+  constructor({ client, clock, memory }: Components) {
     this.#client = client;
     this.#clock = clock;
     this.#memory = memory;

@@ -4,15 +4,15 @@ import { Button } from "../components/button.tsx";
 import { Facts, List } from "../components/panel.tsx";
 import { usePinRights, usePrincipal } from "../context.ts";
 import { useSession } from "../session/session-context.ts";
-import type { PinsContext } from "./header-section.tsx";
 import { formatFrequency } from "./pin-signal.ts";
 import { ReservationCard } from "./reservation-card.tsx";
 import { ReserveDialog } from "./reserve-dialog.tsx";
 import { kindOf, pinResource } from "./resource.ts";
 import { isHolder } from "./selection.ts";
+import type { PinsContext, PinsProperties } from "./use-node-pins.ts";
 
 /** What is chosen: what it can do, who holds it or waits for it, and what one may do with it. */
-export function ResourceDetails({ context }: { readonly context: PinsContext }) {
+export function ResourceDetails({ context }: PinsProperties) {
   const { node, views, chosen } = context;
   const section = useRef<HTMLElement>(null);
   useEffect(() => {

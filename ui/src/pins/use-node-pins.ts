@@ -78,3 +78,17 @@ function useLiveLevels(node: NodeId): LiveLevels {
   }, [client, node, mayWatch]);
   return levels;
 }
+
+/** What is shown of a node's pins, and what it is shown from. */
+export interface PinsContext {
+  readonly node: NodeGpio;
+  readonly views: readonly GpioView[];
+  readonly pins: NodePins;
+  /** `GPIO18`, `i2c-1:0x48`, `spi-0.0`; null while nothing is chosen. */
+  readonly chosen: string | null;
+  readonly onChoose: (resource: string) => void;
+}
+
+export interface PinsProperties {
+  readonly context: PinsContext;
+}

@@ -57,7 +57,7 @@ export class PeerSession {
   /** What the peer answered instead of what it was asked for; null while all is well. */
   readonly trouble = signal<string | null>(null);
   /** Monotonic time in ms, to the second: what shows an age depends on it. */
-  readonly now;
+  readonly now = signal(0);
   /** Grows with every refresh that succeeded, for pages that fetch more than this. */
   readonly refreshes = signal(0);
   /** Grows when events were missed, so that a page that shows the log reads it anew. */
@@ -89,7 +89,6 @@ export class PeerSession {
     this.#components = components;
     this.#sight = sight;
     this.client = components.client;
-    this.now = signal(0);
   }
 
   /** Starts to ask the peer and to follow its events. */

@@ -33,13 +33,7 @@ export function StopButton({ node }: Properties) {
   );
 }
 
-interface StopProperties {
-  /** Null: all nodes. */
-  readonly node: { readonly id: NodeId; readonly name: string } | null;
-  readonly onClose: () => void;
-}
-
-function StopDialog({ node, onClose }: StopProperties) {
+function StopDialog({ node, onClose }: Properties & { readonly onClose: () => void }) {
   const { client, nodes, lost } = useSession();
   const pass = useStopPass()?.token ?? null;
   const stops = useStops();

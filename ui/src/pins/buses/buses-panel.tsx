@@ -7,11 +7,11 @@ import { Ago } from "../../components/time.tsx";
 import { usePinRights } from "../../context.ts";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { useSession } from "../../session/session-context.ts";
-import type { PinsContext } from "../header-section.tsx";
 import { i2cResource, spiResource } from "../resource.ts";
+import type { PinsProperties } from "../use-node-pins.ts";
 import { formatHexBytes, type ScanCell, scanRows } from "./exchanges.ts";
 
-export function BusesPanel({ context }: { readonly context: PinsContext }) {
+export function BusesPanel({ context }: PinsProperties) {
   const { node } = context;
   return (
     <Panel title="Buses">
@@ -29,7 +29,7 @@ export function BusesPanel({ context }: { readonly context: PinsContext }) {
 }
 
 /** An I2C bus: what answers on it, and what of that is reserved. */
-function I2cBus({ bus, context }: { readonly bus: number; readonly context: PinsContext }) {
+function I2cBus({ bus, context }: PinsProperties & { readonly bus: number }) {
   const { node, views } = context;
   const reserved = views
     .filter(({ resource, state }) => resource.startsWith(`i2c-${bus}:`) && state === "granted")
@@ -80,13 +80,7 @@ function answersText(count: number): string {
   return count === 1 ? "1 device found" : `${count} devices found`;
 }
 
-function DeviceButtons({
-  resources,
-  context,
-}: {
-  readonly resources: string[];
-  readonly context: PinsContext;
-}) {
+function DeviceButtons({ resources, context }: PinsProperties & { readonly resources: readonly string[] }) {
   const { views, chosen, onChoose } = context;
   return (
     <ul class="button-group">

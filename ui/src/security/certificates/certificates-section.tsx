@@ -7,7 +7,7 @@ import { useClient, useMay, usePeerNow } from "../../context.ts";
 import { formatFromNow, formatMoment } from "../../format/time.ts";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { type Loaded, useLoaded, useNameOf, usePeerName } from "../../session/session-context.ts";
-import { type Expiry, expiryOf } from "./expiry.ts";
+import { type Expiry, expiryOf, type Life } from "./expiry.ts";
 import { TrustInstructions } from "./trust-instructions.tsx";
 
 /** How to make a browser trust the mesh, and all certificates of it. */
@@ -113,12 +113,6 @@ function namesOf({ names }: CertificateView) {
   return <CodeList texts={names} />;
 }
 
-interface ExpiryBarProperties {
-  readonly notBefore: string;
-  readonly notAfter: string;
-  readonly renewsAt: string | null;
-}
-
 const notes: Readonly<Record<Expiry["state"], string>> = {
   "not-yet": "not valid yet: check the node’s clock",
   good: "",
@@ -128,7 +122,7 @@ const notes: Readonly<Record<Expiry["state"], string>> = {
 };
 
 /** When a certificate expires, in words and as a bar with a mark where it is renewed. */
-function ExpiryBar(life: ExpiryBarProperties) {
+function ExpiryBar(life: Life) {
   const now = usePeerNow();
   if (now === null) return <span>{formatMoment(life.notAfter)}</span>;
   const { used, renewal, state } = expiryOf(life, now);

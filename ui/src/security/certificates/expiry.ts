@@ -13,7 +13,7 @@ const SOON_MS = 60 * 24 * 3_600_000;
 /** A renewal that is so much overdue did not just miss its minute. */
 const LATE_MS = 24 * 3_600_000;
 
-interface Life {
+export interface Life {
   readonly notBefore: string;
   readonly notAfter: string;
   readonly renewsAt: string | null;

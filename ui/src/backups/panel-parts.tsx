@@ -1,4 +1,4 @@
-import { deleteBackup, type Trial } from "@pi-controller/backups/contract";
+import { type BackupList, deleteBackup, type Trial } from "@pi-controller/backups/contract";
 import { Ago } from "../components/time.tsx";
 import { useClient } from "../context.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
@@ -41,4 +41,10 @@ export function DeleteBackupDialog({ id, what, ...dialog }: DeleteBackupProperti
       </p>
     </FormDialog>
   );
+}
+
+/** What each panel of the backups page is given. */
+export interface BackupsProperties {
+  readonly list: BackupList;
+  readonly onChange: () => void;
 }

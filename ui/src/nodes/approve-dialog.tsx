@@ -4,6 +4,7 @@ import { Fingerprint } from "../components/badges.tsx";
 import { DoneDialog } from "../components/dialog.tsx";
 import { Facts } from "../components/panel.tsx";
 import { useClient } from "../context.ts";
+import { hostOfMultiaddr } from "../format/names.ts";
 import { Field } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
@@ -11,7 +12,6 @@ import { LabelEditor, type LabelRow, labelsOf, repeatedKeys } from "../forms/lab
 import { useSession } from "../session/session-context.ts";
 import { CodeField } from "../setup/code-field.tsx";
 import { readSetupCode } from "../setup/setup-code.ts";
-import { Address } from "./pending-nodes.tsx";
 
 interface Properties {
   readonly node: PendingNode;
@@ -81,4 +81,11 @@ export function ApproveDialog({ node, onClose }: Properties) {
       <LabelEditor rows={rows} onChange={setRows} />
     </PasswordDialog>
   );
+}
+
+/** Where it is; all of its addresses are shown on hover. */
+export function Address({ addresses }: { readonly addresses: readonly string[] }) {
+  const [best] = addresses;
+  if (best === undefined) return <span class="muted">unknown</span>;
+  return <code title={addresses.join("\n")}>{hostOfMultiaddr(best)}</code>;
 }

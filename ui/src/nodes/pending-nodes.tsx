@@ -6,12 +6,11 @@ import { Dialog } from "../components/dialog.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay, useMayWithAuthority } from "../context.ts";
-import { hostOfMultiaddr } from "../format/names.ts";
 import { Field } from "../forms/fields.tsx";
 import { Form } from "../forms/form.tsx";
 import { securityPath } from "../route/route.ts";
 import { type Loaded, useLoaded, useSession } from "../session/session-context.ts";
-import { ApproveDialog } from "./approve-dialog.tsx";
+import { Address, ApproveDialog } from "./approve-dialog.tsx";
 
 /** The nodes that wait to be admitted; nothing when none does. */
 export function PendingPanel() {
@@ -132,13 +131,6 @@ function PendingList({ nodes, onApprove }: PendingListProperties) {
       actions={mayApprove ? approve : undefined}
     />
   );
-}
-
-/** Where it is; all of its addresses are shown on hover. */
-export function Address({ addresses }: { readonly addresses: readonly string[] }) {
-  const [best] = addresses;
-  if (best === undefined) return <span class="muted">unknown</span>;
-  return <code title={addresses.join("\n")}>{hostOfMultiaddr(best)}</code>;
 }
 
 function stateOf({ joinToken, problem }: PendingNode) {

@@ -56,7 +56,8 @@ export function PlannedUpgradeDialog(properties: Properties) {
 }
 
 interface UpgradeProperties extends UpgradeCallbacks {
-  /** The newest one first. */ readonly versions: readonly string[];
+  /** The newest one first. */
+  readonly versions: readonly string[];
 }
 
 /** Brings Pi-Controller itself to another version. */

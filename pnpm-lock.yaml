@@ -75,9 +75,6 @@ importers:
       '@pi-controller/firewall':
         specifier: workspace:*
         version: link:../features/firewall
-      '@pi-controller/identity':
-        specifier: workspace:*
-        version: link:../features/identity
       '@pi-controller/kubernetes':
         specifier: workspace:*
         version: link:../features/kubernetes
@@ -105,9 +102,6 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../core/procedures
-      '@pi-controller/provisioning':
-        specifier: workspace:*
-        version: link:../features/provisioning
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../core/runtime
@@ -145,6 +139,30 @@ importers:
       '@pi-controller/access':
         specifier: workspace:*
         version: link:../core/access
+      '@pi-controller/backups':
+        specifier: workspace:*
+        version: link:../features/backups
+      '@pi-controller/clusters':
+        specifier: workspace:*
+        version: link:../features/clusters
+      '@pi-controller/firewall':
+        specifier: workspace:*
+        version: link:../features/firewall
+      '@pi-controller/identity':
+        specifier: workspace:*
+        version: link:../features/identity
+      '@pi-controller/kubernetes':
+        specifier: workspace:*
+        version: link:../features/kubernetes
+      '@pi-controller/logs':
+        specifier: workspace:*
+        version: link:../features/logs
+      '@pi-controller/machine':
+        specifier: workspace:*
+        version: link:../features/machine
+      '@pi-controller/mesh-address':
+        specifier: workspace:*
+        version: link:../features/mesh-address
       '@pi-controller/nodes':
         specifier: workspace:*
         version: link:../features/nodes
@@ -157,9 +175,15 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../core/procedures
+      '@pi-controller/provisioning':
+        specifier: workspace:*
+        version: link:../features/provisioning
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../core/schema
+      '@pi-controller/upgrades':
+        specifier: workspace:*
+        version: link:../features/upgrades
       zod:
         specifier: 4.6.7
         version: 4.6.7

@@ -1,4 +1,4 @@
-// Makes packages/client a package that programs outside of this repository can install: one compiled file with its types,
+// Makes packages/client a package that programs outside of this repository can install: compiled files with their types,
 // and no dependency but zod. `npm pack` there runs this before (`pack`) and after (`restore`) it packs.
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -8,6 +8,7 @@ import { type Manifest, npmPackage, readManifest } from "./npm-package.ts";
 import { repositoryRoot } from "./processes.ts";
 
 const clientDirectory = join(repositoryRoot, "packages", "client");
+const ENTRIES = ["index", "procedures"] as const;
 
 /**
  * Writes the package to a directory.
@@ -20,24 +21,30 @@ export async function buildClient(directory: string, manifest: Manifest): Promis
   });
   rmSync(join(directory, "dist"), { recursive: true, force: true });
   await build({
-    entryPoints: [join(clientDirectory, "src", "index.ts")],
-    outfile: join(directory, "dist", "index.js"),
+    entryPoints: ENTRIES.map((entry) => join(clientDirectory, "src", `${entry}.ts`)),
+    outdir: join(directory, "dist"),
     bundle: true,
+    // So that there is one class of errors.
+    splitting: true,
     format: "esm",
     platform: "neutral",
     target: "es2023",
     external: ["zod"],
     logLevel: "warning",
   });
-  copyTypes(join(clientDirectory, ".types", "index.d.ts"), join(directory, "dist", "types"));
+  for (const entry of ENTRIES)
+    copyTypes(join(clientDirectory, ".types", `${entry}.d.ts`), join(directory, "dist", "types"));
   const { name, version, license, dependencies } = manifest;
-  const types = "./dist/types/packages/client/index.d.ts";
+  const filesOf = (entry: string) => ({
+    types: `./dist/types/packages/client/${entry}.d.ts`,
+    default: `./dist/${entry}.js`,
+  });
   const packed = {
     name,
     version,
     license,
     type: "module",
-    exports: { ".": { types, default: "./dist/index.js" } },
+    exports: { ".": filesOf("index"), "./procedures": filesOf("procedures") },
     files: ["dist"],
     dependencies: { zod: dependencies["zod"] },
   };

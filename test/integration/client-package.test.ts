@@ -1,40 +1,91 @@
-import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { execFile, execFileSync } from "node:child_process";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { promisify } from "node:util";
+import { createClient } from "@pi-controller/client";
+import { meshMethods } from "@pi-controller/client/procedures";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { buildClient } from "../../scripts/build-client.ts";
 import { readManifest } from "../../scripts/npm-package.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
+import { Cleanup, startMesh } from "../support/peer-process.ts";
 
-it("the client runs, with its types, in a program that has nothing of this repository", async () => {
-  const program = mkdtempSync(join(tmpdir(), "pi-controller-client-"));
-  onTestFinished(() => rmSync(program, { recursive: true }));
-  const installed = join(program, "node_modules", "@pi-controller", "client");
-  mkdirSync(installed, { recursive: true });
-  await buildClient(installed, readManifest(join(repositoryRoot, "packages", "client", "package.json")));
-  expect(JSON.stringify(readManifest(join(installed, "package.json")))).not.toContain("workspace:");
-  symlinkSync(
-    join(repositoryRoot, "packages", "client", "node_modules", "zod"),
-    join(program, "node_modules", "zod"),
-  );
-  writeFileSync(join(program, "package.json"), '{ "type": "module" }');
-  writeFileSync(
-    join(program, "main.ts"),
-    `import { createClient, type Client } from "@pi-controller/client";
+/** The one that runs npm, which may be as old as Node 20. */
+const USERS_NODE = process.env["npm_node_execpath"] ?? process.execPath;
+
+const cleanup = new Cleanup();
+afterAll(() => cleanup.run());
+
+describe("the client, in a program that has nothing of this repository", () => {
+  let program: string;
+  beforeAll(async () => {
+    program = cleanup.temporaryDirectory();
+    const source = join(repositoryRoot, "packages", "client");
+    const installed = join(program, "node_modules", "@pi-controller", "client");
+    mkdirSync(installed, { recursive: true });
+    await buildClient(installed, readManifest(join(source, "package.json")));
+    expect(JSON.stringify(readManifest(join(installed, "package.json")))).not.toContain("workspace:");
+    symlinkSync(join(source, "node_modules", "zod"), join(program, "node_modules", "zod"));
+    writeFileSync(join(program, "package.json"), '{ "type": "module" }');
+  }, 120_000);
+
+  it("has types, for the method of every procedure too", () => {
+    const methods = Object.entries(meshMethods(createClient({ baseUrl: "http://127.0.0.1:1" }))).flatMap(
+      ([noun, verbs]) => Object.keys(verbs).map((verb) => `mesh.${noun}.${verb}`),
+    );
+    expect(methods).toContain("mesh.clusters.create");
+    writeFileSync(
+      join(program, "main.ts"),
+      `import { createClient, type Client } from "@pi-controller/client";
+import { meshMethods } from "@pi-controller/client/procedures";
 const client: Client = createClient({ baseUrl: "http://127.0.0.1:1" });
-// @ts-expect-error: a name is no number
-const wrong = () => client.nodes.list({ name: 1 });
-console.log(typeof client.nodes.list, typeof wrong);
+const mesh = meshMethods(client);
+async function wrong() {
+  // @ts-expect-error: a name is no number
+  await client.nodes.list({ name: 1 });
+  // @ts-expect-error: a cluster needs nodes
+  await mesh.clusters.create({ id: "home" });
+  // @ts-expect-error: an id is no number
+  const id: number = (await mesh.clusters.get({ id: "home" })).id;
+  // @ts-expect-error: only nodes ask each other for that
+  void mesh.ownFirewall;
+}
+type Callable<Method> = [Method] extends [never] ? "has no type" : 0 extends 1 & Method ? "takes anything" : Method;
+const kindOf = <Method extends (...input: never) => Promise<unknown>>(method: Method & NoInfer<Callable<Method>>) => typeof method;
+console.log(typeof client.nodes.list, typeof wrong, ...new Set([${methods.map((method) => `kindOf(${method})`).join(", ")}]));
 `,
-  );
-  const tsc = join(repositoryRoot, "node_modules", ".bin", "tsc");
-  const flags = ["--strict", "--noEmit", "--module", "nodenext", "--target", "es2024", "--types", ""];
-  execFileSync(tsc, [...flags, "--lib", "es2024,dom,esnext.disposable", "main.ts"], {
-    cwd: program,
-    stdio: "pipe",
+    );
+    const tsc = join(repositoryRoot, "node_modules", ".bin", "tsc");
+    const flags = ["--strict", "--noEmit", "--module", "nodenext", "--target", "es2024", "--types", ""];
+    execFileSync(tsc, [...flags, "--lib", "es2024,dom,esnext.disposable", "main.ts"], {
+      cwd: program,
+      stdio: "inherit",
+    });
+    expect(execFileSync(process.execPath, ["main.ts"], { cwd: program, encoding: "utf8" })).toBe(
+      "function function function\n",
+    );
+  }, 120_000);
+
+  it("drives a mesh, and tells its errors", async () => {
+    const [peer] = await startMesh(cleanup, 1, { meshName: "home" });
+    if (peer === undefined) throw new Error("A peer was started");
+    writeFileSync(
+      join(program, "drive.js"),
+      `import { createClient, MeshError } from "@pi-controller/client";
+import { meshMethods } from "@pi-controller/client/procedures";
+const mesh = meshMethods(createClient({ baseUrl: process.env.URL, credentials: { bearer: process.env.TOKEN } }));
+const { items: [{ id }] } = await mesh.nodes.list();
+const { name } = await mesh.nodes.update({ id, name: "kitchen" });
+const file = new Blob(["age-encryption.org/v1\\n-> X25519 nobody\\nnothing\\n--- nothing\\ncontent"]);
+const uploaded = await mesh.backups.uploadCluster({ cluster: "lab" }, file);
+const { bytes } = await mesh.backups.downloadCluster({ id: uploaded.id });
+const missing = await mesh.clusters.get({ id: "nowhere" }).catch((error) => error);
+console.log(name, bytes === file.size, missing instanceof MeshError, missing.code);
+process.exit();
+`,
+    );
+    const env = { URL: peer.url, TOKEN: peer.access.apiToken };
+    const { stdout } = await promisify(execFile)(USERS_NODE, ["drive.js"], { cwd: program, env });
+    expect(stdout).toBe("kitchen true true NOT_FOUND\n");
   });
-  expect(execFileSync(process.execPath, ["main.ts"], { cwd: program, encoding: "utf8" })).toBe(
-    "function function\n",
-  );
-}, 120_000);
+});

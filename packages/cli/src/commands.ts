@@ -1,20 +1,8 @@
-import * as security from "@pi-controller/access/contract";
-import * as backups from "@pi-controller/backups/contract";
-import * as clusters from "@pi-controller/clusters/contract";
-import * as firewall from "@pi-controller/firewall/contract";
-import * as identity from "@pi-controller/identity/contract";
-import * as kubernetes from "@pi-controller/kubernetes/contract";
-import * as logs from "@pi-controller/logs/contract";
-import * as machine from "@pi-controller/machine/contract";
-import * as meshAddress from "@pi-controller/mesh-address/contract";
-import * as nodes from "@pi-controller/nodes/contract";
-import * as operations from "@pi-controller/operations/contract";
-import * as pins from "@pi-controller/pins/contract";
+import { definitions } from "@pi-controller/client/procedures";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
-import * as provisioning from "@pi-controller/provisioning/contract";
-import * as upgrades from "@pi-controller/upgrades/contract";
+import * as z from "zod";
 import { UsageError } from "./usage-error.ts";
 
 /** A procedure; or an upload, which has `maxBytes`, or a download, which has `mediaType`. */
@@ -22,29 +10,10 @@ export type Command = ProcedureDefinition &
   Partial<Pick<UploadDefinition, "maxBytes"> & Pick<DownloadDefinition, "mediaType">>;
 
 /** Everything that can be asked of a mesh over HTTP. */
-export const commands: readonly Command[] = [
-  backups,
-  clusters,
-  firewall,
-  identity,
-  kubernetes,
-  logs,
-  machine,
-  meshAddress,
-  nodes,
-  operations,
-  pins,
-  provisioning,
-  security,
-  upgrades,
-]
-  .flatMap((contract) => Object.values<unknown>(contract))
-  .filter(isCommand)
-  .filter(({ http }) => http !== undefined)
-  .map((command) => {
-    if (command.maxBytes !== undefined) return { ...command, effect: "write" };
-    return command.mediaType === undefined ? command : { ...command, effect: "read" };
-  });
+export const commands: readonly Command[] = definitions.map((definition) => {
+  if ("maxBytes" in definition) return { ...definition, effect: "write" };
+  return "mediaType" in definition ? { ...definition, output: z.null(), effect: "read" } : definition;
+});
 
 /** Verbs that other programs of this kind have, and what they are here. */
 const sameVerbs: Readonly<Record<string, readonly string[]>> = {
@@ -129,8 +98,4 @@ export function nounOf(name: string): string {
 
 export function verbOf(name: string): string {
   return name.slice(name.indexOf(".") + 1);
-}
-
-function isCommand(value: unknown): value is Command {
-  return typeof value === "object" && value !== null && "summary" in value && "right" in value;
 }

@@ -1,3 +1,4 @@
+export { type ErrorCode, MeshError } from "@pi-controller/schema";
 export type {
   AuditListQuery,
   EnrolmentClient,

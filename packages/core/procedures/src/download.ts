@@ -1,6 +1,6 @@
 import type * as z from "zod";
 import type { CallContext } from "./call-context.ts";
-import type { ProcedureDefinition, Right } from "./procedure.ts";
+import type { Named, ProcedureDefinition, Right } from "./procedure.ts";
 
 /** An operation whose answer is a file, too large for memory: over HTTP alone, at the node that is asked. */
 export interface DownloadDefinition<Input extends z.ZodObject = z.ZodObject>
@@ -31,9 +31,9 @@ export interface DownloadImplementation {
 }
 
 /** Defines a download. Safe to import in a browser. */
-export function downloadProcedure<Input extends z.ZodObject>(
-  definition: DownloadDefinition<Input>,
-): DownloadDefinition<Input> {
+export function downloadProcedure<Name extends string, Input extends z.ZodObject>(
+  definition: DownloadDefinition<Input> & Named<Name>,
+): DownloadDefinition<Input> & Named<Name> {
   return Object.freeze({ ...definition });
 }
 

@@ -127,19 +127,38 @@ export function takesKey({ older }: Pick<ProcedureDefinition, "older">): boolean
   return older === undefined || older.takesKey === true;
 }
 
+/** What is written down of a procedure: its effect may be left to its right. */
+type Specification<Input extends z.ZodObject, Output extends z.ZodType> = Omit<
+  ProcedureDefinition<Input, Output>,
+  "effect"
+> &
+  Partial<Pick<ProcedureDefinition, "effect">>;
+
+/** Keeps the name of a definition in its type: the SDK's methods are typed by that. */
+export interface Named<Name extends string> {
+  readonly name: Name;
+}
+
 const NAME = /^[a-z][a-z0-9-]*\.[a-z][a-z0-9-]*$/;
 
 /**
  * Defines an operation once, for every edge: REST, CLI, SDK and the mesh read this definition. Safe to import in a
  * browser.
  *
+ * @returns the definition; `Named` when clients call it by one HTTP request
  * @throws Error when the definition contradicts itself, as soon as it is loaded
  */
+export function procedure<Name extends string, Input extends z.ZodObject, Output extends z.ZodType>(
+  definition: Specification<Input, Output> &
+    Named<Name> & { readonly http: object; readonly yields?: undefined },
+): ProcedureDefinition<Input, Output> & Named<Name>;
+export function procedure<Input extends z.ZodObject, Output extends z.ZodType>(
+  definition: Specification<Input, Output>,
+): ProcedureDefinition<Input, Output>;
 export function procedure<Input extends z.ZodObject, Output extends z.ZodType>({
   effect,
   ...definition
-}: Omit<ProcedureDefinition<Input, Output>, "effect"> &
-  Partial<Pick<ProcedureDefinition, "effect">>): ProcedureDefinition<Input, Output> {
+}: Specification<Input, Output>): ProcedureDefinition<Input, Output> {
   const { http, input, name, right } = definition;
   const fail = (problem: string) => {
     throw new Error(`The procedure ${name} is defined wrongly: ${problem}`);

@@ -1,6 +1,6 @@
 import type * as z from "zod";
 import type { CallContext } from "./call-context.ts";
-import type { ProcedureDefinition, Right } from "./procedure.ts";
+import type { Named, ProcedureDefinition, Right } from "./procedure.ts";
 
 /** An operation whose request is a file, too large for memory: over HTTP alone, at the node that is asked. */
 export interface UploadDefinition<
@@ -28,9 +28,9 @@ export interface UploadImplementation {
 }
 
 /** Defines an upload. Safe to import in a browser. */
-export function uploadProcedure<Input extends z.ZodObject, Output extends z.ZodType>(
-  definition: UploadDefinition<Input, Output>,
-): UploadDefinition<Input, Output> {
+export function uploadProcedure<Name extends string, Input extends z.ZodObject, Output extends z.ZodType>(
+  definition: UploadDefinition<Input, Output> & Named<Name>,
+): UploadDefinition<Input, Output> & Named<Name> {
   return Object.freeze({ ...definition });
 }
 

@@ -1,0 +1,47 @@
+import { pathFields } from "@pi-controller/procedures/contract";
+import { describe, expect, it } from "vitest";
+import { createClient } from "./create-client.ts";
+import { definitions, meshMethods } from "./procedures.ts";
+
+type AnyMethods = Record<string, Record<string, (input: object, file?: Blob) => Promise<unknown>>>;
+
+/** A mesh that has nothing. @returns its methods, and the requests that it has got */
+function emptyMesh() {
+  const requests: string[] = [];
+  const client = createClient({
+    baseUrl: "http://127.0.0.1",
+    async fetch(url, { method }) {
+      requests.push(`${method} ${url.pathname}${url.search}`);
+      return new Response("", { status: 404 });
+    },
+  });
+  return { mesh: meshMethods(client), requests };
+}
+
+describe("the methods of a mesh", () => {
+  const called = definitions.filter((definition) => !("yields" in definition));
+
+  it.each(called.map((each) => [each.name, each] as const))("%s asks its route", async (name, definition) => {
+    const { mesh, requests } = emptyMesh();
+    const { method = "", path = "" } = definition.http ?? {};
+    const [noun = "", verb = ""] = name.replace(/-./g, (part) => part.slice(1).toUpperCase()).split(".");
+    const input = Object.fromEntries(pathFields(path).map((field) => [field, field]));
+    const file = "maxBytes" in definition ? new Blob(["content"]) : undefined;
+    const answer = (mesh as unknown as AnyMethods)[noun]?.[verb]?.(input, file);
+    await expect(answer).rejects.toMatchObject({ code: "NOT_FOUND" });
+    expect(requests).toEqual([`${method} ${path.replace(/[{}]/g, "")}`]);
+  });
+
+  it("leave out only the stream that the client follows by gpio.follow", () => {
+    expect(definitions.filter((each) => !called.includes(each)).map(({ name }) => name)).toEqual([
+      "pins.changes",
+    ]);
+    expect(emptyMesh().mesh.pins).not.toHaveProperty("changes");
+  });
+
+  it("need no input where nothing is required, and send the rest in the query", async () => {
+    const { mesh, requests } = emptyMesh();
+    await Promise.allSettled([mesh.joinTokens.list(), mesh.nodes.list({ search: "pi" })]);
+    expect(requests).toEqual(["GET /api/v1/join-tokens", "GET /api/v1/nodes?search=pi"]);
+  });
+});

@@ -1,0 +1,118 @@
+// `@pi-controller/client/procedures`: all that a mesh can be asked for. An entry of its own, as it loads the contracts of all features.
+import * as access from "@pi-controller/access/contract";
+import * as backups from "@pi-controller/backups/contract";
+import * as clusters from "@pi-controller/clusters/contract";
+import * as firewall from "@pi-controller/firewall/contract";
+import * as identity from "@pi-controller/identity/contract";
+import * as kubernetes from "@pi-controller/kubernetes/contract";
+import * as logs from "@pi-controller/logs/contract";
+import * as machine from "@pi-controller/machine/contract";
+import * as meshAddress from "@pi-controller/mesh-address/contract";
+import * as nodes from "@pi-controller/nodes/contract";
+import * as operations from "@pi-controller/operations/contract";
+import * as pins from "@pi-controller/pins/contract";
+import type { Named, ProcedureDefinition } from "@pi-controller/procedures/contract";
+import type { DownloadDefinition } from "@pi-controller/procedures/download";
+import type { UploadDefinition } from "@pi-controller/procedures/upload";
+import * as provisioning from "@pi-controller/provisioning/contract";
+import * as upgrades from "@pi-controller/upgrades/contract";
+import type * as z from "zod";
+import type { ChangeOptions } from "./gpio-client.ts";
+import type { CallOptions, Download } from "./http.ts";
+import type { ProcedureClient } from "./procedure-client.ts";
+
+/** The one list of contracts, for the SDK and for `pictl`. */
+const contracts = [
+  backups,
+  clusters,
+  firewall,
+  identity,
+  kubernetes,
+  logs,
+  machine,
+  meshAddress,
+  nodes,
+  operations,
+  pins,
+  provisioning,
+  access,
+  upgrades,
+] as const;
+
+export type Definition = ProcedureDefinition | UploadDefinition | DownloadDefinition;
+
+/** Every procedure, upload and download that is offered over HTTP. */
+export const definitions: readonly Definition[] = contracts
+  .flatMap((contract) => Object.values<unknown>(contract))
+  .filter(isDefinition)
+  .filter(({ http }) => http !== undefined);
+
+/**
+ * A method for each definition, by its name in camel case: `join-tokens.create` is `joinTokens.create`. Those that yield are
+ * WebSockets and have none: see `client.gpio.follow`.
+ */
+export type MeshMethods = {
+  readonly [Noun in NounOf<Exported> as CamelCase<Noun>]: {
+    readonly [Each in Extract<Exported, Named<`${Noun}.${string}`>> as CamelCase<VerbOf<Each>>]: Method<Each>;
+  };
+};
+
+/**
+ * The methods of all procedures. Each takes the procedure's input, and throws MeshError as `client.call` does.
+ *
+ * @example
+ * const mesh = meshMethods(createClient({ baseUrl, credentials }));
+ * const { items } = await mesh.clusters.list();
+ * await mesh.operations.cancel({ id });
+ */
+export function meshMethods(client: ProcedureClient): MeshMethods {
+  const methods: Record<string, Record<string, unknown>> = {};
+  for (const definition of definitions) {
+    if ("yields" in definition) continue;
+    const [noun = "", verb = ""] = camelCase(definition.name).split(".");
+    methods[noun] = { ...methods[noun], [verb]: methodOf(client, definition) };
+  }
+  return methods as MeshMethods;
+}
+
+function methodOf({ call, download, upload }: ProcedureClient, definition: Definition) {
+  type Input = z.input<z.ZodObject>;
+  if ("maxBytes" in definition) {
+    return (input: Input, file: Blob, options?: CallOptions) => upload(definition, input, file, options);
+  }
+  if ("mediaType" in definition) {
+    return (input: Input = {}, options?: CallOptions) => download(definition, input, options);
+  }
+  return (input: Input = {}, options?: ChangeOptions) => call(definition, input, options);
+}
+
+function camelCase(name: string): string {
+  return name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
+function isDefinition(value: unknown): value is Definition {
+  return typeof value === "object" && value !== null && "summary" in value && "right" in value;
+}
+
+type ValuesOf<Contract> = Contract extends unknown ? Contract[keyof Contract] : never;
+type Exported = Extract<ValuesOf<(typeof contracts)[number]>, Named<`${string}.${string}`>>;
+type NounOf<Each> = Each extends Named<`${infer Noun}.${string}`> ? Noun : never;
+type VerbOf<Each> = Each extends Named<`${string}.${infer Verb}`> ? Verb : never;
+type CamelCase<Text extends string> = Text extends `${infer Head}-${infer Tail}`
+  ? `${Head}${Capitalize<CamelCase<Tail>>}`
+  : Text;
+
+/** The input may be left out where it has no required field. */
+type Call<Input, Options, Output> =
+  Record<never, never> extends Input
+    ? (input?: Input, options?: Options) => Promise<Output>
+    : (input: Input, options?: Options) => Promise<Output>;
+
+type Method<Each> =
+  Each extends UploadDefinition<infer Input, infer Output>
+    ? (input: z.input<Input>, file: Blob, options?: CallOptions) => Promise<z.output<Output>>
+    : Each extends DownloadDefinition<infer Input>
+      ? Call<z.input<Input>, CallOptions, Download>
+      : Each extends ProcedureDefinition<infer Input, infer Output>
+        ? Call<z.input<Input>, ChangeOptions, z.output<Output>>
+        : never;

@@ -18,7 +18,7 @@ import { formatMoment } from "../format/time.ts";
 import { Field, FileField } from "../forms/fields.tsx";
 import { UploadDialog } from "../forms/files.tsx";
 import type { DialogCallbacks } from "../forms/form.tsx";
-import { navigate } from "../route/location.ts";
+import { navigate, ownUrl } from "../route/location.ts";
 import { clusterPath } from "../route/route.ts";
 import { type BackupsProperties, DeleteBackupDialog, TrialState } from "./panel-parts.tsx";
 
@@ -27,7 +27,7 @@ type Open =
   | { readonly act: "restore" | "delete"; readonly backup: ClusterBackupView };
 
 /** The browser gets the file by itself: it may be larger than the memory of a page. */
-const pathOf = (id: string) => downloadClusterBackup.http.path.replace("{id}", id);
+const urlOf = (id: string) => ownUrl + downloadClusterBackup.http.path.replace("{id}", id);
 
 /** What is in clusters, as it was saved with the mesh or uploaded. */
 export function ClusterBackupsPanel({ list, onChange }: BackupsProperties) {
@@ -59,7 +59,7 @@ export function ClusterBackupsPanel({ list, onChange }: BackupsProperties) {
         actions={(backup) => (
           <>
             {may("get", "backups") && backup.file !== null && (
-              <a class="button" href={pathOf(backup.id)} download>
+              <a class="button" href={urlOf(backup.id)} download>
                 Download
               </a>
             )}

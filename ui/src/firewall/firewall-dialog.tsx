@@ -129,7 +129,7 @@ function Preview({ closes, name, openings, rules }: NamedPreview) {
       </ul>
       <details>
         <summary>The rules of {name}</summary>
-        <pre class="rules">{rules}</pre>
+        <pre class="firewall-rules">{rules}</pre>
       </details>
     </div>
   );

@@ -192,7 +192,7 @@ function TerminalLoginDialog({ onDone, onClose }: DialogCallbacks) {
   if (isDone) {
     return (
       <DoneDialog title="Logged in" onClose={onClose}>
-        <p>The terminal goes on by itself. To end its login, revoke its API token.</p>
+        The terminal goes on by itself. To end its login, revoke its API token.
       </DoneDialog>
     );
   }

@@ -76,7 +76,7 @@ export function isGoodJoinToken({ trust }: EnrolmentComponents, text: string): b
 }
 
 /** Those that it has admitted stay members. @throws MeshError NOT_FOUND, and as `Keyring` */
-export function revokeJoinToken(
+export async function revokeJoinToken(
   { keyring, trust }: EnrolmentComponents,
   id: string,
   { password }: Confirmation,

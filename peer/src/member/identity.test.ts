@@ -1,7 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { isForgetting } from "../storage/data-directory.ts";
 import { noteDismissal } from "./identity.ts";

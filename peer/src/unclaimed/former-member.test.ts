@@ -1,5 +1,6 @@
 import type { FirewallRules, SharedAddress } from "@pi-controller/hosts";
-import { silentLogger, startAll, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger, startAll } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
 import { formerMember } from "./former-member.ts";
 

@@ -1,5 +1,6 @@
 import { SimulatedMulticast } from "@pi-controller/mesh/simulated";
-import { seededRandom, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 
 const SERVICE = "_pic-scale._tcp.local";
 const SETTLE_MS = 20 * 60_000;

@@ -1,13 +1,7 @@
 import type { PendingChange, PendingDiscovery, PendingPeer } from "@pi-controller/mesh";
 import type { SimulatedNetwork } from "@pi-controller/mesh/simulated";
-import {
-  Emitter,
-  jitter,
-  type Random,
-  type Timer,
-  type Unsubscribe,
-  type VirtualClock,
-} from "@pi-controller/runtime";
+import { Emitter, jitter, type Random, type Timer, type Unsubscribe } from "@pi-controller/runtime";
+import type { VirtualClock } from "@pi-controller/runtime/testing";
 import type { NodeId } from "@pi-controller/schema";
 
 /** Between two times that a machine says on the local network that it waits. */

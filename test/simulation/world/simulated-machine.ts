@@ -1,5 +1,6 @@
 import { SimulatedDisk } from "@pi-controller/document/simulated";
-import { MachineClock, type Random, startAll, stopAll } from "@pi-controller/runtime";
+import { type Random, startAll, stopAll } from "@pi-controller/runtime";
+import { MachineClock } from "@pi-controller/runtime/testing";
 import type { NodeId } from "@pi-controller/schema";
 import { newSetupCode } from "@pi-controller/trust";
 import { SimulatedTrustDisk, type TestNode, type TrustContent } from "@pi-controller/trust/testing";

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { type LinkConditions, SimulatedNetwork } from "@pi-controller/mesh/simulated";
-import { type Random, seededRandom, VirtualClock } from "@pi-controller/runtime";
+import { type Random, seededRandom } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { NodeId } from "@pi-controller/schema";
 import { type StatementOf, selfReportSigner } from "@pi-controller/trust";
 import { type SignedStatement, type TestNode, testNode } from "@pi-controller/trust/testing";

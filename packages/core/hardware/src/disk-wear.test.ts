@@ -1,4 +1,5 @@
-import { silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { EventData } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { DAY_SECONDS, diskWear, WearWatch } from "./disk-wear.ts";

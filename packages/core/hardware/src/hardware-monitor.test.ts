@@ -1,4 +1,5 @@
-import { type Logger, seededRandom, silentLogger, sleep, VirtualClock } from "@pi-controller/runtime";
+import { type Logger, seededRandom, silentLogger, sleep } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { MetricsSample } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { HardwareMonitor } from "./hardware-monitor.ts";

@@ -1,4 +1,5 @@
-import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
 import { KubeError } from "./kube-client.ts";
 import { KubeWatch } from "./kube-watch.ts";

@@ -1,4 +1,5 @@
-import { type Clock, silentLogger, sleep, VirtualClock } from "@pi-controller/runtime";
+import { type Clock, silentLogger, sleep } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { RequestHandlers } from "./request-handlers.ts";

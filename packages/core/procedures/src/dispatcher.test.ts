@@ -1,6 +1,7 @@
 import { AddressBook, encodeJson } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
-import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type Access, type MembershipState, MeshError, type NodeId } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";

@@ -1,4 +1,5 @@
-import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { type Feed, pollFeed } from "./feed.ts";

@@ -13,8 +13,6 @@ export { RecentMap } from "./recent-map.ts";
 export { rendezvousOrder } from "./rendezvous.ts";
 export { SerialQueue } from "./serial-queue.ts";
 export { type Service, startAll, stopAll } from "./service.ts";
-export { MachineClock } from "./testing/machine-clock.ts";
-export { VirtualClock } from "./testing/virtual-clock.ts";
 export { decodeTyped, typedValue, withoutQuotes } from "./typed-text.ts";
 export { ulidFactory } from "./ulid.ts";
 export { decodePage, encodePage, type UnsyncedPage, unsyncedPageFile } from "./unsynced-page.ts";

@@ -1,4 +1,5 @@
-import { seededRandom, silentLogger, ulidFactory, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger, ulidFactory } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { MeshEvent } from "@pi-controller/schema";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";

@@ -11,7 +11,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { type Logger, seededRandom, silentLogger, ulidFactory, VirtualClock } from "@pi-controller/runtime";
+import { type Logger, seededRandom, silentLogger, ulidFactory } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { MeshError, MeshEvent } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { EventLog, type EventLogOptions } from "./event-log.ts";

@@ -1,5 +1,6 @@
 import { type GpioClient, holdReservation, keepReservation } from "@pi-controller/client";
-import { seededRandom, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type ErrorCode, type GpioView, MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { gpioView, TOKEN } from "./testing/gpio-samples.ts";

@@ -7,7 +7,7 @@ import {
   type StreamGap,
   type StreamStatus,
 } from "@pi-controller/client";
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type MeshEvent } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocketServer } from "ws";

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type EventStreamMessage, eventStreamMessageSchema } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";

@@ -1,4 +1,4 @@
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { gpioViewSchema, problemSchema } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { gpioView, reservationId, STALE_TOKEN, TOKEN } from "./testing/gpio-samples.ts";

@@ -1,5 +1,5 @@
 import { createClient, type GpioStreamStatus } from "@pi-controller/client";
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type GpioStreamMessage, gpioStreamMessageSchema } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";

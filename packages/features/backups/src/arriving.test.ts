@@ -1,4 +1,4 @@
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
 import { arriving } from "./arriving.ts";
 

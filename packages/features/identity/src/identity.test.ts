@@ -1,6 +1,7 @@
 import type { Introduction } from "@pi-controller/mesh";
 import { simulatedSigner } from "@pi-controller/mesh/simulated";
-import { silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeMachine, type SignOfLife } from "@pi-controller/schema";
 import { beforeEach, describe, expect, it } from "vitest";
 import { DuplicateWatch } from "./duplicate-watch.ts";

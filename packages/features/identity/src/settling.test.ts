@@ -6,7 +6,8 @@ import { SimulatedDisk, SimulatedFile, SimulatedStore } from "@pi-controller/doc
 import { AddressBook } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
 import type { CallContext } from "@pi-controller/procedures";
-import { seededRandom, silentLogger, startAll, stopAll, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger, startAll, stopAll } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { keepMachine } from "./contract/index.ts";

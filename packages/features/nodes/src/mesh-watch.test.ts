@@ -1,5 +1,6 @@
 import type { MembershipChange, MemberView } from "@pi-controller/mesh";
-import { silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { detectPartition, type MemberState, MeshWatch } from "./mesh-watch.ts";
 import { Fixture, type FixturePeer } from "./testing/nodes.fixture.ts";

@@ -1,4 +1,4 @@
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { type Login, Logins } from "./logins.ts";
 

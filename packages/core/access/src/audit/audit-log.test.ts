@@ -2,7 +2,8 @@ import { mkdtempSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { type Logger, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { type Logger, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type AuditPage, auditPageSchema } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { AuditEntry } from "../use-cases.ts";

@@ -1,4 +1,5 @@
-import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, test } from "vitest";
 import { meshReplica } from "../document-set.ts";
 import type { LogChange } from "../store/store.ts";

@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { seededRandom, type UnsyncedPage, unsyncedPageFile, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, type UnsyncedPage, unsyncedPageFile } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, describe, expect, it } from "vitest";
 import { SimulatedDisk } from "../testing/simulated-disk.ts";
 import { SimulatedFile } from "../testing/simulated-file.ts";

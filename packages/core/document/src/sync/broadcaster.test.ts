@@ -1,4 +1,5 @@
-import { silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, test } from "vitest";
 import type { Intake } from "../intake.ts";
 import { Broadcaster } from "./broadcaster.ts";

@@ -1,4 +1,5 @@
-import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, test } from "vitest";
 import { Author } from "../author.ts";
 import { Committer } from "../commit/committer.ts";

@@ -1,6 +1,7 @@
 import { AddressBook } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
-import { type Logger, type Random, seededRandom, VirtualClock } from "@pi-controller/runtime";
+import { type Logger, type Random, seededRandom } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import * as Y from "yjs";
 import * as z from "zod";
 import { defineCollection } from "../collection.ts";

@@ -1,4 +1,5 @@
-import { seededRandom, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, test } from "vitest";
 import { SimulatedDisk } from "./simulated-disk.ts";
 import { SimulatedFile } from "./simulated-file.ts";

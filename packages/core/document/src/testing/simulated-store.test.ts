@@ -1,4 +1,5 @@
-import { randomInteger, seededRandom, VirtualClock } from "@pi-controller/runtime";
+import { randomInteger, seededRandom } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, test } from "vitest";
 import type { LogChange } from "../store/store.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";

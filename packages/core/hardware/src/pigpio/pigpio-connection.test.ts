@@ -1,5 +1,6 @@
 import { createServer, type Server, type Socket } from "node:net";
-import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { PigpioConnection } from "./pigpio-connection.ts";
 import { pigpioGpio } from "./pigpio-gpio.ts";

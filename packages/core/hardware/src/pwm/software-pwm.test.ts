@@ -1,4 +1,5 @@
-import { silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { describePwmDriverContract } from "../testing/pwm-contract.ts";
 import { measured, RecordedLines } from "../testing/recorded-line.ts";

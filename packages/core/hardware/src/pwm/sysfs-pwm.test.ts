@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { systemClock, VirtualClock } from "@pi-controller/runtime";
+import { systemClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { FileTree } from "../linux/file-tree.ts";
 import { type Files, writeFiles } from "../testing/pi-fixtures.ts";

@@ -1,7 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { faultFile, parseBoardFaults } from "./fault-file.ts";
 import { simulatedMachine } from "./simulated-machine.ts";

@@ -1,4 +1,5 @@
-import { seededRandom, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { describeMachineContract } from "../testing/machine-contract.ts";
 import { type SimulatedBoardName, simulatedBoardNames } from "./boards.ts";

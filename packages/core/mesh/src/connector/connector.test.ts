@@ -1,4 +1,5 @@
-import { type Logger, seededRandom, VirtualClock } from "@pi-controller/runtime";
+import { type Logger, seededRandom } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { AddressBook } from "../address-book.ts";
 import { type ConnectionGater, openGater } from "../gating/ports.ts";

@@ -1,5 +1,6 @@
 import { createSocket } from "node:dgram";
-import { Emitter, seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { Emitter, seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { NodeId } from "@pi-controller/schema";
 import { decode, encode, type Packet } from "dns-packet";
 import { afterEach, describe, expect, it } from "vitest";

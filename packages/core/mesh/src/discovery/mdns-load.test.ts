@@ -1,4 +1,5 @@
-import { seededRandom, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { SimulatedMulticast } from "../testing/simulated-multicast.ts";
 import type { MdnsTopic } from "./mdns-topic.ts";

@@ -1,11 +1,5 @@
-import {
-  type Random,
-  randomInteger,
-  repeat,
-  seededRandom,
-  silentLogger,
-  VirtualClock,
-} from "@pi-controller/runtime";
+import { type Random, randomInteger, repeat, seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { MembershipState, NodeId } from "@pi-controller/schema";
 import { AddressBook } from "../address-book.ts";
 import { type ConnectionGater, openGater } from "../gating/ports.ts";

@@ -12,8 +12,8 @@ import {
   sleep,
   startAll,
   stopAll,
-  VirtualClock,
 } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { createOperations } from "../create-operations.ts";

@@ -1,6 +1,7 @@
 import type { ConnectionStatus, RequestHandler } from "@pi-controller/mesh";
 import { simulatedSigner } from "@pi-controller/mesh/simulated";
-import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { sampleAt } from "../testing/samples.ts";

@@ -1,6 +1,7 @@
 import { AddressBook, type Gossip, type GossipMessage, type Network, neighbours } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
-import { type Logger, seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { type Logger, seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { NodeId } from "@pi-controller/schema";
 import { BYTES_PER_BYTE, BYTES_PER_REQUEST } from "../metrics/metrics-budget.ts";
 

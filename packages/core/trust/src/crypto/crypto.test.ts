@@ -1,4 +1,5 @@
-import { seededRandom, systemClock, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, systemClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { testNode } from "../testing/nodes.ts";

@@ -13,8 +13,8 @@ import {
   shuffle,
   silentLogger,
   systemClock,
-  VirtualClock,
 } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { newSeed, newSetupCode, newTokenId, toBase64Url } from "../crypto/index.ts";

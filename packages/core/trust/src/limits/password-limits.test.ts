@@ -1,4 +1,4 @@
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import type { AuthorityKey, Keyring, UserKey } from "../keys.ts";

@@ -1,4 +1,4 @@
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import * as fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { AGREEMENT_MS, agreedTime, JudgedClock } from "./judged-clock.ts";

@@ -1,7 +1,8 @@
 import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { removeFiles } from "@pi-controller/database";
-import { randomInteger, seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { randomInteger, seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, describe, expect, it } from "vitest";
 import { toBase64Url } from "../crypto/encoding.ts";
 import { signingKey } from "../crypto/signing-keys.ts";

@@ -8,7 +8,8 @@ import {
   type PendingPeer,
 } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
-import { Emitter, seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { Emitter, seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { MeshError, NodeId } from "@pi-controller/schema";
 import { type JoinTokenSecret, type NodeKey, newSetupCode } from "../crypto/index.ts";
 import type { KnownSecrets } from "../enrolment/member/admission.ts";

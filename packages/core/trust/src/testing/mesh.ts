@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Clock, silentLogger, systemClock, VirtualClock } from "@pi-controller/runtime";
+import { type Clock, silentLogger, systemClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { PasswordHasher } from "../crypto/password.ts";
 import type { AuthorityKey } from "../keys.ts";
 import { type FoundedMesh, newMesh } from "../statements/building/mesh.ts";

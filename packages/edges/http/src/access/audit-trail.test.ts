@@ -1,5 +1,5 @@
 import type { AuditEntry, Principal } from "@pi-controller/access";
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it, vi } from "vitest";
 import { ask, handshake, memberRoutes, nameOf } from "../testing/ask.ts";
 import { nodeId } from "../testing/samples.ts";

@@ -1,5 +1,5 @@
 import type { AuditEntry } from "@pi-controller/access";
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { RepeatedActs } from "./repeated-acts.ts";
 

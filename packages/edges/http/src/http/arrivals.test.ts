@@ -1,5 +1,5 @@
 import { Socket } from "node:net";
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { type ArrivalLimits, Arrivals } from "./arrivals.ts";
 

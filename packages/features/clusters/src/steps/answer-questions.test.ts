@@ -1,5 +1,5 @@
 import type { AskingNode, PlannedStep } from "@pi-controller/operations";
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { AgentTokens, answerQuestions } from "./answer-questions.ts";
 

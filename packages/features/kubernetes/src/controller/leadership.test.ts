@@ -1,5 +1,6 @@
 import { KubeError, type KubeObject } from "@pi-controller/kube";
-import { silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Leadership } from "./leadership.ts";
 

@@ -1,4 +1,5 @@
-import { silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { ReservationRecord } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { LeftCluster } from "./left-cluster.ts";

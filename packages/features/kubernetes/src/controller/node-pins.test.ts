@@ -1,4 +1,5 @@
-import { silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
 import { clusterContext } from "../evidence/cluster-context.ts";
 import type { HeldPin } from "../ports.ts";

@@ -1,4 +1,4 @@
-import { VirtualClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { observed } from "../testing/exchange.fixture.ts";
 import { HeardPins } from "./heard-pins.ts";

@@ -1,7 +1,8 @@
 import { AddressBook, decodeJson, encodeJson } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { type CallOrigin, Dispatcher, type MeshNodes } from "@pi-controller/procedures";
-import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type MembershipState, MeshError, type NodeId, type ReservationRecord } from "@pi-controller/schema";
 import { earlierPinMethods } from "../mesh/earlier-methods.ts";
 import { gpioUseCases } from "../mesh/gpio-use-cases.ts";

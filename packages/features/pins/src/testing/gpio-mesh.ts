@@ -14,8 +14,8 @@ import {
   silentLogger,
   startAll,
   stopAll,
-  VirtualClock,
 } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { earlierPinMethods } from "../mesh/earlier-methods.ts";
 import { gpioUseCases } from "../mesh/gpio-use-cases.ts";

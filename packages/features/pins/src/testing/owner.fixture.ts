@@ -8,7 +8,8 @@ import { openPinHardware, type PinHardware, type PinSimulation } from "@pi-contr
 import { AddressBook } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
 import type { CallOrigin, Requester } from "@pi-controller/procedures";
-import { type Logger, seededRandom, sleep, VirtualClock } from "@pi-controller/runtime";
+import { type Logger, seededRandom, sleep } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import {
   type Access,
   type Board,

@@ -1,4 +1,5 @@
-import { systemClock, VirtualClock } from "@pi-controller/runtime";
+import { systemClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { piPulls } from "../../testing/gpio/gpio-bench.ts";
 import { describeGpioDriverContract } from "../../testing/gpio-driver-contract.ts";

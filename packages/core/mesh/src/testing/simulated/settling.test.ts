@@ -1,4 +1,5 @@
-import { MachineClock, pick, randomInteger, seededRandom } from "@pi-controller/runtime";
+import { pick, randomInteger, seededRandom } from "@pi-controller/runtime";
+import { MachineClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { SimulatedWire, type TestProcess, wireId } from "./simulated.fixture.ts";
 

@@ -1,4 +1,4 @@
-import { MachineClock } from "@pi-controller/runtime";
+import { MachineClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { handleForEver } from "../network-contract-tools.ts";
 import { SimulatedWire, type TestProcess, wireId } from "./simulated.fixture.ts";

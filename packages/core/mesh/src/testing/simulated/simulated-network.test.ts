@@ -1,4 +1,5 @@
-import { seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { AddressBook } from "../../address-book.ts";
 import { describeNetworkContract } from "../network-contract.ts";

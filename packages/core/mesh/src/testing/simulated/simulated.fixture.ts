@@ -1,4 +1,5 @@
-import { type Clock, type Random, seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { type Clock, type Random, seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { AddressBook } from "../../address-book.ts";
 import type { ContractTrust } from "../network-contract-tools.ts";
 import type { LinkConditions } from "./link-direction.ts";

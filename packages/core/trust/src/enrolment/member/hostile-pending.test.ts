@@ -1,5 +1,6 @@
 import type { Network } from "@pi-controller/mesh";
-import { type Random, randomInteger, seededRandom, silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { type Random, randomInteger, seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { newSetupCode, parseJoinToken, toBase64Url } from "../../crypto/index.ts";

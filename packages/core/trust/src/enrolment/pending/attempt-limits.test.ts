@@ -1,6 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { wipePaths } from "../../files/secret-files.ts";
 import { temporaryDirectory } from "../../testing/mesh.ts";

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { silentLogger, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { beforeEach, describe, expect, it } from "vitest";
 import { newSeed, newSetupCode, newTokenId, toBase64Url } from "../../crypto/index.ts";

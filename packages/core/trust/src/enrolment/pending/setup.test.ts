@@ -1,4 +1,5 @@
-import { silentLogger, systemClock, VirtualClock } from "@pi-controller/runtime";
+import { silentLogger, systemClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { beforeEach, describe, expect, it } from "vitest";
 import { newSetupCode, PasswordHasher } from "../../crypto/index.ts";

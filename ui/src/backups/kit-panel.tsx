@@ -67,14 +67,14 @@ function KitDialog({ text, onClose }: { readonly text: string; readonly onClose:
   return (
     <Dialog title="Your emergency kit" onClose={onClose} wide guarded>
       <div class="stack">
-        <p class="warning ">
+        <p class="warning">
           <b>This is shown only once.</b> Print it, and keep it away from your Raspberry Pis.
         </p>
         <div class="kit">
           <pre>{text}</pre>
           <QrCode label="The key, as a QR code" text={key} />
         </div>
-        <div class="actions ">
+        <div class="actions">
           <Button text="Print" look="primary" onClick={() => window.print()} />
           <Button text="Save as text" onClick={() => saveText("emergency-kit.txt", text)} />
           <Button text="I have it on paper" onClick={onClose} />

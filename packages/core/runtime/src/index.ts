@@ -1,6 +1,7 @@
 export { type BackoffOptions, backoffMs, pollPauseMs } from "./backoff.ts";
 export { abortable, type Clock, repeat, sleep, systemClock, type Timer } from "./clock.ts";
 export { Emitter, type Unsubscribe } from "./emitter.ts";
+export { errorCode, errorMessage, toError } from "./errors.ts";
 export { ifThere, makeDirectory } from "./files.ts";
 export { type Logger, LogLimiter, limitedLogger, silentLogger } from "./logger.ts";
 export { lastingInterfaces, passingAddresses, plainAddress, senderOf } from "./network-addresses.ts";
@@ -13,6 +14,7 @@ export { RecentMap } from "./recent-map.ts";
 export { rendezvousOrder } from "./rendezvous.ts";
 export { SerialQueue } from "./serial-queue.ts";
 export { type Service, startAll, stopAll } from "./service.ts";
+export { backgroundService, SingleTimer, Subscriptions } from "./subscriptions.ts";
 export { decodeTyped, typedValue, withoutQuotes } from "./typed-text.ts";
 export { ulidFactory } from "./ulid.ts";
 export { decodePage, encodePage, type UnsyncedPage, unsyncedPageFile } from "./unsynced-page.ts";

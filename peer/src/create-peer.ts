@@ -11,7 +11,7 @@ import { protectKeys, TrustStore } from "@pi-controller/trust";
 import type { Config } from "./config/config.ts";
 import type { LogComponent } from "./config/options.ts";
 import type { Log } from "./log.ts";
-import { SystemdNotifier } from "./machine/systemd.ts";
+import { systemdNotifier } from "./machine/systemd.ts";
 import type { MemberStage } from "./member/stage.ts";
 import type { Stage, StageEnd } from "./stage.ts";
 import { forgetMesh, isForgetting, KEY_FILES, makeDataDirectory } from "./storage/data-directory.ts";
@@ -70,7 +70,7 @@ export async function createPeer(
   await makeDataDirectory(config.dataDir);
   let stage = await nextStage(config, context);
   // Not a part of the stages: systemd kills what said that it stops, and goes on as another stage.
-  const systemd = new SystemdNotifier(context.component("systemd"), { env: environment.env });
+  const systemd = systemdNotifier(context.component("systemd"), environment.env);
   let stopping = false;
   const starting = new AbortController();
   /** What is under way between two stages: a stop waits for it. */

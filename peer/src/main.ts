@@ -1,6 +1,8 @@
 // The program: settings in, a running peer out, signals handled.
+
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type Config, loadConfig, printConfig } from "./config/config.ts";
 import { helpText } from "./config/help.ts";
@@ -54,7 +56,7 @@ async function readConfig(argv: readonly string[]): Promise<Config | undefined> 
   try {
     return await loadConfig({ argv, env: process.env });
   } catch (error) {
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+    process.stderr.write(`${errorMessage(error)}\n`);
     process.exitCode = EXIT_USAGE;
     return undefined;
   }
@@ -126,7 +128,7 @@ async function runPeer(config: Config, { leave }: { readonly leave: boolean }): 
   function fail(error: unknown): void {
     // What is expected to go wrong says how to mend it; where in the code it was found would only hide that.
     const fields = error instanceof MeshError ? { code: error.code } : { error };
-    logger.error(fields, `The peer cannot start: ${error instanceof Error ? error.message : String(error)}`);
+    logger.error(fields, `The peer cannot start: ${errorMessage(error)}`);
     process.exit(1);
   }
 }

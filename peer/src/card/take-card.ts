@@ -6,6 +6,7 @@ import {
   type RootAccess,
   runChecked,
 } from "@pi-controller/hosts";
+import { errorMessage } from "@pi-controller/runtime";
 import { setHostName, setSshKeys, setTimeServers, setWifi } from "./card-acts.ts";
 import { type CardReading, readCardSettings, type SecretSetting, TAKEN } from "./card-settings.ts";
 import { setReadOnlyRoot, setSecondSystem } from "./read-only-root.ts";
@@ -59,7 +60,7 @@ async function takeSecretFiles({ access, log }: CardAccess): Promise<void> {
         await runChecked(access, "shred", ["--remove=unlink", path]);
       } catch (error) {
         // The peer reads the file where it is.
-        log(`${path} could not be moved to the Pi: remove it by hand. ${wordsOf(error)}`);
+        log(`${path} could not be moved to the Pi: remove it by hand. ${errorMessage(error)}`);
       }
     }
   }
@@ -81,7 +82,7 @@ async function takeSettings(
     try {
       await run(setting.value);
     } catch (error) {
-      problems.push({ line: setting.line, message: `${what} could not be set: ${wordsOf(error)}` });
+      problems.push({ line: setting.line, message: `${what} could not be set: ${errorMessage(error)}` });
     }
   };
   const keep = (file: string, secret: SecretSetting) => async (value: string) => {
@@ -115,7 +116,7 @@ async function takeSettings(
     await takeOut(access, `${place}/${name}`, reading.text, taken);
     await report(access, `${place}/${CARD_PROBLEMS_FILE}`, lines);
   } catch (error) {
-    log(`${place} cannot be written, so what is secret in ${name} stays there. ${wordsOf(error)}`);
+    log(`${place} cannot be written, so what is secret in ${name} stays there. ${errorMessage(error)}`);
   }
 }
 
@@ -149,5 +150,3 @@ async function makeStateDirectory(access: RootAccess): Promise<void> {
   const owner = ["--mode=0700", `--owner=${USER}`, `--group=${USER}`];
   await runChecked(access, "install", ["--directory", ...owner, STATE_DIRECTORY]);
 }
-
-const wordsOf = (error: unknown) => (error instanceof Error ? error.message : String(error));

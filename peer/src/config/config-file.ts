@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
-import { decodeTyped } from "@pi-controller/runtime";
+import { decodeTyped, errorMessage } from "@pi-controller/runtime";
 import type { FieldProblem } from "@pi-controller/schema";
 import { optionDefinitions } from "./options.ts";
 import { plainYaml } from "./plain-yaml.ts";
@@ -28,7 +28,7 @@ export async function readSettings(
   try {
     text = plainYaml(decodeTyped(readFileSync(path)));
   } catch (error) {
-    add(error instanceof Error ? error.message : String(error));
+    add(errorMessage(error));
     return settings;
   }
   // Loaded only when there is a file: most peers have none.

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { MachineTime } from "@pi-controller/pins";
+import { errorCode } from "@pi-controller/runtime";
 
 const BOOT_ID = "/proc/sys/kernel/random/boot_id";
 
@@ -16,7 +17,7 @@ function bootId(): string {
   try {
     return readFileSync(BOOT_ID, "utf8").trim();
   } catch (error) {
-    if (error instanceof Error && "code" in error) return randomUUID();
+    if (errorCode(error) !== undefined) return randomUUID();
     throw error;
   }
 }

@@ -14,58 +14,41 @@ export interface SystemdComponents {
  * not run under it. Node cannot open the datagram socket that systemd listens on, so `systemd-notify` speaks
  * for us: the unit needs `NotifyAccess=all`.
  */
-export class SystemdNotifier {
-  readonly #components: SystemdComponents;
-  readonly #env: Readonly<Record<string, string | undefined>>;
-  #watchdog: Timer | undefined;
-
-  constructor(
-    components: SystemdComponents,
-    options: { readonly env: Readonly<Record<string, string | undefined>> },
-  ) {
-    this.#components = components;
-    this.#env = options.env;
-  }
-
-  /** To be started once the peer serves, and stopped when its process is to end. */
-  async start(): Promise<void> {
-    if (!this.#active) return;
-    await this.#notify("READY=1");
-    const watchdogMs = Number(this.#env.WATCHDOG_USEC ?? 0) / 1000;
-    if (watchdogMs > 0) {
-      // Half the time that systemd allows, as sd_watchdog_enabled(3) advises.
-      this.#watchdog = repeat(
-        this.#components.clock,
-        () => watchdogMs / 2,
-        () => this.#notify("WATCHDOG=1"),
-        () => {},
-      );
+export function systemdNotifier(
+  { clock, logger }: SystemdComponents,
+  env: NodeJS.ProcessEnv,
+): { start(): Promise<void>; stop(): Promise<void> } {
+  const isActive = env.NOTIFY_SOCKET !== undefined && env.NOTIFY_SOCKET !== "";
+  let watchdog: Timer | undefined;
+  const notify = async (state: string) => {
+    try {
+      await promisify(execFile)("systemd-notify", [`--pid=${process.pid}`, state], { timeout: 5_000 });
+    } catch (error) {
+      logger.warn({ error, state }, "systemd could not be told; is systemd-notify there?");
     }
-  }
-
-  async stop(): Promise<void> {
-    this.#watchdog?.cancel();
-    if (this.#active) await this.#notify("STOPPING=1");
-  }
-
-  get #active(): boolean {
-    return this.#env.NOTIFY_SOCKET !== undefined && this.#env.NOTIFY_SOCKET !== "";
-  }
-
-  #notify(state: string): Promise<void> {
-    const pid = String(process.pid);
-    return new Promise((resolve) => {
-      execFile("systemd-notify", [`--pid=${pid}`, state], { timeout: 5_000 }, (error) => {
-        if (error !== null) {
-          this.#components.logger.warn(
-            { error, state },
-            "systemd could not be told; is systemd-notify there?",
-          );
-        }
-        resolve();
-      });
-    });
-  }
+  };
+  return {
+    /** To be called once the peer serves. */
+    async start(): Promise<void> {
+      if (!isActive) return;
+      await notify("READY=1");
+      // Half the time that systemd allows, as sd_watchdog_enabled(3) advises.
+      const intervalMs = Number(env.WATCHDOG_USEC ?? 0) / 1000 / 2;
+      const tellAlive = () => notify("WATCHDOG=1");
+      if (intervalMs > 0)
+        watchdog = repeat(
+          clock,
+          () => intervalMs,
+          tellAlive,
+          () => {},
+        );
+    },
+    /** To be called when its process is to end. */
+    async stop(): Promise<void> {
+      watchdog?.cancel();
+      if (isActive) await notify("STOPPING=1");
+    },
+  };
 }
 
 const LOOK_WITHIN_MS = 1_000;

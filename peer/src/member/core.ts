@@ -44,9 +44,9 @@ import {
   userByName,
 } from "@pi-controller/trust";
 import type { Component } from "../create-peer.ts";
-import { ForgetRevoked } from "./forget-revoked.ts";
+import { forgetRevoked } from "./forget-revoked.ts";
 import { sealOf } from "./own-seal.ts";
-import { TrustUpkeep } from "./trust-upkeep.ts";
+import { trustUpkeep } from "./trust-upkeep.ts";
 
 /** What a member stands on: its identity, what it keeps, and the ways to others. */
 export interface MemberCoreComponents<Security extends CoreSecurity, Each extends Feature> {
@@ -328,7 +328,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     news,
     events,
     // Tells of a clock that is wrong, and so comes after what keeps events.
-    new TrustUpkeep({
+    trustUpkeep({
       ...component("trust"),
       trust,
       nodeKey,
@@ -351,7 +351,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     ...security.late,
     ...operations.services,
     ...features.flatMap(({ services = [] }) => services),
-    new ForgetRevoked({ ...component("roster"), documents, trust, nodes }, { self }),
+    forgetRevoked({ ...component("roster"), documents, trust, nodes }, self),
   ];
   return {
     ...parts,

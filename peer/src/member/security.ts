@@ -22,7 +22,7 @@ import {
 import type { AddressBook, Membership, Network, PendingDiscovery } from "@pi-controller/mesh";
 import type { NodeUseCases, Roster } from "@pi-controller/nodes";
 import type { CallContext } from "@pi-controller/procedures";
-import { decodeTyped, type Service, withoutQuotes } from "@pi-controller/runtime";
+import { decodeTyped, errorMessage, type Service, withoutQuotes } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { Events } from "@pi-controller/telemetry";
 import {
@@ -242,7 +242,7 @@ function readSecret(file: string): string {
   try {
     return withoutQuotes(decodeTyped(readFileSync(file)));
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     throw new MeshError(
       "FAILED_PRECONDITION",
       `Cannot read the file ${file} (oidc-client-secret-file): ${reason}`,

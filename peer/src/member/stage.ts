@@ -56,7 +56,7 @@ import { refusingWrites } from "../storage/disk-problem.ts";
 import { enrolmentSecretsOptions } from "../unclaimed/stage.ts";
 import { buildDateMs } from "../version.ts";
 import { type CoreParts, createMemberCore } from "./core.ts";
-import { PeerHealth } from "./health.ts";
+import { healthOf, type Phase, storageProblem } from "./health.ts";
 import { hostMeshOf } from "./host-mesh.ts";
 import { contested, createMemberIdentity } from "./identity.ts";
 import { createMemberSecurity } from "./security.ts";
@@ -120,13 +120,15 @@ export async function createMemberStage(
   const addressBook = new AddressBook();
   /** Another machine goes on as this node: nobody is told that it leaves. */
   let isDismissed = false;
-  let isServing = false;
+  let phase: Phase = "starting";
   const apiAddresses = () =>
     network.status().addresses.filter((address) => listensOn(config, address.split("/")[2] ?? ""));
   const apiUrls = () => apiUrlsOf(apiAddresses(), portOf(api.url()));
   /** The same before the API listens, as far as its port is known by then. */
   const expectedApiUrls = () =>
-    config.port === 0 && !isServing ? [] : apiUrlsOf(apiAddresses(), config.port || portOf(api.url()));
+    config.port === 0 && phase === "starting"
+      ? []
+      : apiUrlsOf(apiAddresses(), config.port || portOf(api.url()));
   const identity = createMemberIdentity(
     {
       ...component("enrolment"),
@@ -258,7 +260,7 @@ export async function createMemberStage(
   if (identity.isContested) void pins.suspend(contested([]));
   const [installation] = core.features.flatMap((feature) => feature.installation ?? []);
   if (installation === undefined) throw new Error("No feature installs new machines");
-  const health = new PeerHealth({ documents, trust, host: ownHost, disk });
+  const health = { documents, trust, host: ownHost, disk };
   const api: Api = createApi(
     {
       ...component("api"),
@@ -267,12 +269,12 @@ export async function createMemberStage(
       installation,
       procedures: core.procedures,
       events: eventLog,
-      health: () => health.check(),
+      health: () => healthOf(health, phase),
       security: {
         ...security.useCases,
         status: (principal) => ({
           ...security.useCases.status(principal),
-          storage: health.storageProblem(),
+          storage: storageProblem(health),
         }),
       },
       downloads: core.features.flatMap(({ downloads = [] }) => downloads),
@@ -331,18 +333,19 @@ export async function createMemberStage(
       // In case the node was interrupted when it had just become a member.
       await wipeEnrolmentSecrets(enrolmentSecretsOptions(config), log.component("enrolment"));
       await startAll(services, signal);
-      isServing = true;
+      phase = "serving";
       if (discovery !== undefined) {
         secrets.observe(() => discovery.retag());
         if (config.port === 0) discovery.retag();
       }
-      health.started();
       logger.info({ url: api.url(), addresses: network.status().addresses }, `Serving ${api.url()}`);
     },
     async stop() {
       const isRestart = await comesBack({ argv: process.argv.slice(2), env });
       if (isRestart) pins.expectRestart();
-      if (health.stopping() && !isDismissed) {
+      const wasServing = phase === "serving";
+      if (wasServing) phase = "stopping";
+      if (wasServing && !isDismissed) {
         await core.farewell(isRestart ? "restarted" : "stopped by its operator");
       }
       await stopAll(services);

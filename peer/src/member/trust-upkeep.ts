@@ -1,4 +1,4 @@
-import { type Clock, type Logger, repeat, type Service, type Timer } from "@pi-controller/runtime";
+import { backgroundService, type Clock, type Logger, repeat, type Service } from "@pi-controller/runtime";
 import { type NodeKey, Redating, type Trust } from "@pi-controller/trust";
 
 export interface TrustUpkeepComponents {
@@ -18,56 +18,36 @@ const SET_MS = 60_000;
 const WRITE_MS = 3_600_000;
 
 /** Keeps the trust database of a peer small and its time fresh, and looks after its clock. */
-export class TrustUpkeep implements Service {
-  readonly name = "trust upkeep";
-  readonly #components: TrustUpkeepComponents;
-  readonly #redating: Redating;
-  readonly #timers: Timer[] = [];
-  #isWrong = false;
+export function trustUpkeep(components: TrustUpkeepComponents): Service {
+  const { clock, logger, onClockWrong, trust } = components;
+  const redating = new Redating(components);
+  let isWrong = false;
   /** The time that counts minus the monotonic clock, at the last look. */
-  #offsetMs = Number.NaN;
+  let lastOffsetMs = Number.NaN;
 
-  constructor(components: TrustUpkeepComponents) {
-    this.#components = components;
-    this.#redating = new Redating(components);
-  }
-
-  async start(): Promise<void> {
-    // Before anything is forgotten that only seems to be over.
-    await this.#look();
-    this.#write();
-    this.#repeat(LOOK_MS, () => this.#look());
-    this.#repeat(WRITE_MS, () => this.#write());
-  }
-
-  async stop(): Promise<void> {
-    for (const timer of this.#timers.splice(0)) timer.cancel();
-  }
-
-  #repeat(intervalMs: number, work: () => void | Promise<void>): void {
-    const { clock, logger } = this.#components;
-    const onError = (error: unknown) => logger.error({ error }, "The trust database could not be kept up");
-    this.#timers.push(repeat(clock, () => intervalMs, work, onError));
-  }
-
-  async #look(): Promise<void> {
-    const { clock, logger, onClockWrong, trust } = this.#components;
+  const look = async () => {
     const status = trust.clockStatus();
-    if (status !== null && !this.#isWrong) {
+    if (status !== null && !isWrong) {
       logger.warn(status, "The clock of this machine is wrong; what expires is judged by a better one");
       onClockWrong(status.behindByMs);
     }
-    this.#isWrong = status !== null;
+    isWrong = status !== null;
     const offsetMs = trust.now() - clock.monotonic();
     // A wrong time that was written down would be taken for right after the next start.
-    if (Math.abs(offsetMs - this.#offsetMs) > SET_MS) trust.rememberTime();
-    this.#offsetMs = offsetMs;
-    await this.#redating.update();
-  }
-
-  #write(): void {
-    const { trust } = this.#components;
+    if (Math.abs(offsetMs - lastOffsetMs) > SET_MS) trust.rememberTime();
+    lastOffsetMs = offsetMs;
+    await redating.update();
+  };
+  const write = () => {
     trust.rememberTime();
     trust.tidy();
-  }
+  };
+  const onError = (error: unknown) => logger.error({ error }, "The trust database could not be kept up");
+  return backgroundService("trust upkeep", async (subscriptions) => {
+    // Before anything is forgotten that only seems to be over.
+    await look();
+    write();
+    subscriptions.add(repeat(clock, () => LOOK_MS, look, onError));
+    subscriptions.add(repeat(clock, () => WRITE_MS, write, onError));
+  });
 }

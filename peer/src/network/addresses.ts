@@ -2,6 +2,7 @@ import { isIP, isIPv6 } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
 import type { UsedNetwork } from "@pi-controller/firewall";
 import { addressesOf, lookUpHost, parseJoinTarget } from "@pi-controller/mesh";
+import { errorCode } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
 
 /** The multiaddr of a TCP port on an address of this machine. */
@@ -93,7 +94,7 @@ export async function resolveAddress(address: string): Promise<readonly string[]
     return addressesOf(target, await lookUpHost(target.host));
   } catch (error) {
     // A machine can be registered before its name is known.
-    if (error instanceof Error && "code" in error && typeof error.code === "string") return [];
+    if (errorCode(error) !== undefined) return [];
     throw error;
   }
 }

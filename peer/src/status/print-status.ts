@@ -1,9 +1,11 @@
 // `pi-controller status`: asks the peer of this machine, systemd and the files below /run.
+
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { readMachineNames } from "@pi-controller/hardware/names";
+import { errorCode } from "@pi-controller/runtime";
 import { healthSchema, sessionStatusSchema } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Config } from "../config/config.ts";
@@ -79,7 +81,7 @@ function readSetupCode(): PeerStatus["setupCode"] {
   try {
     return readFileSync(join(RUNTIME_DIRECTORY, SETUP_CODE_FILE), "utf8").trim();
   } catch (error) {
-    const isForbidden = error instanceof Error && "code" in error && error.code === "EACCES";
+    const isForbidden = errorCode(error) === "EACCES";
     return isForbidden ? null : undefined;
   }
 }

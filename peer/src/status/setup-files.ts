@@ -1,6 +1,6 @@
 import { chmod, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Logger, Service } from "@pi-controller/runtime";
+import { type Logger, type Service, type Unsubscribe } from "@pi-controller/runtime";
 
 /** Below /run, where systemd has a directory for the peer. Gone when it does not run. */
 export const RUNTIME_DIRECTORY = "/run/pi-controller";
@@ -24,42 +24,34 @@ export interface SetupFilesOptions {
 }
 
 /** Tells anyone at the machine, with or without a login, how to set the node up while it waits for that. */
-export class SetupFiles implements Service {
-  readonly name = "setup-files";
-  readonly #components: SetupFilesComponents;
-  readonly #options: SetupFilesOptions;
-  #unsubscribe: (() => void) | undefined;
-
-  constructor(components: SetupFilesComponents, options: SetupFilesOptions) {
-    this.#components = components;
-    this.#options = options;
-  }
-
-  async start(): Promise<void> {
-    const { setupCode, urls } = this.#options;
-    await this.#write(SETUP_CODE_FILE, `${setupCode}\n`);
-    const tell = () => this.#write(NOTICE_FILE, noticeOf(setupCode, urls()));
-    await tell();
-    this.#unsubscribe = this.#components.observeAddresses(() => void tell());
-  }
-
-  async stop(): Promise<void> {
-    this.#unsubscribe?.();
-    for (const name of [SETUP_CODE_FILE, NOTICE_FILE]) {
-      await rm(join(this.#options.directory, name), { force: true });
-    }
-  }
-
-  async #write(name: string, text: string): Promise<void> {
+export function setupFiles(
+  { logger, observeAddresses }: SetupFilesComponents,
+  { directory, setupCode, urls }: SetupFilesOptions,
+): Service {
+  let unsubscribe: Unsubscribe | undefined;
+  const write = async (name: string, text: string) => {
     try {
-      const path = join(this.#options.directory, name);
+      const path = join(directory, name);
       await writeFile(path, text, { mode: 0o600 });
       // For the group, whatever the service's umask is.
       await chmod(path, 0o640);
     } catch (error) {
-      this.#components.logger.warn({ name, error }, "Cannot show the set-up instructions on the console");
+      logger.warn({ name, error }, "Cannot show the set-up instructions on the console");
     }
-  }
+  };
+  const tell = () => write(NOTICE_FILE, noticeOf(setupCode, urls()));
+  return {
+    name: "setup-files",
+    async start() {
+      await write(SETUP_CODE_FILE, `${setupCode}\n`);
+      await tell();
+      unsubscribe = observeAddresses(() => void tell());
+    },
+    async stop() {
+      unsubscribe?.();
+      for (const name of [SETUP_CODE_FILE, NOTICE_FILE]) await rm(join(directory, name), { force: true });
+    },
+  };
 }
 
 /** A few lines for a console; nothing in them is a backslash, which agetty would interpret. */

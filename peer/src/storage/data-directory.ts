@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { lstat, open, readdir, realpath, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { makeDirectory } from "@pi-controller/runtime";
+import { errorCode, errorMessage, makeDirectory } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { TPM_KEY, wipePaths } from "@pi-controller/trust";
 import { IDENTITY } from "./data-place.ts";
@@ -80,7 +80,7 @@ export async function makeDataDirectory(directory: string): Promise<void> {
   try {
     makeDirectory(directory, 0o700);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     const message = `Cannot create the data directory ${directory}: ${reason}`;
     throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
   }
@@ -114,7 +114,7 @@ async function wipeMoved(paths: readonly string[]): Promise<void> {
     if (target === undefined) continue;
     await wipePaths([target]).catch((error: unknown) => {
       // Emptied, but not removed: the folder that it is in belongs to somebody else.
-      const code = error instanceof Error && "code" in error ? error.code : undefined;
+      const code = errorCode(error);
       if (code !== "EACCES" && code !== "EPERM") throw error;
     });
   }

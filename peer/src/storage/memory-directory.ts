@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { copyFile, cp, mkdir, readdir, rm, symlink } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { errorCode } from "@pi-controller/runtime";
 import { BOOT_EPOCH, FILES, isKept } from "./data-directory.ts";
 
 /** A file system in memory that each Linux has. */
@@ -60,6 +61,6 @@ function isRunning(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return error instanceof Error && "code" in error && error.code === "EPERM";
+    return errorCode(error) === "EPERM";
   }
 }

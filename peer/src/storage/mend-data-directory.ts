@@ -2,7 +2,7 @@ import { createPrivateKey } from "node:crypto";
 import { open, readdir, readFile, readlink, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
-import type { KeyCipher, Logger } from "@pi-controller/runtime";
+import { errorCode, errorMessage, type KeyCipher, type Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { TrustStore } from "@pi-controller/trust";
 import {
@@ -190,9 +190,9 @@ async function problemOfPath(path: string, expected: "file" | "directory"): Prom
     return undefined;
   } catch (error) {
     // Not damaged: it belongs to somebody else, and opening it ends with an error that says what to do.
-    const code = error instanceof Error && "code" in error ? String(error.code) : "";
+    const code = errorCode(error);
     if (code === "EACCES" || code === "EPERM") return undefined;
-    return error instanceof Error ? error.message : String(error);
+    return errorMessage(error);
   }
 }
 
@@ -204,7 +204,7 @@ async function kindOf(path: string): Promise<Kind | undefined> {
     const found = await stat(path);
     return found.isFile() ? "file" : found.isDirectory() ? "directory" : "device";
   } catch (error) {
-    if (!(error instanceof Error && "code" in error && error.code === "ENOENT")) throw error;
+    if (errorCode(error) !== "ENOENT") throw error;
     return (await isLink(path)) ? "broken link" : undefined;
   }
 }

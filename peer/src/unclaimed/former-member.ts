@@ -1,6 +1,6 @@
 import { RulesFollower, rulesOfFormerMember } from "@pi-controller/firewall";
 import type { Host } from "@pi-controller/hosts";
-import { type Clock, type Logger, repeat, type Service, type Timer } from "@pi-controller/runtime";
+import { backgroundService, type Clock, type Logger, repeat, type Service } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
 import { portsForOthers } from "../network/addresses.ts";
 
@@ -23,22 +23,13 @@ export function formerMember(
 ): readonly Service[] {
   const rules: ConstructorParameters<typeof RulesFollower>[0]["rules"] = (kept, sshPorts) =>
     rulesOfFormerMember(kept, portsForOthers(config, ports()), sshPorts);
-  let timer: Timer | undefined;
-  const address: Service = {
-    name: "address of the former mesh",
-    async start() {
-      timer = repeat(
-        clock,
-        () => LOOK_MS,
-        async () => {
-          if (await host.sharesAddress()) await host.shareAddress(null);
-        },
-        (error) => logger.warn({ error }, "This machine still shares the address of a mesh that it has left"),
-      );
-    },
-    async stop() {
-      timer?.cancel();
-    },
+  const giveUp = async () => {
+    if (await host.sharesAddress()) await host.shareAddress(null);
   };
+  const onError = (error: unknown) =>
+    logger.warn({ error }, "This machine still shares the address of a mesh that it has left");
+  const address = backgroundService("address of the former mesh", (subscriptions) =>
+    subscriptions.add(repeat(clock, () => LOOK_MS, giveUp, onError)),
+  );
   return [new RulesFollower({ clock, host, logger, rules }), address];
 }

@@ -37,7 +37,7 @@ import { apiOptions } from "../network/api-options.ts";
 import { createMulticast } from "../network/multicast.ts";
 import { meshHosts, pageUrls, reachableNames } from "../network/reachable-names.ts";
 import type { Stage } from "../stage.ts";
-import { SetupFiles } from "../status/setup-files.ts";
+import { setupFiles } from "../status/setup-files.ts";
 import { buildDateMs } from "../version.ts";
 import { formerMember } from "./former-member.ts";
 import { setupNotice } from "./setup-notice.ts";
@@ -173,7 +173,7 @@ export async function createUnclaimedStage(config: Config, context: StageContext
           pageAnnouncer({ mdns: multicast }, { self, page }),
           hostAnnouncer({ ...component("discovery"), mdns: multicast }, { self, urls: () => page().urls }),
         ]),
-    ...(env.RUNTIME_DIRECTORY === undefined ? [] : [setupFiles(env.RUNTIME_DIRECTORY)]),
+    ...(env.RUNTIME_DIRECTORY === undefined ? [] : [consoleNotice(env.RUNTIME_DIRECTORY)]),
   ];
   const logger = log.component("peer");
   return {
@@ -190,31 +190,23 @@ export async function createUnclaimedStage(config: Config, context: StageContext
   };
 
   function page() {
-    const apiPort = Number(new URL(api.url()).port);
     return {
       nodeName: config.name,
       meshName: null,
-      urls: apiUrlsOf(network.status().addresses, apiPort),
+      urls: apiUrlsOf(network.status().addresses, ports().port),
     };
   }
 
-  function setupFiles(directory: string): SetupFiles {
-    return new SetupFiles(
-      {
-        ...component("enrolment"),
-        observeAddresses: (listener) => machineNames.observe(listener),
-      },
-      {
-        directory,
-        setupCode: node.setupCode,
-        urls,
-      },
+  function consoleNotice(directory: string): Service {
+    return setupFiles(
+      { ...component("enrolment"), observeAddresses: (listener) => machineNames.observe(listener) },
+      { directory, setupCode: node.setupCode, urls },
     );
   }
 
   /** Where the page can be opened: by this machine alone when no other one reaches it. */
   function urls(): readonly string[] {
-    return pageUrls({ ...config, port: Number(new URL(api.url()).port) }, machineNames.current());
+    return pageUrls({ ...config, port: ports().port }, machineNames.current());
   }
 
   /**

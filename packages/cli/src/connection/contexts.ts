@@ -1,7 +1,7 @@
 import { access, constants, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
-import { makeDirectory } from "@pi-controller/runtime";
+import { errorCode, makeDirectory } from "@pi-controller/runtime";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import { UsageError } from "../usage-error.ts";
@@ -43,8 +43,7 @@ export async function readSettings(file: string): Promise<Settings> {
   try {
     text = await readFile(file, "utf8");
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT")
-      return { current: null, contexts: {} };
+    if (errorCode(error) === "ENOENT") return { current: null, contexts: {} };
     throw new UsageError(`Cannot read ${file}: ${(error as Error).message}`, { cause: error });
   }
   const parsed = settingsSchema.safeParse(parseJson(text));

@@ -1,11 +1,12 @@
 import type { Documents } from "@pi-controller/document";
 import {
+  backgroundService,
   type Clock,
   type Logger,
   repeat,
   type Service,
-  type Timer,
-  type Unsubscribe,
+  SingleTimer,
+  Subscriptions,
 } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { clusterBackupsCollection } from "./clusters/records.ts";
@@ -27,64 +28,36 @@ export interface BackupNewsComponents {
 }
 
 /** Tells when there is something to copy or to delete, rather than at the next look. */
-export class BackupNews implements Service {
-  readonly name = "news of backups";
-  readonly #components: BackupNewsComponents;
-  readonly #followed = new Map<NodeId, readonly Unsubscribe[]>();
-  #unsubscribe: Unsubscribe | undefined;
-  #looking: Timer | undefined;
-  #telling: Timer | undefined;
-
-  constructor(components: BackupNewsComponents) {
-    this.#components = components;
-  }
-
-  async start(): Promise<void> {
-    const { clock, documents, logger } = this.#components;
-    this.#unsubscribe = documents.mesh.collection(deletionsCollection).observe(() => this.#tell());
-    this.#follow();
-    this.#looking = repeat(
-      clock,
-      () => NEW_NODES_EVERY_MS,
-      async () => this.#follow(),
-      (error) => logger.warn({ error }, "Could not follow the backups of other nodes"),
-    );
-  }
-
-  async stop(): Promise<void> {
-    this.#looking?.cancel();
-    this.#telling?.cancel();
-    this.#unsubscribe?.();
-    for (const unsubscribe of [...this.#followed.values()].flat()) unsubscribe();
-    this.#followed.clear();
-  }
-
-  #follow(): void {
-    const { documents, nodes } = this.#components;
-    const members = new Set(nodes.all());
+export function backupNews({ clock, documents, logger, nodes, onNews }: BackupNewsComponents): Service {
+  const followed = new Map<NodeId, Subscriptions>();
+  const news = new SingleTimer(clock, onNews);
+  const tell = () => news.ensure(GATHER_MS);
+  const follow = (members: ReadonlySet<NodeId>) => {
     for (const node of members) {
-      if (this.#followed.has(node)) continue;
+      if (followed.has(node)) continue;
       const document = documents.node(node);
-      const tell = () => this.#tell();
-      this.#followed.set(node, [
+      const subscriptions = new Subscriptions();
+      subscriptions.add(
         document.collection(backupsCollection).observe(tell),
         document.collection(clusterBackupsCollection).observe(tell),
-      ]);
+      );
+      followed.set(node, subscriptions);
       // It may have made some since it joined.
       tell();
     }
-    for (const [node, unsubscribes] of this.#followed) {
+    for (const [node, subscriptions] of followed) {
       if (members.has(node)) continue;
-      for (const unsubscribe of unsubscribes) unsubscribe();
-      this.#followed.delete(node);
+      subscriptions.end();
+      followed.delete(node);
     }
-  }
-
-  #tell(): void {
-    const { clock, onNews } = this.#components;
-    this.#telling ??= clock.setTimer(() => {
-      this.#telling = undefined;
-      onNews();
-    }, GATHER_MS);
-  }
+  };
+  const followAll = () => follow(new Set(nodes.all()));
+  const onError = (error: unknown) => logger.warn({ error }, "Could not follow the backups of other nodes");
+  return backgroundService("news of backups", (subscriptions) => {
+    subscriptions.add(documents.mesh.collection(deletionsCollection).observe(tell), news, () =>
+      follow(new Set()),
+    );
+    followAll();
+    subscriptions.add(repeat(clock, () => NEW_NODES_EVERY_MS, followAll, onError));
+  });
 }

@@ -3,7 +3,7 @@ import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import type { Access, NodeId } from "@pi-controller/schema";
 import { arriving } from "./arriving.ts";
-import { BackupNews } from "./backup-news.ts";
+import { backupNews } from "./backup-news.ts";
 import type { ClusterRestores, ClusterRestoresComponents } from "./clusters/cluster-restores.ts";
 import { clusterSource } from "./clusters/cluster-source.ts";
 import { type ClusterBackupsOptions, createClusterBackups } from "./clusters/create-cluster-backups.ts";
@@ -199,7 +199,7 @@ export function backupsFeature(
       { name: "backup trials", start: () => maker.start(), stop: () => maker.stop() },
       upkeep,
       clusters.service,
-      new BackupNews({ ...components, onNews }),
+      backupNews({ ...components, onNews }),
     ],
     isBackup: (sha256) =>
       directory.all().some((record) => record.sha256 === sha256) ||

@@ -1,7 +1,7 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { implement } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
-import type { Unsubscribe } from "@pi-controller/runtime";
+import { backgroundService } from "@pi-controller/runtime";
 import {
   deletePackages,
   listUpgrades,
@@ -75,7 +75,6 @@ export function upgradesFeature(context: UpgradesContext): Feature {
       healthyWithinMs: wanted.healthyWithinMs,
     });
   const systems = createSystemUpgrades({ ...context, health });
-  let unwatch: Unsubscribe | undefined;
   return {
     procedures: [
       ...systems.procedures,
@@ -101,17 +100,11 @@ export function upgradesFeature(context: UpgradesContext): Feature {
     ],
     actions: [...upgradeSteps({ ...context, watch }), ...systems.actions],
     services: [
-      {
-        name: "packages of Pi-Controller",
-        async start() {
-          unwatch = await catalogue.watch();
-          tellVersion();
-        },
-        async stop() {
-          add.stop();
-          unwatch?.();
-        },
-      },
+      backgroundService("packages of Pi-Controller", async (subscriptions) => {
+        subscriptions.add(() => add.stop());
+        subscriptions.add(await catalogue.watch());
+        tellVersion();
+      }),
       watch,
       ...systems.services,
     ],

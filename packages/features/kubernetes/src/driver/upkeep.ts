@@ -1,4 +1,4 @@
-import { backoffMs, type Clock, type Logger, type Random, type Timer } from "@pi-controller/runtime";
+import { backoffMs, type Clock, type Logger, type Random, SingleTimer } from "@pi-controller/runtime";
 
 export interface UpkeepComponents {
   readonly clock: Clock;
@@ -21,7 +21,7 @@ const RETRY = { initialMs: 500, maximumMs: 4_000, jitterFraction: 0.2 } as const
 export class Upkeep {
   readonly #components: UpkeepComponents;
   readonly #options: UpkeepOptions;
-  #timer: Timer | undefined;
+  readonly #timer: SingleTimer;
   #running: Promise<void> | undefined;
   #isDue = false;
   #isStopped = false;
@@ -30,6 +30,9 @@ export class Upkeep {
   constructor(components: UpkeepComponents, options: UpkeepOptions) {
     this.#components = components;
     this.#options = options;
+    this.#timer = new SingleTimer(components.clock, () => {
+      this.#running = this.#run();
+    });
   }
 
   /** Resolves nothing: it is done later. */
@@ -40,16 +43,12 @@ export class Upkeep {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#timer?.cancel();
+    this.#timer.cancel();
     await this.#running;
   }
 
   #plan(delayMs: number): void {
-    if (this.#timer !== undefined || this.#running !== undefined || this.#isStopped) return;
-    this.#timer = this.#components.clock.setTimer(() => {
-      this.#timer = undefined;
-      this.#running = this.#run();
-    }, delayMs);
+    if (this.#running === undefined && !this.#isStopped) this.#timer.ensure(delayMs);
   }
 
   async #run(): Promise<void> {

@@ -104,7 +104,7 @@ type CamelCase<Text extends string> = Text extends `${infer Head}-${infer Tail}`
 
 /** The input may be left out where it has no required field. */
 type Call<Input, Options, Output> =
-  Record<never, never> extends Input
+  Partial<Input> extends Input
     ? (input?: Input, options?: Options) => Promise<Output>
     : (input: Input, options?: Options) => Promise<Output>;
 

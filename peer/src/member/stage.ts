@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { levelStore } from "@pi-controller/document";
 import {
   type DescriptorStore,
-  HardwareMonitor,
+  hardwareMonitor,
   type Machine,
   openPinHardware,
   systemdStore,
@@ -184,7 +184,7 @@ export async function createMemberStage(
   let foundBoard: Promise<Board> | undefined;
   const board = () => (foundBoard ??= machine.detect());
   const ownHost = await createHost({ ...component("hardware"), board, env }, config);
-  const monitor = new HardwareMonitor(
+  const monitor = hardwareMonitor(
     {
       ...component("hardware"),
       machine,

@@ -1,7 +1,7 @@
 import { SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
 import type { Feature } from "@pi-controller/feature";
 import {
-  HardwareMonitor,
+  hardwareMonitor,
   openPinHardware,
   type PinHardware,
   simulatedMachine,
@@ -167,7 +167,7 @@ export function composePeer(machine: SimulatedMachine, context: SimulatedPeerCon
       recover: machine.recovers,
     },
   );
-  const monitor = new HardwareMonitor(
+  const monitor = hardwareMonitor(
     {
       ...common,
       machine: simulation,

@@ -2,7 +2,7 @@ import { type Logger, seededRandom, silentLogger, sleep } from "@pi-controller/r
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { MetricsSample } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { HardwareMonitor } from "./hardware-monitor.ts";
+import { hardwareMonitor } from "./hardware-monitor.ts";
 import type { Machine } from "./machine.ts";
 import { simulatedMachine } from "./simulated/simulated-machine.ts";
 
@@ -16,7 +16,7 @@ function make(
   const events: string[] = [];
   const errors: string[] = [];
   const logger: Logger = { ...silentLogger, error: (_fields, message) => void errors.push(message) };
-  const monitor = new HardwareMonitor(
+  const monitor = hardwareMonitor(
     {
       machine: wrap(board, clock),
       clock,
@@ -27,11 +27,11 @@ function make(
     },
     { intervalMs: () => 2_000, alarmsBefore: async () => alarmsBefore() },
   );
-  const start = () => monitor.start();
+  const start = () => monitor.start(new AbortController().signal);
   return { clock, board, monitor, samples, events, errors, start };
 }
 
-describe("HardwareMonitor", () => {
+describe("hardwareMonitor", () => {
   it("measures at once, then at its interval, and no more after stop", async () => {
     const { clock, monitor, samples, start } = make();
     await start();

@@ -8,13 +8,7 @@ import {
   type Timer,
 } from "@pi-controller/runtime";
 import type { EventData, MetricsSample } from "@pi-controller/schema";
-import {
-  type AlarmState,
-  type HardwareEvent,
-  type HardwareEventType,
-  nextAlarms,
-  noAlarms,
-} from "./alarms.ts";
+import { type HardwareEventType, nextAlarms, noAlarms } from "./alarms.ts";
 import type { Machine } from "./machine.ts";
 
 export interface HardwareMonitorComponents {
@@ -40,75 +34,62 @@ export interface HardwareMonitorOptions {
 const JITTER_FRACTION = 0.1;
 
 /** Measures this machine again and again, and tells when it gets too hot or its supply is too weak. */
-export class HardwareMonitor implements Service {
-  readonly name = "hardware-monitor";
-  readonly #components: HardwareMonitorComponents;
-  readonly #options: HardwareMonitorOptions;
-  #alarms: AlarmState = noAlarms;
-  #timer: Timer | undefined;
+export function hardwareMonitor(
+  { machine, clock, random, logger, publish, emit }: HardwareMonitorComponents,
+  { intervalMs, alarmsBefore }: HardwareMonitorOptions,
+): Service {
+  let alarms = noAlarms;
+  let timer: Timer | undefined;
   /** Changes with every start and stop, so that a measurement from before is not published after. */
-  #run = 0;
-  #failing = false;
+  let currentRun = 0;
+  let failing = false;
 
-  constructor(components: HardwareMonitorComponents, options: HardwareMonitorOptions) {
-    this.#components = components;
-    this.#options = options;
-  }
-
-  /** The first sample follows at once, but `start` does not wait for it. */
-  async start(): Promise<void> {
-    this.#timer?.cancel();
-    const run = ++this.#run;
-    this.#options.alarmsBefore?.().then(
-      (alarms) => {
-        if (run !== this.#run) return;
-        for (const alarm of alarms) this.#alarms = { ...this.#alarms, [alarm]: true };
-      },
-      () => {
-        // The source of the alarms has logged why it failed.
-      },
-    );
-    const { clock, random } = this.#components;
-    let first = true;
-    const nextMs = () => {
-      if (!first) return jitter(random, this.#options.intervalMs(), JITTER_FRACTION);
-      first = false;
-      return 0;
-    };
-    this.#timer = repeat(
-      clock,
-      nextMs,
-      () => this.#measure(run),
-      (error) => this.#onFailure(error),
-    );
-  }
-
-  async stop(): Promise<void> {
-    this.#run++;
-    this.#timer?.cancel();
-    this.#timer = undefined;
-  }
-
-  async #measure(run: number): Promise<void> {
-    const { machine, clock, publish, logger } = this.#components;
+  async function measure(run: number): Promise<void> {
     const sample = await machine.sample();
-    if (run !== this.#run) return;
-    if (this.#failing) logger.info({}, "Measurements work again.");
-    this.#failing = false;
-    const { state, events } = nextAlarms(this.#alarms, sample, clock.monotonic());
-    this.#alarms = state;
+    if (run !== currentRun) return;
+    if (failing) logger.info({}, "Measurements work again.");
+    failing = false;
+    const { state, events } = nextAlarms(alarms, sample, clock.monotonic());
+    alarms = state;
     publish(sample);
-    for (const event of events) this.#emit(event);
+    for (const { type, data } of events) {
+      logger.warn({ event: type, ...data }, "The state of the board has changed.");
+      emit(type, data);
+    }
   }
 
-  #emit(event: HardwareEvent): void {
-    this.#components.logger.warn({ event: event.type, ...event.data }, "The state of the board has changed.");
-    this.#components.emit(event.type, event.data);
+  function onFailure(error: unknown): void {
+    if (!failing) logger.error({ error }, "Cannot measure this machine; trying again.");
+    failing = true;
   }
 
-  #onFailure(error: unknown): void {
-    if (!this.#failing)
-      this.#components.logger.error({ error }, "Cannot measure this machine; trying again.");
-    this.#failing = true;
-  }
+  return {
+    name: "hardware-monitor",
+    /** The first sample follows at once, but `start` does not wait for it. */
+    async start() {
+      timer?.cancel();
+      const run = ++currentRun;
+      alarmsBefore?.().then(
+        (before) => {
+          if (run !== currentRun) return;
+          for (const alarm of before) alarms = { ...alarms, [alarm]: true };
+        },
+        () => {
+          // The source of the alarms has logged why it failed.
+        },
+      );
+      let first = true;
+      const nextMs = () => {
+        if (!first) return jitter(random, intervalMs(), JITTER_FRACTION);
+        first = false;
+        return 0;
+      };
+      timer = repeat(clock, nextMs, () => measure(run), onFailure);
+    },
+
+    async stop() {
+      currentRun++;
+      timer?.cancel();
+    },
+  };
 }

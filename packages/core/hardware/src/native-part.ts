@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
+import { errorCode } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 
 const load = createRequire(import.meta.url);
@@ -44,10 +45,5 @@ export function deviceError(
   meaningOf: (code: string) => readonly [ErrorCode, string],
 ): MeshError {
   if (error instanceof MeshError) return error;
-  return new MeshError(...meaningOf(errorCode(error)), { cause: error });
-}
-
-/** The code of an error of Node or of a native part, as `ENOENT`; empty when it has none. */
-export function errorCode(error: unknown): string {
-  return error instanceof Error && "code" in error ? String(error.code) : "";
+  return new MeshError(...meaningOf(errorCode(error) ?? ""), { cause: error });
 }

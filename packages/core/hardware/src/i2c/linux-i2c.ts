@@ -1,6 +1,7 @@
+import { errorCode } from "@pi-controller/runtime";
 import { type I2cOperation, MeshError } from "@pi-controller/schema";
 import { KeptOpen } from "../device-queue.ts";
-import { deviceError, errorCode, loadNativePart } from "../native-part.ts";
+import { deviceError, loadNativePart } from "../native-part.ts";
 import { addressText, FIRST_ADDRESS, type I2cDriver, LAST_ADDRESS, noSuchBus } from "./i2c-driver.ts";
 
 export interface LinuxI2cOptions {
@@ -163,7 +164,7 @@ const NO_ANSWER = new Set(["ENXIO", "EREMOTEIO", "ENODEV"]);
 
 /** Whether an error means only that nobody is at an address. */
 function isNoAnswer(error: unknown): boolean {
-  return NO_ANSWER.has(errorCode(error)) && !isNoBus(error);
+  return NO_ANSWER.has(errorCode(error) ?? "") && !isNoBus(error);
 }
 
 /** Whether an error means that the whole bus cannot be used. */

@@ -1,5 +1,6 @@
 import { readdir, readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";
+import { errorCode } from "@pi-controller/runtime";
 
 /** What "not there" looks like: also a device that a kernel driver lists and then does not have. */
 const ABSENT = new Set(["ENOENT", "ENOTDIR", "ENODEV", "ENXIO"]);
@@ -55,7 +56,7 @@ async function orAbsent<T>(read: () => Promise<T>): Promise<T | undefined> {
   try {
     return await read();
   } catch (error) {
-    if (ABSENT.has((error as NodeJS.ErrnoException).code ?? "")) return undefined;
+    if (ABSENT.has(errorCode(error) ?? "")) return undefined;
     throw error;
   }
 }

@@ -51,13 +51,8 @@ export function parseMemory(procMeminfo: string): { usedBytes: number; totalByte
 
 /** @throws Error when /proc/loadavg does not start with three numbers */
 export function parseLoad(procLoadavg: string): [number, number, number] {
-  const [one, five, fifteen] = procLoadavg.split(" ").map(Number);
-  if (
-    one === undefined ||
-    five === undefined ||
-    fifteen === undefined ||
-    Number.isNaN(one + five + fifteen)
-  ) {
+  const [one = Number.NaN, five = Number.NaN, fifteen = Number.NaN] = procLoadavg.split(" ").map(Number);
+  if (Number.isNaN(one + five + fifteen)) {
     throw new Error("/proc/loadavg does not start with three numbers");
   }
   return [one, five, fifteen];

@@ -118,24 +118,15 @@ function atMostEvery<T>(
  * Bits of `vcgencmd get_throttled`.
  * Source: Raspberry Pi documentation, "vcgencmd", section get_throttled.
  */
-const bitOfFlag: Readonly<Record<keyof Throttling, number>> = {
-  underVoltage: 0,
-  frequencyCapped: 1,
-  throttled: 2,
-  softTemperatureLimit: 3,
-  underVoltageOccurred: 16,
-  throttledOccurred: 18,
-};
-
 export function decodeThrottling(bits: number): Throttling {
-  const flag = (name: keyof Throttling) => (bits & (1 << bitOfFlag[name])) !== 0;
+  const isSet = (bit: number) => (bits & (1 << bit)) !== 0;
   return {
-    underVoltage: flag("underVoltage"),
-    frequencyCapped: flag("frequencyCapped"),
-    throttled: flag("throttled"),
-    softTemperatureLimit: flag("softTemperatureLimit"),
-    underVoltageOccurred: flag("underVoltageOccurred"),
-    throttledOccurred: flag("throttledOccurred"),
+    underVoltage: isSet(0),
+    frequencyCapped: isSet(1),
+    throttled: isSet(2),
+    softTemperatureLimit: isSet(3),
+    underVoltageOccurred: isSet(16),
+    throttledOccurred: isSet(18),
   };
 }
 

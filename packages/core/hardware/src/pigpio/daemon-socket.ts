@@ -1,5 +1,5 @@
 import { connect, type Socket } from "node:net";
-import type { Clock, Timer } from "@pi-controller/runtime";
+import { type Clock, errorMessage, SingleTimer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import {
   type Command,
@@ -33,15 +33,13 @@ interface Pending {
 
 /** One connection to pigpiod. It answers commands in the order in which they came. */
 export class DaemonSocket {
-  readonly #clock: Clock;
   readonly #socket: Socket;
-  readonly #hangs: () => void;
+  readonly #deadline: SingleTimer;
   readonly #pending: Pending[] = [];
   readonly #pieces: Pieces;
   /** Undefined on a connection of commands. */
   #onReports: ((reports: readonly Report[]) => void) | undefined;
   #received: Report[] = [];
-  #timer: Timer | undefined;
   #lost: MeshError | undefined;
   #onLost: (error: MeshError) => void = () => {};
 
@@ -70,7 +68,6 @@ export class DaemonSocket {
   }
 
   private constructor({ clock }: { readonly clock: Clock }, socket: Socket, where: string) {
-    this.#clock = clock;
     this.#socket = socket;
     // On a connection of reports, too, the answer to the command that made it one comes first.
     const answers = () => this.#onReports === undefined || this.#pending.length > 0;
@@ -87,12 +84,12 @@ export class DaemonSocket {
       try {
         this.#receive(chunk);
       } catch (error) {
-        lose(error instanceof Error ? error.message : String(error));
+        lose(errorMessage(error));
       }
     });
     socket.on("error", (error) => lose(error.message));
     socket.on("close", () => lose("the daemon closed it"));
-    this.#hangs = () => lose(`no answer for ${ANSWER_MS} ms`);
+    this.#deadline = new SingleTimer(clock, () => lose(`no answer for ${ANSWER_MS} ms`));
   }
 
   /** Told once, when the connection is lost, but not of `close`. */
@@ -115,7 +112,7 @@ export class DaemonSocket {
     }
     return new Promise((resolve, reject) => {
       this.#pending.push({ which, gpio, resolve, reject });
-      this.#timer ??= this.#clock.setTimer(this.#hangs, ANSWER_MS);
+      this.#deadline.ensure(ANSWER_MS);
       this.#socket.write(encodeCommand(which, gpio, second, extension));
     });
   }
@@ -147,14 +144,14 @@ export class DaemonSocket {
     if (pending === undefined || pending.which !== which) throw new Error("it answered what nobody asked");
     if (result < 0) pending.reject(commandError(which, pending.gpio, result));
     else pending.resolve(result);
-    this.#timer?.cancel();
-    this.#timer = this.#pending.length === 0 ? undefined : this.#clock.setTimer(this.#hangs, ANSWER_MS);
+    this.#deadline.cancel();
+    if (this.#pending.length > 0) this.#deadline.ensure(ANSWER_MS);
   }
 
   #lose(error: MeshError): void {
     if (this.#lost !== undefined) return;
     this.#lost = error;
-    this.#timer?.cancel();
+    this.#deadline.cancel();
     this.#socket.destroy();
     for (const { reject } of this.#pending.splice(0)) reject(error);
     this.#onLost(error);

@@ -1,18 +1,13 @@
-import type { Clock, Logger, Random } from "@pi-controller/runtime";
 import { type Board, MeshError } from "@pi-controller/schema";
 import { freeLines, type Header, headerBuses, powerUpPulls } from "../header/header.ts";
 import { linuxI2c } from "../i2c/linux-i2c.ts";
 import type { PinAdapters } from "../pin-hardware.ts";
 import { linuxSpi } from "../spi/linux-spi.ts";
-import { PigpioConnection } from "./pigpio-connection.ts";
+import { PigpioConnection, type PigpioConnectionComponents } from "./pigpio-connection.ts";
 import { pigpioGpio } from "./pigpio-gpio.ts";
 import { pigpioPwm } from "./pigpio-pwm.ts";
 
-export interface PigpioHardwareComponents {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-}
+export type PigpioHardwareComponents = Omit<PigpioConnectionComponents, "nowNs">;
 
 export interface PigpioHardwareOptions {
   readonly board: Pick<Board, "i2cBuses" | "spiDevices">;

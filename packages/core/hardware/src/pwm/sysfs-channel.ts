@@ -19,57 +19,29 @@ const PERMISSION_HINT =
   "the user of this process must be in the group gpio, and a udev rule must give that group the files of PWM (see firmware-notes)";
 
 /** One channel of a PWM controller in sysfs. Its calls must not overlap. */
-export class SysfsChannel {
-  readonly #clock: Clock;
-  readonly #options: SysfsChannelOptions;
-  readonly #folder: string;
-
-  constructor({ clock }: { readonly clock: Clock }, options: SysfsChannelOptions) {
-    this.#clock = clock;
-    this.#options = options;
-    this.#folder = `${options.chip}/pwm${options.number}`;
-  }
-
-  /**
-   * Makes the kernel show the channel's files. One that is shown already is taken over: sysfs knows no owners, and it
-   * may be what a process of ours left when it was killed.
-   *
-   * @throws MeshError FAILED_PRECONDITION when a driver of the kernel uses the channel, or files may not be written
-   */
-  async open(): Promise<void> {
-    if (!(await this.#exists())) {
-      try {
-        await this.#write(`${this.#options.chip}/export`, String(this.#options.number));
-      } catch (error) {
-        // Between the look and the write somebody else may have done it.
-        if (!(await this.#exists())) throw error;
-      }
-    }
-    await this.#writable();
-  }
-
+export interface SysfsChannel {
   /** @returns what the kernel says that it has become */
-  async apply(wanted: SysfsPwmState): Promise<SysfsPwmState> {
-    for (const { file, value } of writesBetween(await this.read(), wanted)) {
-      await this.#write(`${this.#folder}/${file}`, value);
-    }
-    return this.read();
-  }
-
+  apply(wanted: SysfsPwmState): Promise<SysfsPwmState>;
   /** Ends the signal, with the pin off, and gives the channel back. Not open: nothing happens. */
-  async close(): Promise<void> {
-    if (!(await this.#exists())) return;
-    const state = await this.read();
-    // A controller that is stopped within a period may leave the pin as it was at that moment.
-    if (state.dutyNs !== 0) await this.#write(`${this.#folder}/duty_cycle`, "0");
-    if (state.enabled) await this.#write(`${this.#folder}/enable`, "0");
-    await this.#write(`${this.#options.chip}/unexport`, String(this.#options.number));
-  }
+  close(): Promise<void>;
+}
 
-  async read(): Promise<SysfsPwmState> {
-    const [period, duty, polarity, enable] = await Promise.all(
-      ["period", "duty_cycle", "polarity", "enable"].map((file) => this.#text(`${this.#folder}/${file}`)),
-    );
+/**
+ * Makes the kernel show the channel's files. One that is shown already is taken over: sysfs knows no owners, and it
+ * may be what a process of ours left when it was killed.
+ *
+ * @throws MeshError FAILED_PRECONDITION when a driver of the kernel uses the channel, or files may not be written
+ */
+export async function openChannel(
+  { clock }: { readonly clock: Clock },
+  { chip, number }: SysfsChannelOptions,
+): Promise<SysfsChannel> {
+  const folder = `${chip}/pwm${number}`;
+  const files = ["period", "duty_cycle", "polarity", "enable"].map((file) => `${folder}/${file}`);
+  const exists = () => may(folder, constants.F_OK);
+
+  async function read(): Promise<SysfsPwmState> {
+    const [period, duty, polarity, enable] = await Promise.all(files.map(readText));
     return {
       periodNs: Number(period),
       dutyNs: Number(duty),
@@ -78,48 +50,71 @@ export class SysfsChannel {
     };
   }
 
-  async #exists(): Promise<boolean> {
-    return this.#may(this.#folder, constants.F_OK);
-  }
-
-  async #writable(): Promise<void> {
-    const deadlineMs = this.#clock.monotonic() + WRITABLE_DEADLINE_MS;
-    const files = ["period", "duty_cycle", "polarity", "enable"].map((file) => `${this.#folder}/${file}`);
+  async function writable(): Promise<void> {
+    const deadlineMs = clock.monotonic() + WRITABLE_DEADLINE_MS;
     for (;;) {
-      const each = await Promise.all(files.map((file) => this.#may(file, constants.R_OK | constants.W_OK)));
-      if (each.every((may) => may)) return;
-      if (this.#clock.monotonic() >= deadlineMs) {
+      const each = await Promise.all(files.map((file) => may(file, constants.R_OK | constants.W_OK)));
+      if (each.every((isAllowed) => isAllowed)) return;
+      if (clock.monotonic() >= deadlineMs) {
         throw new MeshError(
           "FAILED_PRECONDITION",
-          `No permission to write the files in ${this.#folder}: ${PERMISSION_HINT}`,
+          `No permission to write the files in ${folder}: ${PERMISSION_HINT}`,
         );
       }
-      await sleep(this.#clock, LOOK_INTERVAL_MS);
+      await sleep(clock, LOOK_INTERVAL_MS);
     }
   }
 
-  async #may(path: string, mode: number): Promise<boolean> {
-    return access(path, mode).then(
-      () => true,
-      () => false,
-    );
-  }
-
-  async #text(path: string): Promise<string> {
+  if (!(await exists())) {
     try {
-      return (await readFile(path, "utf8")).trim();
+      await write(`${chip}/export`, String(number));
     } catch (error) {
-      throw sysfsError(error, path);
+      // Between the look and the write somebody else may have done it.
+      if (!(await exists())) throw error;
     }
   }
+  await writable();
 
-  async #write(path: string, value: string): Promise<void> {
-    try {
-      // Neither created, since one that is missing is a channel that is gone, nor read: `export` cannot be.
-      await writeFile(path, value, { flag: constants.O_WRONLY });
-    } catch (error) {
-      throw sysfsError(error, path, value);
-    }
+  return {
+    async apply(wanted) {
+      for (const { file, value } of writesBetween(await read(), wanted)) {
+        await write(`${folder}/${file}`, value);
+      }
+      return read();
+    },
+
+    async close() {
+      if (!(await exists())) return;
+      const state = await read();
+      // A controller that is stopped within a period may leave the pin as it was at that moment.
+      if (state.dutyNs !== 0) await write(`${folder}/duty_cycle`, "0");
+      if (state.enabled) await write(`${folder}/enable`, "0");
+      await write(`${chip}/unexport`, String(number));
+    },
+  };
+}
+
+async function may(path: string, mode: number): Promise<boolean> {
+  return access(path, mode).then(
+    () => true,
+    () => false,
+  );
+}
+
+async function readText(path: string): Promise<string> {
+  try {
+    return (await readFile(path, "utf8")).trim();
+  } catch (error) {
+    throw sysfsError(error, path);
+  }
+}
+
+async function write(path: string, value: string): Promise<void> {
+  try {
+    // Neither created, since one that is missing is a channel that is gone, nor read: `export` cannot be.
+    await writeFile(path, value, { flag: constants.O_WRONLY });
+  } catch (error) {
+    throw sysfsError(error, path, value);
   }
 }
 

@@ -7,7 +7,7 @@ import { pinsOfNode } from "../linux/device-tree.ts";
 import { FileTree } from "../linux/file-tree.ts";
 import type { PwmDriver, PwmOutput } from "./pwm-driver.ts";
 import { allEnded, hardwareOutputs, PwmClaims } from "./pwm-rules.ts";
-import { SysfsChannel, settingOf, stateOf } from "./sysfs-channel.ts";
+import { openChannel, type SysfsChannel, settingOf, stateOf } from "./sysfs-channel.ts";
 
 export interface SysfsPwmOptions {
   /** The pins of the header that have PWM. */
@@ -69,8 +69,7 @@ export function sysfsPwm(components: { readonly clock: Clock }, options: SysfsPw
         const output = claims.check(line, method, setting);
         const held = channels.get(line);
         if (held !== undefined) return settingOf(await held.apply(stateOf(setting)));
-        const channel = new SysfsChannel(components, { chip: folder, number: channelNumber(output) });
-        await channel.open();
+        const channel = await openChannel(components, { chip: folder, number: channelNumber(output) });
         try {
           const became = await channel.apply(stateOf(setting));
           channels.set(line, channel);

@@ -22,18 +22,10 @@ const LOG_INTERVAL_MS = 60_000;
  * a machine. Good for lines that are simulated, and for no others.
  */
 export function timerSwitcher(components: TimerSwitcherComponents): LineSwitcher {
-  const { clock, logger, gpio } = components;
-  const log = new LogLimiter(clock, LOG_INTERVAL_MS);
+  const log = new LogLimiter(components.clock, LOG_INTERVAL_MS);
   const signals = new Map<number, SwitchedLine>();
   const begin = (line: number): SwitchedLine => {
-    const signal = new SwitchedLine({
-      clock,
-      drive: (on, inverted) => gpio.write([{ line, level: levelWhen(on, inverted) }]),
-      onError: (error) =>
-        log.limit("drive", (suppressed) =>
-          logger.warn({ error, line, suppressed }, "A pin could not be driven for its PWM signal"),
-        ),
-    });
+    const signal = switchedLine(components, log, line);
     signals.set(line, signal);
     return signal;
   };
@@ -47,72 +39,76 @@ export function timerSwitcher(components: TimerSwitcherComponents): LineSwitcher
   };
 }
 
-interface SwitchedLineComponents {
-  readonly clock: Clock;
-  readonly drive: (on: boolean, inverted: boolean) => Promise<void>;
-  /** Told of a pin that could not be driven; the signal tries again at its next change. */
-  readonly onError: (error: unknown) => void;
+interface SwitchedLine {
+  change(signal: LineSignal): Promise<void>;
+  halt(): Promise<void>;
 }
 
 /** A slow pin makes edges late, and never lets writes pile up: one runs at a time. */
-class SwitchedLine {
-  readonly #components: SwitchedLineComponents;
-  #waveform: Waveform | undefined;
-  #inverted = false;
+function switchedLine(
+  { clock, logger, gpio }: TimerSwitcherComponents,
+  log: LogLimiter,
+  line: number,
+): SwitchedLine {
+  let waveform: Waveform | undefined;
+  let inverted = false;
   /** What was last written; undefined when that is not known. */
-  #on: boolean | undefined;
-  #timer: Timer | undefined;
-  #turn: Promise<void> = Promise.resolve();
-  #halted = false;
-
-  constructor(components: SwitchedLineComponents) {
-    this.#components = components;
-  }
-
-  async change(signal: LineSignal): Promise<void> {
-    this.#waveform = changed(this.#waveform, signal, this.#components.clock.monotonic());
-    if (signal.inverted !== this.#inverted) this.#on = undefined;
-    this.#inverted = signal.inverted;
-    await this.#go();
-  }
-
-  async halt(): Promise<void> {
-    this.#halted = true;
-    this.#timer?.cancel();
-    await this.#turn;
-  }
+  let written: boolean | undefined;
+  let timer: Timer | undefined;
+  let turn: Promise<void> = Promise.resolve();
+  let halted = false;
 
   /** One step after the one that runs. */
-  #go(): Promise<void> {
-    this.#timer?.cancel();
-    const step = this.#turn.then(() => this.#step());
-    this.#turn = step.catch(() => undefined);
-    return step;
+  function go(): Promise<void> {
+    timer?.cancel();
+    const stepped = turn.then(step);
+    turn = stepped.catch(() => undefined);
+    return stepped;
   }
 
-  async #step(): Promise<void> {
-    if (this.#halted || this.#waveform === undefined) return;
-    this.#timer?.cancel();
-    const { clock, drive } = this.#components;
-    const { on } = phaseAt(this.#waveform, clock.monotonic());
+  async function step(): Promise<void> {
+    if (halted || waveform === undefined) return;
+    timer?.cancel();
+    const { on } = phaseAt(waveform, clock.monotonic());
     try {
-      if (on !== this.#on) {
-        this.#on = undefined;
-        await drive(on, this.#inverted);
-        this.#on = on;
+      if (on !== written) {
+        written = undefined;
+        await gpio.write([{ line, level: levelWhen(on, inverted) }]);
+        written = on;
       }
     } finally {
-      this.#schedule(this.#waveform);
+      schedule(waveform);
     }
   }
 
-  #schedule(waveform: Waveform): void {
-    const { clock, onError } = this.#components;
+  function schedule(current: Waveform): void {
     const nowMs = clock.monotonic();
-    const { on, changesAtMs } = phaseAt(waveform, nowMs);
+    const { on, changesAtMs } = phaseAt(current, nowMs);
     // Late already, when driving took long; or at the next change, which is also when a failed write is repeated.
-    const atMs = this.#on !== undefined && on !== this.#on ? nowMs : changesAtMs;
-    if (this.#halted || atMs === null) return;
-    this.#timer = clock.setTimer(() => void this.#go().catch(onError), atMs - nowMs);
+    const atMs = written !== undefined && on !== written ? nowMs : changesAtMs;
+    if (halted || atMs === null) return;
+    timer = clock.setTimer(() => void go().catch(onError), atMs - nowMs);
   }
+
+  /** The signal tries again at its next change. */
+  function onError(error: unknown): void {
+    log.limit("drive", (suppressed) =>
+      logger.warn({ error, line, suppressed }, "A pin could not be driven for its PWM signal"),
+    );
+  }
+
+  return {
+    async change(signal) {
+      waveform = changed(waveform, signal, clock.monotonic());
+      if (signal.inverted !== inverted) written = undefined;
+      inverted = signal.inverted;
+      await go();
+    },
+
+    async halt() {
+      halted = true;
+      timer?.cancel();
+      await turn;
+    },
+  };
 }

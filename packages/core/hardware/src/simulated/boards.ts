@@ -22,6 +22,7 @@ const GIBIBYTE = 2 ** 30;
 const common = {
   operatingSystem: "Debian GNU/Linux 13 (trixie)",
   kernel: "6.12.47+rpt-rpi-v8",
+  cpuCores: 4,
   simulated: true,
 } as const;
 const sdCard = (gibibytes: number) => [
@@ -48,7 +49,6 @@ export const simulatedBoards = {
       model: "Raspberry Pi 5 Model B Rev 1.0",
       family: "pi-5",
       revision: "d04170",
-      cpuCores: 4,
       memoryBytes: 8 * GIBIBYTE,
       gpioChips: rp1Chips,
       i2cBuses: [1, 13, 14],
@@ -69,7 +69,6 @@ export const simulatedBoards = {
       model: "Raspberry Pi 4 Model B Rev 1.4",
       family: "pi-4",
       revision: "c03114",
-      cpuCores: 4,
       memoryBytes: 4 * GIBIBYTE,
       gpioChips: bcm2711Chips,
       i2cBuses: [1, 20, 21],
@@ -86,7 +85,6 @@ export const simulatedBoards = {
       model: "Raspberry Pi 3 Model B Plus Rev 1.3",
       family: "pi-3-b-plus",
       revision: "a020d3",
-      cpuCores: 4,
       memoryBytes: GIBIBYTE,
       gpioChips: bcm2835Chips,
       i2cBuses: [1],
@@ -103,7 +101,6 @@ export const simulatedBoards = {
       model: "Raspberry Pi Zero 2 W Rev 1.0",
       family: "pi-zero-2w",
       revision: "902120",
-      cpuCores: 4,
       memoryBytes: GIBIBYTE / 2,
       gpioChips: bcm2835Chips,
       i2cBuses: [1],
@@ -120,7 +117,6 @@ export const simulatedBoards = {
       model: "Raspberry Pi Compute Module 4 Rev 1.1",
       family: "cm4",
       revision: "c03141",
-      cpuCores: 4,
       memoryBytes: 4 * GIBIBYTE,
       gpioChips: bcm2711Chips,
       i2cBuses: [0, 1],

@@ -1,6 +1,10 @@
-import type { Clock, Logger } from "@pi-controller/runtime";
 import type { SimulatedControl } from "./simulated-machine.ts";
-import { WatchedFile } from "./watched-file.ts";
+import {
+  type WatchedFile,
+  type WatchedFileComponents,
+  type WatchedFileOptions,
+  watchedFile,
+} from "./watched-file.ts";
 
 /** What a simulated board can be told to suffer from. */
 const boardFaults = ["overheat", "brown-out", "worn-disk"] as const;
@@ -32,15 +36,8 @@ function applyBoardFaults(control: SimulatedControl, faults: ReadonlySet<BoardFa
   else control.replaceDisk();
 }
 
-export interface FaultFileComponents {
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface FaultFileComponents extends WatchedFileComponents {
   readonly control: SimulatedControl;
-}
-
-export interface FaultFileOptions {
-  /** Path of the file; it need not exist. */
-  readonly file: string;
 }
 
 const LOOK_INTERVAL_MS = 500;
@@ -52,29 +49,27 @@ const MAX_BYTES = 1_024;
  * into a file. Without the file, or with an empty one, the board is well.
  */
 export function faultFile(
-  { clock, logger, control }: FaultFileComponents,
-  { file }: FaultFileOptions,
+  components: FaultFileComponents,
+  { file }: Pick<WatchedFileOptions, "file">,
 ): WatchedFile {
-  return new WatchedFile(
-    { clock, logger },
-    {
-      name: "simulated-faults",
-      file,
-      intervalMs: LOOK_INTERVAL_MS,
-      maxBytes: MAX_BYTES,
-      onText(text) {
-        const { faults, unknown } = parseBoardFaults(text);
-        if (unknown.length > 0) {
-          logger.warn(
-            { file, unknown },
-            `There are no such faults of a simulated board; there are ${boardFaults.join(", ")}`,
-          );
-        }
-        applyBoardFaults(control, faults);
-        logger.info({ faults: [...faults] }, told(faults));
-      },
+  const { logger, control } = components;
+  return watchedFile(components, {
+    name: "simulated-faults",
+    file,
+    intervalMs: LOOK_INTERVAL_MS,
+    maxBytes: MAX_BYTES,
+    onText(text) {
+      const { faults, unknown } = parseBoardFaults(text);
+      if (unknown.length > 0) {
+        logger.warn(
+          { file, unknown },
+          `There are no such faults of a simulated board; there are ${boardFaults.join(", ")}`,
+        );
+      }
+      applyBoardFaults(control, faults);
+      logger.info({ faults: [...faults] }, told(faults));
     },
-  );
+  });
 }
 
 function told(faults: ReadonlySet<BoardFault>): string {

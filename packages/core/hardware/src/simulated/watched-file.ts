@@ -2,12 +2,13 @@ import { open } from "node:fs/promises";
 import {
   type Clock,
   decodeTyped,
+  errorCode,
   type Logger,
   repeat,
+  SerialQueue,
   type Service,
   type Timer,
 } from "@pi-controller/runtime";
-import { errorCode } from "../native-part.ts";
 
 export interface WatchedFileComponents {
   readonly clock: Clock;
@@ -26,67 +27,57 @@ export interface WatchedFileOptions {
 }
 
 /** A text file by which somebody outside the process tells it something, looked at again and again. */
-export class WatchedFile implements Service {
-  readonly name: string;
-  readonly #components: WatchedFileComponents;
-  readonly #options: WatchedFileOptions;
-  #timer: Timer | undefined;
-  #text = "";
-  #looking: Promise<void> = Promise.resolve();
-
-  constructor(components: WatchedFileComponents, options: WatchedFileOptions) {
-    this.name = options.name;
-    this.#components = components;
-    this.#options = options;
-  }
-
+export interface WatchedFile extends Service {
   /** Looks at once, so that what the file says holds from the start. */
-  async start(): Promise<void> {
-    this.#timer?.cancel();
-    this.#text = "";
-    await this.look();
-    this.#timer = repeat(
-      this.#components.clock,
-      () => this.#options.intervalMs,
-      () => this.look(),
-      () => {},
-    );
-  }
-
-  /** What the file said last goes on to hold. */
-  async stop(): Promise<void> {
-    this.#timer?.cancel();
-    this.#timer = undefined;
-  }
-
+  start(): Promise<void>;
   /** Reads the file, and tells its text when that has changed. Never throws: a file that cannot be read is told, and changes nothing. */
-  look(): Promise<void> {
-    // One after the other: what was read earlier must not count later.
-    this.#looking = this.#looking.then(() => this.#look());
-    return this.#looking;
-  }
+  look(): Promise<void>;
+}
 
-  async #look(): Promise<void> {
-    const text = await this.#read();
-    if (text === undefined || text === this.#text) return;
-    this.#text = text;
-    this.#options.onText(text);
-  }
+export function watchedFile(
+  { clock, logger }: WatchedFileComponents,
+  { name, file, intervalMs, maxBytes, onText }: WatchedFileOptions,
+): WatchedFile {
+  // One look after the other: what was read earlier must not count later.
+  const queue = new SerialQueue();
+  let timer: Timer | undefined;
+  let known = "";
 
-  async #read(): Promise<string | undefined> {
-    const { file, maxBytes } = this.#options;
+  const look = () =>
+    queue.always(async () => {
+      const text = await read();
+      if (text === undefined || text === known) return;
+      known = text;
+      onText(text);
+    });
+
+  async function read(): Promise<string | undefined> {
     try {
-      const handle = await open(file, "r");
-      try {
-        const { buffer, bytesRead } = await handle.read(Buffer.alloc(maxBytes), 0, maxBytes, 0);
-        return decodeTyped(buffer.subarray(0, bytesRead));
-      } finally {
-        await handle.close();
-      }
+      await using handle = await open(file, "r");
+      const { buffer, bytesRead } = await handle.read(Buffer.alloc(maxBytes), 0, maxBytes, 0);
+      return decodeTyped(buffer.subarray(0, bytesRead));
     } catch (error) {
       if (errorCode(error) === "ENOENT") return "";
-      this.#components.logger.debug({ error, file }, "The file of a simulated board cannot be read");
+      logger.debug({ error, file }, "The file of a simulated board cannot be read");
       return undefined;
     }
   }
+
+  return {
+    name,
+    look,
+    async start() {
+      timer?.cancel();
+      known = "";
+      await look();
+      timer = repeat(
+        clock,
+        () => intervalMs,
+        look,
+        () => {},
+      );
+    },
+    /** What the file said last goes on to hold. */
+    stop: async () => timer?.cancel(),
+  };
 }

@@ -1,3 +1,5 @@
+import { MeshError } from "@pi-controller/schema";
+
 /** How a device wants to be spoken to: its data sheet says. */
 export interface SpiSettings {
   /** Polarity of the clock (2) and phase (1), added. */
@@ -28,8 +30,6 @@ export interface SpiDriver {
 export function noSuchDevice(device: string): MeshError {
   return new MeshError("NOT_FOUND", `There is no SPI device ${device}`);
 }
-
-import { MeshError } from "@pi-controller/schema";
 
 /** @throws MeshError OUT_OF_RANGE when a transfer ends within a word */
 export function checkWholeWords(settings: SpiSettings, transfers: readonly (readonly number[])[]): void {

@@ -2,7 +2,7 @@ import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { EdgeReader } from "./edge-reader.ts";
+import { edgeReader } from "./edge-reader.ts";
 import { EVENT_BYTES } from "./uapi.ts";
 
 let directory: string;
@@ -25,15 +25,15 @@ function event(line: number, sequence: number, rising = true): Buffer {
 }
 
 /** A file has its bytes at once, as a request has its events. */
-function readerOf(...events: Buffer[]): EdgeReader {
+function readerOf(...events: Buffer[]) {
   const file = join(directory, "events");
   writeFileSync(file, Buffer.concat(events));
   const descriptor = openSync(file, "r");
   descriptors.push(descriptor);
-  return new EdgeReader(descriptor);
+  return { read: edgeReader(descriptor) };
 }
 
-describe("EdgeReader", () => {
+describe("edgeReader", () => {
   it("reads levels and times of all events that wait, more than one read fetches", () => {
     const events = Array.from({ length: 150 }, (_, index) => event(17, index + 1, index % 2 === 0));
     const edges = readerOf(...events).read();

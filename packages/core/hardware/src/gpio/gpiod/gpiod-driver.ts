@@ -16,7 +16,7 @@ import {
   notTaken,
   takenElsewhere,
 } from "../gpio-driver.ts";
-import { EdgeReader } from "./edge-reader.ts";
+import { edgeReader } from "./edge-reader.ts";
 import { chipInfo, type GpioKernel, gpiodError, loadGpioKernel, openChip } from "./gpio-kernel.ts";
 import { linesOfName } from "./kept-lines.ts";
 import { LineRequest } from "./line-request.ts";
@@ -53,7 +53,7 @@ export function gpiodDriver(
 }
 
 interface Watched {
-  readonly reader: EdgeReader;
+  read(): readonly Edge[];
   close(): void;
 }
 
@@ -98,7 +98,8 @@ class GpiodDriver implements GpioDriver {
   }
 
   async configure(lines: ReadonlyMap<number, LineConfig>): Promise<void> {
-    const chip = this.#started();
+    const chip = this.#chip;
+    if (chip === undefined) throw notStarted();
     const kernel = this.#native();
     for (const line of lines.keys()) this.#inherited.delete(line);
     const fresh = [...lines].filter(([line]) => !this.#requests.has(line));
@@ -115,9 +116,10 @@ class GpiodDriver implements GpioDriver {
         undo.push(() => this.#abandon(request));
         for (const line of request.lines) this.#requests.set(line, request);
       }
-      for (const [request, changes] of this.#byRequest(lines, fresh)) {
+      const known = [...lines].filter(([line]) => !fresh.some(([other]) => other === line));
+      for (const [request, changes] of Map.groupBy(known, ([line]) => this.#request(line))) {
         this.#fetch(request);
-        undo.push(request.reconfigure(changes));
+        undo.push(request.reconfigure(new Map(changes)));
       }
     } catch (error) {
       this.#undo(undo);
@@ -183,12 +185,7 @@ class GpiodDriver implements GpioDriver {
       kernel.close(descriptor);
       return;
     }
-    const configs = new Map(
-      lines.map(([line, output]) => [
-        line,
-        output === null ? idleInput : { ...output.config, level: output.level },
-      ]),
-    );
+    const configs = new Map(lines.map(([line, output]) => [line, output ?? idleInput]));
     const request = new LineRequest(this.#parts(kernel), { descriptor }, configs);
     for (const [line, output] of lines) {
       this.#requests.set(line, request);
@@ -206,11 +203,6 @@ class GpiodDriver implements GpioDriver {
     return this.#kernel;
   }
 
-  #started(): number {
-    if (this.#chip === undefined) throw notStarted();
-    return this.#chip;
-  }
-
   /** Before any line is taken: taking one and giving it back would move its wire. */
   #checkFree(kernel: GpioKernel, chip: number, line: number): void {
     this.#lineCount ??= chipInfo(kernel, chip).lines;
@@ -220,15 +212,6 @@ class GpiodDriver implements GpioDriver {
     if (errno !== 0) throw gpiodError(errno, `look at GPIO${line}`);
     const { used, consumer } = decodeLineInfo(info);
     if (used) throw takenElsewhere(line, consumer);
-  }
-
-  #byRequest(
-    lines: ReadonlyMap<number, LineConfig>,
-    fresh: readonly (readonly [number, LineConfig])[],
-  ): Map<LineRequest, ReadonlyMap<number, LineConfig>> {
-    const known = [...lines].filter(([line]) => !fresh.some(([other]) => other === line));
-    const groups = Map.groupBy(known, ([line]) => this.#request(line));
-    return new Map([...groups].map(([request, entries]) => [request, new Map(entries)]));
   }
 
   #undo(steps: readonly (() => void)[]): void {
@@ -256,7 +239,7 @@ class GpiodDriver implements GpioDriver {
   #watchIfNeeded(kernel: GpioKernel, request: LineRequest): void {
     if (!request.reportsEdges || this.#watched.has(request)) return;
     const watch = kernel.watch(request.descriptor, () => this.#fetch(request));
-    this.#watched.set(request, { reader: new EdgeReader(request.descriptor), close: () => watch.close() });
+    this.#watched.set(request, { read: edgeReader(request.descriptor), close: () => watch.close() });
   }
 
   /** Takes what waits from the kernel, and tells it. */
@@ -264,7 +247,7 @@ class GpiodDriver implements GpioDriver {
     const watched = this.#watched.get(request);
     if (watched === undefined) return;
     try {
-      const edges = watched.reader.read().filter(({ line, level }) => wants(request.config(line), level));
+      const edges = watched.read().filter(({ line, level }) => wants(request.config(line), level));
       if (edges.length > 0) this.#edges.emit(edges);
     } catch (error) {
       // The chip has gone: it would be readable for ever.

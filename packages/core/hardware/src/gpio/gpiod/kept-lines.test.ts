@@ -1,10 +1,8 @@
 import { expect, it } from "vitest";
 import { type KeptLine, linesOfName, nameOfLines } from "./kept-lines.ts";
 
-const output = (level: "high" | "low", given = {}) => ({
-  level,
-  config: { direction: "output", drive: "push-pull", activeLow: false, level, ...given } as const,
-});
+const output = (level: "high" | "low", given = {}) =>
+  ({ direction: "output", drive: "push-pull", activeLow: false, level, ...given }) as const;
 
 it("reads lines again as they were left", () => {
   const lines: readonly KeptLine[] = [

@@ -1,11 +1,7 @@
 import type { LineConfig } from "../gpio-driver.ts";
-import type { LineState } from "./lines-config.ts";
 
 /** How a line of a request was left: null for one that was given up, and is with the request until all are. */
-export type KeptLine = readonly [
-  line: number,
-  output: (Pick<LineState, "level"> & { readonly config: Output }) | null,
-];
+export type KeptLine = readonly [line: number, output: Output | null];
 type Output = LineConfig & { readonly direction: "output" };
 
 const PREFIX = "gpio";
@@ -21,9 +17,8 @@ const drives = { p: "push-pull", d: "open-drain", s: "open-source" } as const;
 export function nameOfLines(lines: readonly KeptLine[]): string | undefined {
   const texts = lines.map(([line, output]) => {
     if (output === null) return `${line}x`;
-    const { config, level } = output;
-    const drive = Object.entries(drives).find(([, known]) => known === config.drive)?.[0] ?? "p";
-    return `${line}${drive}${level === "high" ? "h" : "l"}${config.activeLow ? "n" : ""}`;
+    const drive = Object.entries(drives).find(([, known]) => known === output.drive)?.[0] ?? "p";
+    return `${line}${drive}${output.level === "high" ? "h" : "l"}${output.activeLow ? "n" : ""}`;
   });
   const name = [PREFIX, ...texts].join(".");
   return name.length > MAX_CHARACTERS ? undefined : name;
@@ -43,7 +38,7 @@ export function linesOfName(name: string): readonly KeptLine[] | undefined {
       activeLow: negated === "n",
       level: level === "h" ? "high" : "low",
     } as const;
-    return [Number(line), { config: output, level: output.level }];
+    return [Number(line), output];
   });
   return lines.every((line) => line !== undefined) ? lines : undefined;
 }

@@ -52,7 +52,7 @@ export class LineRequest {
     const lines = this.lines.map((line): KeptLine | undefined => {
       if (!this.#held.has(line)) return [line, null];
       const { config, level } = this.#state(line);
-      return config.direction === "output" ? [line, { config, level }] : undefined;
+      return config.direction === "output" ? [line, { ...config, level }] : undefined;
     });
     return lines.every((line) => line !== undefined) ? nameOfLines(lines) : undefined;
   }

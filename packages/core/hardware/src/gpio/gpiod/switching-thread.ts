@@ -68,17 +68,11 @@ function obey({ line, signal }: SwitchingOrder): number {
 
 /** Before all that may wait, where the kernel allows it (`LimitRTPRIO`), and woken when it asked to be. */
 function beOnTime({ libc }: ReturnType<typeof loadLibc>): void {
-  libc.func("int prctl(int option, unsigned long a, unsigned long b, unsigned long c, unsigned long d)")(
-    PR_SET_TIMERSLACK,
-    1,
-    0,
-    0,
-    0,
+  const prctl = libc.func(
+    "int prctl(int option, unsigned long a, unsigned long b, unsigned long c, unsigned long d)",
   );
+  prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0);
+  const schedule = libc.func("int sched_setscheduler(int thread, int policy, uint8_t *priority)");
   const lowest = new Uint8Array(new Int32Array([1]).buffer);
-  libc.func("int sched_setscheduler(int thread, int policy, uint8_t *priority)")(
-    0,
-    SCHED_RR | SCHED_RESET_ON_FORK,
-    lowest,
-  );
+  schedule(0, SCHED_RR | SCHED_RESET_ON_FORK, lowest);
 }

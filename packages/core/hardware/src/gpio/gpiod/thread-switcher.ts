@@ -26,14 +26,6 @@ const AGAIN_AFTER_MS = 1_000;
 /** How long the thread stays without a signal: a pin that is set up otherwise has none for a moment. */
 const IDLE_MS = 10_000;
 
-/**
- * Switches lines of the kernel in a thread of their own, so that edges are on time while the peer is busy. The thread
- * takes some 20 MB, and is there for as long as there is a signal.
- */
-export function threadSwitcher(components: ThreadSwitcherComponents): LineSwitcher {
-  return new ThreadSwitcher(components);
-}
-
 interface Thread {
   readonly worker: Worker;
   readonly orders: Int32Array<SharedArrayBuffer>;
@@ -41,52 +33,36 @@ interface Thread {
   readonly waiting: PromiseWithResolvers<number>[];
 }
 
-class ThreadSwitcher implements LineSwitcher {
-  readonly #components: ThreadSwitcherComponents;
-  readonly #signals = new Map<number, LineSignal>();
+/**
+ * Switches lines of the kernel in a thread of their own, so that edges are on time while the peer is busy. The thread
+ * takes some 20 MB, and is there for as long as there is a signal.
+ */
+export function threadSwitcher({ clock, logger, gpio }: ThreadSwitcherComponents): LineSwitcher {
+  const signals = new Map<number, LineSignal>();
   /** Else a thread that just begins would be told of a line after that was given back. */
-  readonly #queue = deviceQueue();
-  #thread: Thread | undefined;
-  #idle: Timer | undefined;
+  const queue = deviceQueue();
+  let thread: Thread | undefined;
+  let idle: Timer | undefined;
 
-  constructor(components: ThreadSwitcherComponents) {
-    this.#components = components;
-  }
-
-  async change(line: number, signal: LineSignal): Promise<void> {
-    await this.#queue.run(() => this.#drive(line, signal));
-  }
-
-  async halt(line: number): Promise<void> {
-    await this.#queue.run(async () => {
-      if (!this.#signals.delete(line) || this.#thread === undefined) return;
-      await this.#tell({ line });
-      if (this.#signals.size === 0) {
-        this.#idle = this.#components.clock.setTimer(() => this.#rest(), IDLE_MS);
-      }
-    });
-  }
-
-  async #drive(line: number, signal: LineSignal): Promise<void> {
-    const access = this.#components.gpio.lend(line);
-    this.#signals.set(line, signal);
-    const errno = await this.#tell({ line, signal: { ...signal, access } });
+  async function drive(line: number, signal: LineSignal): Promise<void> {
+    const access = gpio.lend(line);
+    signals.set(line, signal);
+    const errno = await tell({ line, signal: { ...signal, access } });
     if (errno !== 0) throw gpiodError(errno, `write GPIO${line}`);
   }
 
-  #rest(): void {
-    if (this.#signals.size > 0) return;
-    const { logger } = this.#components;
-    const ended = this.#thread?.worker.terminate();
-    this.#thread = undefined;
+  function rest(): void {
+    if (signals.size > 0) return;
+    const ended = thread?.worker.terminate();
+    thread = undefined;
     ended?.catch((error: unknown) => logger.debug({ error }, "A thread did not end well"));
   }
 
-  async #tell(order: SwitchingOrder): Promise<number> {
+  async function tell(order: SwitchingOrder): Promise<number> {
     // Else the thread could be ended before it answers.
-    this.#idle?.cancel();
-    this.#thread ??= await this.#begin();
-    const { worker, orders, waiting } = this.#thread;
+    idle?.cancel();
+    thread ??= await begin();
+    const { worker, orders, waiting } = thread;
     const answer = Promise.withResolvers<number>();
     waiting.push(answer);
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
@@ -96,40 +72,54 @@ class ThreadSwitcher implements LineSwitcher {
     return answer.promise;
   }
 
-  async #begin(): Promise<Thread> {
+  async function begin(): Promise<Thread> {
     const { Worker } = await import("node:worker_threads");
     const orders = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
     const worker = new Worker(PROGRAM, { workerData: orders, name: "pwm" });
     worker.unref();
-    const thread: Thread = { worker, orders, waiting: [] };
+    const begun: Thread = { worker, orders, waiting: [] };
     worker.on("message", (told: number | SwitchingFailure) => {
-      if (typeof told === "number") thread.waiting.shift()?.resolve(told);
-      else this.#components.logger.warn({ ...told }, "A pin cannot be driven for its PWM signal");
+      if (typeof told === "number") begun.waiting.shift()?.resolve(told);
+      else logger.warn({ ...told }, "A pin cannot be driven for its PWM signal");
     });
-    worker.on("error", (error) => this.#lost(thread, error));
-    return thread;
+    worker.on("error", (error) => onLost(begun, error));
+    return begun;
   }
 
   /** Nothing switches the lines any more: whatever is on would stay on. They are off until there is a thread again. */
-  #lost(thread: Thread, error: unknown): void {
-    const { logger, gpio, clock } = this.#components;
-    if (this.#thread === thread) this.#thread = undefined;
+  function onLost(ended: Thread, error: unknown): void {
+    if (thread === ended) thread = undefined;
     const lost = new MeshError("UNAVAILABLE", "The thread that makes PWM has ended", { cause: error });
-    for (const { reject } of thread.waiting.splice(0)) reject(lost);
+    for (const { reject } of ended.waiting.splice(0)) reject(lost);
     logger.error({ error }, "The thread that makes PWM has ended: the pins are off until it is back");
     const failed = (reason: unknown) => logger.error({ error: reason }, "PWM cannot be made again");
-    const off = [...this.#signals].map(([line, { inverted }]) => ({
+    const off = [...signals].map(([line, { inverted }]) => ({
       line,
       level: levelWhen(false, inverted),
     }));
     gpio.write(off).catch(failed);
     clock.setTimer(() => {
-      for (const line of this.#signals.keys()) this.#queue.run(() => this.#resume(line)).catch(failed);
+      for (const line of signals.keys()) queue.run(() => resume(line)).catch(failed);
     }, AGAIN_AFTER_MS);
   }
+
   /** What was ended or changed meanwhile stays so. */
-  async #resume(line: number): Promise<void> {
-    const signal = this.#signals.get(line);
-    if (signal !== undefined) await this.#drive(line, signal);
+  async function resume(line: number): Promise<void> {
+    const signal = signals.get(line);
+    if (signal !== undefined) await drive(line, signal);
   }
+
+  return {
+    async change(line, signal) {
+      await queue.run(() => drive(line, signal));
+    },
+
+    async halt(line) {
+      await queue.run(async () => {
+        if (!signals.delete(line) || thread === undefined) return;
+        await tell({ line });
+        if (signals.size === 0) idle = clock.setTimer(rest, IDLE_MS);
+      });
+    },
+  };
 }

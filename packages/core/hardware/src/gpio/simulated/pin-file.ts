@@ -1,17 +1,14 @@
-import type { Clock, Logger } from "@pi-controller/runtime";
 import type { Level } from "@pi-controller/schema";
-import { WatchedFile } from "../../simulated/watched-file.ts";
+import {
+  type WatchedFile,
+  type WatchedFileComponents,
+  type WatchedFileOptions,
+  watchedFile,
+} from "../../simulated/watched-file.ts";
 import type { SimulatedPins } from "./simulated-gpio.ts";
 
-export interface PinFileComponents {
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface PinFileComponents extends WatchedFileComponents {
   readonly pins: SimulatedPins;
-}
-
-export interface PinFileOptions {
-  /** Path of the file; it need not exist. */
-  readonly file: string;
 }
 
 const LOOK_INTERVAL_MS = 200;
@@ -21,46 +18,49 @@ const MAX_BYTES = 8_192;
  * Lets somebody outside the process move the wires of a simulated header, by writing what is the matter there into a
  * file. What the file says holds for as long as it says so; without it, or with an empty one, all wires float.
  */
-export function pinFile({ clock, logger, pins }: PinFileComponents, { file }: PinFileOptions): WatchedFile {
-  let before = calmScene;
-  return new WatchedFile(
-    { clock, logger },
-    {
-      name: "simulated-pins",
-      file,
-      intervalMs: LOOK_INTERVAL_MS,
-      maxBytes: MAX_BYTES,
-      onText(text) {
-        const { scene, unknown } = parsePinScene(text, pins.lines);
-        if (unknown.length > 0) {
-          logger.warn(
-            { file, unknown },
-            `These lines say nothing about simulated pins; expected lines such as ${pinSceneForms.join(", ")}`,
-          );
-        }
-        applyPinScene(pins, before, scene);
-        before = scene;
-      },
+export function pinFile(
+  components: PinFileComponents,
+  { file }: Pick<WatchedFileOptions, "file">,
+): WatchedFile {
+  const { logger, pins } = components;
+  let before = emptyScene();
+  return watchedFile(components, {
+    name: "simulated-pins",
+    file,
+    intervalMs: LOOK_INTERVAL_MS,
+    maxBytes: MAX_BYTES,
+    onText(text) {
+      const { scene, unknown } = parsePinScene(text, pins.lines);
+      if (unknown.length > 0) {
+        logger.warn(
+          { file, unknown },
+          `These lines say nothing about simulated pins; expected lines such as ${pinSceneForms.join(", ")}`,
+        );
+      }
+      applyPinScene(pins, before, scene);
+      before = scene;
     },
-  );
+  });
 }
 
 /** What is the matter at the far ends of a simulated header's wires, all of it. */
-export interface PinScene {
-  readonly levels: ReadonlyMap<number, Level>;
-  /** Pairs of lines, the smaller first, as `17 27`. */
-  readonly wires: ReadonlySet<string>;
-  /** In Hz. */
-  readonly squares: ReadonlyMap<number, number>;
-  /** In ms. */
-  readonly bounces: ReadonlyMap<number, number>;
-  readonly stuck: ReadonlyMap<number, Level>;
-  readonly failingWrites: ReadonlySet<number>;
-  readonly losingEdges: ReadonlySet<number>;
-  readonly taken: ReadonlySet<number>;
-}
+export type PinScene = ReturnType<typeof emptyScene>;
 
-const calmScene: PinScene = emptyScene();
+function emptyScene() {
+  return {
+    levels: new Map<number, Level>(),
+    /** Pairs of lines, the smaller first, as `17 27`. */
+    wires: new Set<string>(),
+    /** In Hz. */
+    squares: new Map<number, number>(),
+    /** In ms. */
+    bounces: new Map<number, number>(),
+    stuck: new Map<number, Level>(),
+    failingWrites: new Set<number>(),
+    losingEdges: new Set<number>(),
+    taken: new Set<number>(),
+  };
+}
 
 const MAX_UNKNOWN = 5;
 const MAX_UNKNOWN_LENGTH = 60;
@@ -89,29 +89,10 @@ export function parsePinScene(
   for (const line of text.split("\n")) {
     const said = line.replace(/#.*/, "").trim();
     const words = said.toLowerCase().split(/\s+/).join(" ");
-    if (
-      words !== "" &&
-      !forms.some(([form, put]) => takes(words, form, lines, (match) => put(scene, match)))
-    ) {
-      unknown.push(said.slice(0, MAX_UNKNOWN_LENGTH));
-    }
+    if (words !== "" && !takeInto(scene, words, lines)) unknown.push(said.slice(0, MAX_UNKNOWN_LENGTH));
   }
   return { scene, unknown: unknown.slice(0, MAX_UNKNOWN) };
 }
-
-function emptyScene() {
-  return {
-    levels: new Map<number, Level>(),
-    wires: new Set<string>(),
-    squares: new Map<number, number>(),
-    bounces: new Map<number, number>(),
-    stuck: new Map<number, Level>(),
-    failingWrites: new Set<number>(),
-    losingEdges: new Set<number>(),
-    taken: new Set<number>(),
-  };
-}
-type Mutable = ReturnType<typeof emptyScene>;
 
 interface Match {
   readonly line: number;
@@ -121,7 +102,7 @@ interface Match {
   readonly amount: number;
 }
 
-const forms: readonly (readonly [RegExp, (scene: Mutable, match: Match) => boolean])[] = [
+const forms: readonly (readonly [RegExp, (scene: PinScene, match: Match) => boolean])[] = [
   [/^gpio(?<line>\d+) (?<level>low|high)$/, ({ levels }, { line, level }) => put(levels, line, level)],
   [/^gpio(?<line>\d+) float$/, ({ levels }, { line }) => levels.delete(line) || true],
   [
@@ -153,17 +134,16 @@ function add<Member>(into: Set<Member>, member: Member): true {
   return true;
 }
 
-function takes(words: string, form: RegExp, lines: number, use: (match: Match) => boolean): boolean {
-  const groups = form.exec(words)?.groups;
-  if (groups === undefined) return false;
-  const line = Number(groups["line"]);
-  const other = Number(groups["other"] ?? line);
-  if (line >= lines || other >= lines) return false;
-  return use({
-    line,
-    other,
-    level: groups["level"] === "high" ? "high" : "low",
-    amount: Number(groups["amount"]),
+/** @returns whether the words say something */
+function takeInto(scene: PinScene, words: string, lines: number): boolean {
+  return forms.some(([form, use]) => {
+    const groups = form.exec(words)?.groups;
+    if (groups === undefined) return false;
+    const line = Number(groups["line"]);
+    const other = Number(groups["other"] ?? line);
+    if (line >= lines || other >= lines) return false;
+    const level = groups["level"] === "high" ? "high" : "low";
+    return use(scene, { line, other, level, amount: Number(groups["amount"]) });
   });
 }
 

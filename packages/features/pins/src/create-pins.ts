@@ -6,19 +6,18 @@ import {
   noAlarms,
   type PinHardware,
 } from "@pi-controller/hardware";
-import type { Network, SelfReportSigner } from "@pi-controller/mesh";
-import type { Implementation, MeshNodes, Procedures, UserEvidence } from "@pi-controller/procedures";
-import type { Clock, Logger, Random, Service, UnsyncedPage } from "@pi-controller/runtime";
-import type { Board, MeshError, NodeId } from "@pi-controller/schema";
+import type { Implementation } from "@pi-controller/procedures";
+import type { Service, UnsyncedPage } from "@pi-controller/runtime";
+import type { Board, MeshError } from "@pi-controller/schema";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "./mesh/owner-procedures.ts";
-import type { TrustedNow } from "./mesh/ports.ts";
-import type { AlarmKind, GpioEvents, MachineTime, PinOwnerComponents } from "./owner/components.ts";
+import type { GpioUseCaseComponents } from "./mesh/ports.ts";
+import type { AlarmKind, MachineTime, PinOwnerComponents } from "./owner/components.ts";
 import { createPinOwner } from "./owner/create-pin-owner.ts";
 import { OwnPins } from "./owner/own-pins.ts";
-import { type Seal, StoredAtStart } from "./owner/records/sealing.ts";
+import { StoredAtStart } from "./owner/records/sealing.ts";
 import { pinProcedures } from "./procedures.ts";
-import { AgreedSettings } from "./settings/agreed-settings.ts";
+import { AgreedSettings, type AgreedSettingsComponents } from "./settings/agreed-settings.ts";
 import type { GpioUseCases } from "./use-cases.ts";
 
 /** What pins need of the machine that they are at. */
@@ -32,24 +31,13 @@ export interface PinMachine {
   readonly time: MachineTime;
 }
 
-export interface PinsComponents {
+export interface PinsComponents
+  extends Pick<PinOwnerComponents, "knowsUser" | "events" | "seal" | "random">,
+    Pick<AgreedSettingsComponents, "evidence" | "signer" | "isMember">,
+    Pick<GpioUseCaseComponents, "procedures" | "network" | "nodes" | "now" | "clock" | "logger"> {
   readonly machine: PinMachine;
   readonly board: () => Promise<Board>;
-  readonly network: Pick<Network, "self">;
   readonly documents: Pick<Documents, "mesh" | "node" | "own" | "wasLost">;
-  readonly nodes: MeshNodes;
-  readonly isMember: (node: NodeId) => boolean;
-  readonly knowsUser: PinOwnerComponents["knowsUser"];
-  readonly events: GpioEvents;
-  readonly evidence: UserEvidence;
-  readonly signer: SelfReportSigner;
-  readonly seal: Seal;
-  /** Calls the owners of pins, this node's included. */
-  readonly procedures: Pick<Procedures, "call">;
-  readonly now: TrustedNow;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
 }
 
 export interface MemberPins {

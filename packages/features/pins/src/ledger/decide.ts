@@ -37,7 +37,7 @@ export function decide(ledger: Ledger, asked: Asked, limitsNow: Limits, at?: Ins
   const takes = holders.length === 0 || (asked.preempt && holders.every((holder) => yields(holder, asked)));
   const mustWait = !takes || ahead.length > 0;
   if (mustWait && !asked.mayWait) {
-    return { kind: "refuse", error: takenError({ asked, holders, ahead }, at) };
+    return { kind: "refuse", error: takenError(asked, holders, ahead, at) };
   }
   const leaving = mustWait ? [] : holders;
   const error = heldUpBy(ledger, asked, limits) ?? outOfRoom(ledger, asked, mustWait, leaving);
@@ -64,49 +64,39 @@ function outOfRoom(
   const all = [...ledger.entries.values()]
     .filter((entry) => !leaving.includes(entry))
     .map(({ record }) => record);
-  const isMine = (record: ReservationRecord) => record.namespace === namespace;
-  const full = noRoom(MOST_RESERVATIONS, all.length, all.filter(isMine).length);
+  const full = noRoom(MOST_RESERVATIONS, all, namespace);
   if (full !== undefined) {
-    return new MeshError(
-      "RESOURCE_EXHAUSTED",
-      `This node has reached its limit of reservations${of(full, namespace)}`,
-    );
+    return new MeshError("RESOURCE_EXHAUSTED", `This node has reached its limit of reservations${full}`);
   }
   if (!waits) return undefined;
   const line = all.filter((record) => record.state === "waiting" && record.resource === resource);
-  const fullLine = noRoom(MOST_WAITING_FOR_ONE, line.length, line.filter(isMine).length);
-  return fullLine === undefined
-    ? undefined
-    : new MeshError("RESOURCE_EXHAUSTED", `The queue for ${resource} is full${of(fullLine, namespace)}`);
+  const fullLine = noRoom(MOST_WAITING_FOR_ONE, line, namespace);
+  if (fullLine === undefined) return undefined;
+  return new MeshError("RESOURCE_EXHAUSTED", `The queue for ${resource} is full${fullLine}`);
 }
 
-interface NoRoom {
-  readonly limit: number;
-  readonly used: number;
-  readonly isTenants: boolean;
-}
-
-function noRoom(limit: number, used: number, mine: number): NoRoom | undefined {
-  if (used >= limit) return { limit, used, isTenants: false };
-  return mine < limit - used ? undefined : { limit: mine, used: mine, isTenants: true };
-}
-
-function of({ limit, used, isTenants }: NoRoom, namespace: string): string {
-  const whose = isTenants ? ` of namespace ${namespace}, to keep room for others` : "";
-  return `${whose}: limit ${limit}, used ${used}, requested 1`;
+/** @returns the end of a refusal, which says whose limit is reached; undefined when there is room for one more */
+function noRoom(limit: number, present: readonly ReservationRecord[], namespace: string): string | undefined {
+  const used = present.length;
+  if (used >= limit) return `: limit ${limit}, used ${used}, requested 1`;
+  const mine = present.filter((record) => record.namespace === namespace).length;
+  if (mine < limit - used) return undefined;
+  return ` of namespace ${namespace}, to keep room for others: limit ${mine}, used ${mine}, requested 1`;
 }
 
 const MOST_NAMED = 3;
 
-export interface InTheWay {
-  readonly asked: Pick<Entry, "record" | "claims"> & { readonly preempt: boolean };
-  readonly holders: readonly Entry[];
-  /** Those that wait for it and go first. */
-  readonly ahead: readonly Entry[];
-}
-
-/** ALREADY_EXISTS: who holds what is asked for, what for, until when, and what else could be done. */
-function takenError({ asked, holders, ahead }: InTheWay, at?: Instant): MeshError {
+/**
+ * ALREADY_EXISTS: who holds what is asked for, what for, until when, and what else could be done.
+ *
+ * @param ahead those that wait for it and go first
+ */
+function takenError(
+  asked: Asked,
+  holders: readonly Entry[],
+  ahead: readonly Entry[],
+  at?: Instant,
+): MeshError {
   const [holder] = holders;
   const sentences = [
     holder === undefined ? awaited(asked.record, ahead) : taken(asked, holder, at),
@@ -116,7 +106,7 @@ function takenError({ asked, holders, ahead }: InTheWay, at?: Instant): MeshErro
   return new MeshError("ALREADY_EXISTS", sentences.join(". "), retryAfter(holder, at));
 }
 
-function taken(asked: InTheWay["asked"], holder: Entry, at: Instant | undefined): string {
+function taken(asked: Asked, holder: Entry, at: Instant | undefined): string {
   const { resource } = asked.record;
   const held = holder.record.resource;
   const by = `reserved by ${described(holder.record)} ${until(holder, at)}`;
@@ -143,7 +133,7 @@ function until({ record, endsAtMs }: Entry, at: Instant | undefined): string {
   return `until ${endsAt} unless renewed`;
 }
 
-function preemption({ preempt, record }: InTheWay["asked"], holders: readonly Entry[]): readonly string[] {
+function preemption({ preempt, record }: Asked, holders: readonly Entry[]): readonly string[] {
   if (!preempt) return [];
   const firm = holders.find((holder) => !holder.record.preemptible);
   if (firm !== undefined) return [`${firm.record.holder.userName} does not allow preemption`];

@@ -4,6 +4,7 @@ import {
   type GpioMode,
   type GpioValue,
   MeshError,
+  problemText,
   type ReservationRequest,
 } from "@pi-controller/schema";
 
@@ -25,31 +26,22 @@ export function keepOf(request: Pick<ReservationRequest, "keep" | "mode" | "ttlM
 export function validateRequest(request: Omit<ReservationRequest, "node">): void {
   const fields = problemsOf(request);
   if (fields.length === 0) return;
-  const list = fields.map(({ field, message }) => `${field}: ${message}`);
-  throw new MeshError("INVALID_ARGUMENT", `Invalid reservation: ${list.join("; ")}`, { fields });
+  throw new MeshError("INVALID_ARGUMENT", `Invalid reservation: ${problemText(fields)}`, { fields });
 }
 
-function problemsOf({
-  mode,
-  onExpire,
-  watchdogMs,
-  keep,
-}: Omit<ReservationRequest, "node">): readonly FieldProblem[] {
+function problemsOf({ mode, onExpire, watchdogMs, keep }: Omit<ReservationRequest, "node">): FieldProblem[] {
+  if (isDriven(mode)) return [];
   const problems: FieldProblem[] = [];
   const what = mode.kind === "input" ? "an input" : mode.kind;
-  if (!isDriven(mode)) {
-    if (onExpire === "low" || onExpire === "high") {
-      problems.push({ field: "onExpire", message: `must be input or hold: ${what} is not driven` });
-    }
-    if (watchdogMs !== null) {
-      problems.push({
-        field: "watchdogMs",
-        message: `must be null: ${what} is never written, so the watchdog would always expire`,
-      });
-    }
-    if (keep === true) {
-      problems.push({ field: "keep", message: `must be false: ${what} has no value to restore` });
-    }
+  if (onExpire === "low" || onExpire === "high") {
+    problems.push({ field: "onExpire", message: `must be input or hold: ${what} is not driven` });
+  }
+  if (watchdogMs !== null) {
+    const message = `must be null: ${what} is never written, so the watchdog would always expire`;
+    problems.push({ field: "watchdogMs", message });
+  }
+  if (keep === true) {
+    problems.push({ field: "keep", message: `must be false: ${what} has no value to restore` });
   }
   return problems;
 }

@@ -17,15 +17,18 @@ export function remaining(context: CallContext, clock: Pick<Clock, "monotonic">)
   };
 }
 
-/** Answers once for each namespace: a list has many reservations of few tenants. */
+/** Answers once for each namespace, or for all of them (null): a list has many reservations of few tenants. */
 export function mayIn(
   requester: Requester,
   access: Pick<Access, "verb" | "resource">,
-): (namespace: string) => boolean {
-  const known = new Map<string, boolean>();
+): (namespace: string | null) => boolean {
+  const known = new Map<string | null, boolean>();
   return (namespace) => {
-    const answer = known.get(namespace) ?? requester.refusal({ ...access, namespace }) === undefined;
-    known.set(namespace, answer);
+    let answer = known.get(namespace);
+    if (answer === undefined) {
+      answer = requester.refusal(namespace === null ? access : { ...access, namespace }) === undefined;
+      known.set(namespace, answer);
+    }
     return answer;
   };
 }
@@ -45,16 +48,11 @@ export function wantedChanges(
   requester: Requester,
 ): (change: GpioChange) => boolean {
   const followed = id === undefined ? undefined : new Set(id);
-  const mayWatch = new Map<string | null, boolean>();
+  const mayWatch = mayIn(requester, { verb: "watch", resource: "gpio" });
   return (change) => {
     if (namespace !== undefined && change.namespace !== namespace) return false;
     if (followed !== undefined && (change.reservation === null || !followed.has(change.reservation)))
       return false;
-    const known = mayWatch.get(change.namespace);
-    if (known !== undefined) return known;
-    const scope = change.namespace === null ? {} : { namespace: change.namespace };
-    const allowed = requester.refusal({ verb: "watch", resource: "gpio", ...scope }) === undefined;
-    mayWatch.set(change.namespace, allowed);
-    return allowed;
+    return mayWatch(change.namespace);
   };
 }

@@ -1,6 +1,5 @@
 import { type Clock, RecentMap } from "@pi-controller/runtime";
 import {
-  type Heard,
   type MembershipState,
   type Observed,
   type RemoteValue,
@@ -45,10 +44,8 @@ export class HeardPins {
   /** The owner was asked and did not answer, or was not asked: what it said last, which says nothing of now. */
   unknown(id: ReservationId, membership: MembershipState): RemoteValue<Observed> {
     const kept = this.#kept.get(id);
-    return remoteValue(kept && this.#heard(kept), membership, Number.NEGATIVE_INFINITY);
-  }
-
-  #heard({ value, asOf, heardAtMs }: Kept): Heard<Observed> {
-    return { value, asOf, ageMs: Math.max(0, Math.round(this.#clock.monotonic() - heardAtMs)) };
+    if (kept === undefined) return remoteValue<Observed>(undefined, membership, Number.NEGATIVE_INFINITY);
+    const ageMs = Math.max(0, Math.round(this.#clock.monotonic() - kept.heardAtMs));
+    return remoteValue({ value: kept.value, asOf: kept.asOf, ageMs }, membership, Number.NEGATIVE_INFINITY);
   }
 }

@@ -1,4 +1,4 @@
-import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
+import type { Documents } from "@pi-controller/document";
 import type { Network } from "@pi-controller/mesh";
 import type { MeshNodes, Procedures } from "@pi-controller/procedures";
 import type { Clock, Logger } from "@pi-controller/runtime";
@@ -7,12 +7,7 @@ import type { GpioEvents } from "../owner/components.ts";
 import type { ChangeFeed } from "../owner/reporting/change-ring.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
 
-/** Port: what was agreed. */
-export interface GpioDocuments {
-  readonly mesh: WritableDocument;
-  /** Any node's own document; empty as long as none is known. */
-  node(id: NodeId): ReadonlyDocument;
-}
+export type GpioDocuments = Pick<Documents, "mesh" | "node">;
 
 /** The believable time in ms since 1970. @param node as that one has it, for what it is to judge */
 export type TrustedNow = (node?: NodeId) => number;

@@ -28,6 +28,8 @@ type Components = Pick<GpioUseCaseComponents, "procedures" | "nodes" | "document
   readonly heard: HeardPins;
 };
 
+type OwnerAnswer = ReadonlyMap<ReservationId, OwnedReservation>;
+
 /** A page is shown without what an owner does not answer in this time. */
 const OBSERVED_WITHIN_MS = 500;
 /** One reservation is worth waiting for a little longer. */
@@ -130,32 +132,22 @@ export class ReservationViews {
     return this.ofRecord(node, record);
   }
 
-  async #askOwner(
-    node: NodeId,
-    ids: readonly ReservationId[],
-    context: CallContext,
-  ): Promise<ReadonlyMap<ReservationId, OwnedReservation>> {
+  async #askOwner(node: NodeId, ids: readonly ReservationId[], context: CallContext): Promise<OwnerAnswer> {
     const found = await this.#components.procedures.call(pinOwner.list, { node, ids }, context);
     return new Map(found.map((owned) => [owned.record.id, owned]));
   }
 
   /** Asks the owners of a page, some at a time, all within one time. An owner that does not answer is not in the result. */
-  async #askOwners(
-    page: readonly Placed[],
-    context: CallContext,
-  ): Promise<ReadonlyMap<NodeId, ReadonlyMap<ReservationId, OwnedReservation>>> {
-    const idsOf = Map.groupBy(page, ({ node }) => node);
-    const answers = new Map<NodeId, ReadonlyMap<ReservationId, OwnedReservation>>();
-    const waiting = [...idsOf].map(([node, placed]) => ({
-      node,
-      ids: placed.map(({ record }) => record.id),
-    }));
+  async #askOwners(page: readonly Placed[], context: CallContext): Promise<ReadonlyMap<NodeId, OwnerAnswer>> {
+    const waiting = [...Map.groupBy(page, ({ node }) => node)];
+    const answers = new Map<NodeId, OwnerAnswer>();
     const left = remaining(withTimeout(context, OBSERVED_WITHIN_MS), this.#components.clock);
     const worker = async () => {
       for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-        const { node, ids } = next;
+        const [node, placed] = next;
+        const ids = placed.slice(0, MAX_IDS).map(({ record }) => record.id);
         try {
-          answers.set(node, await this.#askOwner(node, ids.slice(0, MAX_IDS), left()));
+          answers.set(node, await this.#askOwner(node, ids, left()));
         } catch (error) {
           if (!(error instanceof MeshError)) throw error;
         }
@@ -207,12 +199,8 @@ function pageOf(
     .filter(({ record }) => cursor === undefined || record.id > cursor)
     .sort((one, other) => (one.record.id < other.record.id ? -1 : 1));
   const items = rest.slice(0, limit);
-  const last = items.at(-1);
-  return {
-    items,
-    total: found.length,
-    nextCursor: rest.length > items.length && last !== undefined ? last.record.id : null,
-  };
+  const last = rest.length > items.length ? items.at(-1) : undefined;
+  return { items, total: found.length, nextCursor: last?.record.id ?? null };
 }
 
 /** The 40 places carry the same pins on every board that has them: which nodes there are does not matter. */

@@ -37,12 +37,11 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     const record = isKnown || standing.length < MAX_STOPS ? asked : standing[0];
     if (record === undefined) return list();
     const brief = withTimeout(context, Math.min(CONFIRMED_WITHIN_MS, context.timeoutMs * CONFIRMED_FRACTION));
-    const tell = async (node: NodeId) => {
-      await procedures.call(pinOwner.stop, { node, request, ofMesh: record }, brief);
-    };
     const others = nodes.all().filter((node) => node !== self);
     const told = [self, ...others];
-    const telling = told.map(tell);
+    const telling = told.map(async (node) =>
+      procedures.call(pinOwner.stop, { node, request, ofMesh: record }, brief),
+    );
     const [recorded, ...confirmations] = await Promise.allSettled([
       settings.putStop(record, context),
       ...telling,
@@ -57,7 +56,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     }
     // It stands where it was confirmed, but those who are away would never hear of it.
     if (recorded.status === "rejected") throw recorded.reason;
-    return list({ unconfirmed });
+    return { ...list(), unconfirmed };
   }
 
   function recordOf({ reason }: StopRequest, { requester, idempotencyKey }: CallContext): EmergencyStop {
@@ -69,14 +68,8 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     return { id, cause: "user", by: userName, reason, since };
   }
 
-  function list({
-    told,
-    unconfirmed = [],
-  }: {
-    /** A node that has just answered, before its document does. */
-    readonly told?: { readonly node: NodeId; readonly stops: readonly EmergencyStop[] };
-    readonly unconfirmed?: readonly NodeId[];
-  } = {}): StopList {
+  /** @param told a node that has just answered, before its document does */
+  function list(told?: { readonly node: NodeId; readonly stops: readonly EmergencyStop[] }): StopList {
     const perNode = nodes.all().map((node) => {
       const stops = told?.node === node ? told.stops : stopsIn(documents.node(node));
       return { node, nodeName: nodes.nameOf(node), stops: [...stops] };
@@ -84,7 +77,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     return {
       mesh: [...settings.stops()],
       nodes: perNode.filter(({ stops }) => stops.length > 0),
-      unconfirmed: [...unconfirmed],
+      unconfirmed: [],
     };
   }
 
@@ -97,7 +90,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     async stop(node, request, context) {
       if (node === null) return stopAll(request, context);
       const stops = await procedures.call(pinOwner.stop, { node, request, ofMesh: null }, context);
-      return list({ told: { node, stops } });
+      return list({ node, stops });
     },
 
     /** Clears those that this peer knows of, so that none is cleared that nobody here has seen. */
@@ -114,7 +107,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
       // Its document may not have told yet of one that the same person has just set.
       const ids = known.length === 0 ? null : known.map(({ id }) => id);
       const stops = await procedures.call(pinOwner.clear, { node, ids }, context);
-      return list({ told: { node, stops } });
+      return list({ node, stops });
     },
   };
 }

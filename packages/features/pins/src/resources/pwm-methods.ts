@@ -1,5 +1,6 @@
 import type { Header, PwmOutput } from "@pi-controller/hardware";
-import { MeshError, type PwmMode } from "@pi-controller/schema";
+import type { MeshError, PwmMode } from "@pi-controller/schema";
+import { refusal } from "./resource-text.ts";
 
 type Output = Pick<PwmOutput, "method" | "channel" | "minFrequencyHz" | "maxFrequencyHz">;
 
@@ -75,12 +76,4 @@ function impossible(gpio: number, { method }: PwmMode, header: Header): MeshErro
   const pins = [...new Set(header.pwm.map((pin) => `GPIO${pin.gpio}`))];
   const who = pins.length === 0 ? "no pin of this board has" : `use ${pins.join(", ")}`;
   return refusal("INVALID_ARGUMENT", "mode.method", `GPIO${gpio} has no hardware PWM; ${who}`);
-}
-
-function refusal(
-  code: "INVALID_ARGUMENT" | "FAILED_PRECONDITION" | "OUT_OF_RANGE",
-  field: string,
-  message: string,
-) {
-  return new MeshError(code, message, { fields: [{ field, message }] });
 }

@@ -1,5 +1,5 @@
 import { type Header, parsePin } from "@pi-controller/hardware";
-import { fieldError, gpioResourceTextSchema, MeshError } from "@pi-controller/schema";
+import { type ErrorCode, fieldError, gpioResourceTextSchema, MeshError } from "@pi-controller/schema";
 
 /** What a resource is, from its text. */
 export type ParsedResource =
@@ -58,5 +58,10 @@ export function gpioOf(resource: string): number | null {
 
 /** For a resource that exists, and that nobody can have as the board is set up. */
 export function unusable(message: string): MeshError {
-  return new MeshError("FAILED_PRECONDITION", message, { fields: [{ field: "resource", message }] });
+  return refusal("FAILED_PRECONDITION", "resource", message);
+}
+
+/** An error whose message is all about one field. */
+export function refusal(code: ErrorCode, field: string, message: string): MeshError {
+  return new MeshError(code, message, { fields: [{ field, message }] });
 }

@@ -60,9 +60,9 @@ export const gpioMutations: readonly Mutation[] = [
   {
     name: "gpio-released-pins-go-on",
     file: `${folder}/owner/leases/endings.ts`,
-    find: 'return { reservations, unsafe: this.#components.safety.makeSafe(granted, "ended") };',
+    find: 'return { reservations, unsafe: this.#parts.safety.makeSafe(granted, "ended") };',
     replace: `const unsafe = reason === "released" ? [] : granted;
-    return { reservations, unsafe: this.#components.safety.makeSafe(unsafe, "ended") };`,
+    return { reservations, unsafe: this.#parts.safety.makeSafe(unsafe, "ended") };`,
     why: "However a lease ends, its pin goes to the safe state that its holder chose.",
     invariant: "gpio",
     hunt: { peers: 2, strangers: 0, minutes: 2, seed: 3, faultsPerPeerMinute: 0 },

@@ -1,4 +1,3 @@
-import { Idempotency } from "@pi-controller/procedures";
 import { ulidFactory } from "@pi-controller/runtime";
 import type { MeshError } from "@pi-controller/schema";
 import type { ResourceRules } from "../ledger/ledger.ts";
@@ -9,30 +8,24 @@ import { risingIds } from "./granting/rising-ids.ts";
 import { tenantLimits } from "./granting/tenant-limits.ts";
 import { Tokens } from "./granting/tokens.ts";
 import { Endings } from "./leases/endings.ts";
-import { Expiry } from "./leases/expiry.ts";
+import { leaseExpiry } from "./leases/expiry.ts";
 import { LeaseFile } from "./leases/lease-file.ts";
-import { LeaseNotes, leaseSnapshot } from "./leases/lease-notes.ts";
+import { leaseNotes, leaseSnapshot } from "./leases/lease-notes.ts";
 import { ownerQueue } from "./owner-queue.ts";
-import { OwnerRequests } from "./owner-requests.ts";
 import { OwnerService } from "./owner-service.ts";
 import type { OwnerParts } from "./parts.ts";
-import { RecordReconciler } from "./records/record-reconciler.ts";
 import { Records } from "./records/records.ts";
-import { sealedReservations, sealedStops } from "./records/sealing.ts";
+import { sealedStops } from "./records/sealing.ts";
 import { Registry } from "./registry.ts";
 import { ChangeRing } from "./reporting/change-ring.ts";
 import { budgetedEvents } from "./reporting/events.ts";
 import { PinChanges } from "./reporting/pin-changes.ts";
 import type { Reservation } from "./reservation.ts";
-import { Repairs } from "./restoring/repairs.ts";
-import { EmergencyStops } from "./stopping/emergency-stops.ts";
+import { ownerRepairs } from "./restoring/repairs.ts";
 import { Safety } from "./stopping/safety.ts";
 import { StandingStops } from "./stopping/standing-stops.ts";
-import { BusAccess } from "./writing/bus-access.ts";
-import { DesiredWatch } from "./writing/desired-watch.ts";
 import { HardwareCalls } from "./writing/hardware-calls.ts";
 import { Pins } from "./writing/pins.ts";
-import { Writes } from "./writing/writes.ts";
 
 /**
  * Puts together the owner of this node's pins. Its hardware has to have started before it does.
@@ -48,11 +41,11 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
   const registry = new Registry();
   const queue = ownerQueue();
   const calls = new HardwareCalls({ clock });
-  const records = new Records({ own, sealed: sealedReservations(components) });
+  const records = new Records(components);
   const stops = new StandingStops({ own, settings, stored, sealed: sealedStops(components) });
   const tokens = new Tokens(options);
   const feed = new ChangeRing(String(options.bootEpoch));
-  const pinChanges = new PinChanges({ registry, ring: feed, clock }, options);
+  const changes = new PinChanges({ registry, ring: feed, clock }, options);
 
   const onError = (error: unknown, what: string) => logger.warn({ error }, what);
   const onFault = (reservation: Reservation, { message }: MeshError) => {
@@ -68,28 +61,12 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
   const onUnfinished = (): void => repairs.needed();
   const onFreed = (): Promise<void> => grantNext(parts);
 
-  const leases = new LeaseFile({
-    snapshot: () => leaseSnapshot(registry, stops, machineTime, trustedNow),
-    page: components.leasePage,
-  });
-  const pins = new Pins({ hardware, calls, changes: pinChanges, clock, onFault });
-  const safety = new Safety({ hardware, calls, pins, changes: pinChanges, logger, onFault });
+  const leases = new LeaseFile({ snapshot: () => leaseSnapshot(parts), page: components.leasePage });
+  const pins = new Pins({ hardware, calls, changes, clock, onFault });
+  const safety = new Safety({ hardware, calls, pins, changes, logger, onFault });
   const endings = new Endings({ registry, records, safety, events, logger, onUnfinished });
-  const expiry = new Expiry({
-    registry,
-    clock,
-    machineTime,
-    onOverdue: (ended) => {
-      const endingsBegun = ended.map(({ reservation, reason }) =>
-        endings.begin([reservation], reason, "owner"),
-      );
-      enqueue(async () => {
-        for (const ending of endingsBegun) await endings.finish(ending, { correlationId: undefined });
-        await onFreed();
-      });
-    },
-  });
-  const notes = new LeaseNotes({ leases, expiry, clock, onError });
+  const expiry = leaseExpiry({ registry, clock, machineTime, endings, enqueue, onFreed });
+  const notes = leaseNotes({ leases, expiry, clock, onError });
   let rules: ResourceRules | undefined;
   const parts: OwnerParts = {
     ...components,
@@ -100,6 +77,7 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
     tokens,
     limits: tenantLimits(components),
     calls,
+    changes,
     pins,
     safety,
     endings,
@@ -110,30 +88,10 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
     enqueue,
     onFreed,
     onUnfinished,
+    onFault,
     onError,
   };
 
-  const repairs = new Repairs(parts);
-  const writes = new Writes(parts);
-  const emergency = new EmergencyStops({
-    ...parts,
-    newStopId: nextUlid,
-    // What was not read yet is not written over; the end of the start notes it.
-    note: async () => (owner.isReady ? notes.now() : undefined),
-  });
-  const idempotency = new Idempotency({ clock });
-  const buses = new BusAccess(parts);
-  const owner: OwnerRequests = new OwnerRequests({ ...parts, idempotency, writes, buses, emergency });
-  return new OwnerService({
-    ...parts,
-    owner,
-    feed,
-    leases,
-    pinChanges,
-    expiry,
-    emergency,
-    desired: new DesiredWatch({ ...parts, writes }),
-    reconciler: new RecordReconciler(parts),
-    repairs,
-  });
+  const repairs = ownerRepairs(parts);
+  return new OwnerService({ ...parts, feed, leases, expiry, repairs, newStopId: nextUlid });
 }

@@ -1,19 +1,19 @@
 import { within } from "@pi-controller/procedures";
-import type { Service, Unsubscribe } from "@pi-controller/runtime";
+import { type Service, Subscriptions } from "@pi-controller/runtime";
 import type { AlarmKind } from "./components.ts";
 import type { Expiry } from "./leases/expiry.ts";
 import type { LeaseFile } from "./leases/lease-file.ts";
-import type { OwnerRequests } from "./owner-requests.ts";
+import { ownerRequests } from "./owner-requests.ts";
 import type { OwnerParts } from "./parts.ts";
 import type { PinOwner } from "./pin-owner.ts";
-import type { RecordReconciler } from "./records/record-reconciler.ts";
+import { recordReconciler } from "./records/record-reconciler.ts";
 import type { ChangeFeed } from "./reporting/change-ring.ts";
-import type { PinChanges } from "./reporting/pin-changes.ts";
 import type { Repairs } from "./restoring/repairs.ts";
 import { findGranted } from "./restoring/restoring.ts";
-import type { EmergencyStops } from "./stopping/emergency-stops.ts";
+import { EmergencyStops } from "./stopping/emergency-stops.ts";
 import { staysOverRestart } from "./stopping/safe-state.ts";
-import type { DesiredWatch } from "./writing/desired-watch.ts";
+import { type DesiredWatch, desiredWatch } from "./writing/desired-watch.ts";
+import { Writes } from "./writing/writes.ts";
 
 /** Longer than that a start waits neither for a measurement nor for a disk. */
 const START_TIMEOUT_MS = 5_000;
@@ -21,14 +21,10 @@ const START_TIMEOUT_MS = 5_000;
 const STOP_TIMEOUT_MS = 5_000;
 
 interface OwnerServiceParts extends OwnerParts {
-  readonly owner: OwnerRequests;
   readonly feed: ChangeFeed;
   readonly leases: LeaseFile;
-  readonly pinChanges: PinChanges;
   readonly expiry: Expiry;
-  readonly emergency: EmergencyStops;
-  readonly desired: DesiredWatch;
-  readonly reconciler: RecordReconciler;
+  readonly newStopId: () => string;
   readonly repairs: Repairs;
 }
 
@@ -39,38 +35,52 @@ export class OwnerService implements Service {
   readonly owner: PinOwner;
   readonly changes: ChangeFeed;
   readonly #parts: OwnerServiceParts;
-  readonly #subscriptions: Unsubscribe[] = [];
+  readonly #emergency: EmergencyStops;
+  readonly #desired: DesiredWatch;
+  readonly #subscriptions = new Subscriptions();
   #isStarted = false;
   #isRestored = false;
+  #isReady = false;
 
   constructor(parts: OwnerServiceParts) {
     this.#parts = parts;
-    this.owner = parts.owner;
+    const writes = new Writes(parts);
+    // What was not read yet is not written over; the end of the start notes it.
+    const note = async () => (this.#isReady ? parts.notes.now() : undefined);
+    this.#emergency = new EmergencyStops({ ...parts, note });
+    this.#desired = desiredWatch(parts, writes);
+    this.owner = ownerRequests({
+      ...parts,
+      writes,
+      emergency: this.#emergency,
+      isReady: () => this.#isReady,
+    });
     this.changes = parts.feed;
   }
 
   /** Whatever stops outputs is known before one is driven, and all that stands is restored before anything is asked. */
   async start(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    const { settings, stops, reconciler, hardware, pinChanges, expiry, emergency, desired } = this.#parts;
+    const { settings, stops, hardware, changes, expiry } = this.#parts;
+    const reconciler = recordReconciler(this.#parts);
     this.#isStarted = true;
     const leases = await this.#loadLeases();
     await this.#inTime("Checking the settings of all nodes", settings.settled());
     stops.open(leases?.stops ?? []);
-    if (emergency.heedsAlarms) {
+    if (this.#emergency.heedsAlarms) {
       const alarms = await this.#inTime("Measuring this machine", this.#parts.alarms());
-      for (const kind of alarms ?? []) emergency.onAlarm(kind, true);
+      for (const kind of alarms ?? []) this.#emergency.onAlarm(kind, true);
     }
     signal.throwIfAborted();
-    this.#subscriptions.push(hardware.gpio.observe((edges) => pinChanges.edges(edges)));
+    this.#subscriptions.add(hardware.gpio.observe((edges) => changes.edges(edges)));
     await reconciler.start(leases);
     this.#isRestored = true;
     signal.throwIfAborted();
-    this.#subscriptions.push(reconciler.observe());
-    this.#parts.owner.isReady = true;
+    this.#subscriptions.add(reconciler.observe());
+    this.#isReady = true;
     expiry.start();
-    emergency.start();
-    desired.start();
+    this.#emergency.start(this.#subscriptions);
+    this.#desired.start();
     this.#parts.queue
       .always(() => this.#parts.onFreed())
       .catch((error: unknown) => this.#parts.logger.warn({ error }, "Could not grant who waits in line"));
@@ -100,14 +110,13 @@ export class OwnerService implements Service {
   async stop({ comesBack = false }: { readonly comesBack?: boolean } = {}): Promise<void> {
     if (!this.#isStarted) return;
     this.#isStarted = false;
-    this.#parts.owner.isReady = false;
-    const { expiry, repairs, emergency, desired, queue, registry, safety, clock, logger } = this.#parts;
-    for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
+    this.#isReady = false;
+    const { expiry, repairs, queue, registry, safety, clock, logger } = this.#parts;
+    this.#subscriptions.end();
     expiry.stop();
     repairs.stop();
-    emergency.stop();
     try {
-      const underWay = Promise.all([desired.stop(), queue.drained()]);
+      const underWay = Promise.all([this.#desired.stop(), queue.drained()]);
       await within(clock, STOP_TIMEOUT_MS, "What is under way at the pins", underWay);
     } catch (error) {
       logger.warn({ error }, "Stopping without waiting any longer");
@@ -132,12 +141,12 @@ export class OwnerService implements Service {
 
   /** What the machine measures has become bad, or good again: what that does to outputs, the policy says. */
   onAlarm(kind: AlarmKind, on: boolean): void {
-    this.#parts.emergency.onAlarm(kind, on);
+    this.#emergency.onAlarm(kind, on);
   }
 
   /** The alarms for which outputs are stopped now: their ends may end the stops. */
   stoppedFor(): readonly AlarmKind[] {
-    return this.#parts.emergency.stoppedFor();
+    return this.#emergency.stoppedFor();
   }
 
   /** @returns undefined for what fails or takes too long: the pins do not wait for it any longer */

@@ -1,5 +1,5 @@
 import type { SerialQueue } from "@pi-controller/runtime";
-import type { ReservationId } from "@pi-controller/schema";
+import type { MeshError, ReservationId } from "@pi-controller/schema";
 import type { Limits, ResourceRules } from "../ledger/ledger.ts";
 import type { PinOwnerComponents, PinOwnerOptions } from "./components.ts";
 import type { Tokens } from "./granting/tokens.ts";
@@ -7,6 +7,8 @@ import type { Endings } from "./leases/endings.ts";
 import type { LeaseNotes } from "./leases/lease-notes.ts";
 import type { Records } from "./records/records.ts";
 import type { Registry } from "./registry.ts";
+import type { PinChanges } from "./reporting/pin-changes.ts";
+import type { Reservation } from "./reservation.ts";
 import type { Safety } from "./stopping/safety.ts";
 import type { StandingStops } from "./stopping/standing-stops.ts";
 import type { HardwareCalls } from "./writing/hardware-calls.ts";
@@ -20,6 +22,7 @@ export interface OwnerParts extends PinOwnerComponents, PinOwnerOptions {
   readonly tokens: Tokens;
   readonly limits: Limits;
   readonly calls: HardwareCalls;
+  readonly changes: PinChanges;
   readonly pins: Pins;
   readonly safety: Safety;
   readonly endings: Endings;
@@ -37,6 +40,8 @@ export interface OwnerParts extends PinOwnerComponents, PinOwnerOptions {
   readonly onFreed: () => Promise<void>;
   /** Hardware or disk did not do something, which is to be tried again. */
   readonly onUnfinished: () => void;
+  /** A pin that did what it should does not any more. */
+  readonly onFault: (reservation: Reservation, error: MeshError) => void;
   /** Something in the background failed. */
   readonly onError: (error: unknown, what: string) => void;
 }

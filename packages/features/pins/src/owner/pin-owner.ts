@@ -51,6 +51,11 @@ export const writeResultSchema = z.union([
 ]);
 export type WriteResult = z.infer<typeof writeResultSchema>;
 
+export interface ReleaseOptions {
+  readonly token: FencingToken | undefined;
+  readonly force: boolean;
+}
+
 /** `NodeGpio` without what the asking peer knows itself. */
 export type OwnGpio = Omit<NodeGpio, "node" | "nodeName" | "status" | "membership">;
 
@@ -70,11 +75,7 @@ export interface PinOwner {
   renew(id: ReservationId, renewal: Renewal, context: CallOrigin): Promise<Renewed>;
   transfer(id: ReservationId, transfer: Transfer, context: CallOrigin): Promise<OwnedReservation>;
   /** What is there no more is released: no error. */
-  release(
-    id: ReservationId,
-    options: { readonly token: FencingToken | undefined; readonly force: boolean },
-    context: CallOrigin,
-  ): Promise<void>;
+  release(id: ReservationId, options: ReleaseOptions, context: CallOrigin): Promise<void>;
   /** Those that can be made are made, in one call of the driver as far as it goes. One result each, in their order. */
   write(writes: readonly PinWrite[], context: CallOrigin): Promise<readonly WriteResult[]>;
   i2c(id: ReservationId, transaction: I2cTransaction, context: CallOrigin): Promise<BusResult>;

@@ -14,13 +14,9 @@ export class Registry implements Ledger {
 
   add(reservation: Reservation): void {
     this.entries.set(reservation.id, reservation);
-    if (reservation.phase !== "waiting") this.takeLine(reservation);
-  }
-
-  /** From now on changes at its pin are its own. */
-  takeLine(reservation: Reservation): void {
-    if (reservation.line !== null && reservation.ownsHardware)
-      this.#byLine.set(reservation.line, reservation);
+    const { phase, line, ownsHardware } = reservation;
+    // From now on changes at its pin are its own.
+    if (phase !== "waiting" && line !== null && ownsHardware) this.#byLine.set(line, reservation);
   }
 
   remove(reservation: Reservation, reason: EndReason): void {

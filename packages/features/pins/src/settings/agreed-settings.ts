@@ -7,7 +7,7 @@ import {
   type Logger,
   PatientChecks,
   type Service,
-  type Timer,
+  Subscriptions,
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import {
@@ -18,8 +18,9 @@ import {
   MeshError,
   type NodeId,
 } from "@pi-controller/schema";
+import { Lookout } from "../lookout.ts";
 import type { Seal } from "../owner/records/sealing.ts";
-import { FirstReleaseSettings } from "./first-release-settings.ts";
+import { firstReleaseSettings, observeFirstRelease, putForFirstRelease } from "./first-release-settings.ts";
 import { ObeyedSettings } from "./obeyed-settings.ts";
 import {
   accessTo,
@@ -35,9 +36,8 @@ import {
   settingsCollection,
   stopKey,
 } from "./setting.ts";
-import { StopRetirement } from "./stop-retirement.ts";
+import { type StopRetirement, stopRetirement } from "./stop-retirement.ts";
 
-const TRY_AGAIN_MS = 10_000;
 /** It is judged as of the time at which it was made; if it had to last longer, nobody could sign whose login ends soon. */
 const SIGNED_FOR_MS = 1_000;
 /** Before `pi-controller`, as in all that is signed. */
@@ -75,24 +75,25 @@ export class AgreedSettings implements Service {
   readonly #components: AgreedSettingsComponents;
   readonly #self: NodeId;
   readonly #obeyed: ObeyedSettings;
-  readonly #firstRelease: FirstReleaseSettings;
   readonly #retirement: StopRetirement;
   readonly #changes: Emitter<void>;
-  readonly #subscriptions: Unsubscribe[] = [];
+  readonly #subscriptions = new Subscriptions();
   /** Of settings whose user may not be known here yet. */
   readonly #checks: PatientChecks<Setting>;
-  #running: Promise<void> | undefined;
-  #isDirty = false;
-  #isStopped = false;
-  #timer: Timer | undefined;
+  readonly #lookout: Lookout;
 
   constructor(components: AgreedSettingsComponents, options: { readonly self: NodeId }) {
     this.#components = components;
     this.#self = options.self;
     this.#obeyed = new ObeyedSettings(components);
-    this.#firstRelease = new FirstReleaseSettings(components);
-    this.#checks = new PatientChecks({ ...components, look: () => this.#look() });
-    this.#retirement = new StopRetirement({ ...components, obeyed: this.#obeyed });
+    this.#lookout = new Lookout(components.clock, () =>
+      this.#check().catch((error: unknown) => {
+        components.logger.warn({ error }, "Could not check the settings of all nodes");
+        this.#lookout.tryAgain();
+      }),
+    );
+    this.#checks = new PatientChecks({ ...components, look: () => this.#lookout.look() });
+    this.#retirement = stopRetirement(components, this.#obeyed);
     this.#changes = new Emitter((error) =>
       components.logger.error({ error }, "A listener to settings failed"),
     );
@@ -102,21 +103,20 @@ export class AgreedSettings implements Service {
   async start(): Promise<void> {
     this.read();
     const { mesh } = this.#components;
-    this.#subscriptions.push(
-      mesh.collection(settingsCollection).observe(() => this.#look()),
-      this.#firstRelease.observe(() => this.#look()),
+    this.#subscriptions.add(
+      mesh.collection(settingsCollection).observe(() => this.#lookout.look()),
+      ...observeFirstRelease(mesh, () => this.#lookout.look()),
     );
-    this.#look();
-    await this.#retirement.start();
+    this.#lookout.look();
+    this.#retirement.start();
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#timer?.cancel();
+    this.#lookout.stop();
     this.#checks.stop();
-    for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
+    this.#subscriptions.end();
     await this.#retirement.stop();
-    await this.#running;
+    await this.#lookout.settled();
   }
 
   /** Takes what this node's disk says, the first time that it is called. */
@@ -124,12 +124,12 @@ export class AgreedSettings implements Service {
     if (this.#obeyed.isRead) return;
     this.#obeyed.read();
     if (this.#obeyed.isMarked) return;
-    for (const setting of this.#firstRelease.settings()) this.#obeyed.take(setting);
+    for (const setting of firstReleaseSettings(this.#components.mesh)) this.#obeyed.take(setting);
   }
 
   /** Resolves when what the documents had at the start is obeyed, as far as it proves to be good. Never rejects. */
   async settled(): Promise<void> {
-    await this.#running;
+    await this.#lookout.settled();
   }
 
   /** Calls back when something else counts than before. */
@@ -244,7 +244,7 @@ export class AgreedSettings implements Service {
     await this.#components.mesh.transact((transaction) => {
       for (const setting of settings) {
         transaction.put(settingsCollection, setting.id, setting);
-        this.#firstRelease.follow(transaction, setting);
+        putForFirstRelease(transaction, setting);
       }
     });
     for (const setting of settings) this.#obeyed.take(setting);
@@ -252,38 +252,22 @@ export class AgreedSettings implements Service {
     await this.#obeyed.save();
   }
 
-  #look(): void {
-    this.#isDirty = true;
-    this.#running ??= this.#work()
-      .catch((error: unknown) => {
-        this.#components.logger.warn({ error }, "Could not check the settings of all nodes");
-        this.#tryAgain();
-      })
-      .finally(() => {
-        this.#running = undefined;
-        if (this.#isDirty && !this.#isStopped) this.#look();
-      });
-  }
-
-  async #work(): Promise<void> {
-    while (this.#isDirty && !this.#isStopped) {
-      this.#isDirty = false;
-      // Before anything is restored from there after a restart: it may have been written by anybody.
-      if (this.#firstRelease.isPresent) await this.#obeyed.mark();
-      const stored = this.#components.mesh.collection(settingsCollection);
-      let isChanged = false;
-      for (const setting of stored.all()) {
-        if (stored.get(setting.id) !== setting || !this.#obeyed.isNews(setting)) continue;
-        if (!this.#checks.isDue(setting)) continue;
-        if (await this.#isGood(setting)) isChanged = this.#obeyed.take(setting) || isChanged;
-        else this.#checks.failed(setting);
-      }
-      if (isChanged) {
-        this.#changes.emit();
-        await this.#obeyed.save();
-      }
-      await this.#restore();
+  async #check(): Promise<void> {
+    // Before anything is restored from there after a restart: it may have been written by anybody.
+    if (firstReleaseSettings(this.#components.mesh).length > 0) await this.#obeyed.mark();
+    const stored = this.#components.mesh.collection(settingsCollection);
+    let isChanged = false;
+    for (const setting of stored.all()) {
+      if (stored.get(setting.id) !== setting || !this.#obeyed.isNews(setting)) continue;
+      if (!this.#checks.isDue(setting)) continue;
+      if (await this.#isGood(setting)) isChanged = this.#obeyed.take(setting) || isChanged;
+      else this.#checks.failed(setting);
     }
+    if (isChanged) {
+      this.#changes.emit();
+      await this.#obeyed.save();
+    }
+    await this.#restore();
   }
 
   /** Writes again what somebody took out of the mesh document, or replaced by something older. */
@@ -348,12 +332,6 @@ export class AgreedSettings implements Service {
 
   #all(): readonly ReadSetting[] {
     return this.#obeyed.all().flatMap((setting) => readSetting(setting) ?? []);
-  }
-
-  #tryAgain(): void {
-    if (this.#isStopped) return;
-    this.#timer?.cancel();
-    this.#timer = this.#components.clock.setTimer(() => this.#look(), TRY_AGAIN_MS);
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Transaction, WritableDocument } from "@pi-controller/document";
+import type { ReadonlyDocument, Transaction } from "@pi-controller/document";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { policyCollection, quotasCollection, stopsCollection, stopsIn } from "../collections.ts";
 import { POLICY, plainStop, quotaKey, readSetting, type Setting, stopKey } from "./setting.ts";
@@ -10,60 +10,40 @@ const POLICY_KEY = "mesh";
  * Stops, quotas and policy as the first release has them: unsigned. A node that is updated takes over what is on its disk
  * at that moment, and nothing after that. Nodes that were not updated yet go by these records: they are kept up for them.
  */
-export class FirstReleaseSettings {
-  readonly #mesh: WritableDocument;
+export function firstReleaseSettings(mesh: ReadonlyDocument): readonly Setting[] {
+  const quotas = mesh.collection(quotasCollection);
+  const policy = mesh.collection(policyCollection).get(POLICY_KEY);
+  const values = [
+    ...stopsIn(mesh).map((stop) => ({ id: stopKey(stop.id), value: stop })),
+    ...quotas
+      .all()
+      .filter((quota) => quotas.get(quota.namespace) === quota)
+      .map((quota) => ({ id: quotaKey(quota.namespace), value: quota })),
+    ...(policy === undefined ? [] : [{ id: POLICY, value: policy }]),
+  ];
+  const unsigned = { version: 0, signature: null, witness: null };
+  return values.map(({ id, value }) => ({ id, value: { ...value }, ...unsigned }));
+}
 
-  constructor({ mesh }: { readonly mesh: WritableDocument }) {
-    this.#mesh = mesh;
+export function observeFirstRelease(mesh: ReadonlyDocument, listener: () => void): readonly Unsubscribe[] {
+  return [
+    mesh.collection(stopsCollection).observe(listener),
+    mesh.collection(quotasCollection).observe(listener),
+    mesh.collection(policyCollection).observe(listener),
+  ];
+}
+
+/** Has nodes of the first release follow a setting. */
+export function putForFirstRelease(transaction: Transaction, setting: Setting): void {
+  const read = readSetting(setting);
+  if (read?.kind === "policy") transaction.put(policyCollection, POLICY_KEY, read.policy);
+  if (read?.kind === "quota") {
+    if (read.quota === null) transaction.delete(quotasCollection, read.namespace);
+    else transaction.put(quotasCollection, read.namespace, read.quota);
   }
-
-  get isPresent(): boolean {
-    return this.settings().length > 0;
-  }
-
-  settings(): readonly Setting[] {
-    const quotas = this.#mesh.collection(quotasCollection);
-    const policy = this.#mesh.collection(policyCollection).get(POLICY_KEY);
-    const values = [
-      ...stopsIn(this.#mesh).map((stop) => ({ id: stopKey(stop.id), value: stop })),
-      ...quotas
-        .all()
-        .filter((quota) => quotas.get(quota.namespace) === quota)
-        .map((quota) => ({ id: quotaKey(quota.namespace), value: quota })),
-      ...(policy === undefined ? [] : [{ id: POLICY, value: policy }]),
-    ];
-    return values.map(({ id, value }) => ({
-      id,
-      value: { ...value },
-      version: 0,
-      signature: null,
-      witness: null,
-    }));
-  }
-
-  observe(listener: () => void): Unsubscribe {
-    const subscriptions = [
-      this.#mesh.collection(stopsCollection).observe(listener),
-      this.#mesh.collection(quotasCollection).observe(listener),
-      this.#mesh.collection(policyCollection).observe(listener),
-    ];
-    return () => {
-      for (const unsubscribe of subscriptions) unsubscribe();
-    };
-  }
-
-  /** Has nodes of the first release follow a setting. */
-  follow(transaction: Transaction, setting: Setting): void {
-    const read = readSetting(setting);
-    if (read?.kind === "policy") transaction.put(policyCollection, POLICY_KEY, read.policy);
-    if (read?.kind === "quota") {
-      if (read.quota === null) transaction.delete(quotasCollection, read.namespace);
-      else transaction.put(quotasCollection, read.namespace, read.quota);
-    }
-    if (read?.kind === "stop") {
-      if (read.stop.clearedBy === undefined)
-        transaction.put(stopsCollection, read.stop.id, plainStop(read.stop));
-      else transaction.delete(stopsCollection, read.stop.id);
-    }
+  if (read?.kind === "stop") {
+    if (read.stop.clearedBy === undefined)
+      transaction.put(stopsCollection, read.stop.id, plainStop(read.stop));
+    else transaction.delete(stopsCollection, read.stop.id);
   }
 }

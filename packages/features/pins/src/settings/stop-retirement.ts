@@ -1,5 +1,5 @@
-import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
-import type { Clock, Logger, Service, Timer } from "@pi-controller/runtime";
+import { SingleTimer } from "@pi-controller/runtime";
+import type { AgreedSettingsComponents } from "./agreed-settings.ts";
 import type { ObeyedSettings } from "./obeyed-settings.ts";
 import { type Setting, settingsCollection } from "./setting.ts";
 
@@ -7,46 +7,28 @@ const EVERY_MS = 3_600_000;
 /** So many stay for members that are away and may have heard of the stop; older ones go. */
 const MAX_PUBLISHED = 256;
 
-export interface StopRetirementComponents {
-  readonly mesh: WritableDocument;
-  readonly obeyed: ObeyedSettings;
-  /** See `AgreedSettingsComponents`. */
-  readonly otherDocuments: () => readonly ReadonlyDocument[];
-  readonly clock: Pick<Clock, "setTimer">;
-  readonly logger: Logger;
+export interface StopRetirement {
+  start(): void;
+  stop(): Promise<void>;
 }
 
 /**
  * Takes cleared stops out of the mesh document once every member obeys their end: nobody has an older copy of them then that
  * would have outputs stop again.
  */
-export class StopRetirement implements Service {
-  readonly name = "retirement of stops";
-  readonly #components: StopRetirementComponents;
-  #timer: Timer | undefined;
-  #running: Promise<void> = Promise.resolve();
+export function stopRetirement(
+  { mesh, otherDocuments, clock, logger }: AgreedSettingsComponents,
+  obeyed: ObeyedSettings,
+): StopRetirement {
+  let running: Promise<void> = Promise.resolve();
+  const timer = new SingleTimer(clock, () => {
+    timer.set(EVERY_MS);
+    running = retire().catch((error: unknown) =>
+      logger.warn({ error }, "Could not delete stops that were cleared"),
+    );
+  });
 
-  constructor(components: StopRetirementComponents) {
-    this.#components = components;
-  }
-
-  async start(): Promise<void> {
-    const { clock, logger } = this.#components;
-    this.#timer = clock.setTimer(() => {
-      void this.start();
-      this.#running = this.#retire().catch((error: unknown) =>
-        logger.warn({ error }, "Could not delete stops that were cleared"),
-      );
-    }, EVERY_MS);
-  }
-
-  async stop(): Promise<void> {
-    this.#timer?.cancel();
-    await this.#running;
-  }
-
-  async #retire(): Promise<void> {
-    const { mesh, obeyed, otherDocuments } = this.#components;
+  async function retire(): Promise<void> {
     const published = mesh.collection(settingsCollection);
     const others = otherDocuments().map((document) => {
       const settings = document.collection(settingsCollection);
@@ -66,6 +48,14 @@ export class StopRetirement implements Service {
     obeyed.forgetCleared((id) => published.get(id) !== undefined);
     await obeyed.save();
   }
+
+  return {
+    start: () => timer.set(EVERY_MS),
+    async stop() {
+      timer.cancel();
+      await running;
+    },
+  };
 }
 
 /**

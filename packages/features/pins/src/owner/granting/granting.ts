@@ -34,17 +34,10 @@ export async function reserve(
   const { preempt, waitMs } = request;
   const at = { uptimeMs: machineTime.uptimeMs(), wallMs: trustedNow() };
   const decision = decide(registry, { record, claims, preempt, mayWait: waitMs > 0 }, limits, at);
+  if (decision.kind === "refuse") throw decision.error;
   const reservation = new Reservation(record, claims, "waiting");
-  switch (decision.kind) {
-    case "refuse":
-      throw decision.error;
-    case "wait":
-      await putInLine(parts, reservation, waitMs, context);
-      break;
-    case "grant":
-      await takeFrom(parts, decision.preempted, reservation, context);
-      break;
-  }
+  if (decision.kind === "wait") await putInLine(parts, reservation, waitMs, context);
+  else await takeFrom(parts, decision.preempted, reservation, context);
   return reservation;
 }
 
@@ -70,7 +63,7 @@ async function dismissGone(parts: OwnerParts): Promise<void> {
         phase === "waiting" && holder.userId !== null && knowsUser(holder.userName)?.userId !== holder.userId,
     );
   if (gone.length === 0) return;
-  await endings.finish(endings.begin(gone, "gave up waiting", "owner"), { correlationId: undefined });
+  await endings.finish(endings.begin(gone, "gave up waiting", "owner"));
 }
 
 async function putInLine(

@@ -1,23 +1,11 @@
-import type { Logger } from "@pi-controller/runtime";
 import type { ReservationRecord } from "@pi-controller/schema";
 import type { EndReason } from "../../ledger/ledger.ts";
-import type { GpioEvents } from "../components.ts";
-import type { Records } from "../records/records.ts";
-import type { Registry } from "../registry.ts";
+import type { OwnerParts } from "../parts.ts";
 import { eventDataOf } from "../reporting/events.ts";
 import type { Reservation } from "../reservation.ts";
-import type { Safety } from "../stopping/safety.ts";
 import { markedAsEnded } from "./lease-terms.ts";
 
-export interface EndingsComponents {
-  readonly registry: Registry;
-  readonly records: Records;
-  readonly safety: Safety;
-  readonly events: GpioEvents;
-  readonly logger: Logger;
-  /** What could not be ended is to be tried again. */
-  readonly onUnfinished: () => void;
-}
+type Parts = Pick<OwnerParts, "registry" | "records" | "safety" | "events" | "logger" | "onUnfinished">;
 
 export interface Ending {
   readonly reservations: readonly Reservation[];
@@ -27,10 +15,10 @@ export interface Ending {
 
 /** Ends reservations: first for their holders, then at their pins, then on the disk. */
 export class Endings {
-  readonly #components: EndingsComponents;
+  readonly #parts: Parts;
 
-  constructor(components: EndingsComponents) {
-    this.#components = components;
+  constructor(parts: Parts) {
+    this.#parts = parts;
   }
 
   /** No write passes any more, and the safe states are on their way to the driver, when this returns. */
@@ -41,7 +29,7 @@ export class Endings {
       reservation.phase = "ended";
       reservation.end ??= { reason, by };
     }
-    return { reservations, unsafe: this.#components.safety.makeSafe(granted, "ended") };
+    return { reservations, unsafe: this.#parts.safety.makeSafe(granted, "ended") };
   }
 
   /**
@@ -54,9 +42,9 @@ export class Endings {
    */
   async finish(
     { reservations, unsafe }: Ending,
-    options: { readonly grant?: ReservationRecord; readonly correlationId: string | undefined },
+    options: { readonly grant?: ReservationRecord; readonly correlationId?: string } = {},
   ): Promise<readonly Reservation[]> {
-    const { registry, records, logger, onUnfinished } = this.#components;
+    const { registry, records, logger, onUnfinished } = this.#parts;
     const failed = await unsafe;
     const present = reservations.filter((reservation) => registry.get(reservation.id) === reservation);
     const safe = present.filter((reservation) => !failed.includes(reservation));
@@ -82,11 +70,20 @@ export class Endings {
 
   #forget(reservation: Reservation, correlationId: string | undefined): void {
     const { reason, by } = reservation.end ?? { reason: "released", by: "" };
-    this.#components.registry.remove(reservation, reason);
+    this.#parts.registry.remove(reservation, reason);
     const data = { ...eventDataOf(reservation), reason, by };
     if (reason === "expired" || reason === "watchdog") {
-      this.#components.logger.info(data, "A reservation has expired");
+      this.#parts.logger.info(data, "A reservation has expired");
     }
-    this.#components.events.emit("gpio.reservation.ended", data, correlationId);
+    this.#parts.events.emit("gpio.reservation.ended", data, correlationId);
   }
+}
+
+/** Finishes what the owner has ended by itself, and gives away what has become free; in the queue of changes. */
+export async function finishAll(
+  { endings, onFreed }: Pick<OwnerParts, "endings" | "onFreed">,
+  begun: readonly Ending[],
+): Promise<void> {
+  for (const ending of begun) await endings.finish(ending);
+  await onFreed();
 }

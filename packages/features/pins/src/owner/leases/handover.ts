@@ -6,9 +6,11 @@ import {
   type Renewal,
   type Renewed,
   type ReservationId,
+  type ReservationRecord,
   type Transfer,
 } from "@pi-controller/schema";
 import type { OwnerParts } from "../parts.ts";
+import type { ReleaseOptions } from "../pin-owner.ts";
 import { eventDataOf } from "../reporting/events.ts";
 import type { Reservation } from "../reservation.ts";
 import { demandRight, guarded, isHolder, notHolder, staleToken } from "../writing/guard.ts";
@@ -87,30 +89,17 @@ function earlierTransfer(
   return record.requestKey === requestKey && record.holder.userName === to ? found : undefined;
 }
 
-function holderNamed(
-  parts: OwnerParts,
-  userName: string,
-): { readonly userName: string; readonly userId: string | null } {
+function holderNamed(parts: OwnerParts, userName: string): ReservationRecord["holder"] {
   const user = parts.knowsUser(userName);
   if (user !== undefined) return { userName, userId: user.userId };
   throw fieldError("Invalid transfer: to", "to", "must be the name of an existing user");
 }
 
-function demandHeld(
-  parts: OwnerParts,
-  id: ReservationId,
-  token: string,
-  { requester }: CallOrigin,
-): Reservation {
+function demandHeld(parts: OwnerParts, id: ReservationId, token: string, context: CallOrigin): Reservation {
   const { registry, machineTime } = parts;
-  const found = guarded(registry, id, token, requester, machineTime.uptimeMs());
+  const found = guarded(registry, id, token, context.requester, machineTime.uptimeMs());
   if (found instanceof MeshError) throw found;
   return found;
-}
-
-export interface ReleaseOptions {
-  readonly token: FencingToken | undefined;
-  readonly force: boolean;
 }
 
 /** As `PinOwner.release`; in the queue of changes. */

@@ -1,7 +1,5 @@
-import type { Clock, Timer } from "@pi-controller/runtime";
-import type { MachineTime } from "../components.ts";
-import type { Registry } from "../registry.ts";
-import type { StandingStops } from "../stopping/standing-stops.ts";
+import { SingleTimer } from "@pi-controller/runtime";
+import type { OwnerParts } from "../parts.ts";
 import type { Expiry } from "./expiry.ts";
 import type { LeaseFile, Leases } from "./lease-file.ts";
 import { ulidOf } from "./lease-terms.ts";
@@ -9,52 +7,43 @@ import { ulidOf } from "./lease-terms.ts";
 /** How long the file may lag behind grants: under many grants and releases it is written four times a second. */
 const NOTED_WITHIN_MS = 250;
 
-export interface LeaseNotesComponents {
-  readonly leases: Pick<LeaseFile, "save">;
-  readonly expiry: Pick<Expiry, "look">;
-  readonly clock: Pick<Clock, "setTimer">;
-  readonly onError: (error: unknown, what: string) => void;
+interface Parts extends Pick<OwnerParts, "clock" | "onError"> {
+  readonly leases: LeaseFile;
+  readonly expiry: Expiry;
+}
+
+export interface LeaseNotes {
+  /** For what is renewed: it is in the file when this resolves. Never throws. */
+  now(): Promise<void>;
+  /** For what is granted: the record on the disk says its first end, until the file does. */
+  soon(): void;
+  cancel(): void;
 }
 
 /** Has the timer of ends and the lease file follow when ends of leases have changed. */
-export class LeaseNotes {
-  readonly #components: LeaseNotesComponents;
-  #timer: Timer | undefined;
+export function leaseNotes({ leases, expiry, clock, onError }: Parts): LeaseNotes {
+  const timer = new SingleTimer(clock, () => void now());
 
-  constructor(components: LeaseNotesComponents) {
-    this.#components = components;
-  }
-
-  /** For what is renewed: it is in the file when this resolves. Never throws. */
-  async now(): Promise<void> {
-    this.#components.expiry.look();
-    this.cancel();
+  async function now(): Promise<void> {
+    expiry.look();
+    timer.cancel();
     try {
-      await this.#components.leases.save();
+      await leases.save();
     } catch (error) {
-      this.#components.onError(error, "Could not note when leases end: a restart may end them early");
+      onError(error, "Could not note when leases end: a restart may end them early");
     }
   }
 
-  /** For what is granted: the record on the disk says its first end, until the file does. */
-  soon(): void {
-    this.#components.expiry.look();
-    this.#timer ??= this.#components.clock.setTimer(() => void this.now(), NOTED_WITHIN_MS);
+  function soon(): void {
+    expiry.look();
+    timer.ensure(NOTED_WITHIN_MS);
   }
 
-  cancel(): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
-  }
+  return { now, soon, cancel: () => timer.cancel() };
 }
 
 /** The ends of all leases, and the stops, as they are now: for the lease file. */
-export function leaseSnapshot(
-  registry: Registry,
-  stops: StandingStops,
-  machineTime: MachineTime,
-  trustedNow: () => number,
-): Leases {
+export function leaseSnapshot({ registry, stops, machineTime, trustedNow }: OwnerParts): Leases {
   const leases = registry.all().flatMap(({ id, phase, endsAtMs, ttlMs }) => {
     const stands = phase === "held" || phase === "setting-up";
     return stands && endsAtMs !== null && ttlMs !== null ? [[ulidOf(id), { endsAtMs, ttlMs }] as const] : [];

@@ -1,12 +1,7 @@
 import type { Transaction, WritableDocument } from "@pi-controller/document";
 import type { ReservationId, ReservationRecord } from "@pi-controller/schema";
 import type { Reservation } from "../reservation.ts";
-import type { Genuine, Sealed } from "./sealing.ts";
-
-export interface RecordsComponents {
-  readonly own: WritableDocument;
-  readonly sealed: Sealed<ReservationRecord>;
-}
+import { type Genuine, type Seal, type Sealed, sealedReservations } from "./sealing.ts";
 
 /**
  * The reservations of this node on its disk. What it promises is on the disk when it resolves; throws as `transact`.
@@ -18,9 +13,9 @@ export class Records {
   /** MACs of the records as written last, by id; those that are on their way to the disk included. */
   readonly #latest = new Map<ReservationId, string>();
 
-  constructor(components: RecordsComponents) {
+  constructor(components: { readonly own: WritableDocument; readonly seal: Seal }) {
     this.#own = components.own;
-    this.#sealed = components.sealed;
+    this.#sealed = sealedReservations(components);
   }
 
   /** From now on this is what this node has written. */
@@ -42,8 +37,7 @@ export class Records {
 
   /** What the document has, when this node wrote it at any time. */
   stored(id: ReservationId): Genuine<ReservationRecord> | undefined {
-    const envelope = this.#own.collection(this.#sealed.collection).get(id);
-    return envelope === undefined ? undefined : this.#sealed.open(id, envelope);
+    return this.#sealed.open(id, this.#own.collection(this.#sealed.collection).get(id));
   }
 
   /** Puts one and takes others away, in one step: a crash leaves all of it or nothing. */
@@ -91,8 +85,7 @@ export class Records {
   /** What this node wrote last, whatever the document has of it. */
   #current(transaction: Transaction, { id, record }: Reservation): ReservationRecord | undefined {
     const latest = this.#latest.get(id);
-    const envelope = transaction.get(this.#sealed.collection, id);
-    const stored = envelope === undefined ? undefined : this.#sealed.open(id, envelope);
+    const stored = this.#sealed.open(id, transaction.get(this.#sealed.collection, id));
     if (stored !== undefined && stored.mac === latest) return stored.record;
     // What was to be written did not get to the disk, or somebody else changed the document.
     const isBefore = stored !== undefined && stored.mac === this.#sealed.close(record).mac;

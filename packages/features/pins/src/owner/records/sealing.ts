@@ -48,8 +48,9 @@ export class Sealed<T extends { readonly id: string }> {
     return { ...content, mac: this.#macOf(content) };
   }
 
-  /** @returns undefined for what this node did not write under this key */
-  open(id: string, envelope: Envelope): Genuine<T> | undefined {
+  /** @returns undefined for what is not there, and for what this node did not write under this key */
+  open(id: string, envelope: Envelope | undefined): Genuine<T> | undefined {
+    if (envelope === undefined) return undefined;
     let opened = this.#opened.get(envelope);
     if (opened === undefined) {
       opened = this.#open(envelope) ?? "forged";
@@ -62,10 +63,8 @@ export class Sealed<T extends { readonly id: string }> {
   in(document: ReadonlyDocument): ReadonlyMap<string, Genuine<T>> {
     const stored = document.collection(this.collection);
     const genuine = new Map<string, Genuine<T>>();
-    for (const envelope of stored.all()) {
-      const id = idOf(envelope);
-      if (id === undefined || stored.get(id) !== envelope) continue;
-      const opened = this.open(id, envelope);
+    for (const id of this.ids(document)) {
+      const opened = this.open(id, stored.get(id));
       if (opened !== undefined) genuine.set(id, opened);
     }
     return genuine;
@@ -75,8 +74,8 @@ export class Sealed<T extends { readonly id: string }> {
   ids(document: ReadonlyDocument): readonly string[] {
     const stored = document.collection(this.collection);
     return stored.all().flatMap((envelope) => {
-      const id = idOf(envelope);
-      return id !== undefined && stored.get(id) === envelope ? [id] : [];
+      const { id } = envelope;
+      return typeof id === "string" && stored.get(id) === envelope ? [id] : [];
     });
   }
 
@@ -102,10 +101,6 @@ export function sealedReservations(components: { readonly seal: Seal }): Sealed<
 
 export function sealedStops(components: { readonly seal: Seal }): Sealed<EmergencyStop> {
   return new Sealed(components, { of: stopsCollection });
-}
-
-function idOf(envelope: Envelope): string | undefined {
-  return typeof envelope["id"] === "string" ? envelope["id"] : undefined;
 }
 
 export interface StoredAtStartComponents {

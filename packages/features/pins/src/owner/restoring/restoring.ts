@@ -1,6 +1,6 @@
 import type { ReservationRecord } from "@pi-controller/schema";
 import { bringUp } from "../granting/bring-up.ts";
-import type { Ending } from "../leases/endings.ts";
+import { type Ending, finishAll } from "../leases/endings.ts";
 import type { Leases } from "../leases/lease-file.ts";
 import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
@@ -45,11 +45,6 @@ function endAll(parts: OwnerParts, over: RestorePlan["over"]): readonly Ending[]
     const reservations = group.map(({ reservation }) => reservation);
     return parts.endings.begin(reservations, reason, "owner");
   });
-}
-
-async function finishAll(parts: OwnerParts, endings: readonly Ending[]): Promise<void> {
-  for (const ending of endings) await parts.endings.finish(ending, { correlationId: undefined });
-  await parts.onFreed();
 }
 
 /** Hardware that fails keeps nobody from starting: it is tried again. */

@@ -1,6 +1,7 @@
 import { type CallOrigin, demand, type Requester } from "@pi-controller/procedures";
-import type { Unsubscribe } from "@pi-controller/runtime";
+import type { Subscriptions } from "@pi-controller/runtime";
 import { type EmergencyStop, fieldError, type StopRequest } from "@pi-controller/schema";
+import { stopsCollection } from "../../collections.ts";
 import type { AlarmKind } from "../components.ts";
 import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
@@ -25,7 +26,6 @@ export class EmergencyStops {
   /** Stops that the log has told of, by id. */
   readonly #logged = new Map<string, EmergencyStop>();
   #isRepairing = false;
-  #unsubscribe: Unsubscribe | undefined;
   /** The last one of making outputs safe: nobody may drive them again before it has ended. */
   #halting: Promise<void> = Promise.resolve();
   #noted: Promise<void> = Promise.resolve();
@@ -50,17 +50,16 @@ export class EmergencyStops {
     return this.#parts.stops.of("node").flatMap(({ cause }) => (cause === "user" ? [] : [cause]));
   }
 
-  /** From here on what the documents say of stops and policy is followed. */
-  start(): void {
-    const { settings, stops, registry, onError, onUnfinished } = this.#parts;
-    const ofStops = stops.observe(() => this.#onDocuments());
-    const ofPolicy = settings.observe(() => {
-      for (const kind of this.#alarms) this.#onAlarmIsOn(kind);
-    });
-    this.#unsubscribe = () => {
-      ofStops();
-      ofPolicy();
-    };
+  /** What the documents say of stops and policy is followed from here on, until the subscriptions end. */
+  start(subscriptions: Subscriptions): void {
+    const { own, settings, stops, registry, onError, onUnfinished } = this.#parts;
+    subscriptions.add(
+      own.collection(stopsCollection).observe(() => this.#onDocuments()),
+      settings.observe(() => this.#onDocuments()),
+      settings.observe(() => {
+        for (const kind of this.#alarms) this.#onAlarmIsOn(kind);
+      }),
+    );
     // What has come since the pins were restored.
     this.#onDocuments();
     if (stops.current === undefined) return;
@@ -70,10 +69,6 @@ export class EmergencyStops {
     stops.storeLatched().catch(onUnfinished);
   }
 
-  stop(): void {
-    this.#unsubscribe?.();
-  }
-
   /**
    * @param ofMesh as in `PinOwner.stop`
    * @throws MeshError PERMISSION_DENIED, INVALID_ARGUMENT; UNAVAILABLE when it could not be written down, though outputs
@@ -81,33 +76,25 @@ export class EmergencyStops {
    */
   async set(request: StopRequest, context: CallOrigin, ofMesh?: EmergencyStop): Promise<void> {
     const { requester, correlationId } = context;
-    const { stops, newStopId, events } = this.#parts;
+    const { stops, newStopId } = this.#parts;
     if (ofMesh !== undefined) {
       demand(requester, { verb: "create", resource: "gpio-stops" });
-      const { by, cause, reason } = checked(ofMesh, stops.of("mesh"), requester);
-      await this.#set(ofMesh, "mesh", () => {
-        events.emit("gpio.stop.set", { scope: "mesh", cause, by, reason }, correlationId);
-      });
+      await this.#set(checked(ofMesh, stops.of("mesh"), requester), "mesh", correlationId);
       return;
     }
     demand(requester, { verb: "create", resource: "gpio-stops", name: this.#parts.node });
     const { userName: by } = requester;
     const { reason } = request;
-    await this.#set({ id: newStopId(), cause: "user", by, reason, since: this.#now() }, "node", () => {
-      events.emit("gpio.stop.set", { scope: "node", cause: "user", by, reason }, correlationId);
-    });
+    const stop: EmergencyStop = { id: newStopId(), cause: "user", by, reason, since: this.#now() };
+    await this.#set(stop, "node", correlationId);
   }
 
   /** @param ids those that the user has seen; undefined: all that there are */
   async clear(ids: readonly string[] | undefined, { requester, correlationId }: CallOrigin): Promise<void> {
     demand(requester, { verb: "delete", resource: "gpio-stops", name: this.#parts.node });
-    const { stops } = this.#parts;
-    const present = stops.clearable().map(({ id }) => id);
-    await this.#clear(
-      present.filter((id) => ids === undefined || ids.includes(id)),
-      requester.userName,
-      correlationId,
-    );
+    const clearable = this.#parts.stops.clearable();
+    const seen = clearable.map(({ id }) => id).filter((id) => ids === undefined || ids.includes(id));
+    await this.#clear(seen, requester.userName, correlationId);
   }
 
   /** What the machine measures has become bad, or good again. */
@@ -128,20 +115,20 @@ export class EmergencyStops {
   }
 
   #onAlarmIsOn(kind: AlarmKind): void {
-    const { settings, stops, events, onError } = this.#parts;
+    const { settings, stops, onError } = this.#parts;
     const policy = settings.policy();
     const wanted = kind === "under-voltage" ? policy.onUnderVoltage : policy.onOverTemperature;
     if (wanted !== "stop" || stops.of("node").some(({ cause }) => cause === kind)) return;
     // One for each cause, whatever an alarm does that comes and goes.
     const stop = { id: `policy-${kind}`, cause: kind, by: BY_POLICY, reason: "", since: this.#now() };
-    this.#set(stop, "node", () => {
-      events.emit("gpio.stop.set", { scope: "node", cause: kind, by: BY_POLICY, reason: "" }, undefined);
-    }).catch((error: unknown) => onError(error, "Could not write down the stop of an alarm"));
+    this.#set(stop, "node", undefined).catch((error: unknown) =>
+      onError(error, "Could not write down the stop of an alarm"),
+    );
   }
 
-  /** @param tell what happened, once outputs are safe and if it was not known before */
-  async #set(stop: EmergencyStop, scope: StopScope, tell: () => void): Promise<void> {
-    const { stops, onUnfinished } = this.#parts;
+  /** Tells what happened once outputs are safe, if it was not known before. */
+  async #set(stop: EmergencyStop, scope: StopScope, correlationId: string | undefined): Promise<void> {
+    const { stops, events, onUnfinished } = this.#parts;
     const present = stops.of(scope);
     const isOneMore = present.length < MAX_STOPS && !present.some(({ id }) => id === stop.id);
     if (isOneMore) stops.latch(stop, scope);
@@ -149,7 +136,8 @@ export class EmergencyStops {
     this.#log();
     await this.#halting;
     if (!isOneMore) return;
-    tell();
+    const { cause, by, reason } = stop;
+    events.emit("gpio.stop.set", { scope, cause, by, reason }, correlationId);
     try {
       await stops.store(stop, scope);
     } catch (error) {

@@ -1,21 +1,13 @@
-import { idleInput, type LineConfig, type LineLevel, type PinHardware } from "@pi-controller/hardware";
-import type { Logger } from "@pi-controller/runtime";
-import type { GpioMode, MeshError, PwmMode } from "@pi-controller/schema";
+import { idleInput, type LineConfig, type LineLevel } from "@pi-controller/hardware";
+import type { GpioMode, PwmMode } from "@pi-controller/schema";
 import { fixedPwmAt } from "../../resources/pwm-methods.ts";
-import type { PinChanges } from "../reporting/pin-changes.ts";
+import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
-import { asHardwareError, type HardwareCalls } from "../writing/hardware-calls.ts";
-import { outputConfig, type Pins } from "../writing/pins.ts";
+import { asHardwareError } from "../writing/hardware-calls.ts";
+import { outputConfig } from "../writing/pins.ts";
 import { type SafeState, type Situation, safeStateOf } from "./safe-state.ts";
 
-export interface SafetyComponents {
-  readonly hardware: PinHardware;
-  readonly calls: HardwareCalls;
-  readonly pins: Pick<Pins, "leaveOn">;
-  readonly changes: PinChanges;
-  readonly logger: Logger;
-  readonly onFault: (reservation: Reservation, error: MeshError) => void;
-}
+type Parts = Pick<OwnerParts, "hardware" | "calls" | "pins" | "changes" | "logger" | "onFault">;
 
 interface Plan {
   readonly reservation: Reservation;
@@ -29,12 +21,12 @@ interface Plan {
 }
 
 export class Safety {
-  readonly #components: SafetyComponents;
+  readonly #parts: Parts;
   /** Whose pins did not obey when they were last told: the log has it once, however often it is tried again. */
   readonly #unsafe = new WeakSet<Reservation>();
 
-  constructor(components: SafetyComponents) {
-    this.#components = components;
+  constructor(parts: Parts) {
+    this.#parts = parts;
   }
 
   /**
@@ -77,7 +69,7 @@ export class Safety {
 
   #channelOf(line: number, mode: GpioMode): PwmMode | undefined {
     if (mode.kind !== "pwm" || mode.method !== "hardware") return undefined;
-    return fixedPwmAt(line, this.#components.hardware.pwm.outputs()) === undefined ? undefined : mode;
+    return fixedPwmAt(line, this.#parts.hardware.pwm.outputs()) === undefined ? undefined : mode;
   }
 
   async #driveTogether(plans: readonly Plan[]): Promise<readonly (Reservation | undefined)[]> {
@@ -85,7 +77,7 @@ export class Safety {
     const levels = plans.flatMap(({ line, state }): LineLevel[] =>
       state.kind === "drive" ? [{ line, level: state.level }] : [],
     );
-    const written = this.#succeeded(this.#components.hardware.gpio.write(levels));
+    const written = this.#succeeded(this.#parts.hardware.gpio.write(levels));
     return Promise.all(
       plans.map((plan) =>
         this.#safely(plan, async () => {
@@ -99,7 +91,7 @@ export class Safety {
   async #makeInputs(plans: readonly Plan[]): Promise<readonly (Reservation | undefined)[]> {
     if (plans.length === 0) return [];
     const lines = new Map<number, LineConfig>(plans.map(({ line }) => [line, idleInput]));
-    const configured = this.#succeeded(this.#components.hardware.gpio.configure(lines));
+    const configured = this.#succeeded(this.#parts.hardware.gpio.configure(lines));
     for (const { reservation } of plans) reservation.pin.use = "input";
     return Promise.all(
       plans.map((plan) =>
@@ -112,7 +104,7 @@ export class Safety {
 
   async #makeOneSafe(plan: Plan): Promise<void> {
     const { reservation, line, state, situation, call } = plan;
-    const { hardware, calls } = this.#components;
+    const { hardware, calls } = this.#parts;
     const { pin, record } = reservation;
     if (plan.channel !== undefined) {
       await this.#steady(plan, plan.channel);
@@ -121,7 +113,7 @@ export class Safety {
     // After a call that failed nobody knows whether there is a signal: to end none does nothing.
     const mayHaveSignal = record.mode.kind === "pwm" && (pin.use === "pwm" || pin.use === "none");
     if (state.kind === "leave") {
-      if (situation === "ended" && mayHaveSignal) this.#components.pins.leaveOn(line);
+      if (situation === "ended" && mayHaveSignal) this.#parts.pins.leaveOn(line);
       else await this.#letGo(plan);
       return;
     }
@@ -147,7 +139,7 @@ export class Safety {
    * a process before this one left on: to set it takes it over. All calls are made before this returns.
    */
   async #steady({ reservation: { pin }, line, state, situation }: Plan, mode: PwmMode): Promise<void> {
-    const { hardware, calls } = this.#components;
+    const { hardware, calls } = this.#parts;
     const done: Promise<unknown>[] = [];
     if (state.kind === "drive") {
       const { frequencyHz } = pin.asked ?? mode;
@@ -166,7 +158,7 @@ export class Safety {
     const { pin } = reservation;
     if (situation !== "ended" || pin.use === "none" || !pin.isLast(call)) return;
     const leave = state.kind === "input" ? "input" : "as-is";
-    await this.#components.calls.answered(this.#components.hardware.gpio.release(line, leave));
+    await this.#parts.calls.answered(this.#parts.hardware.gpio.release(line, leave));
     pin.use = "none";
   }
 
@@ -178,19 +170,19 @@ export class Safety {
       await work();
     } catch (error) {
       if (pin.isLast(call)) pin.use = "none";
-      this.#components.onFault(reservation, asHardwareError(error));
+      this.#parts.onFault(reservation, asHardwareError(error));
       this.#logUnsafe(reservation, situation, error);
       return reservation;
     }
     if (this.#unsafe.delete(reservation)) {
-      this.#components.logger.warn(pinOf(reservation), "A pin has reached its safe state");
+      this.#parts.logger.warn(pinOf(reservation), "A pin has reached its safe state");
     }
     if (!reservation.isDriven) return undefined;
     pin.asked = null;
     if (situation === "stopped") pin.isStopped = true;
     if (state.kind === "leave") return undefined;
     if (pin.show(call, state.kind === "drive" ? { level: state.level } : {})) {
-      this.#components.changes.driven(reservation, "safe");
+      this.#parts.changes.driven(reservation, "safe");
     }
     return undefined;
   }
@@ -198,7 +190,7 @@ export class Safety {
   #logUnsafe(reservation: Reservation, situation: Situation, error: unknown): void {
     if (this.#unsafe.has(reservation)) return;
     this.#unsafe.add(reservation);
-    this.#components.logger.error(
+    this.#parts.logger.error(
       { ...pinOf(reservation), situation, error },
       "Could not put a pin into its safe state; trying again",
     );
@@ -206,7 +198,7 @@ export class Safety {
 
   /** @returns false when the call for all has failed: then each one is tried alone, and tells its own error */
   async #succeeded(call: Promise<void>): Promise<boolean> {
-    return this.#components.calls.answered(call).then(
+    return this.#parts.calls.answered(call).then(
       () => true,
       () => false,
     );

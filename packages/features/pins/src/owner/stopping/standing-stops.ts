@@ -1,20 +1,14 @@
-import type { WritableDocument } from "@pi-controller/document";
-import type { Unsubscribe } from "@pi-controller/runtime";
 import { type EmergencyStop, MeshError } from "@pi-controller/schema";
-import { stopsCollection } from "../../collections.ts";
-import type { AgreedSettings } from "../../settings/agreed-settings.ts";
-import type { Sealed, StoredAtStart } from "../records/sealing.ts";
+import type { PinOwnerComponents } from "../components.ts";
+import type { Sealed } from "../records/sealing.ts";
 
 /** Stops that were cleared are remembered, this many: so that nobody can bring back a copy of one. */
 const MAX_CLEARED = 1_024;
 /** Any one of them stops all outputs: of more than this the lease file has no need. */
 const MAX_NOTED = 32;
 
-export interface StandingStopsComponents {
-  readonly own: WritableDocument;
-  readonly settings: Pick<AgreedSettings, "observe" | "putStop" | "read" | "stops">;
+export interface StandingStopsComponents extends Pick<PinOwnerComponents, "own" | "settings" | "stored"> {
   readonly sealed: Sealed<EmergencyStop>;
-  readonly stored: StoredAtStart;
 }
 
 /** Whose outputs a stop is for: it is kept in the mesh document, or in this node's own. */
@@ -74,15 +68,6 @@ export class StandingStops {
   clearable(): readonly EmergencyStop[] {
     const stored = this.#components.settings.stops();
     return this.all().filter((stop) => !stored.some(({ id }) => id === stop.id));
-  }
-
-  /** Calls back after each change in the own document, and of what is agreed. */
-  observe(listener: () => void): Unsubscribe {
-    const { own, settings } = this.#components;
-    const unsubscribes = [own.collection(stopsCollection).observe(listener), settings.observe(listener)];
-    return () => {
-      for (const unsubscribe of unsubscribes) unsubscribe();
-    };
   }
 
   /**
@@ -194,10 +179,7 @@ export class StandingStops {
   async repair(): Promise<void> {
     const { own, sealed } = this.#components;
     await own.transact((transaction) => {
-      const macOf = (id: string) => {
-        const envelope = transaction.get(sealed.collection, id);
-        return envelope === undefined ? undefined : sealed.open(id, envelope)?.mac;
-      };
+      const macOf = (id: string) => sealed.open(id, transaction.get(sealed.collection, id))?.mac;
       for (const id of sealed.ids(own)) {
         if (this.#isForeign(macOf(id)) && !this.#latched.has(id)) transaction.delete(sealed.collection, id);
       }

@@ -1,22 +1,14 @@
-import type { LineConfig, LineLevel, PinHardware, PwmSetting } from "@pi-controller/hardware";
+import type { LineConfig, LineLevel, PwmSetting } from "@pi-controller/hardware";
 import { within } from "@pi-controller/procedures";
-import type { Clock } from "@pi-controller/runtime";
 import type { GpioMode, GpioValue, InputMode, Level, MeshError, PwmMode } from "@pi-controller/schema";
-import type { PinChanges } from "../reporting/pin-changes.ts";
+import type { OwnerParts } from "../parts.ts";
 import type { LineUse, Reservation } from "../reservation.ts";
-import { asHardwareError, type HardwareCalls, isRequestsFault } from "./hardware-calls.ts";
+import { asHardwareError, isRequestsFault } from "./hardware-calls.ts";
 
 /** When the hardware takes longer to read a pin, the answer is what was seen last. */
 const LOOK_TIMEOUT_MS = 300;
 
-export interface PinsComponents {
-  readonly hardware: PinHardware;
-  readonly calls: HardwareCalls;
-  readonly changes: PinChanges;
-  readonly clock: Clock;
-  /** A pin that did what it should does not any more. */
-  readonly onFault: (reservation: Reservation, error: MeshError) => void;
-}
+type Parts = Pick<OwnerParts, "hardware" | "calls" | "changes" | "clock" | "onFault">;
 
 export interface PinValue {
   readonly reservation: Reservation;
@@ -25,12 +17,12 @@ export interface PinValue {
 
 /** Sets pins up as their modes say, drives them, and looks at them. */
 export class Pins {
-  readonly #components: PinsComponents;
+  readonly #parts: Parts;
   /** PWM signals that go on although their lease is over (`hold`), by line. */
   readonly #leftOn = new Set<number>();
 
-  constructor(components: PinsComponents) {
-    this.#components = components;
+  constructor(parts: Parts) {
+    this.#parts = parts;
   }
 
   /**
@@ -66,7 +58,7 @@ export class Pins {
     for (let index = 0; index < groups.length; index++) {
       const error = await answers[index];
       for (const value of groups[index] ?? []) {
-        if (error === undefined) this.#components.changes.driven(value.reservation, "write");
+        if (error === undefined) this.#parts.changes.driven(value.reservation, "write");
         else errors.set(value, error);
       }
     }
@@ -80,7 +72,7 @@ export class Pins {
 
   /** Reads the levels of pins that have one. @throws MeshError as the driver, and UNAVAILABLE when it takes too long */
   async look(reservations: readonly Reservation[]): Promise<ReadonlyMap<Reservation, Level>> {
-    const { hardware, clock } = this.#components;
+    const { hardware, clock } = this.#parts;
     const seen = reservations.filter(({ pin }) => pin.use === "input" || pin.use === "output");
     if (seen.length === 0) return new Map();
     const reading = hardware.gpio.read(seen.map(lineOf));
@@ -91,7 +83,7 @@ export class Pins {
   /** Makes one call of a driver for all of the group, before it returns. */
   #send(group: readonly PinValue[]): Promise<MeshError | undefined> {
     const mode = group[0]?.reservation.record.mode;
-    const refusal = this.#components.calls.refusal(mode?.kind === "pwm" ? "signals" : "levels");
+    const refusal = this.#parts.calls.refusal(mode?.kind === "pwm" ? "signals" : "levels");
     if (refusal !== undefined) return Promise.resolve(refusal);
     const use = group[0]?.reservation.pin.use;
     if (mode?.kind === "pwm") return this.#setPwm(group[0] as PinValue, mode);
@@ -102,7 +94,7 @@ export class Pins {
     const levels = group.map(
       ({ reservation, value }): LineLevel => ({ line: lineOf(reservation), level: levelOf(value) }),
     );
-    return this.#toLevels(group, () => this.#components.hardware.gpio.write(levels));
+    return this.#toLevels(group, () => this.#parts.hardware.gpio.write(levels));
   }
 
   /** Takes lines that are no outputs; they drive the level from the first moment. */
@@ -112,13 +104,13 @@ export class Pins {
       reservation.pin.use = "output";
       lines.set(lineOf(reservation), outputConfig(reservation.record.mode, levelOf(value)));
     }
-    return this.#toLevels(group, () => this.#components.hardware.gpio.configure(lines));
+    return this.#toLevels(group, () => this.#parts.hardware.gpio.configure(lines));
   }
 
   async #toLevels(group: readonly PinValue[], drive: () => Promise<void>): Promise<MeshError | undefined> {
     const calls = group.map(({ reservation }) => reservation.pin.call());
     try {
-      await this.#components.calls.answered(drive());
+      await this.#parts.calls.answered(drive());
     } catch (error) {
       const problem = asHardwareError(error);
       for (const [index, { reservation }] of group.entries())
@@ -139,7 +131,7 @@ export class Pins {
     pin.use = "pwm";
     pin.asked = setting;
     const method = mode.method === "hardware" ? "hardware" : "software";
-    const { hardware, calls } = this.#components;
+    const { hardware, calls } = this.#parts;
     try {
       const set = hardware.pwm.set(lineOf(reservation), method, setting, reservation.granted);
       const pwm = await calls.answered(set);
@@ -156,7 +148,7 @@ export class Pins {
 
   async #makeInput(reservation: Reservation, mode: InputMode): Promise<MeshError | undefined> {
     const { pin } = reservation;
-    const { hardware, calls } = this.#components;
+    const { hardware, calls } = this.#parts;
     const call = pin.call();
     pin.use = "input";
     try {
@@ -175,12 +167,12 @@ export class Pins {
     const { pin } = reservation;
     // It may have lost the line: the next write takes it anew.
     if (call !== undefined && pin.isLast(call)) pin.use = "none";
-    this.#components.onFault(reservation, problem);
+    this.#parts.onFault(reservation, problem);
   }
 
   /** Ends a signal that was left on at this pin, or on its PWM channel. @throws MeshError as the driver */
   async makeWay({ line }: Reservation): Promise<void> {
-    const { hardware, calls } = this.#components;
+    const { hardware, calls } = this.#parts;
     if (this.#leftOn.size === 0 || line === null) return;
     const channelOf = (gpio: number) =>
       hardware.pwm.outputs().find((output) => output.line === gpio)?.channel;

@@ -103,10 +103,9 @@ type CamelCase<Text extends string> = Text extends `${infer Head}-${infer Tail}`
   : Text;
 
 /** The input may be left out where it has no required field. */
-type Call<Input, Options, Output> =
-  Partial<Input> extends Input
-    ? (input?: Input, options?: Options) => Promise<Output>
-    : (input: Input, options?: Options) => Promise<Output>;
+type Call<Input, Options, Output> = {} extends Input
+  ? (input?: Input, options?: Options) => Promise<Output>
+  : (input: Input, options?: Options) => Promise<Output>;
 
 type Method<Each> =
   Each extends UploadDefinition<infer Input, infer Output>

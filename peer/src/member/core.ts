@@ -14,13 +14,14 @@ import {
   type SelfReportSigner,
 } from "@pi-controller/mesh";
 import {
+  createMeshWatch,
   createNodes,
+  createRoster,
   type MembersPort,
-  MeshWatch,
   type NodesComponents,
   type NodeUseCases,
-  Roster,
-  SelfRegistration,
+  type Roster,
+  selfRegistration,
 } from "@pi-controller/nodes";
 import { createOperations, type Operations } from "@pi-controller/operations";
 import { createPins, earlierPinMethods, type MemberPins, type PinMachine } from "@pi-controller/pins";
@@ -201,7 +202,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
   );
   trust.clock.compareWith(() => clocksOfMembers(metrics, trust));
   const members = membersOf(trust);
-  const roster = new Roster(
+  const roster = createRoster(
     { ...component("roster"), documents, members, membership, addressBook, metrics },
     { self },
   );
@@ -216,7 +217,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     },
     { join: options.join },
   );
-  const watch = new MeshWatch(
+  const watch = createMeshWatch(
     { ...component("mesh"), membership, documents, events, nameOf: (id) => roster.nameOf(id) },
     { self },
   );
@@ -305,7 +306,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
   const actions = new Map(features.flatMap(({ actions = [] }) => actions.map((each) => [each.name, each])));
   procedures.add(features.flatMap((feature) => feature.procedures ?? []));
   procedures.serve();
-  const registration = new SelfRegistration(
+  const registration = selfRegistration(
     { ...component("roster"), network, documents, events, board: components.board },
     {
       name,

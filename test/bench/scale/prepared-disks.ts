@@ -2,7 +2,7 @@ import { Documents } from "@pi-controller/document";
 import { type DiskSnapshot, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
 import { simulatedMachine } from "@pi-controller/hardware";
 import { AddressBook, discoveryTag } from "@pi-controller/mesh";
-import { SelfRegistration } from "@pi-controller/nodes";
+import { selfRegistration } from "@pi-controller/nodes";
 import { silentLogger } from "@pi-controller/runtime";
 import { MeshSecrets, SecretRollover, Trust, TrustCarrier } from "@pi-controller/trust";
 import { mergeUpdates } from "yjs";
@@ -90,7 +90,7 @@ async function register(world: World, machine: SimulatedMachine, { secrets, trus
   const clockPage = new SimulatedFile({ disk: machine.disk }, { name: CLOCKS });
   const documents = new Documents({ ...common, network, gossip, store, clockPage, reachablePeers: () => [] });
   const done = Promise.withResolvers<void>();
-  const registration = new SelfRegistration(
+  const registration = selfRegistration(
     {
       ...common,
       network,

@@ -2,7 +2,7 @@ import type { MembershipChange, MemberView } from "@pi-controller/mesh";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { detectPartition, type MemberState, MeshWatch } from "./mesh-watch.ts";
+import { createMeshWatch, detectPartition, type MemberState } from "./mesh-watch.ts";
 import { Fixture, type FixturePeer } from "./testing/nodes.fixture.ts";
 
 const IDS = ["peer-aaaa1", "peer-bbbb2", "peer-cccc3", "peer-dddd4"] as const;
@@ -40,7 +40,7 @@ describe("a peer of a large mesh", () => {
     const looked = { atAll: 0, atOne: 0 };
     const told: string[] = [];
     let change: (change: MembershipChange) => void = () => {};
-    const watch = new MeshWatch(
+    const watch = createMeshWatch(
       {
         clock,
         logger: silentLogger,
@@ -63,7 +63,7 @@ describe("a peer of a large mesh", () => {
       },
       { self: "peer-self" },
     );
-    await watch.start();
+    await watch.start(new AbortController().signal);
     const become = (id: string, state: MemberView["state"]) => {
       const previous = members.get(id)?.state ?? "unknown";
       const member = { ...NEVER_HEARD, id, state, sinceMs: clock.now() };

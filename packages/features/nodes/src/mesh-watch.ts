@@ -1,6 +1,6 @@
 import type { Documents } from "@pi-controller/document";
 import type { MembershipChange } from "@pi-controller/mesh";
-import type { Clock, Logger, Service, Unsubscribe } from "@pi-controller/runtime";
+import { backgroundService, type Clock, type Logger, type Service } from "@pi-controller/runtime";
 import type { MembershipState, NodeId } from "@pi-controller/schema";
 import { nodesCollection } from "./collections.ts";
 import type { EventsPort, MembershipPort } from "./ports.ts";
@@ -60,50 +60,32 @@ export interface MeshWatchComponents {
   readonly nameOf?: (id: NodeId) => string | undefined;
 }
 
-/** Tells the event log what this peer sees of the others: who came and went, and whether the mesh looks split. */
-export class MeshWatch implements Service {
-  readonly name = "mesh-watch";
-  readonly #components: MeshWatchComponents;
-  readonly #self: NodeId;
-  /** Its time is monotonic: the wall clock may be set meanwhile. */
-  #partition: Partition | undefined;
-  /** Members that died while this peer knew of them; those that were dead when it started do not count. */
-  readonly #lost = new Set<NodeId>();
-  readonly #unsubscribe: Unsubscribe[] = [];
-
-  constructor(components: MeshWatchComponents, options: { readonly self: NodeId }) {
-    this.#components = components;
-    this.#self = options.self;
-  }
-
-  async start(): Promise<void> {
-    const { membership, documents } = this.#components;
-    this.#unsubscribe.push(
-      membership.observe((change) => this.#onChange(change)),
-      // A lost node may be removed instead of coming back, of which membership says nothing.
-      documents.mesh.collection(nodesCollection).observe(() => this.#updatePartition()),
-    );
-  }
-
-  async stop(): Promise<void> {
-    for (const unsubscribe of this.#unsubscribe.splice(0)) unsubscribe();
-  }
-
+export interface MeshWatch extends Service {
   /** What this peer cannot reach, when it lost several members at once. */
-  partition(): Partition | undefined {
-    if (this.#partition === undefined) return undefined;
-    return { ...this.#partition, sinceMs: this.#partition.sinceMs + this.#wallClockOffsetMs() };
+  partition(): Partition | undefined;
+}
+
+/** Tells the event log what this peer sees of the others: who came and went, and whether the mesh looks split. */
+export function createMeshWatch(
+  components: MeshWatchComponents,
+  { self }: { readonly self: NodeId },
+): MeshWatch {
+  const { membership, documents, events, clock, logger, nameOf } = components;
+  /** Its time is monotonic: the wall clock may be set meanwhile. */
+  let partition: Partition | undefined;
+  /** Members that died while this peer knew of them; those that were dead when it started do not count. */
+  const died = new Set<NodeId>();
+  /** What the wall clock shows beyond the monotonic one, at this moment. */
+  const wallClockOffsetMs = () => clock.now() - clock.monotonic();
+
+  function onChange(change: MembershipChange): void {
+    if (change.id !== self) report(change);
+    if (change.member.state !== "dead") died.delete(change.id);
+    else if (change.previous !== "unknown" && change.previous !== "dead") died.add(change.id);
+    updatePartition();
   }
 
-  #onChange(change: MembershipChange): void {
-    if (change.id !== this.#self) this.#tell(change);
-    if (change.member.state !== "dead") this.#lost.delete(change.id);
-    else if (change.previous !== "unknown" && change.previous !== "dead") this.#lost.add(change.id);
-    this.#updatePartition();
-  }
-
-  #tell({ id, previous, member, reason }: MembershipChange): void {
-    const { events, logger, nameOf } = this.#components;
+  function report({ id, previous, member, reason }: MembershipChange): void {
     logger.info(
       { node: id, previous, state: member.state, reason },
       `${nameOf?.(id) ?? id} is ${member.state}`,
@@ -123,40 +105,35 @@ export class MeshWatch implements Service {
     tell[member.state]();
   }
 
-  #updatePartition(): void {
-    const { membership, events, clock } = this.#components;
-    const before = this.#partition;
-    const offsetMs = this.#wallClockOffsetMs();
+  function updatePartition(): void {
+    const before = partition;
+    const offsetMs = wallClockOffsetMs();
     // Only of them: it is done at each change of any member, of which there are many in a large mesh.
     const lost: MemberState[] = [];
-    for (const id of this.#lost) {
+    for (const id of died) {
       const member = membership.member(id);
-      if (member === undefined) this.#lost.delete(id);
+      if (member === undefined) died.delete(id);
       else lost.push({ id, state: member.state, sinceMs: member.sinceMs - offsetMs });
     }
-    this.#partition = detectPartition(lost, before);
-    if (before === undefined && this.#partition !== undefined) {
-      const unreachable = [...this.#partition.unreachable];
-      events.emit("mesh.partition.suspected", {
-        node: this.#self,
-        data: { reachable: this.#reachable(), unreachable },
-      });
-    } else if (before !== undefined && this.#partition === undefined) {
-      events.emit("mesh.partition.healed", {
-        node: this.#self,
-        data: { durationMs: Math.max(0, Math.round(clock.monotonic() - before.sinceMs)) },
-      });
+    partition = detectPartition(lost, before);
+    if (before === undefined && partition !== undefined) {
+      const reachable = [...membership.members().values()].filter(({ state }) => state === "alive").length;
+      const unreachable = [...partition.unreachable];
+      events.emit("mesh.partition.suspected", { node: self, data: { reachable, unreachable } });
+    } else if (before !== undefined && partition === undefined) {
+      const durationMs = Math.max(0, Math.round(clock.monotonic() - before.sinceMs));
+      events.emit("mesh.partition.healed", { node: self, data: { durationMs } });
     }
   }
 
-  /** What the wall clock shows beyond the monotonic one, at this moment. */
-  #wallClockOffsetMs(): number {
-    const { clock } = this.#components;
-    return clock.now() - clock.monotonic();
-  }
-
-  #reachable(): number {
-    return [...this.#components.membership.members().values()].filter(({ state }) => state === "alive")
-      .length;
-  }
+  return {
+    ...backgroundService("mesh-watch", (subscriptions) =>
+      subscriptions.add(
+        membership.observe(onChange),
+        // A lost node may be removed instead of coming back, of which membership says nothing.
+        documents.mesh.collection(nodesCollection).observe(updatePartition),
+      ),
+    ),
+    partition: () => partition && { ...partition, sinceMs: partition.sinceMs + wallClockOffsetMs() },
+  };
 }

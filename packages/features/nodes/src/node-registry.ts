@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import type { Collection, Documents, Transaction } from "@pi-controller/document";
+import type { Documents, Transaction } from "@pi-controller/document";
 import type { Network } from "@pi-controller/mesh";
-import { type Clock, sleep } from "@pi-controller/runtime";
+import type { Clock } from "@pi-controller/runtime";
 import {
   type Labels,
   MeshError,
@@ -48,17 +48,17 @@ export interface AdmissionWish {
   readonly addresses: readonly string[];
 }
 
-/** Changes of the roster that people ask for. */
-export class NodeRegistry {
-  readonly #components: NodeRegistryComponents;
+export type NodeRegistry = ReturnType<typeof nodeRegistry>;
 
-  constructor(components: NodeRegistryComponents) {
-    this.#components = components;
-  }
+/** Changes of the roster that people ask for. */
+export function nodeRegistry(components: NodeRegistryComponents) {
+  const { network, documents, members, isPending, events, clock, toMultiaddrs } = components;
+  const nodes = () => documents.mesh.collection(nodesCollection);
+  const now = () => new Date(clock.now()).toISOString();
 
   /** @throws MeshError NOT_FOUND */
-  get(id: NodeId): NodeRecord {
-    return this.#required(this.#nodes.get(id), id);
+  function get(id: NodeId): NodeRecord {
+    return required(nodes().get(id), id);
   }
 
   /**
@@ -68,27 +68,25 @@ export class NodeRegistry {
    * @throws MeshError ALREADY_EXISTS when another node has the name, FAILED_PRECONDITION when a peer answers that has
    *   to be approved, UNAVAILABLE when a member answered and is not in the roster in time
    */
-  async register(
+  async function register(
     registration: NodeRegistration,
     context: RequestContext,
   ): Promise<{ readonly record: NodeRecord; readonly created: boolean }> {
-    const { name } = registration;
-    if (name !== undefined) requireFreeName(this.#nodes.all(), name, undefined);
-    const dialled = await this.#dial(registration.address);
-    if (dialled !== undefined) return this.#adopt(dialled, registration, context);
-    if (await this.#components.isPending(registration.address)) {
+    requireFreeName(nodes().all(), registration.name);
+    const dialled = await dial(registration.address);
+    if (dialled !== undefined) return adopt(dialled, registration, context);
+    if (await isPending(registration.address)) {
       throw new MeshError(
         "FAILED_PRECONDITION",
         "This node is not part of a mesh yet: approve it in the list of nodes waiting for approval",
       );
     }
-    const outcome = await this.#documents.transact((transaction) =>
-      this.#recordMachine(transaction, registration),
-    );
+    const outcome = await documents.mesh.transact((transaction) => recordMachine(transaction, registration));
     if (outcome.created) {
-      this.#components.events.emit("cluster.node.added", {
-        node: outcome.record.id,
-        data: { name: outcome.record.name, kind: outcome.record.kind },
+      const { id, name, kind } = outcome.record;
+      events.emit("cluster.node.added", {
+        node: id,
+        data: { name, kind },
         correlationId: context.correlationId,
       });
     }
@@ -96,47 +94,47 @@ export class NodeRegistry {
   }
 
   /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION (revision), ALREADY_EXISTS (name) */
-  async update(
+  async function update(
     id: NodeId,
-    update: NodeUpdate,
+    change: NodeUpdate,
     ifMatch: readonly string[] | undefined,
-    context: RequestContext,
+    { correlationId }: RequestContext,
   ): Promise<NodeRecord> {
-    const { record, changed } = await this.#documents.transact((transaction) => {
-      const before = this.#required(transaction.get(nodesCollection, id), id);
+    const { record, changed } = await documents.mesh.transact((transaction) => {
+      const before = required(transaction.get(nodesCollection, id), id);
       requireRevision(before, ifMatch);
-      if (update.name !== undefined) requireFreeName(transaction.all(nodesCollection), update.name, id);
+      requireFreeName(transaction.all(nodesCollection), change.name, id);
       const called = transaction.get(displayNamesCollection, id);
-      const typed = update.labels ?? { ...before.labels, ...called?.labels };
+      const typed = change.labels ?? { ...before.labels, ...called?.labels };
       const { labels, texts } = partLabels(typed, called?.labels);
-      const text = update.displayName === undefined ? called?.text : (update.displayName ?? undefined);
-      const name = update.name ?? before.name;
+      const text = change.displayName === undefined ? called?.text : (change.displayName ?? undefined);
+      const name = change.name ?? before.name;
       const fields = [
         ...(name === before.name ? [] : ["name"]),
         ...(text === called?.text ? [] : ["displayName"]),
         ...(isDeepStrictEqual([labels, texts], [before.labels, called?.labels ?? {}]) ? [] : ["labels"]),
       ];
       if (fields.length === 0) return { record: before, changed: fields };
-      const after: NodeRecord = { ...before, name, labels, updatedAt: this.#time() };
+      const after: NodeRecord = { ...before, name, labels, updatedAt: now() };
       // Always, so that the revision is another one.
       transaction.put(nodesCollection, id, after);
       putCalled(transaction, id, { text, labels: texts });
       return { record: after, changed: fields };
     });
     if (changed.length > 0) {
-      this.#components.events.emit("cluster.node.updated", {
-        node: id,
-        data: { name: record.name, changed },
-        correlationId: context.correlationId,
-      });
+      events.emit("cluster.node.updated", { node: id, data: { name: record.name, changed }, correlationId });
     }
     return record;
   }
 
   /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION when the revision is another one or the node is a member */
-  async remove(id: NodeId, ifMatch: readonly string[] | undefined, context: RequestContext): Promise<void> {
-    const record = await this.#documents.transact((transaction) => {
-      const before = this.#required(transaction.get(nodesCollection, id), id);
+  async function remove(
+    id: NodeId,
+    ifMatch: readonly string[] | undefined,
+    context: RequestContext,
+  ): Promise<void> {
+    const record = await documents.mesh.transact((transaction) => {
+      const before = required(transaction.get(nodesCollection, id), id);
       requireRevision(before, ifMatch);
       if (before.kind === "peer") {
         throw new MeshError(
@@ -148,21 +146,21 @@ export class NodeRegistry {
       transaction.delete(displayNamesCollection, id);
       return before;
     });
-    this.#tellRemoved(record, context);
+    tellRemoved(record, context);
   }
 
   /**
    * Enters a member that was just admitted, before it does so itself: it shall be called what somebody wants it to be, or
    * what the machine was called that was registered at its address.
    */
-  async admit(id: NodeId, wish: AdmissionWish): Promise<void> {
-    await this.#documents.transact((transaction) => {
+  async function admit(id: NodeId, wish: AdmissionWish): Promise<void> {
+    await documents.mesh.transact((transaction) => {
       const others = transaction.all(nodesCollection).filter((node) => node.id !== id);
       const before = transaction.get(nodesCollection, id);
       const registered = registeredAt(others, wish.addresses);
       const taken = new Set(others.filter((node) => node !== registered).map(({ name }) => name));
       const wanted = wish.name ?? before?.name ?? registered?.name ?? toNodeName(wish.ownName);
-      const time = this.#time();
+      const time = now();
       const typed = wish.labels === undefined ? undefined : partLabels(wish.labels);
       transaction.put(nodesCollection, id, {
         id,
@@ -186,97 +184,80 @@ export class NodeRegistry {
    *
    * @returns false when the member is not in the roster yet; then nothing was done
    */
-  async merge(machine: NodeId, member: NodeId, context: RequestContext): Promise<boolean> {
-    const merged = await this.#documents.transact((transaction) => {
+  async function merge(machine: NodeId, member: NodeId, context: RequestContext): Promise<boolean> {
+    const merged = await documents.mesh.transact((transaction) => {
       const before = transaction.get(nodesCollection, member);
       const registered = transaction.get(nodesCollection, machine);
       // It may have been found by its address already.
       if (before === undefined || registered === undefined) return { before };
       const { name, labels } = registered;
-      const record = { ...before, name, labels, updatedAt: this.#time() };
+      const record = { ...before, name, labels, updatedAt: now() };
       transaction.put(nodesCollection, member, record);
       handOver(transaction, registered, member);
       return { before, registered };
     });
-    if (merged.registered !== undefined) this.#tellRemoved(merged.registered, context);
+    if (merged.registered !== undefined) tellRemoved(merged.registered, context);
     return merged.before !== undefined;
   }
 
   /** Takes out of the roster what is there of a node that belongs to the mesh no more; nothing there is no error. */
-  async forget(id: NodeId, context: RequestContext): Promise<void> {
-    const record = await this.#documents.transact((transaction) => {
+  async function forget(id: NodeId, context: RequestContext): Promise<void> {
+    const record = await documents.mesh.transact((transaction) => {
       const before = transaction.get(nodesCollection, id);
       transaction.delete(nodesCollection, id);
       transaction.delete(displayNamesCollection, id);
       transaction.delete(announcementsCollection, id);
       return before;
     });
-    if (record !== undefined) this.#tellRemoved(record, context);
+    if (record !== undefined) tellRemoved(record, context);
   }
 
-  #tellRemoved({ id, name }: NodeRecord, { correlationId }: RequestContext): void {
-    this.#components.events.emit("cluster.node.removed", { node: id, data: { name }, correlationId });
+  function tellRemoved({ id, name }: NodeRecord, { correlationId }: RequestContext): void {
+    events.emit("cluster.node.removed", { node: id, data: { name }, correlationId });
   }
 
-  #required(record: NodeRecord | undefined, id: NodeId): NodeRecord {
-    if (record !== undefined && isListed(record, this.#components.members)) return record;
+  function required(record: NodeRecord | undefined, id: NodeId): NodeRecord {
+    if (record !== undefined && isListed(record, members)) return record;
     throw new MeshError("NOT_FOUND", `Node ${id} not found`);
   }
 
-  get #documents() {
-    return this.#components.documents.mesh;
-  }
-
-  get #nodes(): Collection<NodeRecord> {
-    return this.#documents.collection(nodesCollection);
-  }
-
-  async #dial(address: string): Promise<NodeId | undefined> {
-    const { network, toMultiaddrs } = this.#components;
+  async function dial(address: string): Promise<NodeId | undefined> {
     const addresses = await toMultiaddrs(address);
     if (addresses.length === 0) return undefined;
     const result = await network.dial({ addresses }, DIAL_TIMEOUT_MS);
     return result.outcome === "connected" ? result.peer : undefined;
   }
 
-  async #adopt(id: NodeId, registration: NodeRegistration, context: RequestContext) {
-    const created = this.#nodes.get(id) === undefined;
-    const record = await this.#joined(id);
+  async function adopt(id: NodeId, registration: NodeRegistration, context: RequestContext) {
+    const created = nodes().get(id) === undefined;
+    const record = await joined(id);
     const { name, labels } = registration;
     if (name === undefined && labels === undefined) return { record, created };
-    return { record: await this.update(id, { name, labels }, undefined, context), created };
+    return { record: await update(id, { name, labels }, undefined, context), created };
   }
 
-  async #joined(id: NodeId): Promise<NodeRecord> {
-    const timeout = new AbortController();
-    const { clock } = this.#components;
-    let unsubscribe = () => {};
-    const appeared = new Promise<NodeRecord>((resolve) => {
-      const look = () => {
-        const record = this.#nodes.get(id);
-        if (record !== undefined) resolve(record);
-      };
-      unsubscribe = this.#nodes.observe(look);
-      look();
-    });
-    const late = sleep(clock, JOIN_TIMEOUT_MS, timeout.signal).then(() => {
-      throw new MeshError("UNAVAILABLE", `The node at this address (${id}) has not joined the mesh yet`, {
-        retryAfterMs: JOIN_TIMEOUT_MS,
-      });
-    });
+  async function joined(id: NodeId): Promise<NodeRecord> {
+    const { promise, resolve, reject } = Promise.withResolvers<NodeRecord>();
+    const look = () => {
+      const record = nodes().get(id);
+      if (record !== undefined) resolve(record);
+    };
+    const unsubscribe = nodes().observe(look);
+    look();
+    const timer = clock.setTimer(() => {
+      const message = `The node at this address (${id}) has not joined the mesh yet`;
+      reject(new MeshError("UNAVAILABLE", message, { retryAfterMs: JOIN_TIMEOUT_MS }));
+    }, JOIN_TIMEOUT_MS);
     try {
-      return await Promise.race([appeared, late]);
+      return await promise;
     } finally {
       unsubscribe();
-      late.catch(() => {
-        // The peer has joined; its deadline means nothing any more.
-      });
-      timeout.abort();
+      timer.cancel();
     }
   }
 
   /** A machine that is in the roster already, by its address or its MAC address, is that node. */
-  #recordMachine(transaction: Transaction, registration: NodeRegistration) {
+  function recordMachine(transaction: Transaction, registration: NodeRegistration) {
     const { address, macAddress } = registration;
     const { labels, texts } = partLabels(registration.labels ?? {});
     const all = transaction.all(nodesCollection);
@@ -287,9 +268,9 @@ export class NodeRegistry {
         (node.address !== undefined && node.address === host),
     );
     if (existing !== undefined) return { record: existing, created: false };
-    if (registration.name !== undefined) requireFreeName(all, registration.name, undefined);
+    requireFreeName(all, registration.name);
     const id = `manual-${randomUUID()}`;
-    const time = this.#time();
+    const time = now();
     const record: NodeRecord = {
       id,
       kind: "manual",
@@ -305,14 +286,11 @@ export class NodeRegistry {
     return { record, created: true };
   }
 
-  #time(): string {
-    return new Date(this.#components.clock.now()).toISOString();
-  }
+  return { get, register, update, remove, admit, merge, forget };
 }
 
-function requireFreeName(all: readonly NodeRecord[], name: string, except: NodeId | undefined): void {
-  const holder = all.find((node) => node.name === name && node.id !== except);
-  if (holder === undefined) return;
+function requireFreeName(all: readonly NodeRecord[], name: string | undefined, except?: NodeId): void {
+  if (name === undefined || !all.some((node) => node.name === name && node.id !== except)) return;
   throw new MeshError("ALREADY_EXISTS", `The name ${name} is already taken`, {
     fields: [{ field: "name", message: "this name is already taken" }],
   });

@@ -2,7 +2,6 @@ import type { Documents } from "@pi-controller/document";
 import type { MemberView, Network } from "@pi-controller/mesh";
 import type { Clock } from "@pi-controller/runtime";
 import {
-  type Heard,
   type Membership,
   type MetricsSample,
   type NodeId,
@@ -33,68 +32,58 @@ export interface NodeViewsComponents {
   readonly machinesOf?: ((id: NodeId) => readonly NodeMachine[]) | undefined;
 }
 
+export interface NodeViews {
+  all(): NodeView[];
+  view(record: NodeRecord): NodeView;
+  metrics(id: NodeId): RemoteValue<MetricsSample>;
+}
+
 /** Puts together what is known of a node: agreed in the documents, measured by gossip, believed by membership. */
-export class NodeViews {
-  readonly #components: NodeViewsComponents;
+export function nodeViews(components: NodeViewsComponents): NodeViews {
+  const { network, documents, members, membership, metrics, clock } = components;
 
-  constructor(components: NodeViewsComponents) {
-    this.#components = components;
-  }
-
-  all(): NodeView[] {
-    const { documents, members } = this.#components;
+  function all(): NodeView[] {
     const records = documents.mesh.collection(nodesCollection).all();
-    return records.filter((record) => isListed(record, members)).map((record) => this.view(record));
+    return records.filter((record) => isListed(record, members)).map(view);
   }
 
-  view(record: NodeRecord): NodeView {
-    const { network, documents, membership } = this.#components;
+  function view(record: NodeRecord): NodeView {
     const announcement = documents.mesh.collection(announcementsCollection).get(record.id);
     const board = documents.node(record.id).collection(boardsCollection).get(record.id);
     const called = documents.mesh.collection(displayNamesCollection).get(record.id);
     const member = membership.member(record.id);
-    const clockBehindByMs = this.#components.clockBehindByMs(record.id);
-    const machines = this.#components.machinesOf?.(record.id) ?? [];
+    const clockBehindByMs = components.clockBehindByMs(record.id);
+    const machines = components.machinesOf?.(record.id) ?? [];
+    const lastHeardMs = record.id === network.self ? clock.now() : (member?.lastHeardMs ?? null);
     return {
       ...record,
       ...(called?.text === undefined ? {} : { displayName: called.text }),
       ...(called?.labels === undefined ? {} : { labelTexts: called.labels }),
       self: record.id === network.self,
       membership: membershipOf(member),
-      lastSeen: this.#lastSeen(record.id, member),
+      lastSeen: lastHeardMs === null ? null : new Date(lastHeardMs).toISOString(),
       addresses: [...(announcement?.addresses ?? [])],
       apiUrls: [...(announcement?.apiUrls ?? [])],
       version: announcement?.version ?? null,
       ...(announcement?.keysInTpm === true ? { keysInTpm: true } : {}),
       board: board?.board ?? null,
-      metrics: this.metrics(record.id),
+      metrics: metricsOf(record.id),
       ...(clockBehindByMs === 0 ? {} : { clockBehindByMs }),
       ...(machines.length === 0 ? {} : { machines: [...machines] }),
     };
   }
 
-  metrics(id: NodeId): RemoteValue<MetricsSample> {
-    const { membership, metrics } = this.#components;
-    const state = membership.member(id)?.state ?? "unknown";
-    return remoteValue(this.#heard(id), state, metrics.staleAfterMs());
-  }
-
-  #heard(id: NodeId): Heard<MetricsSample> | undefined {
-    const { metrics, clock } = this.#components;
+  function metricsOf(id: NodeId): RemoteValue<MetricsSample> {
     const last = metrics.last(id);
-    if (last === undefined) return undefined;
-    return {
+    const heard = last && {
       value: last.sample,
       asOf: last.sample.time,
       ageMs: Math.max(0, Math.round(clock.monotonic() - last.receivedAtMs)),
     };
+    return remoteValue(heard, membership.member(id)?.state ?? "unknown", metrics.staleAfterMs());
   }
 
-  #lastSeen(id: NodeId, member: MemberView | undefined): string | null {
-    const { network, clock } = this.#components;
-    const lastHeardMs = id === network.self ? clock.now() : (member?.lastHeardMs ?? null);
-    return lastHeardMs === null ? null : new Date(lastHeardMs).toISOString();
-  }
+  return { all, view, metrics: metricsOf };
 }
 
 function membershipOf(member: MemberView | undefined): Membership {

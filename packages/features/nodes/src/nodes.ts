@@ -16,8 +16,13 @@ import {
 import { revisionOf } from "./entries.ts";
 import type { Partition } from "./mesh-watch.ts";
 import { listNodes } from "./node-list.ts";
-import { NodeRegistry, type NodeRegistryComponents, type RequestContext } from "./node-registry.ts";
-import { NodeViews, type NodeViewsComponents } from "./node-views.ts";
+import {
+  type NodeRegistry,
+  type NodeRegistryComponents,
+  nodeRegistry,
+  type RequestContext,
+} from "./node-registry.ts";
+import { type NodeViews, type NodeViewsComponents, nodeViews } from "./node-views.ts";
 import type { MembershipPort, MetricsPort } from "./ports.ts";
 
 export interface NodesComponents extends NodeRegistryComponents, NodeViewsComponents {
@@ -77,13 +82,14 @@ export interface NodeUseCases extends Pick<NodeRegistry, "remove" | "admit" | "m
 
 /** What can be asked of, and done with, the nodes of the mesh: see `NodeUseCases`. */
 export function createNodes(components: NodesComponents, options: NodesOptions): NodeUseCases {
-  const views = new NodeViews(components);
-  const registry = new NodeRegistry(components);
+  const views = nodeViews(components);
+  const registry = nodeRegistry(components);
   const revised = (record: NodeRecord): Revised<NodeView> => ({
     value: views.view(record),
     revision: revisionOf(record),
   });
   return {
+    ...registry,
     list: (query) => listNodes(views.all(), query),
     get: (id) => revised(registry.get(id)),
     async register(registration, context) {
@@ -92,10 +98,6 @@ export function createNodes(components: NodesComponents, options: NodesOptions):
     },
     update: async (id, update, ifMatch, context) =>
       revised(await registry.update(id, update, ifMatch, context)),
-    remove: (id, ifMatch, context) => registry.remove(id, ifMatch, context),
-    admit: (id, wish) => registry.admit(id, wish),
-    merge: (machine, member, context) => registry.merge(machine, member, context),
-    forget: (id, context) => registry.forget(id, context),
     metrics(id, { since, limit }): NodeMetrics {
       registry.get(id);
       return {

@@ -2,18 +2,7 @@ import { type CallContext, type Implementation, implement } from "@pi-controller
 import type { Clock } from "@pi-controller/runtime";
 import type { NodeWear } from "@pi-controller/schema";
 import { type EventLog, eventFilter } from "@pi-controller/telemetry";
-import {
-  getMesh,
-  getNode,
-  getNodeMetrics,
-  getNodeTime,
-  getNodeWear,
-  listEvents,
-  listNodes,
-  registerNode,
-  removeNode,
-  updateNode,
-} from "./contract/index.ts";
+import * as contract from "./contract/index.ts";
 import type { NodeUseCases, Revised } from "./nodes.ts";
 
 /** Admission and revocation are asked for elsewhere, and reach the roster through the use cases of enrolment. */
@@ -27,29 +16,27 @@ export interface NodeProceduresComponents {
   readonly wear: { current(): Promise<Omit<NodeWear, "node">> };
 }
 
-export function nodeProcedures({
-  clock,
-  events,
-  nodes,
-  wear,
-}: NodeProceduresComponents): readonly Implementation[] {
+export function nodeProcedures(components: NodeProceduresComponents): readonly Implementation[] {
+  const { clock, events, nodes, wear } = components;
   return [
-    implement(listNodes, (query) => nodes.list(query)),
-    implement(registerNode, async (registration, context) => {
+    implement(contract.listNodes, (query) => nodes.list(query)),
+    implement(contract.registerNode, async (registration, context) => {
       const registered = await nodes.register(registration, requestOf(context));
       context.tell?.({ isNew: registered.created });
       return shown(registered, context);
     }),
-    implement(getNode, ({ id }, context) => shown(nodes.get(id), context)),
-    implement(updateNode, async ({ id, ...update }, context) =>
+    implement(contract.getNode, ({ id }, context) => shown(nodes.get(id), context)),
+    implement(contract.updateNode, async ({ id, ...update }, context) =>
       shown(await nodes.update(id, update, context.ifMatch, requestOf(context)), context),
     ),
-    implement(removeNode, ({ id }, context) => nodes.remove(id, context.ifMatch, requestOf(context))),
-    implement(getNodeMetrics, ({ id, ...query }) => nodes.metrics(id, query)),
-    implement(getNodeTime, ({ id }) => ({ node: id, time: new Date(clock.now()).toISOString() })),
-    implement(getNodeWear, async ({ id }) => ({ node: id, ...(await wear.current()) })),
-    implement(listEvents, (query) => events.query(eventFilter(query), query)),
-    implement(getMesh, () => nodes.mesh()),
+    implement(contract.removeNode, ({ id }, context) =>
+      nodes.remove(id, context.ifMatch, requestOf(context)),
+    ),
+    implement(contract.getNodeMetrics, ({ id, ...query }) => nodes.metrics(id, query)),
+    implement(contract.getNodeTime, ({ id }) => ({ node: id, time: new Date(clock.now()).toISOString() })),
+    implement(contract.getNodeWear, async ({ id }) => ({ node: id, ...(await wear.current()) })),
+    implement(contract.listEvents, (query) => events.query(eventFilter(query), query)),
+    implement(contract.getMesh, () => nodes.mesh()),
   ];
 }
 

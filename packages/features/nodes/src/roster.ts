@@ -1,7 +1,7 @@
-import type { Collection, Documents } from "@pi-controller/document";
+import type { Documents } from "@pi-controller/document";
 import type { AddressBook } from "@pi-controller/mesh";
-import type { Logger, Service, Unsubscribe } from "@pi-controller/runtime";
-import type { Announcement, NodeId, NodeRecord } from "@pi-controller/schema";
+import { backgroundService, type Logger, type Service } from "@pi-controller/runtime";
+import type { Announcement, NodeId } from "@pi-controller/schema";
 import { announcementsCollection, nodesCollection } from "./collections.ts";
 import { isListed, type MembershipPort, type MembersPort, type MetricsPort } from "./ports.ts";
 
@@ -14,72 +14,36 @@ export interface RosterComponents {
   readonly logger: Logger;
 }
 
+export interface Roster extends Service {
+  /** Ids of all nodes that run a peer, in reach or not. */
+  peers(): readonly NodeId[];
+  /** What people call a node; undefined when it is not in the roster. */
+  nameOf(id: NodeId): string | undefined;
+}
+
 /**
  * Carries the roster to those who act on it: membership learns which nodes to watch, the address book where they are, and
  * all forget a node that was removed, was revoked or left.
  */
-export class Roster implements Service {
-  readonly name = "roster";
-  readonly #components: RosterComponents;
-  readonly #self: NodeId;
-  #known: ReadonlySet<NodeId> = new Set();
-  readonly #unsubscribe: Unsubscribe[] = [];
+export function createRoster(components: RosterComponents, { self }: { readonly self: NodeId }): Roster {
+  const { documents, membership, addressBook, members, metrics, logger } = components;
+  const nodes = () => documents.mesh.collection(nodesCollection);
+  const announcements = () => documents.mesh.collection(announcementsCollection);
+  let known: ReadonlySet<NodeId> = new Set();
 
-  constructor(components: RosterComponents, options: { readonly self: NodeId }) {
-    this.#components = components;
-    this.#self = options.self;
-  }
-
-  async start(): Promise<void> {
-    const nodes = this.#nodes();
-    const announcements = this.#announcements();
-    this.#unsubscribe.push(
-      nodes.observe(() => this.#update(nodes)),
-      this.#components.members.observe(() => this.#update(nodes)),
-      announcements.observe((changes) => {
-        for (const { value } of changes) this.#learnAddresses(value);
-      }),
-    );
-    for (const announcement of announcements.all()) this.#learnAddresses(announcement);
-    this.#update(nodes);
-  }
-
-  async stop(): Promise<void> {
-    for (const unsubscribe of this.#unsubscribe.splice(0)) unsubscribe();
-  }
-
-  /** Ids of all nodes that run a peer, in reach or not. */
-  peers(): readonly NodeId[] {
-    return this.#components.members.all();
-  }
-
-  /** What people call a node; undefined when it is not in the roster. */
-  nameOf(id: NodeId): string | undefined {
-    return this.#nodes().get(id)?.name;
-  }
-
-  #nodes(): Collection<NodeRecord> {
-    return this.#components.documents.mesh.collection(nodesCollection);
-  }
-
-  #announcements(): Collection<Announcement> {
-    return this.#components.documents.mesh.collection(announcementsCollection);
-  }
-
-  #learnAddresses(announcement: Announcement | undefined): void {
-    if (announcement !== undefined && this.#components.members.has(announcement.id)) {
-      this.#components.addressBook.replace(announcement.id, announcement.addresses);
+  function learnAddresses(announcement: Announcement | undefined): void {
+    if (announcement !== undefined && members.has(announcement.id)) {
+      addressBook.replace(announcement.id, announcement.addresses);
     }
   }
 
-  #update(nodes: Collection<NodeRecord>): void {
-    const { documents, membership, addressBook, members, metrics, logger } = this.#components;
-    const listed = nodes.all().filter((record) => isListed(record, members));
-    const known = new Set(listed.map(({ id }) => id));
-    for (const id of this.#known) {
-      if (known.has(id)) continue;
+  function update(): void {
+    const records = nodes().all();
+    const present = new Set(records.filter((record) => isListed(record, members)).map(({ id }) => id));
+    for (const id of known) {
+      if (present.has(id)) continue;
       // A member whose entry somebody took out enters itself again; this node forgets nothing of itself.
-      if (id === this.#self || members.has(id)) continue;
+      if (id === self || members.has(id)) continue;
       logger.info({ node: id }, "Removed a node from the list of nodes");
       addressBook.remove(id);
       metrics.forget(id);
@@ -89,10 +53,23 @@ export class Roster implements Service {
       });
     }
     // A node that was admitted just now may have announced its addresses before.
-    for (const id of known) {
-      if (!this.#known.has(id)) this.#learnAddresses(this.#announcements().get(id));
+    for (const id of present) {
+      if (!known.has(id)) learnAddresses(announcements().get(id));
     }
-    this.#known = known;
-    membership.setRoster(this.peers());
+    known = present;
+    membership.setRoster(members.all());
   }
+
+  const service = backgroundService("roster", (subscriptions) => {
+    subscriptions.add(
+      nodes().observe(update),
+      members.observe(update),
+      announcements().observe((changes) => {
+        for (const { value } of changes) learnAddresses(value);
+      }),
+    );
+    for (const announcement of announcements().all()) learnAddresses(announcement);
+    update();
+  });
+  return { ...service, peers: () => members.all(), nameOf: (id) => nodes().get(id)?.name };
 }

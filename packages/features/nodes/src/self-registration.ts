@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Documents, Transaction } from "@pi-controller/document";
 import type { Network } from "@pi-controller/mesh";
-import { type Clock, type Logger, type Service, sleep, type Unsubscribe } from "@pi-controller/runtime";
+import { type Clock, type Logger, type Service, Subscriptions, sleep } from "@pi-controller/runtime";
 import type { Announcement, Board, NodeRecord } from "@pi-controller/schema";
 import { announcementsCollection, boardsCollection, nodesCollection } from "./collections.ts";
 import { handOver, registeredAt, uniqueNodeName } from "./entries.ts";
@@ -45,72 +45,66 @@ type OwnChange =
   | { readonly kind: "renamed"; readonly record: NodeRecord; readonly previous: string };
 
 /** Keeps what the documents say of this very node true: its roster entry, its announcement and its board. */
-export class SelfRegistration implements Service {
-  readonly name = "self-registration";
-  readonly #components: SelfRegistrationComponents;
-  readonly #options: SelfRegistrationOptions;
-  readonly #unsubscribe: Unsubscribe[] = [];
-  readonly #stopped = new AbortController();
-  readonly #whenStopped = Promise.withResolvers<void>();
-  #work: Promise<void> = Promise.resolve();
+export function selfRegistration(
+  components: SelfRegistrationComponents,
+  options: SelfRegistrationOptions,
+): Service {
+  const { network, documents, events, clock, logger } = components;
+  const subscriptions = new Subscriptions();
+  const stopped = new AbortController();
+  const whenStopped = Promise.withResolvers<void>();
+  const now = () => new Date(clock.now()).toISOString();
+  const ownRecord = () => documents.mesh.collection(nodesCollection).get(network.self);
+  let work: Promise<void> = Promise.resolve();
   /** True while a correction waits for its turn: one is enough, whatever changes until then. */
-  #isScheduled = false;
+  let isScheduled = false;
 
-  constructor(components: SelfRegistrationComponents, options: SelfRegistrationOptions) {
-    this.#components = components;
-    this.#options = options;
-  }
-
-  async start(): Promise<void> {
-    const { network, documents } = this.#components;
-    const nodes = documents.mesh.collection(nodesCollection);
-    this.#unsubscribe.push(
-      nodes.observe(() => this.#schedule()),
+  async function start(): Promise<void> {
+    subscriptions.add(
+      documents.mesh.collection(nodesCollection).observe(schedule),
       network.observe((event) => {
-        if (event.kind === "addresses-changed") this.#schedule();
+        if (event.kind === "addresses-changed") schedule();
       }),
     );
-    this.#enqueue(() => this.#publishBoard());
-    const isKnown = nodes.get(network.self) !== undefined;
-    if (!isKnown && this.#options.isAlone?.() !== true) this.#enqueue(() => this.#waitForRoster());
-    this.#schedule();
-    this.#enqueue(async () => this.#tellStarted());
+    enqueue(publishBoard);
+    if (ownRecord() === undefined && options.isAlone?.() !== true) enqueue(waitForRoster);
+    schedule();
+    enqueue(async () => tellStarted());
   }
 
-  async stop(): Promise<void> {
-    for (const unsubscribe of this.#unsubscribe.splice(0)) unsubscribe();
-    this.#stopped.abort();
-    this.#whenStopped.resolve();
-    await this.#work;
+  async function stop(): Promise<void> {
+    subscriptions.end();
+    stopped.abort();
+    whenStopped.resolve();
+    await work;
   }
 
-  #schedule(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    this.#enqueue(() => {
-      this.#isScheduled = false;
-      return this.#correct();
+  function schedule(): void {
+    if (isScheduled) return;
+    isScheduled = true;
+    enqueue(() => {
+      isScheduled = false;
+      return correct();
     });
   }
 
   /** One thing at a time: two corrections under way would both see the record missing. */
-  #enqueue(task: () => Promise<void>): void {
-    const { signal } = this.#stopped;
-    this.#work = this.#work.then(() => {
+  function enqueue(task: () => Promise<void>): void {
+    const { signal } = stopped;
+    work = work.then(() => {
       if (signal.aborted) return undefined;
       const done = task().catch((error: unknown) => {
         if (signal.aborted) return;
-        this.#components.logger.error({ error }, "Could not save this node's entry in the list of nodes");
+        logger.error({ error }, "Could not save this node's entry in the list of nodes");
       });
       // A peer may have to wait long before its first write, and must not stop as late as that.
-      return Promise.race([done, this.#whenStopped.promise]);
+      return Promise.race([done, whenStopped.promise]);
     });
   }
 
-  async #waitForRoster(): Promise<void> {
-    const { documents, clock } = this.#components;
+  async function waitForRoster(): Promise<void> {
     const waiting = new AbortController();
-    const signal = AbortSignal.any([waiting.signal, this.#stopped.signal]);
+    const signal = AbortSignal.any([waiting.signal, stopped.signal]);
     await Promise.race([
       documents.synced,
       sleep(clock, WAIT_FOR_ROSTER_MS, signal).catch(() => {
@@ -120,23 +114,14 @@ export class SelfRegistration implements Service {
     waiting.abort();
   }
 
-  #tellStarted(): void {
-    const { network, events } = this.#components;
-    const { version, bootEpoch } = this.#options;
-    events.emit("cluster.node.started", {
-      node: network.self,
-      data: { name: this.#ownRecord()?.name ?? this.#options.name, version, bootEpoch },
-    });
+  function tellStarted(): void {
+    const { version, bootEpoch } = options;
+    const name = ownRecord()?.name ?? options.name;
+    events.emit("cluster.node.started", { node: network.self, data: { name, version, bootEpoch } });
   }
 
-  #ownRecord(): NodeRecord | undefined {
-    const { documents, network } = this.#components;
-    return documents.mesh.collection(nodesCollection).get(network.self);
-  }
-
-  async #correct(): Promise<void> {
-    const { documents, events, logger } = this.#components;
-    const change = await documents.mesh.transact((transaction) => this.#correctRecord(transaction));
+  async function correct(): Promise<void> {
+    const change = await documents.mesh.transact(correctRecord);
     if (change?.kind === "added") {
       const { id, name, kind } = change.record;
       logger.info({ node: id, nodeName: name }, "Added this node to the list of nodes");
@@ -149,26 +134,23 @@ export class SelfRegistration implements Service {
       );
       events.emit("cluster.node.updated", { node: id, data: { name, changed: ["name"] } });
     }
-    await this.#announce();
+    await announce();
   }
 
-  #correctRecord(transaction: Transaction): OwnChange | undefined {
+  function correctRecord(transaction: Transaction): OwnChange | undefined {
     const others = transaction.all(nodesCollection);
-    const own = transaction.get(nodesCollection, this.#components.network.self);
-    return own === undefined
-      ? this.#register(transaction, others)
-      : this.#giveWayInName(transaction, own, others);
+    const own = transaction.get(nodesCollection, network.self);
+    return own === undefined ? register(transaction, others) : giveWayInName(transaction, own, others);
   }
 
-  #register(transaction: Transaction, others: readonly NodeRecord[]): OwnChange {
-    const { network } = this.#components;
+  function register(transaction: Transaction, others: readonly NodeRecord[]): OwnChange {
     const foretold = registeredAt(others, network.status().addresses);
     const taken = new Set(others.filter((node) => node !== foretold).map((node) => node.name));
-    const time = this.#time();
+    const time = now();
     const record: NodeRecord = {
       id: network.self,
       kind: "peer",
-      name: uniqueNodeName(foretold?.name ?? this.#options.name, network.self, taken),
+      name: uniqueNodeName(foretold?.name ?? options.name, network.self, taken),
       labels: foretold?.labels ?? {},
       createdAt: time,
       updatedAt: time,
@@ -182,7 +164,7 @@ export class SelfRegistration implements Service {
    * Two sides of a partition may give one name twice. The later of the two takes another name; each node
    * decides that for itself alone.
    */
-  #giveWayInName(
+  function giveWayInName(
     transaction: Transaction,
     own: NodeRecord,
     all: readonly NodeRecord[],
@@ -191,36 +173,32 @@ export class SelfRegistration implements Service {
     const holder = others.find((node) => node.name === own.name);
     if (holder === undefined || seniority(own) < seniority(holder)) return undefined;
     const name = uniqueNodeName(own.name, own.id, new Set(others.map((node) => node.name)));
-    const record = { ...own, name, updatedAt: this.#time() };
+    const record = { ...own, name, updatedAt: now() };
     transaction.put(nodesCollection, own.id, record);
     return { kind: "renamed", record, previous: own.name };
   }
 
-  #time(): string {
-    return new Date(this.#components.clock.now()).toISOString();
-  }
-
-  async #announce(): Promise<void> {
-    const { documents, network } = this.#components;
+  async function announce(): Promise<void> {
     const announcements = documents.mesh.collection(announcementsCollection);
     const announcement: Announcement = {
       id: network.self,
       addresses: addressesForOthers(network.status().addresses),
-      version: this.#options.version,
-      apiUrls: this.#options.apiUrls().slice(0, MAX_ADDRESSES),
-      ...(this.#options.keysInTpm === true ? { keysInTpm: true } : {}),
+      version: options.version,
+      apiUrls: options.apiUrls().slice(0, MAX_ADDRESSES),
+      ...(options.keysInTpm === true ? { keysInTpm: true } : {}),
     };
     if (isDeepStrictEqual(announcements.get(network.self), announcement)) return;
     await announcements.put(network.self, announcement);
   }
 
-  async #publishBoard(): Promise<void> {
-    const { documents, network } = this.#components;
-    const board = await this.#components.board();
+  async function publishBoard(): Promise<void> {
+    const board = await components.board();
     const boards = documents.own.collection(boardsCollection);
     if (isDeepStrictEqual(boards.get(network.self)?.board, board)) return;
-    await boards.put(network.self, { id: network.self, board, detectedAt: this.#time() });
+    await boards.put(network.self, { id: network.self, board, detectedAt: now() });
   }
+
+  return { name: "self-registration", start, stop };
 }
 
 /** Sorts by age in the roster, those whose clock was not set behind all others; the id decides between equals. */

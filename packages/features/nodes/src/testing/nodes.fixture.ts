@@ -6,11 +6,11 @@ import { Emitter, seededRandom, silentLogger, type Unsubscribe } from "@pi-contr
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { Board, NodeId } from "@pi-controller/schema";
 import { EventLog, Events, MetricsExchange } from "@pi-controller/telemetry";
-import { MeshWatch } from "../mesh-watch.ts";
+import { createMeshWatch } from "../mesh-watch.ts";
 import { createNodes } from "../nodes.ts";
 import type { MembersPort } from "../ports.ts";
-import { Roster } from "../roster.ts";
-import { SelfRegistration } from "../self-registration.ts";
+import { createRoster } from "../roster.ts";
+import { selfRegistration } from "../self-registration.ts";
 
 const board: Board = {
   model: "Raspberry Pi 5 Model B Rev 1.0",
@@ -110,13 +110,13 @@ async function startPeer(
     },
     { bootEpoch: 1 },
   );
-  const roster = new Roster({ documents, members, membership, addressBook, metrics, logger }, { self: id });
-  const watch = new MeshWatch(
+  const roster = createRoster({ documents, members, membership, addressBook, metrics, logger }, { self: id });
+  const watch = createMeshWatch(
     { ...components, membership, documents, events, nameOf: (node) => roster.nameOf(node) },
     { self: id },
   );
   const name = options.name ?? "raspberrypi";
-  const registration = new SelfRegistration(
+  const registration = selfRegistration(
     { ...components, documents, events, board: async () => board },
     { name, version: "1.0.0", bootEpoch: 1, apiUrls: () => options.apiUrls ?? ["http://127.0.0.1:8080"] },
   );

@@ -40,88 +40,82 @@ export interface DuplicateWatchComponents {
   readonly logger: Logger;
 }
 
-/** Sees whether a node that this peer is connected to is one machine or two: each connection begins with a sign of life. */
-export class DuplicateWatch implements Introduction, Service {
-  readonly name = "duplicate watch";
-  readonly #components: DuplicateWatchComponents;
-  readonly #sightings = new Sightings();
-  readonly #timers = new Set<Timer>();
-  #network: Network | undefined;
-
-  constructor(components: DuplicateWatchComponents) {
-    this.#components = components;
-  }
-
+export interface DuplicateWatch extends Introduction, Service {
   /** To be called before the network starts: it is made with this as its introduction. */
-  serve(network: Network): void {
-    this.#network = network;
-    network.handle(METHOD, async ({ payload }) => this.#answer(decodeJson(payload)));
+  serve(network: Network): void;
+}
+
+/** Sees whether a node that this peer is connected to is one machine or two: each connection begins with a sign of life. */
+export function duplicateWatch(components: DuplicateWatchComponents): DuplicateWatch {
+  const { introduction, run, signer, duplicates, clock, logger } = components;
+  const sightings = new Sightings();
+  const timers = new Set<Timer>();
+  let network: Network | undefined;
+
+  function serve(made: Network): void {
+    network = made;
+    network.handle(METHOD, async ({ payload }) => signOfLife(decodeJson(payload)));
   }
 
-  async start(): Promise<void> {}
-
-  async stop(): Promise<void> {
-    for (const timer of this.#timers) timer.cancel();
-    this.#timers.clear();
+  async function stop(): Promise<void> {
+    for (const timer of timers) timer.cancel();
+    timers.clear();
   }
 
-  async introduce(peer: NodeId, ask: (payload: Uint8Array) => Promise<Uint8Array>): Promise<void> {
-    await this.#components.introduction.introduce(peer, ask);
+  async function introduce(peer: NodeId, ask: (payload: Uint8Array) => Promise<Uint8Array>): Promise<void> {
+    await introduction.introduce(peer, ask);
     try {
-      await this.#meet(peer, ask);
+      await meet(peer, ask);
     } catch (error) {
       // Peers of earlier releases do not know the question.
       if (!(error instanceof MeshError && error.code === "INVALID_ARGUMENT")) throw error;
     }
   }
 
-  async answer(peer: NodeId, payload: Uint8Array): Promise<Uint8Array> {
+  async function answer(peer: NodeId, payload: Uint8Array): Promise<Uint8Array> {
     const question = decodeJson(payload);
     const isOurs =
       typeof question === "object" && question !== null && "kind" in question && question.kind === KIND;
-    return isOurs ? this.#answer(question) : this.#components.introduction.answer(peer, payload);
+    return isOurs ? signOfLife(question) : introduction.answer(peer, payload);
   }
 
-  #answer(payload: unknown): Uint8Array {
-    const { duplicates, run } = this.#components;
+  function signOfLife(payload: unknown): Uint8Array {
     const { challenge, signs } = parseInput(questionSchema, payload, "question for a sign of life");
     if (signs !== undefined) duplicates.report(run.node, signs);
     return encodeJson({ sign: run.answer(challenge) });
   }
 
-  async #meet(peer: NodeId, ask: (payload: Uint8Array) => Promise<Uint8Array>): Promise<void> {
-    const { duplicates, logger, signer } = this.#components;
-    const challenge = this.#sightings.challengeFor(peer);
+  async function meet(peer: NodeId, ask: (payload: Uint8Array) => Promise<Uint8Array>): Promise<void> {
+    const challenge = sightings.challengeFor(peer);
     const signs = duplicates.of(peer)?.signs;
-    const answer = await ask(
-      encodeJson({ kind: KIND, challenge, ...(signs === undefined ? {} : { signs }) }),
-    );
-    const parsed = answerSchema.safeParse(decodeJson(answer));
+    const reply = await ask(encodeJson({ kind: KIND, challenge, signs }));
+    const parsed = answerSchema.safeParse(decodeJson(reply));
     const sign = parsed.success ? readSign(signer, peer, parsed.data.sign) : undefined;
     if (sign === undefined || sign.challenge !== challenge) {
       logger.debug({ peer }, "A peer answered something else than a sign of life");
       return;
     }
-    const found = this.#sightings.note(sign);
+    const found = sightings.note(sign);
     if (found === "known") return;
-    if (found === "another") this.#askAgain(peer);
+    if (found === "another") askAgain(peer);
     else duplicates.report(peer, found);
   }
 
-  #askAgain(peer: NodeId): void {
-    const { clock, logger } = this.#components;
+  function askAgain(peer: NodeId): void {
     for (const delayMs of AGAIN_AFTER_MS) {
       const timer = clock.setTimer(() => {
-        this.#timers.delete(timer);
-        const network = this.#network;
-        if (network === undefined) return;
-        this.#meet(peer, (payload) =>
-          network.request(peer, METHOD, payload, { timeoutMs: TIMEOUT_MS }),
-        ).catch((error: unknown) => logger.debug({ error, peer }, "A node gave no sign of life"));
+        timers.delete(timer);
+        const served = network;
+        if (served === undefined) return;
+        meet(peer, (payload) => served.request(peer, METHOD, payload, { timeoutMs: TIMEOUT_MS })).catch(
+          (error: unknown) => logger.debug({ error, peer }, "A node gave no sign of life"),
+        );
       }, delayMs);
-      this.#timers.add(timer);
+      timers.add(timer);
     }
   }
+
+  return { name: "duplicate watch", start: async () => {}, stop, serve, introduce, answer };
 }
 
 /** Nodes whose runs are remembered: a peer is connected to far fewer. */

@@ -7,7 +7,7 @@ import {
   Emitter,
   type Logger,
   PatientChecks,
-  type Service,
+  Subscriptions,
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import {
@@ -48,72 +48,58 @@ export interface DuplicatesComponents {
   readonly logger: Logger;
 }
 
+export type Duplicates = ReturnType<typeof createDuplicates>;
+
 /**
  * Which nodes run on several machines at once, and what was decided about that. Any member may write into the mesh
  * document, so both count only as far as they are proven: the one by the node's key, the other by an admin.
  */
-export class Duplicates implements Service {
-  readonly name = "duplicated identities";
-  readonly #components: DuplicatesComponents;
-  readonly #changes: Emitter<void>;
-  readonly #found = new Map<NodeId, Duplicate>();
+export function createDuplicates(components: DuplicatesComponents) {
+  const { mesh, signer, isSigned, now, clock, logger } = components;
+  const proofs = () => mesh().collection(duplicatedIdentitiesCollection);
+  const decisions = () => mesh().collection(dismissedMachinesCollection);
+  const changes = new Emitter<void>((error) =>
+    logger.error({ error }, "A listener to duplicated identities failed"),
+  );
+  const duplicates = new Map<NodeId, Duplicate>();
   /** By the run that has to go; verified. */
-  readonly #dismissals = new Map<string, Dismissal>();
+  const dismissals = new Map<string, Dismissal>();
   /** Of dismissals whose signer may not be known here yet. */
-  readonly #checks: PatientChecks<Dismissal>;
+  const checks = new PatientChecks<Dismissal>({ clock, look: lookLater });
   /** Records that were looked at: what they say does not change. */
-  readonly #read = new WeakSet<object>();
-  #unsubscribe: Unsubscribe | undefined;
+  const read = new WeakSet<object>();
+  const subscriptions = new Subscriptions();
 
-  constructor(components: DuplicatesComponents) {
-    this.#components = components;
-    this.#changes = new Emitter((error) =>
-      components.logger.error({ error }, "A listener to duplicated identities failed"),
-    );
-    this.#checks = new PatientChecks({ ...components, look: () => this.#lookLater() });
+  async function start(): Promise<void> {
+    subscriptions.add(proofs().observe(lookLater), decisions().observe(lookLater));
+    await look();
   }
 
-  async start(): Promise<void> {
-    const mesh = this.#components.mesh();
-    const look = () => this.#lookLater();
-    const subscriptions = [
-      mesh.collection(duplicatedIdentitiesCollection).observe(look),
-      mesh.collection(dismissedMachinesCollection).observe(look),
-    ];
-    this.#unsubscribe = () => {
-      for (const unsubscribe of subscriptions) unsubscribe();
-    };
-    await this.#look();
-  }
-
-  async stop(): Promise<void> {
-    this.#unsubscribe?.();
-    this.#unsubscribe = undefined;
-    this.#checks.stop();
+  async function stop(): Promise<void> {
+    subscriptions.end();
+    checks.stop();
   }
 
   /** Calls back when a node was found on several machines, or something was decided. */
-  observe(listener: () => void): Unsubscribe {
-    return this.#changes.on(listener);
+  function observe(listener: () => void): Unsubscribe {
+    return changes.on(listener);
   }
 
   /** Undefined while the node runs once, and after it was decided which machine it is. */
-  of(node: NodeId): Duplicate | undefined {
-    const found = this.#found.get(node);
-    return found?.machines.some(({ run }) => this.#dismissals.has(run)) ? undefined : found;
+  function of(node: NodeId): Duplicate | undefined {
+    const found = duplicates.get(node);
+    return found?.machines.some(({ run }) => dismissals.has(run)) ? undefined : found;
   }
 
-  dismissalsOf(node: NodeId): readonly Dismissal[] {
-    return [...this.#dismissals.values()].filter((dismissal) => dismissal.node === node);
+  function dismissalsOf(node: NodeId): readonly Dismissal[] {
+    return [...dismissals.values()].filter((dismissal) => dismissal.node === node);
   }
 
   /** Takes proof that a node runs twice, and tells the mesh. What proves nothing is left out. */
-  report(node: NodeId, signs: readonly SignOfLife[]): void {
-    if (!this.#take(node, signs)) return;
-    this.#changes.emit();
-    const { logger, mesh } = this.#components;
-    mesh()
-      .collection(duplicatedIdentitiesCollection)
+  function report(node: NodeId, signs: readonly SignOfLife[]): void {
+    if (!take(node, signs)) return;
+    changes.emit();
+    proofs()
       .put(node, { id: node, signs: [...signs] })
       .catch((error: unknown) =>
         logger.warn({ error, node }, "Could not tell the mesh that a node runs on two machines"),
@@ -121,13 +107,12 @@ export class Duplicates implements Service {
   }
 
   /** Takes a decision that came another way than by the document. */
-  async adopt(dismissals: readonly Dismissal[]): Promise<void> {
-    const mesh = this.#components.mesh();
-    for (const dismissal of dismissals) {
-      if (this.#dismissals.has(dismissal.run) || !(await this.#isGood(dismissal))) continue;
-      await mesh.collection(dismissedMachinesCollection).put(dismissal.run, dismissal);
+  async function adopt(others: readonly Dismissal[]): Promise<void> {
+    for (const dismissal of others) {
+      if (dismissals.has(dismissal.run) || !(await isGood(dismissal))) continue;
+      await decisions().put(dismissal.run, dismissal);
     }
-    await this.#look();
+    await look();
   }
 
   /**
@@ -135,14 +120,12 @@ export class Duplicates implements Service {
    *
    * @throws MeshError FAILED_PRECONDITION when the node runs once, NOT_FOUND for a run that is none of the machines'
    */
-  async keep(
+  async function keep(
     node: NodeId,
     run: string,
     sign: (digest: string, validForMs: number) => Promise<string>,
   ): Promise<void> {
-    const { now } = this.#components;
-    const mesh = this.#components.mesh();
-    const duplicate = this.of(node);
+    const duplicate = of(node);
     if (duplicate === undefined) {
       throw new MeshError("FAILED_PRECONDITION", "This node only runs on one machine");
     }
@@ -154,56 +137,57 @@ export class Duplicates implements Service {
       if (machine.run === run) continue;
       const decision = { run: machine.run, node, keep: run, decidedAt };
       const signature = await sign(dismissalDigest(decision), SIGNED_FOR_MS);
-      await mesh.collection(dismissedMachinesCollection).put(machine.run, { ...decision, signature });
+      await decisions().put(machine.run, { ...decision, signature });
     }
-    await this.#look();
+    await look();
   }
 
-  #lookLater(): void {
-    this.#look().catch((error: unknown) =>
-      this.#components.logger.warn({ error }, "Could not check what is said of duplicated identities"),
+  function lookLater(): void {
+    look().catch((error: unknown) =>
+      logger.warn({ error }, "Could not check what is said of duplicated identities"),
     );
   }
 
-  async #look(): Promise<void> {
-    const mesh = this.#components.mesh();
+  async function look(): Promise<void> {
     let isChanged = false;
     let checked = 0;
-    for (const dismissal of mesh.collection(dismissedMachinesCollection).all()) {
-      if (this.#dismissals.has(dismissal.run) || !this.#checks.isDue(dismissal)) continue;
+    for (const dismissal of decisions().all()) {
+      if (dismissals.has(dismissal.run) || !checks.isDue(dismissal)) continue;
       // Any member may write many, genuine or not: the machine goes on with all else meanwhile.
       if (++checked % CHECKED_IN_ONE_TURN === 0) await setImmediate();
-      if (await this.#isGood(dismissal)) {
-        this.#dismissals.set(dismissal.run, dismissal);
+      if (await isGood(dismissal)) {
+        dismissals.set(dismissal.run, dismissal);
         isChanged = true;
-      } else this.#checks.failed(dismissal);
+      } else checks.failed(dismissal);
     }
-    for (const record of mesh.collection(duplicatedIdentitiesCollection).all()) {
-      if (this.#read.has(record)) continue;
-      this.#read.add(record);
+    for (const record of proofs().all()) {
+      if (read.has(record)) continue;
+      read.add(record);
       if (++checked % CHECKED_IN_ONE_TURN === 0) await setImmediate();
-      if (this.#take(record.id, record.signs)) isChanged = true;
+      if (take(record.id, record.signs)) isChanged = true;
     }
-    if (isChanged) this.#changes.emit();
+    if (isChanged) changes.emit();
   }
 
   /** @returns whether it is news */
-  #take(node: NodeId, signs: readonly SignOfLife[]): boolean {
-    const known = this.of(node);
+  function take(node: NodeId, signs: readonly SignOfLife[]): boolean {
+    const known = of(node);
     if (known !== undefined && isSame(known.signs, signs)) return false;
-    const machines = overlapOf(this.#components.signer, node, signs);
-    if (machines === undefined || machines.some(({ run }) => this.#dismissals.has(run))) return false;
+    const machines = overlapOf(signer, node, signs);
+    if (machines === undefined || machines.some(({ run }) => dismissals.has(run))) return false;
     // Each member that notices has its own proof of the same two: one is enough that says where both are.
     const isKnown =
       known?.machines.every(({ run }) => machines.some((machine) => machine.run === run)) ?? false;
     if (isKnown && countPlaced(known?.machines) >= countPlaced(machines)) return false;
-    this.#found.set(node, { node, machines, signs });
+    duplicates.set(node, { node, machines, signs });
     return true;
   }
 
-  async #isGood({ signature, ...decision }: Dismissal): Promise<boolean> {
-    return this.#components.isSigned(signature, dismissalDigest(decision), decision.node);
+  async function isGood({ signature, ...decision }: Dismissal): Promise<boolean> {
+    return isSigned(signature, dismissalDigest(decision), decision.node);
   }
+
+  return { name: "duplicated identities", start, stop, observe, of, dismissalsOf, report, adopt, keep };
 }
 
 /** How many of them people can find. */

@@ -1,7 +1,6 @@
-import type { WritableDocument } from "@pi-controller/document";
 import type { Introduction, Network, SelfReportSigner } from "@pi-controller/mesh";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
-import type { Clock, Logger, Service } from "@pi-controller/runtime";
+import type { Service } from "@pi-controller/runtime";
 import {
   MeshError,
   type NodeId,
@@ -10,26 +9,21 @@ import {
   type SignOfLifeQuestion,
 } from "@pi-controller/schema";
 import { keepMachine } from "./contract/index.ts";
-import { DuplicateWatch } from "./duplicate-watch.ts";
-import { Duplicates, type DuplicatesComponents } from "./duplicates.ts";
-import { ContestFile, OwnIdentity, type OwnIdentityComponents } from "./own-identity.ts";
-import { OwnRun } from "./own-run.ts";
+import { type DuplicateWatchComponents, duplicateWatch } from "./duplicate-watch.ts";
+import { createDuplicates, type DuplicatesComponents } from "./duplicates.ts";
+import { type OwnIdentityComponents, ownIdentity } from "./own-identity.ts";
+import { ownRun } from "./own-run.ts";
 import { isAskedBy } from "./sign-of-life.ts";
 
 export interface IdentityComponents
   extends Pick<OwnIdentityComponents, "ask" | "onContested" | "onSettled">,
-    Pick<DuplicatesComponents, "isSigned" | "now"> {
+    Pick<DuplicateWatchComponents, "introduction">,
+    DuplicatesComponents {
   readonly signer: SelfReportSigner;
-  /** What else two peers tell each other first. */
-  readonly introduction: Introduction;
-  /** Once the member is put together. */
-  readonly mesh: () => WritableDocument;
   /** This machine, for people. */
   readonly describe: () => Omit<NodeMachine, "run">;
   /** Whether it is the user who asks. @throws MeshError UNAUTHENTICATED */
   readonly confirm: (password: string, context: CallContext) => Promise<void>;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 export interface IdentityFeature {
@@ -57,10 +51,10 @@ export function createIdentity(
   options: { readonly self: NodeId; readonly contestPath: string },
 ): IdentityFeature {
   const { confirm, describe, signer } = components;
-  const run = new OwnRun(options.self, signer, describe);
-  const duplicates = new Duplicates(components);
-  const watch = new DuplicateWatch({ ...components, duplicates, run });
-  const own = new OwnIdentity({ ...components, duplicates, run, file: new ContestFile(options.contestPath) });
+  const run = ownRun(options.self, signer, describe);
+  const duplicates = createDuplicates(components);
+  const watch = duplicateWatch({ ...components, duplicates, run });
+  const own = ownIdentity({ ...components, duplicates, run }, options.contestPath);
   return {
     introduction: watch,
     serve: (network) => watch.serve(network),
@@ -81,7 +75,6 @@ export function createIdentity(
       implement(keepMachine, async ({ id, password, run: kept }, context) => {
         await confirm(password, context);
         await duplicates.keep(id, kept, (digest, validForMs) => context.signIntent(digest, validForMs));
-        return null;
       }),
     ],
     services: [duplicates, watch, own],

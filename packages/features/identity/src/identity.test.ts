@@ -4,8 +4,8 @@ import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeMachine, type SignOfLife } from "@pi-controller/schema";
 import { beforeEach, describe, expect, it } from "vitest";
-import { DuplicateWatch } from "./duplicate-watch.ts";
-import { OwnRun } from "./own-run.ts";
+import { type DuplicateWatch, duplicateWatch } from "./duplicate-watch.ts";
+import { ownRun } from "./own-run.ts";
 import { makeSign, overlapOf, readSign } from "./sign-of-life.ts";
 
 const NODE = "12D3KooWNode";
@@ -28,9 +28,9 @@ beforeEach(() => {
 function watchOf(node: string): DuplicateWatch {
   const signer = simulatedSigner(node);
   const describe = () => ({ hostName: "pi", urls: [], startedAt: new Date(wallMs).toISOString() });
-  return new DuplicateWatch({
+  return duplicateWatch({
     introduction: agreeable,
-    run: new OwnRun(node, signer, describe),
+    run: ownRun(node, signer, describe),
     signer,
     duplicates: {
       of: () => undefined,

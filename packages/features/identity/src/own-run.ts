@@ -4,31 +4,26 @@ import type { NodeId, NodeMachine, SignOfLife, SignOfLifeQuestion } from "@pi-co
 import { makeQuestion, makeSign } from "./sign-of-life.ts";
 
 /** This run of the peer's process, which no copy of its data can claim to be. */
-export class OwnRun {
-  readonly id = randomBytes(16).toString("hex");
+export interface OwnRun {
+  readonly id: string;
   readonly node: NodeId;
-  readonly #signer: Pick<SelfReportSigner, "sign">;
-  readonly #describe: () => Omit<NodeMachine, "run">;
-
-  /** @param describe this machine, for people */
-  constructor(
-    node: NodeId,
-    signer: Pick<SelfReportSigner, "sign">,
-    describe: () => Omit<NodeMachine, "run">,
-  ) {
-    this.node = node;
-    this.#signer = signer;
-    this.#describe = describe;
-  }
-
   /** For another machine with the same identity. */
-  ask(challenge: string): SignOfLifeQuestion {
-    return makeQuestion(this.#signer, challenge);
-  }
-
+  ask(challenge: string): SignOfLifeQuestion;
   /** @param challenge 64 hexadecimal digits, from the caller */
-  answer(challenge: string): SignOfLife {
-    const machine = { run: this.id, ...this.#describe() };
-    return makeSign(this.#signer, { node: this.node, challenge, machine });
-  }
+  answer(challenge: string): SignOfLife;
+}
+
+/** @param describe this machine, for people */
+export function ownRun(
+  node: NodeId,
+  signer: Pick<SelfReportSigner, "sign">,
+  describe: () => Omit<NodeMachine, "run">,
+): OwnRun {
+  const id = randomBytes(16).toString("hex");
+  return {
+    id,
+    node,
+    ask: (challenge) => makeQuestion(signer, challenge),
+    answer: (challenge) => makeSign(signer, { node, challenge, machine: { run: id, ...describe() } }),
+  };
 }

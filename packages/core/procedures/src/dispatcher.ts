@@ -2,12 +2,11 @@ import type { Network } from "@pi-controller/mesh";
 import type { Clock, Logger, Random, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
-import type { CallContext, Implementation, UserEvidence } from "./call-context.ts";
-import { Following, type FollowingComponents, type StreamReader } from "./following.ts";
+import type { CallContext, Implementation } from "./call-context.ts";
+import { type FollowingComponents, follow, type StreamReader } from "./following.ts";
 import { Idempotency, nestedKey } from "./idempotency.ts";
-import { CallAnswerer, type CallAudit } from "./mesh/call-answerer.ts";
-import type { EarlierMethod } from "./mesh/call-message.ts";
-import { CallSender } from "./mesh/call-sender.ts";
+import { answerCalls, type CallAnswererComponents } from "./mesh/call-answerer.ts";
+import { callSender, type Forward } from "./mesh/call-sender.ts";
 import { expectMember, type MeshNodes } from "./mesh/mesh-nodes.ts";
 import { type Batch, type ProcedureDefinition, takesKey } from "./procedure.ts";
 import { demandRight } from "./right.ts";
@@ -42,16 +41,12 @@ export interface Procedures {
   ): { close(): void };
 }
 
-export interface DispatcherComponents {
+export interface DispatcherComponents extends Omit<CallAnswererComponents, "find" | "run"> {
   readonly network: Pick<Network, "self" | "request" | "handle">;
   readonly nodes: MeshNodes;
-  readonly evidence: Pick<UserEvidence, "verify">;
-  readonly audit: CallAudit;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** For peers of earlier releases. */
-  readonly earlier?: readonly EarlierMethod[];
 }
 
 /** What a poll of another node may take beyond the time that it was to wait. */
@@ -63,13 +58,13 @@ const POLL_ANSWERED_WITHIN_MS = 3_000;
  */
 export class Dispatcher implements Procedures {
   readonly #components: DispatcherComponents;
-  readonly #sender: CallSender;
+  readonly #forward: Forward;
   readonly #implementations = new Map<string, Implementation>();
   readonly #idempotency: Idempotency;
 
   constructor(components: DispatcherComponents) {
     this.#components = components;
-    this.#sender = new CallSender(components);
+    this.#forward = callSender(components);
     this.#idempotency = new Idempotency(components);
   }
 
@@ -88,12 +83,12 @@ export class Dispatcher implements Procedures {
 
   /** Answers other peers from now on. May be called before the network starts. */
   serve(): Unsubscribe {
-    return new CallAnswerer({
+    return answerCalls({
       ...this.#components,
       find: (name) => this.#implementations.get(name)?.definition,
       run: (definition, input, context) =>
         this.#inTime(definition, context, this.#run(definition, input, context)),
-    }).serve();
+    });
   }
 
   async call<Input extends z.ZodObject, Output extends z.ZodType>(
@@ -112,7 +107,7 @@ export class Dispatcher implements Procedures {
     }
     const isAnswer = (output: unknown) =>
       this.#implementations.get(name)?.isAnswer?.(output, parsed) !== false;
-    const answer = this.#sender.forward(definition, { input, node, context, isAnswer });
+    const answer = this.#forward(definition, { input, node, context, isAnswer });
     return this.#inTime(definition, context, answer);
   }
 
@@ -131,7 +126,7 @@ export class Dispatcher implements Procedures {
       const timeoutMs = poll.waitMs + poll.gatherMs + POLL_ANSWERED_WITHIN_MS;
       return this.call(definition, { ...input, ...poll }, { ...context, signal, timeoutMs });
     };
-    return new Following({ ...this.#components, reader, poll }, { node }).start();
+    return follow({ ...this.#components, reader, poll }, node);
   }
 
   /** @param input parsed already */

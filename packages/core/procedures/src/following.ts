@@ -50,53 +50,29 @@ const BACKOFF = { initialMs: 250, maximumMs: 5_000, jitterFraction: 0.2 };
  * Follows what one node yields for one reader, at the reader's pace: nothing is kept here. What a slow reader or a
  * broken link leaves behind stays in the node's feed, from where it is read later, or counted as coalesced.
  */
-export class Following<Change> {
-  readonly #components: FollowingComponents<Change>;
-  readonly #node: NodeId;
-  readonly #closed = new AbortController();
+export function follow<Change>(components: FollowingComponents<Change>, node: NodeId): { close(): void } {
+  const { clock, random, logger, nodes, poll, reader } = components;
+  const closed = new AbortController();
+  const { signal } = closed;
   /** Undefined until the node has first answered. */
-  #cursor: string | undefined;
-  #isTold = false;
-  #failures = 0;
+  let cursor: string | undefined;
+  let isTold = false;
+  let failures = 0;
   /** Since the node was last said to be there. */
-  #attempts = 0;
-  #lastChangeMs = Number.NEGATIVE_INFINITY;
+  let attempts = 0;
+  let lastChangeMs = Number.NEGATIVE_INFINITY;
   /** Set while the reader is too slow. */
-  #blocked: PromiseWithResolvers<void> | undefined;
-  #unsubscribe: Unsubscribe | undefined;
+  let blocked: PromiseWithResolvers<void> | undefined;
 
-  constructor(components: FollowingComponents<Change>, options: { readonly node: NodeId }) {
-    this.#components = components;
-    this.#node = options.node;
-  }
-
-  start(): this {
-    const { reader, logger } = this.#components;
-    this.#unsubscribe = reader.ready(() => this.#unblock());
-    this.#run().catch((error: unknown) => {
-      if (!this.#closed.signal.aborted)
-        logger.error({ error, node: this.#node }, "Following changes failed.");
-    });
-    return this;
-  }
-
-  close(): void {
-    this.#closed.abort(new MeshError("CANCELLED", "Nobody follows any more"));
-    this.#unsubscribe?.();
-    this.#unblock();
-  }
-
-  async #run(): Promise<void> {
-    const { clock } = this.#components;
-    const { signal } = this.#closed;
+  async function run(): Promise<void> {
     while (!signal.aborted) {
-      await this.#blocked?.promise;
+      await blocked?.promise;
       if (signal.aborted) return;
       const startedMs = clock.monotonic();
-      const isFirst = this.#cursor === undefined;
-      const batch = await this.#poll(signal);
+      const isFirst = cursor === undefined;
+      const batch = await nextBatch();
       if (signal.aborted) return;
-      if (batch !== undefined) this.#take(batch);
+      if (batch !== undefined) take(batch);
       const isEmpty = batch?.changes.length === 0 && batch.coalesced === 0;
       const intervalMs = isEmpty && !isFirst ? MIN_EMPTY_INTERVAL_MS : MIN_INTERVAL_MS;
       const leftMs = intervalMs - (clock.monotonic() - startedMs);
@@ -104,56 +80,52 @@ export class Following<Change> {
     }
   }
 
-  async #poll(signal: AbortSignal): Promise<Batch<Change> | undefined> {
-    const { clock, poll } = this.#components;
-    const isBusy = clock.monotonic() - this.#lastChangeMs < PAUSE_MS;
+  async function nextBatch(): Promise<Batch<Change> | undefined> {
+    const isBusy = clock.monotonic() - lastChangeMs < PAUSE_MS;
     // The first answer only says where to begin: were it lost, nobody could say what was missed.
-    const waitMs = this.#cursor === undefined ? 0 : WAIT_MS;
-    const request = { cursor: this.#cursor, limit: LIMIT, waitMs, gatherMs: isBusy ? GATHER_MS : 0 };
+    const waitMs = cursor === undefined ? 0 : WAIT_MS;
+    const request = { cursor, limit: LIMIT, waitMs, gatherMs: isBusy ? GATHER_MS : 0 };
     try {
       return await poll(request, signal);
     } catch (error) {
-      if (!signal.aborted) await this.#fail(error, signal);
+      if (!signal.aborted) await fail(error);
       return undefined;
     }
   }
 
-  #take({ cursor, changes, coalesced }: Batch<Change>): void {
-    this.#cursor = cursor;
-    if (!this.#isTold) this.#tellHello();
-    this.#attempts = 0;
-    if (this.#failures > 0) {
-      this.#failures = 0;
-      this.#tell({ kind: "interrupted", interrupted: false, reason: "" });
+  function take(batch: Batch<Change>): void {
+    const { changes, coalesced } = batch;
+    cursor = batch.cursor;
+    greet();
+    attempts = 0;
+    if (failures > 0) {
+      failures = 0;
+      tell({ kind: "interrupted", interrupted: false, reason: "" });
     }
     if (changes.length === 0 && coalesced === 0) return;
-    this.#lastChangeMs = this.#components.clock.monotonic();
-    this.#tell({ kind: "changes", changes, coalesced });
+    lastChangeMs = clock.monotonic();
+    tell({ kind: "changes", changes, coalesced });
   }
 
-  async #fail(error: unknown, signal: AbortSignal): Promise<void> {
-    const { random, logger } = this.#components;
-    this.#failures++;
-    this.#attempts++;
-    if (!(error instanceof MeshError)) {
-      logger.error({ error, node: this.#node }, "Asking for changes failed.");
-    }
-    if (this.#failures === 1) {
+  async function fail(error: unknown): Promise<void> {
+    failures++;
+    attempts++;
+    if (!(error instanceof MeshError)) logger.error({ error, node }, "Asking for changes failed.");
+    if (failures === 1) {
       const reason = error instanceof MeshError ? error.message : "This node failed";
-      if (!this.#isTold) this.#tellHello();
-      this.#tell({ kind: "interrupted", interrupted: true, reason });
+      greet();
+      tell({ kind: "interrupted", interrupted: true, reason });
     }
-    await this.#pause(backoffMs(this.#attempts, BACKOFF, random), signal);
+    await pause(backoffMs(attempts, BACKOFF, random));
   }
 
   /** Waits, or until the node is there again. */
-  async #pause(durationMs: number, signal: AbortSignal): Promise<void> {
-    const { clock, nodes } = this.#components;
+  async function pause(durationMs: number): Promise<void> {
     const back = new AbortController();
-    const unsubscribe = nodes.observe((changed) => {
-      if (changed !== this.#node || nodes.stateOf(changed) !== "alive") return;
+    const stopWatching = nodes.observe((changed) => {
+      if (changed !== node || nodes.stateOf(changed) !== "alive") return;
       // It may take a moment until it answers: it is asked as often as one that has just gone.
-      this.#attempts = 0;
+      attempts = 0;
       back.abort();
     });
     try {
@@ -161,23 +133,36 @@ export class Following<Change> {
     } catch (error) {
       if (!back.signal.aborted || signal.aborted) throw error;
     } finally {
-      unsubscribe();
+      stopWatching();
     }
   }
 
-  #tellHello(): void {
-    this.#isTold = true;
-    this.#tell({ kind: "hello", node: this.#node });
+  function greet(): void {
+    if (isTold) return;
+    isTold = true;
+    tell({ kind: "hello", node });
   }
 
-  #tell(message: StreamMessage<Change>): void {
-    if (this.#closed.signal.aborted) return;
-    const takesMore = this.#components.reader.tell(message);
-    if (!takesMore) this.#blocked ??= Promise.withResolvers();
+  function tell(message: StreamMessage<Change>): void {
+    if (signal.aborted) return;
+    const takesMore = reader.tell(message);
+    if (!takesMore) blocked ??= Promise.withResolvers();
   }
 
-  #unblock(): void {
-    this.#blocked?.resolve();
-    this.#blocked = undefined;
+  function unblock(): void {
+    blocked?.resolve();
+    blocked = undefined;
   }
+
+  const unsubscribe = reader.ready(unblock);
+  run().catch((error: unknown) => {
+    if (!signal.aborted) logger.error({ error, node }, "Following changes failed.");
+  });
+  return {
+    close() {
+      closed.abort(new MeshError("CANCELLED", "Nobody follows any more"));
+      unsubscribe();
+      unblock();
+    },
+  };
 }

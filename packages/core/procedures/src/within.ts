@@ -22,8 +22,5 @@ export async function within<T>(
     return await Promise.race([work, timedOut.promise]);
   } finally {
     timer.cancel();
-    // The one that lost may still fail, with nobody there to hear of it.
-    work.catch(() => undefined);
-    timedOut.promise.catch(() => undefined);
   }
 }

@@ -1,5 +1,5 @@
 import { decodeJson, encodeJson, type IncomingRequest, type Network } from "@pi-controller/mesh";
-import { type Clock, RateLimiter, type Unsubscribe } from "@pi-controller/runtime";
+import { type Clock, RateLimiter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError, type NodeId, parseInput, requireNoWait } from "@pi-controller/schema";
 import * as z from "zod";
 import type { CallContext, Requester, UserEvidence } from "../call-context.ts";
@@ -34,12 +34,13 @@ export interface CallAudit {
   record(call: AuditedCall): void;
 }
 
-interface CallAnswererComponents {
+export interface CallAnswererComponents {
   readonly network: Pick<Network, "self" | "handle">;
   readonly evidence: Pick<UserEvidence, "verify">;
   readonly audit: CallAudit;
   readonly clock: Pick<Clock, "monotonic">;
-  readonly earlier?: readonly EarlierMethod[] | undefined;
+  /** For peers of earlier releases. */
+  readonly earlier?: readonly EarlierMethod[];
   readonly find: (procedure: string) => ProcedureDefinition | undefined;
   readonly run: (definition: ProcedureDefinition, input: unknown, context: CallContext) => Promise<unknown>;
 }
@@ -57,47 +58,30 @@ const fieldsSchema = z.record(z.string(), z.unknown());
 const DENIED: readonly (ErrorCode | undefined)[] = ["UNAUTHENTICATED", "PERMISSION_DENIED"];
 
 /** Runs what users of other nodes ask of this one: who they are is verified here, whatever their node says. */
-export class CallAnswerer {
-  readonly #components: CallAnswererComponents;
-  readonly #rate = new RateLimiter(RATE);
-  readonly #refusals = new RateLimiter(REFUSALS);
-  readonly #inFlight = new InFlight(IN_FLIGHT);
-  readonly #waiting = new InFlight(WAITING);
+export function answerCalls(components: CallAnswererComponents): Unsubscribe {
+  const { network, evidence, audit, clock, earlier = [], find, run } = components;
+  const rate = new RateLimiter(RATE);
+  const refusals = new RateLimiter(REFUSALS);
+  const inFlight = new InFlight(IN_FLIGHT);
+  const waiting = new InFlight(WAITING);
 
-  constructor(components: CallAnswererComponents) {
-    this.#components = components;
-  }
-
-  serve(): Unsubscribe {
-    const { earlier = [], network } = this.#components;
-    const callOfEarlier = (method: EarlierMethod) => (payload: unknown) =>
-      method.callOf(parseInput(fieldsSchema, payload, "call"), network.self);
-    const ends = [
-      network.handle(CALL_METHOD, (request) => this.#answer(request, (payload) => payload)),
-      ...earlier.map((method) =>
-        network.handle(method.name, (request) => this.#answer(request, callOfEarlier(method))),
-      ),
-    ];
-    return () => {
-      for (const end of ends) end();
-    };
-  }
-
-  async #answer(request: IncomingRequest, callOf: (payload: unknown) => unknown): Promise<Uint8Array> {
+  async function answer(
+    request: IncomingRequest,
+    callOf: (payload: unknown) => unknown,
+  ): Promise<Uint8Array> {
     const { from, payload } = request;
-    const { clock, find } = this.#components;
-    requireNoWait(this.#rate.take(from, clock.monotonic()), "Too many requests from this node");
+    requireNoWait(rate.take(from, clock.monotonic()), "Too many requests from this node");
     checkCallSize(payload);
     const message = parseInput(callMessageSchema, callOf(decodeJson(payload)), "call");
     const definition = find(message.procedure);
     if (definition === undefined) throw new MeshError("UNIMPLEMENTED", UNKNOWN_PROCEDURE);
-    const work = () => this.#audited(definition, message, request);
+    const work = () => audited(definition, message, request);
     // A disk that hangs keeps what waits for it under way; nothing may keep an emergency stop out.
     if (definition.isUrgent === true) return work();
-    return (definition.yields === true ? this.#waiting : this.#inFlight).run(from, work);
+    return (definition.yields === true ? waiting : inFlight).run(from, work);
   }
 
-  async #audited(
+  async function audited(
     definition: ProcedureDefinition,
     message: CallMessage,
     request: IncomingRequest,
@@ -105,26 +89,25 @@ export class CallAnswerer {
     const { from } = request;
     let requester: Requester | undefined;
     try {
-      requester = await this.#components.evidence.verify(message.evidence, from);
+      requester = await evidence.verify(message.evidence, from);
       // The signal costs more than a short answer.
       const signal = definition.yields === true ? request.signal : undefined;
-      const output = await this.#run(definition, message, { requester, signal });
-      this.#record(definition, message, { from, requester, code: undefined });
+      const output = await runChecked(definition, message, { requester, signal });
+      record(definition, message, { from, requester, code: undefined });
       return encodeJson(output ?? null);
     } catch (error) {
       const code = error instanceof MeshError ? error.code : "INTERNAL";
-      this.#record(definition, message, { from, requester, code });
+      record(definition, message, { from, requester, code });
       throw error;
     }
   }
 
-  #run(
+  function runChecked(
     definition: ProcedureDefinition,
     message: CallMessage,
     caller: Pick<CallContext, "requester" | "signal">,
   ): Promise<unknown> {
     const { correlationId, idempotencyKey, timeoutMs } = message;
-    const { network, run } = this.#components;
     demandRight(definition, message.input, caller);
     const input = parseInput(definition.input, message.input, `request ${definition.name}`);
     if (definition.at?.(input) !== network.self) {
@@ -140,16 +123,15 @@ export class CallAnswerer {
     });
   }
 
-  #record(
+  function record(
     definition: ProcedureDefinition,
     message: CallMessage,
     { from, requester, code }: Pick<AuditedCall, "from" | "requester" | "code">,
   ): void {
-    const { audit, clock } = this.#components;
     if (definition.isPart === true) return;
     const isDenied = DENIED.includes(code);
     if (definition.effect === "read" && definition.isSecret !== true && !isDenied) return;
-    if (code !== undefined && this.#refusals.take(from, clock.monotonic()) > 0) return;
+    if (code !== undefined && refusals.take(from, clock.monotonic()) > 0) return;
     audit.record({
       from,
       requester,
@@ -161,6 +143,15 @@ export class CallAnswerer {
       correlationId: message.correlationId,
     });
   }
+
+  const handlers = new Subscriptions();
+  handlers.add(network.handle(CALL_METHOD, (request) => answer(request, (payload) => payload)));
+  for (const method of earlier) {
+    const callOf = (payload: unknown) =>
+      method.callOf(parseInput(fieldsSchema, payload, "call"), network.self);
+    handlers.add(network.handle(method.name, (request) => answer(request, callOf)));
+  }
+  return () => handlers.end();
 }
 
 async function notFromHere(): Promise<never> {

@@ -38,26 +38,53 @@ interface CallSenderComponents {
   readonly earlier?: readonly EarlierMethod[] | undefined;
 }
 
-/** Sends calls to other nodes, each in the way that it knows. */
-export class CallSender {
-  readonly #components: CallSenderComponents;
-  /** Nodes that were too old once. After an update they still know the earlier methods. */
-  readonly #older = new Set<NodeId>();
+/**
+ * Has another node run a procedure: asked once, within the caller's time, with evidence of who asks.
+ *
+ * @throws MeshError NOT_FOUND when it is no member, UNAVAILABLE when it is known to be away: nobody waits for that
+ */
+export type Forward = <Input extends z.ZodObject, Output extends z.ZodType>(
+  definition: ProcedureDefinition<Input, Output>,
+  call: ForwardedCall,
+) => Promise<z.output<Output>>;
 
-  constructor(components: CallSenderComponents) {
-    this.#components = components;
-  }
+/** Sends calls to other nodes, each in the way that it knows. */
+export function callSender({ network, nodes, earlier }: CallSenderComponents): Forward {
+  /** Nodes that were too old once. After an update they still know the earlier methods. */
+  const older = new Set<NodeId>();
 
   /**
-   * Has another node run a procedure: asked once, within the caller's time, with evidence of who asks.
-   *
-   * @throws MeshError NOT_FOUND when it is no member, UNAVAILABLE when it is known to be away: nobody waits for that
+   * @returns what was answered; undefined for what is no JSON, or too long
+   * @throws MeshError as `Network.request`; INVALID_ARGUMENT for a call that is too long
    */
-  async forward<Input extends z.ZodObject, Output extends z.ZodType>(
-    definition: ProcedureDefinition<Input, Output>,
-    { input, node, context, isAnswer }: ForwardedCall,
-  ): Promise<z.output<Output>> {
-    const { nodes } = this.#components;
+  async function send(node: NodeId, call: CallMessage, options: RequestOptions): Promise<unknown> {
+    const method = earlier?.find((each) => each.standsFor(call.procedure));
+    if (method === undefined || !older.has(node)) {
+      try {
+        return await request(node, CALL_METHOD, call, options);
+      } catch (error) {
+        const isTooOld = error instanceof MeshError && NOT_KNOWN.includes(error.message);
+        if (method === undefined || !isTooOld) throw error;
+        older.add(node);
+      }
+    }
+    const answer = await request(node, method.name, method.payloadOf(call), options);
+    return method.outputOf === undefined ? answer : method.outputOf(answer, node);
+  }
+
+  async function request(
+    node: NodeId,
+    method: string,
+    payload: object,
+    options: RequestOptions,
+  ): Promise<unknown> {
+    const bytes = encodeJson(payload);
+    checkCallSize(bytes);
+    const answer = await network.request(node, method, bytes, options);
+    return answer.byteLength > MAX_ANSWER_BYTES ? undefined : decodeJson(answer);
+  }
+
+  return async (definition, { input, node, context, isAnswer }) => {
     expectMember(nodes, node);
     if (isGone(nodes, node)) {
       throw new MeshError("UNAVAILABLE", `${nodes.nameOf(node)} is unreachable (${nodes.stateOf(node)})`);
@@ -72,7 +99,7 @@ export class CallSender {
       idempotencyKey: context.idempotencyKey ?? null,
       timeoutMs,
     };
-    const ask = (signal: AbortSignal) => this.#send(node, call, { timeoutMs, signal });
+    const ask = (signal: AbortSignal) => send(node, call, { timeoutMs, signal });
     const answer = await whileThere(nodes, node, ask, context.signal).catch((error: unknown) => {
       const isLate = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
       if (isLate && !isTimed) throw new MeshError("UNAVAILABLE", "The node did not answer in time");
@@ -81,31 +108,5 @@ export class CallSender {
     const parsed = definition.output.safeParse(answer);
     if (!parsed.success || !isAnswer(parsed.data)) throw noAnswerOfIts(node);
     return parsed.data;
-  }
-
-  /**
-   * @returns what was answered; undefined for what is no JSON, or too long
-   * @throws MeshError as `Network.request`; INVALID_ARGUMENT for a call that is too long
-   */
-  async #send(node: NodeId, call: CallMessage, options: RequestOptions): Promise<unknown> {
-    const method = this.#components.earlier?.find((each) => each.standsFor(call.procedure));
-    if (method === undefined || !this.#older.has(node)) {
-      try {
-        return await this.#ask(node, CALL_METHOD, call, options);
-      } catch (error) {
-        const isTooOld = error instanceof MeshError && NOT_KNOWN.includes(error.message);
-        if (method === undefined || !isTooOld) throw error;
-        this.#older.add(node);
-      }
-    }
-    const answer = await this.#ask(node, method.name, method.payloadOf(call), options);
-    return method.outputOf === undefined ? answer : method.outputOf(answer, node);
-  }
-
-  async #ask(node: NodeId, method: string, payload: object, options: RequestOptions): Promise<unknown> {
-    const bytes = encodeJson(payload);
-    checkCallSize(bytes);
-    const answer = await this.#components.network.request(node, method, bytes, options);
-    return answer.byteLength > MAX_ANSWER_BYTES ? undefined : decodeJson(answer);
-  }
+  };
 }

@@ -15,10 +15,6 @@ export class InFlight {
     this.#options = options;
   }
 
-  get size(): number {
-    return this.#all;
-  }
-
   /** @throws MeshError RESOURCE_EXHAUSTED when there is no room; what `work` throws */
   async run<T>(sender: string, work: () => Promise<T>): Promise<T> {
     const count = this.#counts.get(sender) ?? 0;

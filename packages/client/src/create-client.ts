@@ -18,7 +18,7 @@ import {
   type ClientCredentials,
   type ClientFetch,
   type HttpAnswer,
-  HttpConnection,
+  httpConnection,
 } from "./http.ts";
 import { operationsClient, procedureCalls } from "./procedure-client.ts";
 import type { SocketComponents, SocketLink } from "./reconnecting-socket.ts";
@@ -94,7 +94,7 @@ const RETRY_MAXIMUM_MS = 15_000;
 export function createClient(options: ClientOptions) {
   const clock = options.clock ?? hostClock;
   const timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-  const http = new HttpConnection(
+  const http = httpConnection(
     // Called as a plain function: a browser's fetch refuses any other `this` than its window.
     { fetch: options.fetch ?? ((input, init) => fetch(input, init)), clock },
     { baseUrl: new URL(options.baseUrl), timeoutMs, credentials: options.credentials },

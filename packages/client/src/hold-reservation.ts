@@ -1,7 +1,7 @@
 import { type GpioValue, type GpioView, MeshError } from "@pi-controller/schema";
 import type { GpioClient, ReservationTerms } from "./gpio-client.ts";
 import type { CallOptions } from "./http.ts";
-import { Lease } from "./lease.ts";
+import { startLease } from "./lease.ts";
 import { meshErrorOf } from "./problem.ts";
 import { type ClientClock, type ClientRandom, hostClock, hostRandom } from "./time.ts";
 
@@ -56,8 +56,7 @@ export async function holdReservation(
   options: HoldOptions = {},
 ): Promise<HeldReservation> {
   const { clock = hostClock, random = hostRandom, signal } = options;
-  const attempt = { client, clock, terms, idempotencyKey: newKey(random) };
-  let { view, askedMs } = await reserved(attempt);
+  let { view, askedMs } = await reserved(client, terms, { clock, random });
   if (view.state === "waiting") options.onWaiting?.(view);
   while (view.state === "waiting" && !signal?.aborted) {
     const pollMs = Math.max(MIN_POLL_MS, Math.min(MAX_POLL_MS, (view.ttlMs ?? Number.POSITIVE_INFINITY) / 5));
@@ -93,15 +92,13 @@ export async function keepReservation(
   return hold(client, { view: { ...view, remainingMs }, token, askedMs }, { ...options, clock });
 }
 
-interface Attempt {
-  readonly client: GpioClient;
-  readonly clock: ClientClock;
-  readonly terms: ReservationTerms;
-  readonly idempotencyKey: string;
-}
-
 /** Asks again where no answer came: by its key the same grant is found, which would stand unknown otherwise. */
-async function reserved({ client, clock, terms, idempotencyKey }: Attempt) {
+async function reserved(
+  client: GpioClient,
+  terms: ReservationTerms,
+  { clock, random }: Required<Pick<HoldOptions, "clock" | "random">>,
+) {
+  const idempotencyKey = newKey(random);
   for (let left = ATTEMPTS - 1; ; left--) {
     const askedMs = clock.monotonic();
     try {
@@ -134,9 +131,9 @@ function hold(
   { view, token, askedMs }: { readonly view: GpioView; readonly token: string; readonly askedMs: number },
   { clock, onLost, signal }: HoldOptions & { readonly clock: ClientClock },
 ): HeldReservation {
-  const lease = new Lease(
+  const lease = startLease(
     { clock, renew: (call) => gpio.renew(view.id, { token }, call) },
-    { ttlMs: view.ttlMs, onLost: lost },
+    { ttlMs: view.ttlMs, askedMs, remainingMs: view.remainingMs, onLost: lost },
   );
 
   function lost(reason: MeshError): void {
@@ -155,12 +152,12 @@ function hold(
   }
 
   function releaseInBackground(): void {
-    if (!lease.isHeld) return;
+    if (!lease.isHeld()) return;
     release().catch((error: unknown) => onLost?.(meshErrorOf(error, "Could not release the reservation")));
   }
 
   async function write(value: GpioValue, call?: CallOptions): Promise<GpioView> {
-    if (!lease.isHeld) throw new MeshError("FAILED_PRECONDITION", "The reservation has ended");
+    if (!lease.isHeld()) throw new MeshError("FAILED_PRECONDITION", "The reservation has ended");
     try {
       return await gpio.write(view.id, { token, value }, call);
     } catch (error) {
@@ -169,13 +166,12 @@ function hold(
     }
   }
 
-  lease.start(askedMs, view.remainingMs);
   if (signal?.aborted) releaseInBackground();
   else signal?.addEventListener("abort", releaseInBackground, { once: true });
   return {
     view,
     get isHeld() {
-      return lease.isHeld;
+      return lease.isHeld();
     },
     write,
     release,

@@ -77,28 +77,24 @@ interface Options {
   readonly credentials: ClientCredentials | undefined;
 }
 
-/** Makes requests to one peer's API; turns all that can go wrong into MeshErrors. */
-export class HttpConnection {
-  readonly #components: Components;
-  readonly #options: Options;
+export type HttpConnection = ReturnType<typeof httpConnection>;
 
-  constructor(components: Components, options: Options) {
-    this.#components = components;
-    this.#options = options;
-  }
+/** Makes requests to one peer's API; turns all that can go wrong into MeshErrors. */
+export function httpConnection({ fetch, clock }: Components, options: Options) {
+  const { baseUrl, credentials } = options;
 
   /**
    * @param schema what the body of the answer must be; null when there is none
    * @throws MeshError what the peer said; UNAVAILABLE when it could not be reached; DEADLINE_EXCEEDED;
    *   CANCELLED; INTERNAL when the answer makes no sense
    */
-  async request<Schema extends z.ZodType>(
+  async function ask<Schema extends z.ZodType>(
     request: HttpRequest,
     schema: Schema,
     call: CallOptions = {},
   ): Promise<HttpAnswer<z.infer<Schema>>> {
     const readAll = async (response: ClientResponse) => ({ response, text: await response.text() });
-    const { response, text } = await this.#within(request, call, readAll);
+    const { response, text } = await within(request, call, readAll);
     const body = response.ok && request.accept !== undefined ? text : parseJson(text || "null");
     if (!response.ok && !request.alsoAccept?.includes(response.status)) {
       throw errorOfAnswer(response.status, body, response.headers.get("retry-after"));
@@ -117,23 +113,23 @@ export class HttpConnection {
     return { status: response.status, body: parsed.data, revision };
   }
 
-  /** The body of the answer alone. @throws MeshError as `request` */
-  async read<Schema extends z.ZodType>(
+  /** The body of the answer alone. @throws MeshError as `ask` */
+  async function read<Schema extends z.ZodType>(
     request: HttpRequest,
     schema: Schema,
     call?: CallOptions,
   ): Promise<z.infer<Schema>> {
-    return (await this.request(request, schema, call)).body;
+    return (await ask(request, schema, call)).body;
   }
 
   /**
    * Asks for a file, which is handed on as it comes. The time that the caller gives is that until the answer begins, and then the
    * longest silence.
    *
-   * @throws MeshError as `request`, and so does the content; UNIMPLEMENTED with a `fetch` that gives no streams
+   * @throws MeshError as `ask`, and so does the content; UNIMPLEMENTED with a `fetch` that gives no streams
    */
-  async open(request: HttpRequest, call: CallOptions = {}): Promise<Download> {
-    return this.#within(request, call, async (response, limit) => {
+  async function open(request: HttpRequest, call: CallOptions = {}): Promise<Download> {
+    return within(request, call, async (response, limit) => {
       const { headers, ok, status } = response;
       if (!ok) throw errorOfAnswer(status, parseJson(await response.text()), headers.get("retry-after"));
       const { body } = response;
@@ -142,23 +138,23 @@ export class HttpConnection {
       return {
         fileName: /filename="([^"]+)"/.exec(headers.get("content-disposition") ?? "")?.[1] ?? "",
         bytes: length === null ? undefined : Number(length),
-        content: limitedContent(body, limit, `The peer at ${this.#options.baseUrl.host} broke the file off`),
+        content: limitedContent(body, limit, `The peer at ${baseUrl.host} broke the file off`),
       };
     });
   }
 
-  /** One HTTP exchange, with what `read` takes of its answer, within the time that the caller gives. */
-  async #within<T>(
+  /** One HTTP exchange, with what `take` reads of its answer, within the time that the caller gives. */
+  async function within<T>(
     request: HttpRequest,
-    { signal, timeoutMs = this.#options.timeoutMs }: CallOptions,
-    read: (response: ClientResponse, limit: TimeLimit) => Promise<T>,
+    { signal, timeoutMs = options.timeoutMs }: CallOptions,
+    take: (response: ClientResponse, limit: TimeLimit) => Promise<T>,
   ): Promise<T> {
     const authorization = await authorizationOf(
-      request.bearer === undefined ? this.#options.credentials : { bearer: request.bearer },
+      request.bearer === undefined ? credentials : { bearer: request.bearer },
     );
-    const limit = new TimeLimit(this.#components.clock, { signal, timeoutMs });
+    const limit = timeLimit(clock, timeoutMs, signal);
     try {
-      const response = await this.#components.fetch(this.url(request), {
+      const response = await fetch(urlOf(request), {
         method: request.method,
         headers: headersOf(request, authorization),
         body: request.file ?? (request.body === undefined ? null : JSON.stringify(request.body)),
@@ -167,17 +163,16 @@ export class HttpConnection {
         credentials: "same-origin",
         redirect: "error",
       });
-      return await read(response, limit);
+      return await take(response, limit);
     } catch (error) {
       if (error instanceof MeshError) throw error;
-      throw limit.errorOf(error, `The peer at ${this.#options.baseUrl.host} cannot be reached`);
+      throw limit.errorOf(error, `The peer at ${baseUrl.host} cannot be reached`);
     } finally {
       limit.stop();
     }
   }
 
-  url(request: Pick<HttpRequest, "path" | "query">): URL {
-    const { baseUrl } = this.#options;
+  function urlOf(request: Pick<HttpRequest, "path" | "query">): URL {
     const url = new URL(baseUrl.pathname.replace(/\/$/, "") + request.path, baseUrl);
     for (const [name, value] of Object.entries(request.query ?? {})) {
       for (const each of Array.isArray(value) ? (value as readonly string[]) : [value]) {
@@ -186,6 +181,8 @@ export class HttpConnection {
     }
     return url;
   }
+
+  return { ask, read, open, url: urlOf };
 }
 
 /** An id as one segment of a path. */
@@ -258,41 +255,30 @@ async function askedFor(bearer: () => string | Promise<string>): Promise<string>
 }
 
 /** Ends a request when its time is over, or when its caller gives it up. */
-class TimeLimit {
-  readonly #clock: ClientClock;
-  readonly #timeoutMs: number;
-  readonly #given: AbortSignal | undefined;
-  readonly #deadline = new AbortController();
+interface TimeLimit {
   readonly signal: AbortSignal;
-  #timer: ReturnType<ClientClock["setTimer"]> | undefined;
-
-  constructor(
-    clock: ClientClock,
-    { signal, timeoutMs }: { readonly signal: AbortSignal | undefined; readonly timeoutMs: number },
-  ) {
-    this.#clock = clock;
-    this.#timeoutMs = timeoutMs;
-    this.#given = signal;
-    this.signal =
-      signal === undefined ? this.#deadline.signal : AbortSignal.any([this.#deadline.signal, signal]);
-    this.start();
-  }
-
   /** Counts from now on, again. */
-  start(): void {
-    this.stop();
-    this.#timer = this.#clock.setTimer(() => this.#deadline.abort(), this.#timeoutMs);
-  }
-
-  stop(): void {
-    this.#timer?.cancel();
-  }
-
+  start(): void;
+  stop(): void;
   /** @param problem what is wrong when the request failed by itself */
-  errorOf(cause: unknown, problem: string): MeshError {
-    if (this.#given?.aborted) return new MeshError("CANCELLED", "The request was cancelled", { cause });
-    if (!this.#deadline.signal.aborted) return new MeshError("UNAVAILABLE", problem, { cause });
-    const message = `No answer from the peer in ${this.#timeoutMs} ms`;
-    return new MeshError("DEADLINE_EXCEEDED", message, { cause });
-  }
+  errorOf(cause: unknown, problem: string): MeshError;
+}
+
+function timeLimit(clock: ClientClock, timeoutMs: number, given: AbortSignal | undefined): TimeLimit {
+  const deadline = new AbortController();
+  const count = () => clock.setTimer(() => deadline.abort(), timeoutMs);
+  let timer = count();
+  return {
+    signal: given === undefined ? deadline.signal : AbortSignal.any([deadline.signal, given]),
+    start() {
+      timer.cancel();
+      timer = count();
+    },
+    stop: () => timer.cancel(),
+    errorOf(cause, problem) {
+      if (given?.aborted) return new MeshError("CANCELLED", "The request was cancelled", { cause });
+      if (!deadline.signal.aborted) return new MeshError("UNAVAILABLE", problem, { cause });
+      return new MeshError("DEADLINE_EXCEEDED", `No answer from the peer in ${timeoutMs} ms`, { cause });
+    },
+  };
 }

@@ -12,7 +12,18 @@ interface Components {
 interface Options {
   /** Null: it stands until it is given back, and there is nothing to renew. */
   readonly ttlMs: number | null;
+  /** When the request was sent whose answer told of the grant. */
+  readonly askedMs: number;
+  /** What was left of the term, as that answer says. */
+  readonly remainingMs: number | null;
   readonly onLost: (reason: MeshError) => void;
+}
+
+export interface Lease {
+  isHeld(): boolean;
+  end(): void;
+  /** An error of a request under this lease may say that it is over. */
+  judge(error: unknown): void;
 }
 
 /** After these there is nothing left to renew, or nobody who may. */
@@ -26,92 +37,73 @@ const MIN_WAIT_MS = 50;
  * Renews a lease in time. It ends here no later than at the owner: the term counts from the moment at which the
  * request was sent, when the owner cannot have begun to count yet, by a clock that does not jump.
  */
-export class Lease {
-  readonly #components: Components;
-  readonly #options: Options;
-  readonly #abort = new AbortController();
-  #isHeld = false;
+export function startLease(
+  { clock, renew }: Components,
+  { ttlMs, askedMs, remainingMs, onLost }: Options,
+): Lease {
+  const ended = new AbortController();
   /** Why the last renewal failed, when it did. */
-  #failure: MeshError | undefined;
-  #endsMs = Number.POSITIVE_INFINITY;
-  #timer: { cancel(): void } | undefined;
+  let failure: MeshError | undefined;
+  let endsMs = Number.POSITIVE_INFINITY;
+  let timer: { cancel(): void } | undefined;
 
-  constructor(components: Components, options: Options) {
-    this.#components = components;
-    this.#options = options;
+  function end(): void {
+    timer?.cancel();
+    ended.abort();
   }
 
-  get isHeld(): boolean {
-    return this.#isHeld && this.#components.clock.monotonic() < this.#endsMs;
-  }
-
-  /**
-   * @param askedMs when the request was sent whose answer told of the grant
-   * @param remainingMs what was left of the term, as that answer says
-   */
-  start(askedMs: number, remainingMs: number | null): void {
-    this.#isHeld = true;
-    const { ttlMs } = this.#options;
-    if (ttlMs === null) return;
-    const leftMs = Math.min(remainingMs ?? ttlMs, ttlMs);
-    this.#endsMs = askedMs + leftMs;
-    this.#renewAfter(leftMs - (ttlMs * (RENEWALS_PER_TERM - 1)) / RENEWALS_PER_TERM);
-  }
-
-  end(): void {
-    this.#isHeld = false;
-    this.#timer?.cancel();
-    this.#abort.abort();
-  }
-
-  /** An error of a request under this lease may say that it is over. */
-  judge(error: unknown): void {
+  function judge(error: unknown): void {
     const isOver = error instanceof MeshError && (error.code === "ABORTED" || error.code === "NOT_FOUND");
-    if (isOver) this.#lose(error);
+    if (isOver) lose(error);
   }
 
-  #renewAfter(delayMs: number): void {
-    this.#timer = this.#components.clock.setTimer(() => void this.#renew(), Math.max(0, delayMs));
+  function renewAfter(delayMs: number): void {
+    timer = clock.setTimer(() => void renewNow(), Math.max(0, delayMs));
   }
 
-  async #renew(): Promise<void> {
-    const { clock, renew } = this.#components;
-    const { ttlMs } = this.#options;
-    if (!this.#isHeld || ttlMs === null) return;
-    const askedMs = clock.monotonic();
-    const leftMs = this.#endsMs - askedMs;
+  async function renewNow(): Promise<void> {
+    if (ended.signal.aborted || ttlMs === null) return;
+    const sentMs = clock.monotonic();
+    const leftMs = endsMs - sentMs;
     // As after the machine slept: the owner has ended it, and has perhaps given it to somebody else.
-    if (leftMs <= 0) return this.#lose(this.#tooLate());
+    if (leftMs <= 0) return lose(tooLate());
     try {
-      await renew({ timeoutMs: Math.min(leftMs, ttlMs / RENEWALS_PER_TERM), signal: this.#abort.signal });
-      this.#endsMs = askedMs + ttlMs;
-      this.#failure = undefined;
-      if (this.#isHeld) this.#renewAfter(ttlMs / RENEWALS_PER_TERM - (clock.monotonic() - askedMs));
+      await renew({ timeoutMs: Math.min(leftMs, ttlMs / RENEWALS_PER_TERM), signal: ended.signal });
+      endsMs = sentMs + ttlMs;
+      failure = undefined;
+      if (!ended.signal.aborted) renewAfter(ttlMs / RENEWALS_PER_TERM - (clock.monotonic() - sentMs));
     } catch (error) {
-      this.#failed(error, ttlMs);
+      failed(error, ttlMs);
     }
   }
 
-  #failed(error: unknown, ttlMs: number): void {
-    if (!this.#isHeld) return;
+  function failed(error: unknown, ttlMs: number): void {
+    if (ended.signal.aborted) return;
     const known = meshErrorOf(error, "Could not renew the lease");
-    const leftMs = this.#endsMs - this.#components.clock.monotonic();
-    this.#failure = known;
-    if (FINAL.includes(known.code)) return this.#lose(known);
-    if (leftMs <= 0) return this.#lose(this.#tooLate());
+    const leftMs = endsMs - clock.monotonic();
+    failure = known;
+    if (FINAL.includes(known.code)) return lose(known);
+    if (leftMs <= 0) return lose(tooLate());
     const waitMs = Math.max(MIN_WAIT_MS, ttlMs / RETRIES_PER_TERM, known.details.retryAfterMs ?? 0);
-    this.#renewAfter(Math.min(waitMs, leftMs));
+    renewAfter(Math.min(waitMs, leftMs));
   }
 
-  #tooLate(): MeshError {
-    const why = this.#failure === undefined ? "" : `: ${this.#failure.message}`;
-    const options = { cause: this.#failure };
+  function tooLate(): MeshError {
+    const why = failure === undefined ? "" : `: ${failure.message}`;
+    const options = { cause: failure };
     return new MeshError("DEADLINE_EXCEEDED", `The lease expired before it was renewed${why}`, options);
   }
 
-  #lose(reason: MeshError): void {
-    if (!this.#isHeld) return;
-    this.end();
-    this.#options.onLost(reason);
+  function lose(reason: MeshError): void {
+    if (ended.signal.aborted) return;
+    end();
+    onLost(reason);
   }
+
+  if (ttlMs !== null) {
+    const leftMs = Math.min(remainingMs ?? ttlMs, ttlMs);
+    endsMs = askedMs + leftMs;
+    renewAfter(leftMs - (ttlMs * (RENEWALS_PER_TERM - 1)) / RENEWALS_PER_TERM);
+  }
+  return { isHeld: () => !ended.signal.aborted && clock.monotonic() < endsMs, end, judge };
 }

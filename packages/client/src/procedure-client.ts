@@ -72,7 +72,7 @@ export interface ProcedureCalls extends ProcedureClient {
 
 export function procedureCalls(http: HttpConnection): ProcedureCalls {
   const ask: ProcedureCalls["ask"] = (definition, input, { idempotencyKey, ifMatch, ...options } = {}) =>
-    http.request({ ...requestOf(definition, input), idempotencyKey, ifMatch }, definition.output, options);
+    http.ask({ ...requestOf(definition, input), idempotencyKey, ifMatch }, definition.output, options);
   return {
     ask,
     call: async (definition, input, options) => (await ask(definition, input, options)).body,

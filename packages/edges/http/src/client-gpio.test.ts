@@ -1,6 +1,6 @@
 import { type ClientOptions, createClient } from "@pi-controller/client";
 import { describe, expect, it } from "vitest";
-import { Router } from "./routes/router.ts";
+import { createRouter } from "./routes/router.ts";
 import { memberRoutes, nameOf } from "./testing/ask.ts";
 import { reservationId, STALE_TOKEN, TOKEN } from "./testing/gpio-samples.ts";
 import { bearerOf } from "./testing/memory-security.ts";
@@ -18,11 +18,11 @@ async function started(options: Partial<ClientOptions> = {}) {
 describe("the client of pins", () => {
   it("has a call for every route", async () => {
     const asked = new Set<string>();
-    const router = new Router(memberRoutes());
+    const findRoute = createRouter(memberRoutes());
     const { client } = await started({
       fetch: (input, init) => {
         const path = new URL(input instanceof Request ? input.url : input).pathname;
-        const match = router.match(init?.method ?? "GET", path);
+        const match = findRoute(init?.method ?? "GET", path);
         if (match.kind === "route") asked.add(nameOf(match.route));
         return fetch(input, init);
       },

@@ -1,7 +1,7 @@
 import { approveTerminalLogin, findTerminalLogin } from "@pi-controller/access/contract";
 import { createClient } from "@pi-controller/client";
 import { describe, expect, it } from "vitest";
-import { Router } from "./routes/router.ts";
+import { createRouter } from "./routes/router.ts";
 import { memberRoutes, nameOf } from "./testing/ask.ts";
 import { listThings, makeThing, printThing, removeThing } from "./testing/memory-procedures.ts";
 import { bearerOf } from "./testing/memory-security.ts";
@@ -25,7 +25,7 @@ describe("the client of somebody", () => {
       credentials,
       fetch: (input, init) => {
         const path = new URL(input instanceof Request ? input.url : input).pathname;
-        const match = new Router(memberRoutes()).match(init?.method ?? "GET", path);
+        const match = createRouter(memberRoutes())(init?.method ?? "GET", path);
         if (match.kind === "route") asked.add(nameOf(match.route));
         return fetch(input, init);
       },

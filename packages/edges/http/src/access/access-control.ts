@@ -11,7 +11,7 @@ import { type Access, MeshError, type NodeId, requireNoWait } from "@pi-controll
 import type { RequestOrigin } from "@pi-controller/trust";
 import { connectionInfo } from "../http/connection-info.ts";
 import type { ApiLimits } from "../options.ts";
-import { type Caller, presentedCredentials } from "./caller.ts";
+import { type Caller, notLoggedIn, presentedCredentials } from "./caller.ts";
 import { cookieNames, cookieOf } from "./cookies.ts";
 import type { RouteAccess } from "./route-access.ts";
 
@@ -35,53 +35,43 @@ interface Components {
 
 const USER_AGENT_CHARACTERS = 256;
 
-/** Finds out who makes a request and whether they may: the one place for REST and WebSockets alike. */
-export class AccessControl {
-  readonly #components: Components;
-  /** Of one user, from whatever addresses. */
-  readonly #rate: RateLimiter;
+export type AccessControl = ReturnType<typeof createAccessControl>;
 
-  constructor(components: Components, limits: ApiLimits) {
-    const { requestsPerSecondOfUser: perSecond, requestBurstOfUser: burst, maxRateLimitedUsers } = limits;
-    this.#components = components;
-    this.#rate = new RateLimiter({ perSecond, burst, maxSenders: maxRateLimitedUsers });
-  }
+/** Finds out who makes a request and whether they may: the one place for REST and WebSockets alike. */
+export function createAccessControl({ security, clock, node }: Components, limits: ApiLimits) {
+  const { requestsPerSecondOfUser: perSecond, requestBurstOfUser: burst, maxRateLimitedUsers } = limits;
+  /** Of one user, from whatever addresses. */
+  const rate = new RateLimiter({ perSecond, burst, maxSenders: maxRateLimitedUsers });
 
   /**
    * @returns who it is; without a principal only for a public route, where wrong credentials are none
    * @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED
    */
-  async identify(
+  async function identify(
     request: IncomingMessage,
     correlationId: string,
     { access, urgent }: AccessDemand,
   ): Promise<Caller> {
     const connection = connectionInfo(request);
-    const names = cookieNames(this.#components.node(), connection.secure);
+    const names = cookieNames(node(), connection.secure);
     const stranger = strangerOf(request, correlationId);
+    const oidcState = access === "public" ? oidcStateOf(request, names.oidcState) : undefined;
     let credentials: PresentedCredentials = {};
     try {
       credentials = presentedCredentials(request.headers, names.session, connection);
-      const principal = await this.#components.security.authenticator.authenticate(
-        credentials,
-        stranger.origin,
-      );
-      if (principal !== undefined && urgent !== true) this.#limit(principal);
-      if (principal === undefined && access !== "public") {
-        throw new MeshError("UNAUTHENTICATED", "Log in or send an API token");
-      }
-      const oidcState = access === "public" ? this.#oidcState(request, names.oidcState) : undefined;
+      const principal = await security.authenticator.authenticate(credentials, stranger.origin);
+      if (principal !== undefined && urgent !== true) limit(principal);
+      if (principal === undefined && access !== "public") throw notLoggedIn();
       return { ...stranger, credentials, principal, oidcState };
     } catch (error) {
       if (!(error instanceof MeshError) || error.code !== "UNAUTHENTICATED" || access !== "public")
         throw error;
-      const oidcState = this.#oidcState(request, names.oidcState);
       return { ...stranger, oidcState, staleSession: credentials.session !== undefined };
     }
   }
 
   /** @throws MeshError PERMISSION_DENIED that says what is missing */
-  authorise(
+  function authorise(
     caller: Caller,
     demand: AccessDemand,
     params: Readonly<Record<string, string>>,
@@ -95,9 +85,9 @@ export class AccessControl {
     }
     const isForced = demand.withForce !== undefined && query["force"] === "true";
     const access = isForced ? demand.withForce : demand.access;
-    if (typeof access === "object") this.#demand(principal, accessOf(access, params));
+    if (typeof access === "object") demandRight(principal, accessOf(access, params));
     if (demand.everybodys !== undefined && query["all"] === "true") {
-      this.#demand(principal, demand.everybodys);
+      demandRight(principal, demand.everybodys);
     }
   }
 
@@ -106,37 +96,38 @@ export class AccessControl {
    *
    * @throws MeshError UNAUTHENTICATED
    */
-  recheck({ principal }: Caller): void {
-    if (principal !== undefined && !this.#components.security.authenticator.stillValid(principal))
-      throw loginOver();
+  function recheck({ principal }: Caller): void {
+    if (principal !== undefined && !security.authenticator.stillValid(principal)) throw loginOver();
   }
 
   /** Asked now and then of what goes on for long. @returns why it must end; undefined while it may go on */
-  objection(principal: Principal, access: Access): MeshError | undefined {
-    if (!this.#components.security.authenticator.stillValid(principal)) return loginOver();
-    const reason = this.#components.security.authorize(principal, access);
+  function objection(principal: Principal, access: Access): MeshError | undefined {
+    if (!security.authenticator.stillValid(principal)) return loginOver();
+    const reason = security.authorize(principal, access);
     return reason === undefined ? undefined : new MeshError("PERMISSION_DENIED", reason);
   }
 
-  #demand(principal: Principal, access: Access): void {
-    const reason = this.#components.security.authorize(principal, access);
+  function demandRight(principal: Principal, access: Access): void {
+    const reason = security.authorize(principal, access);
     if (reason !== undefined) throw new MeshError("PERMISSION_DENIED", reason);
   }
 
-  #limit(principal: Principal): void {
+  function limit(principal: Principal): void {
     const sender = principal.userId ?? `oidc ${principal.userName}`;
-    const waitMs = this.#rate.take(sender, this.#components.clock.monotonic());
+    const waitMs = rate.take(sender, clock.monotonic());
     requireNoWait(waitMs, "Too many requests from this user");
   }
 
-  #oidcState(request: IncomingMessage, name: string): string | undefined {
-    try {
-      return cookieOf(request.headers.cookie, name);
-    } catch (error) {
-      // The login that it belongs to fails without it, and says so.
-      if (error instanceof MeshError) return undefined;
-      throw error;
-    }
+  return { identify, authorise, recheck, objection };
+}
+
+function oidcStateOf(request: IncomingMessage, name: string): string | undefined {
+  try {
+    return cookieOf(request.headers.cookie, name);
+  } catch (error) {
+    // The login that it belongs to fails without it, and says so.
+    if (error instanceof MeshError) return undefined;
+    throw error;
   }
 }
 

@@ -5,7 +5,7 @@ import { ask, handshake, memberRoutes, nameOf } from "../testing/ask.ts";
 import { nodeId } from "../testing/samples.ts";
 import { PASSWORD, SECRET, SETUP_CODE } from "../testing/security-samples.ts";
 import { asUser, startApi } from "../testing/start-api.ts";
-import { type AuditedRequest, AuditTrail } from "./audit-trail.ts";
+import { type AuditedRequest, auditTrail } from "./audit-trail.ts";
 
 const routes = memberRoutes();
 
@@ -132,7 +132,7 @@ describe("the audit log", () => {
   });
 });
 
-describe("AuditTrail", () => {
+describe("auditTrail", () => {
   const stranger = (address: string): AuditedRequest => ({
     method: "GET",
     action: "get mesh",
@@ -147,7 +147,7 @@ describe("AuditTrail", () => {
   it("records a flood of refusals now and then, with how many there were in between", async () => {
     const clock = new VirtualClock();
     const records: AuditEntry[] = [];
-    const trail = new AuditTrail({ audit: { record: (entry) => void records.push(entry) }, clock });
+    const trail = auditTrail({ audit: { record: (entry) => void records.push(entry) }, clock });
     for (let count = 0; count < 1_000; count++) trail.record(stranger("10.0.0.1"));
     const recorded = records.length;
     expect(recorded).toBeLessThanOrEqual(200);
@@ -161,7 +161,7 @@ describe("AuditTrail", () => {
 
   it("records what a flooded address changes all the same", () => {
     const records: AuditEntry[] = [];
-    const trail = new AuditTrail({
+    const trail = auditTrail({
       audit: { record: (entry) => void records.push(entry) },
       clock: new VirtualClock(),
     });
@@ -190,7 +190,7 @@ describe("AuditTrail", () => {
     (_name, request) => {
       const records: AuditEntry[] = [];
       const audit = { record: (entry: AuditEntry) => void records.push(entry) };
-      const trail = new AuditTrail({ audit, clock: new VirtualClock() });
+      const trail = auditTrail({ audit, clock: new VirtualClock() });
       for (let count = 0; count < 1_000; count++) trail.record({ ...stranger("10.0.0.1"), ...request });
       expect(records.length).toBeGreaterThan(0);
       expect(records.length).toBeLessThanOrEqual(100);
@@ -200,7 +200,7 @@ describe("AuditTrail", () => {
   it("keeps strangers with many addresses from filling the log within days", async () => {
     const clock = new VirtualClock();
     let recorded = 0;
-    const trail = new AuditTrail({ audit: { record: () => void recorded++ }, clock });
+    const trail = auditTrail({ audit: { record: () => void recorded++ }, clock });
     for (let hour = 0; hour < 72; hour++) {
       for (let sender = 0; sender < 500; sender++) trail.record(stranger(`10.0.${hour}.${sender}`));
       await clock.advance(3_600_000);

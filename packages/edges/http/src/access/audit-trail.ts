@@ -59,60 +59,50 @@ function auditEntryOf(request: AuditedRequest): AuditEntry | undefined {
   };
 }
 
+export interface AuditTrail {
+  record(request: AuditedRequest): void;
+  /** Records at once what is still only counted: the peer stops. */
+  flush(): void;
+}
+
 /**
  * Writes the records of all requests, for REST and WebSockets alike. Whatever somebody known has changed is recorded.
  * A stranger must not be able to push that out of the log, nor to wear out the card: of a flood of what is refused, or
  * comes to nothing, one request a minute is recorded, with the number of those before it.
  */
-export class AuditTrail {
-  readonly #components: Components;
-  readonly #rate = new RateLimiter(IN_VAIN);
-  readonly #rateOfStrangers = new RateLimiter(OF_STRANGERS);
-  readonly #repeated: RepeatedActs;
+export function auditTrail({ audit, clock }: Components): AuditTrail {
+  const rate = new RateLimiter(IN_VAIN);
+  const rateOfStrangers = new RateLimiter(OF_STRANGERS);
+  const repeated = new RepeatedActs({ record: (entry) => audit.record(entry), clock });
   /** By sender: how many requests were not recorded one by one. */
-  readonly #leftOut = new RecentMap<string, number>(IN_VAIN.maxSenders);
+  const leftOut = new RecentMap<string, number>(IN_VAIN.maxSenders);
 
-  constructor(components: Components) {
-    this.#components = components;
-    const { audit, clock } = components;
-    this.#repeated = new RepeatedActs({ record: (entry) => audit.record(entry), clock });
-  }
-
-  record(request: AuditedRequest): void {
+  function record(request: AuditedRequest): void {
     const entry = auditEntryOf(request);
     if (entry === undefined) return;
-    if (request.often === true && entry.outcome === "allowed" && request.principal !== undefined) {
-      this.#repeated.add(entry);
+    const isKnownChange = entry.outcome === "allowed" && request.principal !== undefined;
+    if (isKnownChange && request.often === true) repeated.add(entry);
+    else if (isKnownChange && request.action !== CHANGES_NOTHING) audit.record(entry);
+    else recordBounded(entry);
+  }
+
+  function recordBounded(entry: AuditEntry): void {
+    const sender = entry.userId ?? senderOf(entry.address);
+    const more = leftOut.get(sender) ?? 0;
+    if (!hasRoomFor(sender, entry.userId)) {
+      leftOut.set(sender, more + 1);
       return;
     }
-    const isKnownChange =
-      entry.outcome === "allowed" && request.principal !== undefined && request.action !== CHANGES_NOTHING;
-    const more = isKnownChange ? 0 : this.#bounded(entry);
-    if (more === undefined) return;
+    leftOut.delete(sender);
     const detail = more === 0 ? entry.detail : `${entry.detail}, and ${more} more in vain before it`;
-    this.#components.audit.record({ ...entry, detail });
+    audit.record({ ...entry, detail });
   }
 
-  /** Records at once what is still only counted: the peer stops. */
-  flush(): void {
-    this.#repeated.flush();
+  function hasRoomFor(sender: string, userId: string | null): boolean {
+    const nowMs = clock.monotonic();
+    if (rate.take(sender, nowMs) > 0) return false;
+    return userId !== null || rateOfStrangers.take("all", nowMs) === 0;
   }
 
-  /** @returns how many were left out before this one; undefined to leave it out too */
-  #bounded({ userId, address }: AuditEntry): number | undefined {
-    const sender = userId ?? senderOf(address);
-    const leftOut = this.#leftOut.get(sender) ?? 0;
-    if (this.#hasRoomFor(sender, userId)) {
-      this.#leftOut.delete(sender);
-      return leftOut;
-    }
-    this.#leftOut.set(sender, leftOut + 1);
-    return undefined;
-  }
-
-  #hasRoomFor(sender: string, userId: string | null): boolean {
-    const nowMs = this.#components.clock.monotonic();
-    if (this.#rate.take(sender, nowMs) > 0) return false;
-    return userId !== null || this.#rateOfStrangers.take("all", nowMs) === 0;
-  }
+  return { record, flush: () => repeated.flush() };
 }

@@ -2,16 +2,11 @@ import { type Acting, LocalRequester, type SecurityUseCases } from "@pi-controll
 import type { Arrival, CallContext } from "@pi-controller/procedures";
 import { idempotencyKeySchema, MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import type { Caller } from "./caller.ts";
+import type { RawRequest } from "../routes/route.ts";
 
 /** What a request says of who makes it, and how often. */
-interface CallRequest {
+interface CallRequest extends Pick<RawRequest, "caller" | "idempotencyKey" | "elapsedMs"> {
   readonly acting: Acting;
-  readonly caller: Pick<Caller, "credentials">;
-  /** The header `Idempotency-Key`, as it came. */
-  readonly idempotencyKey: string | undefined;
-  /** How long ago the request came in. */
-  readonly elapsedMs: () => number;
   readonly arrival?: Arrival;
 }
 

@@ -20,6 +20,8 @@ export interface Caller {
   readonly staleSession: boolean;
 }
 
+export const notLoggedIn = (): MeshError => new MeshError("UNAUTHENTICATED", "Log in or send an API token");
+
 /** An API token or a JWT (RFC 6750 section 2.1), with a bound above what a JWT of ours takes. */
 const BEARER = /^Bearer +([A-Za-z0-9._~+/-]{1,8192}=*)$/i;
 
@@ -50,13 +52,9 @@ export function presentedCredentials(
 function bearerOf(header: string | undefined): string | undefined {
   if (header === undefined) return undefined;
   const token = BEARER.exec(header)?.[1];
-  if (token === undefined) {
-    throw new MeshError(
-      "UNAUTHENTICATED",
-      "The Authorization header must be Bearer, followed by an API token or a JWT",
-    );
-  }
-  return token;
+  if (token !== undefined) return token;
+  const message = "The Authorization header must be Bearer, followed by an API token or a JWT";
+  throw new MeshError("UNAUTHENTICATED", message);
 }
 
 /** The page itself, or the person by the address bar; programs and old browsers send nothing. */

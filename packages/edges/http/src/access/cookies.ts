@@ -58,21 +58,15 @@ interface CookieChanges {
  * of its own the session's goes when the browser closes, and the node ends the session by its own clock in any case.
  */
 export function setCookieHeaders(changes: CookieChanges, names: CookieNames, secure: boolean): string[] {
-  const common = `; Path=/; HttpOnly${secure ? "; Secure" : ""}`;
-  const headers: string[] = [];
   const { session, oidcState } = changes;
-  if (session !== undefined) {
-    headers.push(`${names.session}=${session ?? ""}${common}; SameSite=Strict${expiry(session, undefined)}`);
-  }
+  const header = (name: string, value: string | null, sameSite: string, expiry = "") =>
+    `${name}=${value ?? ""}; Path=/; HttpOnly${secure ? "; Secure" : ""}; SameSite=${sameSite}` +
+    (value === null ? "; Max-Age=0" : expiry);
+  const headers: string[] = [];
+  if (session !== undefined) headers.push(header(names.session, session, "Strict"));
   if (oidcState !== undefined) {
     // Lax: the provider's page sends the browser back, and Strict would leave the cookie out then.
-    const text = `${names.oidcState}=${oidcState ?? ""}${common}; SameSite=Lax`;
-    headers.push(text + expiry(oidcState, OIDC_STATE_SECONDS));
+    headers.push(header(names.oidcState, oidcState, "Lax", `; Max-Age=${OIDC_STATE_SECONDS}`));
   }
   return headers;
-}
-
-function expiry(value: string | null, seconds: number | undefined): string {
-  if (value === null) return "; Max-Age=0";
-  return seconds === undefined ? "" : `; Max-Age=${seconds}`;
 }

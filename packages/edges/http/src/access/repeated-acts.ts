@@ -1,5 +1,5 @@
 import type { AuditEntry } from "@pi-controller/access";
-import type { Clock, Timer } from "@pi-controller/runtime";
+import { type Clock, SingleTimer } from "@pi-controller/runtime";
 
 interface Repeated {
   /** The last one. */
@@ -20,13 +20,14 @@ const MAX_KEPT = 1_024;
  * loses the counts of the last minutes.
  */
 export class RepeatedActs {
-  readonly #components: { readonly record: (entry: AuditEntry) => void; readonly clock: Clock };
+  readonly #record: (entry: AuditEntry) => void;
   /** By who did what to what, in the order in which they began. */
   readonly #acts = new Map<string, Repeated>();
-  #timer: Timer | undefined;
+  readonly #window: SingleTimer;
 
-  constructor(components: { readonly record: (entry: AuditEntry) => void; readonly clock: Clock }) {
-    this.#components = components;
+  constructor({ record, clock }: { readonly record: (entry: AuditEntry) => void; readonly clock: Clock }) {
+    this.#record = record;
+    this.#window = new SingleTimer(clock, () => this.#endWindow());
   }
 
   add(entry: AuditEntry): void {
@@ -37,29 +38,25 @@ export class RepeatedActs {
       known.count += 1;
       return;
     }
-    this.#components.record(entry);
+    this.#record(entry);
     this.#acts.set(key, { entry, count: 0 });
     if (this.#acts.size > MAX_KEPT) this.#forgetOldest();
-    this.#timer ??= this.#components.clock.setTimer(() => this.#endWindow(), WINDOW_MS);
+    this.#window.ensure(WINDOW_MS);
   }
 
   /** Records what is still only counted. */
   flush(): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    this.#window.cancel();
     for (const act of this.#acts.values()) this.#recordCount(act);
     this.#acts.clear();
   }
 
   #endWindow(): void {
-    this.#timer = undefined;
     for (const [key, act] of this.#acts) {
       if (act.count === 0) this.#acts.delete(key);
       else this.#recordCount(act);
     }
-    if (this.#acts.size > 0) {
-      this.#timer = this.#components.clock.setTimer(() => this.#endWindow(), WINDOW_MS);
-    }
+    if (this.#acts.size > 0) this.#window.set(WINDOW_MS);
   }
 
   #recordCount(act: Repeated): void {
@@ -67,7 +64,7 @@ export class RepeatedActs {
     if (count === 0) return;
     act.count = 0;
     const times = count === 1 ? "once more" : `${count} times more`;
-    this.#components.record({ ...entry, detail: `${entry.detail}, ${times} since the last record of it` });
+    this.#record({ ...entry, detail: `${entry.detail}, ${times} since the last record of it` });
   }
 
   #forgetOldest(): void {

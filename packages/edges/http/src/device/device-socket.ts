@@ -41,19 +41,44 @@ export const deviceLimits = {
  * @throws errors of the system
  */
 export async function openDeviceSocket(
-  components: DeviceSocketComponents,
+  { clock, logger, random }: DeviceSocketComponents,
   path: string,
   device: HeldDevice,
 ): Promise<() => Promise<void>> {
   const { maxConnections, requestBurst, requestsPerSecond, requestTimeoutMs } = deviceLimits;
   const rate = new RateLimiter({ perSecond: requestsPerSecond, burst: requestBurst, maxSenders: 1 });
   const closing = new AbortController();
-  const server = createServer(
-    { requestTimeout: requestTimeoutMs, maxHeaderSize: 8_192 },
-    (request, response) => {
-      void answer(components, device, rate, closing.signal, request, response);
-    },
-  );
+
+  async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const correlationId = correlationIdOf(request.headers["x-correlation-id"], random);
+    response.on("error", () => undefined);
+    try {
+      const message = `More than ${requestsPerSecond} requests a second for ${device.name}`;
+      requireNoWait(rate.take("", clock.monotonic()), message);
+      const { method = "GET" } = request;
+      const { path } = parseTarget(request.url ?? "");
+      if (path === "/changes") {
+        if (method !== "GET") throw methodNotAllowed(method, path, ["GET"]);
+        await stream(device, closing.signal, response);
+        return;
+      }
+      const result = await answerDevice(device, request, path);
+      const isText = typeof result === "string";
+      response
+        .writeHead(200, { "content-type": isText ? "text/plain; charset=utf-8" : "application/json" })
+        .end(isText ? result : `${JSON.stringify(result)}\n`);
+    } catch (error) {
+      const fields = { error, correlationId };
+      const { headers, problem } = loggedProblem(logger, fields, "A request of a container failed");
+      const text = `${JSON.stringify(problem)}\n`;
+      // A stream that has begun ends with the reason.
+      if (response.headersSent) response.end(text);
+      else response.writeHead(problem.status, headers).end(text);
+    }
+  }
+
+  const bounds = { requestTimeout: requestTimeoutMs, maxHeaderSize: 8_192 };
+  const server = createServer(bounds, (request, response) => void answer(request, response));
   server.maxConnections = maxConnections;
   await new Promise<void>((resolve, reject) => server.once("error", reject).listen(path, resolve));
   // Containers may run as any user.
@@ -64,44 +89,6 @@ export async function openDeviceSocket(
     server.closeAllConnections();
     await closed;
   };
-}
-
-async function answer(
-  { clock, logger, random }: DeviceSocketComponents,
-  device: HeldDevice,
-  rate: RateLimiter,
-  closing: AbortSignal,
-  request: IncomingMessage,
-  response: ServerResponse,
-): Promise<void> {
-  const correlationId = correlationIdOf(request.headers["x-correlation-id"], random);
-  response.on("error", () => undefined);
-  try {
-    const message = `More than ${deviceLimits.requestsPerSecond} requests a second for ${device.name}`;
-    requireNoWait(rate.take("", clock.monotonic()), message);
-    const { method = "GET" } = request;
-    const { path } = parseTarget(request.url ?? "");
-    if (path === "/changes") {
-      if (method !== "GET") throw methodNotAllowed(method, path, ["GET"]);
-      await stream(device, closing, response);
-      return;
-    }
-    const result = await answerDevice(device, request, path);
-    const isText = typeof result === "string";
-    response
-      .writeHead(200, { "content-type": isText ? "text/plain; charset=utf-8" : "application/json" })
-      .end(isText ? result : `${JSON.stringify(result)}\n`);
-  } catch (error) {
-    const fields = { error, correlationId };
-    const { headers, problem } = loggedProblem(logger, fields, "A request of a container failed");
-    const text = `${JSON.stringify(problem)}\n`;
-    // A stream that has begun ends with the reason.
-    if (response.headersSent) response.end(text);
-    else
-      response
-        .writeHead(problem.status, { ...headers, "content-type": "application/problem+json" })
-        .end(text);
-  }
 }
 
 /** One change a line, as JSON. A reader that is too slow is left the last change of what it has missed. */

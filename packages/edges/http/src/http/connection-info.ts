@@ -20,7 +20,7 @@ export interface ConnectionInfo {
    * SHA-256 of the certificate that the client presented, DER, in lower-case hexadecimal. TLS has proven that the
    * client has its key, and nothing else: who issued it, and whether it is still valid, is to be judged by this.
    */
-  readonly clientCertificate?: string;
+  readonly clientCertificate?: string | undefined;
   /** Who asks over the socket of this machine's own users; undefined for all other connections. */
   readonly unixUser?: string;
 }
@@ -47,34 +47,19 @@ const replaced = new WeakMap<object, ConnectionInfo>();
 
 /** Has a connection over a Unix socket, which has no addresses, count as one over the loopback, of a user that the kernel names. */
 export function setUnixUser(socket: Socket, unixUser: string): void {
-  const address = "127.0.0.1";
-  known.set(socket, {
-    secure: false,
-    remoteAddress: address,
-    localAddress: address,
-    loopback: true,
-    unixUser,
-  });
+  const ends = { remoteAddress: "127.0.0.1", localAddress: "127.0.0.1", loopback: true };
+  known.set(socket, { secure: false, ...ends, unixUser });
 }
 
 /** What is known of the connection of a request, or of a WebSocket's handshake. */
 export function connectionInfo(request: Pick<IncomingMessage, "socket">): ConnectionInfo {
-  const forwarded = replaced.get(request);
-  if (forwarded !== undefined) return forwarded;
   const { socket } = request;
-  const remembered = known.get(socket);
+  const remembered = replaced.get(request) ?? known.get(socket);
   if (remembered !== undefined) return remembered;
   const tls = isTls(socket) ? socket : undefined;
-  const secure = tls !== undefined;
   const ends = endsOf(socket);
-  const fingerprint = tls?.getPeerX509Certificate()?.fingerprint256;
-  const info: ConnectionInfo = {
-    secure,
-    ...ends,
-    ...(fingerprint === undefined
-      ? {}
-      : { clientCertificate: fingerprint.replaceAll(":", "").toLowerCase() }),
-  };
+  const clientCertificate = tls?.getPeerX509Certificate()?.fingerprint256.replaceAll(":", "").toLowerCase();
+  const info: ConnectionInfo = { secure: tls !== undefined, ...ends, clientCertificate };
   if (ends.remoteAddress !== "") known.set(socket, info);
   return info;
 }
@@ -141,24 +126,21 @@ export function believeProxy(request: IncomingMessage, isProxy: (address: string
   const direct = connectionInfo(request);
   const isTrusted = isProxy(direct.remoteAddress);
   if (!isTrusted && !direct.loopback) return;
-  const forwarded: ConnectionInfo = {
-    ...direct,
-    // Traefik says `wss` of a WebSocket.
-    secure: direct.secure || protocol === "https" || protocol === "wss",
-    ...(isTrusted
-      ? {
-          remoteAddress: clientOf(direct.remoteAddress, headers["x-forwarded-for"], isProxy),
-          pathPrefix: prefixOf(headers["x-forwarded-prefix"]),
-        }
-      : {}),
-  };
   // Both are the proxy's own, not its client's.
-  const { clientCertificate: _certificate, unixUser: _user, ...shown } = forwarded;
-  replaced.set(request, shown);
+  const { clientCertificate: _certificate, unixUser: _user, ...shown } = direct;
+  // Traefik says `wss` of a WebSocket.
+  const secure = direct.secure || protocol === "https" || protocol === "wss";
+  const client = isTrusted && {
+    remoteAddress: clientOf(direct.remoteAddress, headers["x-forwarded-for"], isProxy),
+    pathPrefix: prefixOf(headers["x-forwarded-prefix"]),
+  };
+  replaced.set(request, { ...shown, secure, ...client });
 }
 
+type Header = string | readonly string[] | undefined;
+
 /** As `/pi`; empty for none. */
-function prefixOf(header: string | readonly string[] | undefined): string {
+function prefixOf(header: Header): string {
   const prefix = lastOf(header)?.replace(/\/+$/, "") ?? "";
   return /^(\/[A-Za-z0-9._~-]+)+$/.test(prefix) ? prefix : "";
 }
@@ -167,15 +149,10 @@ function prefixOf(header: string | readonly string[] | undefined): string {
  * The nearest address that is no proxy: each proxy adds the one that it was asked by at the end, and what stands before
  * the first stranger's address may be made up.
  */
-function clientOf(
-  proxy: string,
-  header: string | readonly string[] | undefined,
-  isProxy: (address: string) => boolean,
-): string {
+function clientOf(proxy: string, header: Header, isProxy: (address: string) => boolean): string {
   let client = proxy;
-  for (const entry of String(header ?? "")
-    .split(",")
-    .toReversed()) {
+  const entries = String(header ?? "").split(",");
+  for (const entry of entries.toReversed()) {
     const address = normalAddress(withoutPort(entry.trim()));
     if (isIP(address) === 0) return client;
     client = address;
@@ -189,6 +166,6 @@ function withoutPort(text: string): string {
   return text.replace(/^\[(.*)\](:\d+)?$/, "$1").replace(/^([\d.]+):\d+$/, "$1");
 }
 
-function lastOf(header: string | readonly string[] | undefined): string | undefined {
+function lastOf(header: Header): string | undefined {
   return header === undefined ? undefined : String(header).split(",").at(-1)?.trim();
 }

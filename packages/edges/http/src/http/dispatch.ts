@@ -3,10 +3,10 @@ import type { Clock } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Context, Middleware } from "koa";
 import * as z from "zod";
-import type { Caller } from "../access/caller.ts";
+import { type Caller, notLoggedIn } from "../access/caller.ts";
 import { cookieNames, setCookieHeaders } from "../access/cookies.ts";
 import type { Route, RouteAnswer } from "../routes/route.ts";
-import { parseTarget, Router } from "../routes/router.ts";
+import { createRouter, parseTarget } from "../routes/router.ts";
 import type { UiFiles } from "../ui/ui-files.ts";
 import { hasNoBody, openUpload, readJsonBody, UPLOAD_BEGINS } from "./body.ts";
 import { arrivalOf } from "./connection-info.ts";
@@ -16,11 +16,11 @@ import { dataHeaders, uiHeaders } from "./security-headers.ts";
 
 /** Finds out what is asked for; whether there is any such thing is told further in, to who may know. */
 export function matched(routes: readonly Route[]): Middleware {
-  const router = new Router(routes);
+  const match = createRouter(routes);
   return async (ctx, next) => {
     const state = stateOf(ctx);
     state.target = parseTarget(ctx.req.url ?? "");
-    state.match = router.match(ctx.method, state.target.path);
+    state.match = match(ctx.method, state.target.path);
     if (state.match.kind === "route") state.route = state.match.route.path;
     await next();
   };
@@ -42,12 +42,13 @@ export interface Answering {
 
 /** Innermost: answers a request by the table of routes, or from the UI's files. */
 export function answered(components: Answering, maxBodyBytes: number): Middleware {
+  const { clock, node, recheck } = components;
   return async (ctx) => {
     const state = stateOf(ctx);
     const { match, target, caller } = state;
     if (match.kind === "other-method") throw methodNotAllowed(ctx.method, target.path, match.allowed);
     if (match.kind === "none") return answerFromUi(ctx, components, target.path);
-    if (caller === undefined) throw new MeshError("UNAUTHENTICATED", "Log in or send an API token");
+    if (caller === undefined) throw notLoggedIn();
     const { route, params } = match;
     let isBodyRead = false;
     const asksForPassword = () => isBodyRead && caller.principal !== undefined && takesPassword(route);
@@ -59,12 +60,11 @@ export function answered(components: Answering, maxBodyBytes: number): Middlewar
           const maxBytes = bodyLimitOf(ctx.req, route, caller) ?? maxBodyBytes;
           wantBody(ctx);
           const body = hasNoBody(ctx.req) && route.bodyOptional ? {} : await readJsonBody(ctx.req, maxBytes);
-          components.recheck(caller);
+          recheck(caller);
           isBodyRead = true;
           return body;
         },
         openUpload() {
-          const { clock, recheck } = components;
           const { maxBytes } = route.upload ?? { maxBytes: maxBodyBytes };
           const upload = openUpload(ctx.req, { clock, maxBytes, atEnd: () => recheck(caller) });
           wantBody(ctx);
@@ -74,7 +74,7 @@ export function answered(components: Answering, maxBodyBytes: number): Middlewar
         ifNoneMatch: ctx.headers["if-none-match"],
         // Node joins the values of a header that came several times: as such they are none that a schema takes.
         idempotencyKey: ctx.headers["idempotency-key"]?.toString(),
-        elapsedMs: () => components.clock.monotonic() - state.startedMs,
+        elapsedMs: () => clock.monotonic() - state.startedMs,
         target: ctx.req.url ?? "",
         caller,
         arrival: arrivalOf(ctx.req),
@@ -84,7 +84,7 @@ export function answered(components: Answering, maxBodyBytes: number): Middlewar
       }),
     );
     state.answer = answer;
-    setCookies(ctx, answer, caller, components.node);
+    setCookies(ctx, answer, caller, node);
     send(ctx, route, answer);
   };
 }
@@ -161,7 +161,7 @@ async function answerFromUi(
   if (path === "/api" || path.startsWith("/api/") || isReserved(path)) throw unknownPath(path);
   if (!isRead(ctx)) throw methodNotAllowed(ctx.method, path, ["GET", "HEAD"]);
   stateOf(ctx).route = "ui";
-  const answer = await ui.answer(path, ctx.get("accept-encoding"));
+  const answer = await ui(path, ctx.get("accept-encoding"));
   if (answer === undefined) throw new MeshError("NOT_FOUND", `${path} not found`);
   ctx.set({ ...uiHeaders, ...answer.headers });
   ctx.status = answer.status;

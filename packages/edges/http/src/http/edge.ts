@@ -5,9 +5,12 @@ import type { ApiSettings } from "../options.ts";
 import type { RequestMetrics } from "../prometheus/peer-metrics.ts";
 import type { Route } from "../routes/route.ts";
 import { type Answering, answered, matched } from "./dispatch.ts";
-import { HttpServer, type ServerComponents } from "./http-server.ts";
+import { type HttpServer, httpServer, type ServerComponents } from "./http-server.ts";
 import { compressed, filtered, measured, sharedWithOtherNodes, withProblems } from "./middleware.ts";
 import type { RequestFilter } from "./request-filter.ts";
+
+/** What the peer gives to each of its APIs. */
+export type EdgeBasics = Pick<ServerComponents, "clock" | "logger" | "random" | "tls">;
 
 interface Components extends Answering, Omit<ServerComponents, "onRequest"> {
   readonly clock: Clock;
@@ -28,7 +31,7 @@ export function createEdge(components: Components, settings: ApiSettings): HttpS
     // The error middleware has told the client of all others; this one came while its answer was sent.
     logger.debug({ error: error.message }, "Could not send a response");
   });
-  koa.use(measured(components, () => server.isStopping));
+  koa.use(measured(components, () => server.isStopping()));
   koa.use(withProblems(components));
   koa.use(compressed);
   koa.use(matched(routes));
@@ -39,6 +42,6 @@ export function createEdge(components: Components, settings: ApiSettings): HttpS
   koa.use(answered(components, settings.limits.maxBodyBytes));
   const answer = koa.callback();
   const onRequest: RequestListener = (request, response) => void answer(request, response);
-  const server: HttpServer = new HttpServer({ ...components, onRequest }, settings);
+  const server = httpServer({ ...components, onRequest }, settings);
   return server;
 }

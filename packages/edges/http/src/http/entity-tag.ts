@@ -7,8 +7,8 @@ interface EntityTag {
   readonly value: string;
 }
 
-/** RFC 9110 section 8.8.3; a tag may contain commas. */
-const TAG = /(W\/)?"([\x21\x23-\x7e\x80-\xff]*)"/y;
+/** The next tag of a list, which may contain commas (RFC 9110 section 8.8.3), after any empty elements (section 5.6.1). */
+const NEXT_TAG = /[, \t]*(W\/)?"([\x21\x23-\x7e\x80-\xff]*)"[ \t]*(?=,|$)/gy;
 /** Between the revision of the record and the digest of what was shown. */
 const SEPARATOR = ".";
 const MAX_TAGS = 64;
@@ -48,20 +48,8 @@ export function clientHas(header: string | undefined, tag: string): boolean {
 
 /** @returns undefined for what is no list of entity tags */
 function parseTags(header: string): readonly EntityTag[] | undefined {
-  const tags: EntityTag[] = [];
-  let position = 0;
-  const skip = (characters: string) => {
-    while (position < header.length && characters.includes(header.charAt(position))) position += 1;
-  };
-  // Empty elements are to be ignored (RFC 9110 section 5.6.1).
-  for (skip(", \t"); position < header.length; skip(", \t")) {
-    TAG.lastIndex = position;
-    const match = TAG.exec(header);
-    if (match === null || tags.length === MAX_TAGS) return undefined;
-    tags.push({ isWeak: match[1] !== undefined, value: match[2] ?? "" });
-    position = TAG.lastIndex;
-    skip(" \t");
-    if (position < header.length && header.charAt(position) !== ",") return undefined;
-  }
-  return tags.length > 0 ? tags : undefined;
+  const matches = [...header.matchAll(NEXT_TAG)];
+  const rest = header.replace(NEXT_TAG, "");
+  if (matches.length === 0 || matches.length > MAX_TAGS || /[^, \t]/.test(rest)) return undefined;
+  return matches.map(([, weak, value = ""]) => ({ isWeak: weak !== undefined, value }));
 }

@@ -12,8 +12,8 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { defaultLimits } from "../options.ts";
 import { rawSocket, sendRaw, untilClosed } from "../testing/raw-http.ts";
 import { connectionInfo } from "./connection-info.ts";
-import { HttpServer } from "./http-server.ts";
-import { RequestFilter } from "./request-filter.ts";
+import { type HttpServer, httpServer } from "./http-server.ts";
+import { createRequestFilter } from "./request-filter.ts";
 import type { SecureContextSource } from "./tls.ts";
 
 /** Of this machine on some network, where it has one. */
@@ -39,7 +39,7 @@ async function newCertificates(): Promise<NodeCertificates> {
   return certificates;
 }
 
-type Setting = Partial<ConstructorParameters<typeof HttpServer>[1]> & {
+type Setting = Partial<Parameters<typeof httpServer>[1]> & {
   readonly tls?: SecureContextSource | undefined;
   readonly onRequest?: RequestListener;
   readonly allowedNetworks?: readonly string[];
@@ -55,7 +55,7 @@ async function start({ tls, onRequest, allowedNetworks, ...options }: Setting): 
   const clock = systemClock();
   const limits = { ...defaultLimits, ...options.limits };
   const rate = { requestsPerSecond: 1_000, requestBurst: 1_000, maxRateLimitedAddresses: 16 };
-  const requestFilter = new RequestFilter(
+  const requestFilter = createRequestFilter(
     { clock },
     {
       hosts,
@@ -64,7 +64,7 @@ async function start({ tls, onRequest, allowedNetworks, ...options }: Setting): 
       limits: { ...limits, ...rate, maxRequestsInFlight: 8 },
     },
   );
-  const server = new HttpServer(
+  const server = httpServer(
     {
       clock,
       random: seededRandom(1),

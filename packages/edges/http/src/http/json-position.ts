@@ -31,6 +31,11 @@ export function jsonErrorOffset(text: string): number {
 function advance(expected: Expected, token: string, open: ("{" | "[")[]): Expected | "end" | undefined {
   const afterValue = () => (open.length === 0 ? "end" : "comma");
   const inside = open.at(-1);
+  const mayClose = expected === "comma" || expected === "first value" || expected === "first key";
+  if (mayClose && token === (inside === "{" ? "}" : "]")) {
+    open.pop();
+    return afterValue();
+  }
   switch (expected) {
     case "value":
     case "first value":
@@ -38,24 +43,14 @@ function advance(expected: Expected, token: string, open: ("{" | "[")[]): Expect
         open.push(token);
         return token === "{" ? "first key" : "first value";
       }
-      if (token === "string" || token === "literal") return afterValue();
-      if (token !== "]" || expected === "value") return undefined;
-      open.pop();
-      return afterValue();
+      return token === "string" || token === "literal" ? afterValue() : undefined;
     case "key":
     case "first key":
-      if (token === "string") return "colon";
-      if (token !== "}" || expected === "key") return undefined;
-      open.pop();
-      return afterValue();
+      return token === "string" ? "colon" : undefined;
     case "colon":
       return token === ":" ? "value" : undefined;
     case "comma":
-      if (token === ",") return inside === "{" ? "key" : "value";
-      if (token !== (inside === "{" ? "}" : "]")) return undefined;
-      open.pop();
-      return afterValue();
-    default:
-      return undefined;
+      if (token !== ",") return undefined;
+      return inside === "{" ? "key" : "value";
   }
 }

@@ -5,7 +5,7 @@ import type { Context, Middleware, Next } from "koa";
 import type { Caller } from "../access/caller.ts";
 import type { RequestMetrics } from "../prometheus/peer-metrics.ts";
 import type { Route, RouteAnswer } from "../routes/route.ts";
-import { type RequestTarget, type RouteMatch, Router } from "../routes/router.ts";
+import { createRouter, type RequestTarget, type RouteMatch } from "../routes/router.ts";
 import { acceptsEncoding } from "../ui/ui-files.ts";
 import { correlationIdOf, loggedProblem } from "./problem.ts";
 import type { RequestFilter } from "./request-filter.ts";
@@ -74,10 +74,9 @@ export function withProblems(components: { readonly logger: Logger; readonly ran
     } catch (error) {
       const fields = { error, correlationId, method: ctx.method, route: state.route };
       const { problem, headers } = loggedProblem(components.logger, fields, "A request failed");
-      ctx.set({ ...dataHeaders, ...headers });
       ctx.status = problem.status;
       ctx.body = JSON.stringify(problem);
-      ctx.set("content-type", "application/problem+json");
+      ctx.set({ ...dataHeaders, ...headers });
     }
   };
 }
@@ -99,11 +98,11 @@ const REMEMBERED_S = 600;
  * itself, and the answer is shared only with requests that carry no cookie.
  */
 export function sharedWithOtherNodes(requestFilter: RequestFilter, routes: readonly Route[]): Middleware {
-  const router = new Router(routes.filter(({ fromOtherNodes }) => fromOtherNodes === true));
+  const match = createRouter(routes.filter(({ fromOtherNodes }) => fromOtherNodes === true));
   return async (ctx, next) => {
     const isPreflight = ctx.method === "OPTIONS";
     const method = isPreflight ? ctx.get("access-control-request-method") : ctx.method;
-    const isShared = router.match(method, stateOf(ctx).target.path).kind === "route";
+    const isShared = match(method, stateOf(ctx).target.path).kind === "route";
     if (!isShared || ctx.headers.origin === undefined) return next();
     ctx.set("access-control-allow-origin", "*");
     if (!isPreflight) return next();

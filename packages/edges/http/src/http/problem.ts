@@ -55,6 +55,7 @@ export function problemOf(error: unknown, correlationId: string): ProblemAnswer 
     ...(fields === undefined ? {} : { fields: [...fields] }),
   };
   const headers = {
+    "content-type": "application/problem+json",
     // RFC 9110 section 11.6.1 asks for it; a cookie is no scheme that it could name.
     ...(status === 401 ? { "www-authenticate": "Bearer" } : {}),
     ...(shown instanceof HttpRejection ? shown.headers : {}),
@@ -82,7 +83,6 @@ export function answerOnSocket(socket: Duplex, { problem, headers }: ProblemAnsw
   const body = JSON.stringify(problem);
   const lines = Object.entries({
     connection: "close",
-    "content-type": "application/problem+json",
     "content-length": String(Buffer.byteLength(body)),
     "x-correlation-id": problem.correlationId,
     ...headers,

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Server, TLSSocket } from "node:tls";
-import type { Logger, Unsubscribe } from "@pi-controller/runtime";
+import { type Logger, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 
 /** What the TLS server proves itself with; all PEM. */
 interface SecureContext {
@@ -28,34 +28,29 @@ interface Components {
  * connections from then on; those that live keep theirs. Node's TLS is loaded with the first connection: it takes 5 MB,
  * and many a peer is asked by nobody for weeks.
  */
-export class TlsHandshakes {
-  readonly #components: Components;
-  readonly #handshakeTimeoutMs: number;
-  #isRunning = false;
+export function tlsHandshakes(
+  { source, logger }: Components,
+  options: { readonly handshakeTimeoutMs: number },
+) {
+  const subscriptions = new Subscriptions();
+  let isRunning = false;
   /** What there was at the start: should what there is at the first connection not do. */
-  #initial: SecureContext | undefined;
+  let initial: SecureContext | undefined;
   /** Never listens: it is given its connections. Undefined before the first. */
-  #server: Promise<Server> | undefined;
+  let current: Promise<Server> | undefined;
   /** By the four numbers of a connection, since a TLS socket does not tell which one is under it. */
-  readonly #onSecure = new Map<string, (socket: TLSSocket) => void>();
-  #unsubscribe: Unsubscribe | undefined;
+  const waiting = new Map<string, (socket: TLSSocket) => void>();
 
-  constructor(components: Components, options: { readonly handshakeTimeoutMs: number }) {
-    this.#components = components;
-    this.#handshakeTimeoutMs = options.handshakeTimeoutMs;
+  function start(): void {
+    isRunning = true;
+    initial = source.secureContext();
+    subscriptions.add(source.observe(() => void replace()));
   }
 
-  start(): void {
-    this.#isRunning = true;
-    this.#initial = this.#components.source.secureContext();
-    this.#unsubscribe = this.#components.source.observe(() => void this.#replace());
-  }
-
-  stop(): void {
-    this.#isRunning = false;
-    this.#unsubscribe?.();
-    this.#unsubscribe = undefined;
-    this.#server = undefined;
+  function stop(): void {
+    isRunning = false;
+    subscriptions.end();
+    current = undefined;
   }
 
   /**
@@ -63,54 +58,52 @@ export class TlsHandshakes {
    *
    * @param onSecure called when the handshake has ended well; otherwise the socket is closed
    */
-  accept(socket: Socket, onSecure: (secured: TLSSocket) => void): void {
-    if (!this.#isRunning) {
+  function accept(socket: Socket, onSecure: (secured: TLSSocket) => void): void {
+    if (!isRunning) {
       socket.destroy();
       return;
     }
-    this.#server ??= this.#first();
-    this.#server.then(
-      (server) => this.#handOver(server, socket, onSecure),
+    current ??= first();
+    current.then(
+      (server) => handOver(server, socket, onSecure),
       (error: unknown) => {
         // Key and certificate are no pair, for instance: the next connection tries what is there then.
-        this.#server = undefined;
-        this.#components.logger.error({ error }, "Could not use the certificate");
+        current = undefined;
+        logger.error({ error }, "Could not use the certificate");
         socket.destroy();
       },
     );
   }
 
-  #handOver(server: Server, socket: Socket, onSecure: (secured: TLSSocket) => void): void {
-    if (socket.destroyed || !this.#isRunning) {
+  function handOver(server: Server, socket: Socket, onSecure: (secured: TLSSocket) => void): void {
+    if (socket.destroyed || !isRunning) {
       socket.destroy();
       return;
     }
     const name = nameOf(socket);
-    this.#onSecure.set(name, onSecure);
-    socket.once("close", () => void this.#onSecure.delete(name));
+    waiting.set(name, onSecure);
+    socket.once("close", () => void waiting.delete(name));
     // Documented by Node: a connection may be given to a server by this event.
     server.emit("connection", socket);
   }
 
-  async #first(): Promise<Server> {
-    const { logger, source } = this.#components;
+  async function first(): Promise<Server> {
     try {
-      return await this.#create(source.secureContext());
+      return await create(source.secureContext());
     } catch (error) {
-      if (this.#initial === undefined) throw error;
+      if (initial === undefined) throw error;
       logger.error({ error }, "Could not use the renewed certificate; still using the previous one");
-      return this.#create(this.#initial);
+      return create(initial);
     }
   }
 
   /** Never rejects. */
-  async #replace(): Promise<void> {
-    if (this.#server === undefined) return;
-    const { logger, source } = this.#components;
+  async function replace(): Promise<void> {
+    if (current === undefined) return;
     try {
-      const server = await this.#create(source.secureContext());
-      if (!this.#isRunning) return;
-      this.#server = Promise.resolve(server);
+      const server = await create(source.secureContext());
+      if (!isRunning) return;
+      current = Promise.resolve(server);
       logger.info({}, "Using the renewed certificate");
     } catch (error) {
       logger.error({ error }, "Could not use the renewed certificate; still using the previous one");
@@ -118,7 +111,7 @@ export class TlsHandshakes {
   }
 
   /** A new server and not `setSecureContext` on the old one: whether to ask for certificates cannot be changed there. */
-  async #create({ key, cert, ca }: SecureContext): Promise<Server> {
+  async function create({ key, cert, ca }: SecureContext): Promise<Server> {
     const { createServer } = await import("node:tls");
     const server = createServer({
       key,
@@ -127,7 +120,7 @@ export class TlsHandshakes {
       minVersion: "TLSv1.3",
       maxVersion: "TLSv1.3",
       ALPNProtocols: ["http/1.1"],
-      handshakeTimeout: this.#handshakeTimeoutMs,
+      handshakeTimeout: options.handshakeTimeoutMs,
       // With `ca`, browsers offer certificates issued under the mesh's root alone, and bother nobody without one.
       requestCert: ca !== undefined,
       // Who the client is gets judged for each request, by the fingerprint.
@@ -135,17 +128,19 @@ export class TlsHandshakes {
     });
     server.on("secureConnection", (socket) => {
       const name = nameOf(socket);
-      const onSecure = this.#onSecure.get(name);
-      this.#onSecure.delete(name);
+      const onSecure = waiting.get(name);
+      waiting.delete(name);
       if (onSecure === undefined) socket.destroy();
       else onSecure(socket);
     });
     server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => {
-      this.#components.logger.debug({ code: error.code, error: error.message }, "A TLS handshake failed");
+      logger.debug({ code: error.code, error: error.message }, "A TLS handshake failed");
       socket.destroy();
     });
     return server;
   }
+
+  return { start, stop, accept };
 }
 
 function nameOf({ remoteAddress, remotePort, localAddress, localPort }: Socket): string {

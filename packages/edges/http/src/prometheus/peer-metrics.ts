@@ -22,12 +22,12 @@ export class RequestMetrics {
   record(request: { method: string; route: string; status: number; durationMs: number }): void {
     const { method, route, status } = request;
     const statusKey = `${method} ${route} ${status}`;
-    const counter = this.#statuses.get(statusKey);
-    if (counter === undefined) {
-      this.#statuses.set(statusKey, { labels: { method, route, status: String(status) }, value: 1 });
-    } else {
-      counter.value += 1;
-    }
+    const counter = this.#statuses.get(statusKey) ?? {
+      labels: { method, route, status: String(status) },
+      value: 0,
+    };
+    counter.value += 1;
+    this.#statuses.set(statusKey, counter);
     this.#observe(method, route, request.durationMs / 1_000);
   }
 
@@ -54,7 +54,7 @@ export class RequestMetrics {
         name: "picontroller_http_requests_total",
         help: "HTTP requests answered",
         type: "counter",
-        samples: [...this.#statuses.values()].map(({ labels, value }) => ({ labels, value })),
+        samples: [...this.#statuses.values()],
       },
       {
         name: "picontroller_http_request_duration_seconds",

@@ -38,14 +38,15 @@ const PATIENT = { idempotencyKey: undefined, elapsedMs: () => 0 };
 export function procedureRoutes(procedures: Procedures, security: CallSecurity): readonly Route[] {
   return procedures.definitions.flatMap((definition) => {
     const { http, yields } = definition;
-    return http === undefined || yields === true ? [] : [routeOf(definition, http, { procedures, security })];
+    return http === undefined || yields === true ? [] : [routeOf(definition, http, procedures, security)];
   });
 }
 
 function routeOf(
   definition: ProcedureDefinition,
   http: HttpBinding,
-  { procedures, security }: { readonly procedures: Procedures; readonly security: CallSecurity },
+  procedures: Procedures,
+  security: CallSecurity,
 ): Route {
   const spec = specOf(definition, http);
   const queryTypes = typesOf(spec.query);

@@ -1,10 +1,10 @@
 import type { Acting, Principal } from "@pi-controller/access";
 import type { Arrival } from "@pi-controller/procedures";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
-import { type ErrorCode, MeshError, parseInput } from "@pi-controller/schema";
+import { type ErrorCode, type MeshError, parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { AccessDemand } from "../access/access-control.ts";
-import type { Caller } from "../access/caller.ts";
+import { type Caller, notLoggedIn } from "../access/caller.ts";
 import type { RouteAccess } from "../access/route-access.ts";
 
 export type Method = "GET" | "POST" | "PUT" | "DELETE";
@@ -80,6 +80,7 @@ export interface RawRequest {
   readonly openUpload: () => UploadedFile;
   readonly ifMatch: string | undefined;
   readonly ifNoneMatch: string | undefined;
+  /** The header `Idempotency-Key`, as it came. */
   readonly idempotencyKey: string | undefined;
   /** How long ago the request came in. */
   readonly elapsedMs: () => number;
@@ -149,9 +150,7 @@ export function actingOf<Allowed extends RouteAccess>(
   { principal, origin }: Caller,
   access: Allowed,
 ): Allowed extends "public" ? undefined : Acting {
-  if (access !== "public" && principal === undefined) {
-    throw new MeshError("UNAUTHENTICATED", "Log in or send an API token");
-  }
+  if (access !== "public" && principal === undefined) throw notLoggedIn();
   const acting = access === "public" || principal === undefined ? undefined : { ...origin, principal };
   return acting as Allowed extends "public" ? undefined : Acting;
 }

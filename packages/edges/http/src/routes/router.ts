@@ -33,19 +33,16 @@ export type RouteMatch =
   | { readonly kind: "other-method"; readonly allowed: readonly string[] }
   | { readonly kind: "none" };
 
-/** Finds the route of a request. A dozen routes: comparing them one by one costs less than any index. */
-export class Router {
-  readonly #routes: readonly { readonly route: Route; readonly segments: readonly string[] }[];
-
-  constructor(routes: readonly Route[]) {
-    this.#routes = routes.map((route) => ({ route, segments: route.path.split("/") }));
-  }
-
-  /** @param path as in the request line, not decoded, without the query */
-  match(method: string, path: string): RouteMatch {
+/**
+ * Finds the route of a request, by its path as in the request line: not decoded, without the query. A dozen routes: comparing
+ * them one by one costs less than any index.
+ */
+export function createRouter(routes: readonly Route[]): (method: string, path: string) => RouteMatch {
+  const patterns = routes.map((route) => ({ route, pattern: route.path.split("/") }));
+  return (method, path) => {
     const segments = path.split("/");
     const allowed = new Set<Method | "HEAD">();
-    for (const { route, segments: pattern } of this.#routes) {
+    for (const { route, pattern } of patterns) {
       const params = paramsOf(pattern, segments);
       if (params === undefined) continue;
       if (route.method === method || (route.method === "GET" && method === "HEAD")) {
@@ -55,7 +52,7 @@ export class Router {
       if (route.method === "GET") allowed.add("HEAD");
     }
     return allowed.size > 0 ? { kind: "other-method", allowed: [...allowed] } : { kind: "none" };
-  }
+  };
 }
 
 function paramsOf(

@@ -14,10 +14,8 @@ import { type Route, type RouteAnswer, route } from "./route.ts";
 export const SESSION_PATH = "/api/v1/session";
 
 /** Who one is: logging in and out, with the cookie of a browser. */
-export function sessionRoutes({
-  sessions,
-  status,
-}: Pick<SecurityUseCases, "sessions" | "status">): readonly Route[] {
+export function sessionRoutes(security: Pick<SecurityUseCases, "sessions" | "status">): readonly Route[] {
+  const { sessions, status } = security;
   return [
     route({
       method: "GET",

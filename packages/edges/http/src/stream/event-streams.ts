@@ -7,7 +7,7 @@ import {
 } from "@pi-controller/schema";
 import { type EventLog, eventFilter } from "@pi-controller/telemetry";
 import type { Stream, StreamLine } from "./stream-line.ts";
-import type { StreamRequest, StreamSource } from "./stream-sockets.ts";
+import type { StreamSource } from "./stream-sockets.ts";
 
 /**
  * Port: this peer's event log, for reading. What a listener of `observe` is told can be read with `after` from within
@@ -18,35 +18,30 @@ export type EventReader = Pick<
   "logId" | "latestSequence" | "oldestSequence" | "query" | "after" | "observe"
 >;
 
-/** All who follow the events: one look at the log for all of them. */
-export class EventStreams implements StreamSource {
-  readonly path = "/api/v1/events";
-  readonly access = { verb: "watch", resource: "events" } as const;
-  readonly #events: EventReader;
-  readonly #node: () => NodeId;
-  readonly #streams = new Set<Stream>();
-
-  /** @param node this peer, known only after the start */
-  constructor(events: EventReader, node: () => NodeId) {
-    this.#events = events;
-    this.#node = node;
-  }
-
-  /** There is something new in the log. */
-  wake(): void {
-    for (const stream of this.#streams) stream.drained();
-  }
-
-  open(line: StreamLine, request: StreamRequest): Stream {
-    const node = this.#node();
-    const query = parseInput(eventStreamQuerySchema, request.query, "query");
-    const stream: Stream = {
-      ...eventStream(line, this.#events, { node, query }),
-      closed: () => void this.#streams.delete(stream),
-    };
-    this.#streams.add(stream);
-    return stream;
-  }
+/**
+ * All who follow the events: one look at the log for all of them, when `wake` says that there is something new in it.
+ *
+ * @param self this peer, known only after the start
+ */
+export function eventStreams(events: EventReader, self: () => NodeId): StreamSource & { wake(): void } {
+  const streams = new Set<Stream>();
+  return {
+    path: "/api/v1/events",
+    access: { verb: "watch", resource: "events" },
+    wake() {
+      for (const stream of streams) stream.drained();
+    },
+    open(line, request) {
+      const node = self();
+      const query = parseInput(eventStreamQuerySchema, request.query, "query");
+      const stream: Stream = {
+        ...eventStream(line, events, { node, query }),
+        closed: () => void streams.delete(stream),
+      };
+      streams.add(stream);
+      return stream;
+    },
+  };
 }
 
 /** Events in one go. A batch is the most that waits in memory for a client: the log keeps the rest. */

@@ -1,4 +1,4 @@
-import type { Clock, Logger, Timer } from "@pi-controller/runtime";
+import { type Clock, type Logger, SingleTimer } from "@pi-controller/runtime";
 import { MeshError, statusOfCode } from "@pi-controller/schema";
 import type { WebSocket } from "ws";
 
@@ -44,12 +44,14 @@ export class StreamLine {
   #wasBlocked = false;
   #silentHeartbeats = 0;
   #clientMessages = 0;
-  #timer: Timer | undefined;
-  #quietTimer: Timer | undefined;
+  readonly #pingTimer: SingleTimer;
+  readonly #quietTimer: SingleTimer;
 
   constructor(components: Components, options: Options) {
     this.#components = components;
     this.#options = options;
+    this.#pingTimer = new SingleTimer(components.clock, () => this.#ping());
+    this.#quietTimer = new SingleTimer(components.clock, () => this.#endQuiet());
   }
 
   /** @throws MeshError as the stream */
@@ -59,12 +61,12 @@ export class StreamLine {
     socket.on("message", () => this.#receive());
     socket.on("pong", () => this.#heard());
     socket.on("close", () => {
-      this.#timer?.cancel();
-      this.#quietTimer?.cancel();
+      this.#pingTimer.cancel();
+      this.#quietTimer.cancel();
       stream.closed();
     });
-    this.#schedulePing();
-    this.#awaitQuiet(this.#options.heartbeatMs);
+    this.#pingTimer.set(this.#options.heartbeatMs);
+    this.#quietTimer.set(this.#options.heartbeatMs);
     stream.start();
   }
 
@@ -110,21 +112,13 @@ export class StreamLine {
     closeSocket(this.#components, error);
   }
 
-  #awaitQuiet(afterMs: number): void {
-    this.#quietTimer = this.#components.clock.setTimer(() => this.#endQuiet(), afterMs);
-  }
-
   /** Says that the line lives once nothing was sent for a heartbeat. A timer a message would cost more than to look again. */
   #endQuiet(): void {
     const { heartbeatMs } = this.#options;
     const quietMs = this.#components.clock.monotonic() - this.#spokeAtMs;
-    if (quietMs < heartbeatMs) return this.#awaitQuiet(heartbeatMs - quietMs);
+    if (quietMs < heartbeatMs) return this.#quietTimer.set(heartbeatMs - quietMs);
     if (this.isOpen && this.#unsent === 0 && this.#stream !== undefined) this.send(this.#stream.heartbeat());
-    this.#awaitQuiet(heartbeatMs);
-  }
-
-  #schedulePing(): void {
-    this.#timer = this.#components.clock.setTimer(() => this.#ping(), this.#options.heartbeatMs);
+    this.#quietTimer.set(heartbeatMs);
   }
 
   #ping(): void {
@@ -138,7 +132,7 @@ export class StreamLine {
     // Small messages to somebody who is gone are taken by the kernel; only to come unstuck is a sign of life.
     this.#wasBlocked = this.#unsent > 0;
     if (this.isOpen) socket.ping();
-    this.#schedulePing();
+    this.#pingTimer.set(this.#options.heartbeatMs);
   }
 
   #heard(): void {
@@ -162,10 +156,7 @@ export function shownError(error: unknown, logger: Logger): MeshError {
 }
 
 /** Closes with the code that stands for the error, and cuts the line when the client does not answer. */
-export function closeSocket(
-  { socket, clock }: { readonly socket: WebSocket; readonly clock: Clock },
-  error: MeshError,
-): void {
+export function closeSocket({ socket, clock }: Omit<Components, "logger">, error: MeshError): void {
   socket.close(statusOfCode[error.code].webSocket, closeReason(error.message));
   const timer = clock.setTimer(() => socket.terminate(), CLOSE_TIMEOUT_MS);
   socket.once("close", () => timer.cancel());
@@ -176,8 +167,5 @@ function closeReason(message: string): string {
   const bytes = Buffer.from(message);
   if (bytes.length <= 123) return message;
   // Cut between characters: half a one would be no UTF-8.
-  return `${bytes
-    .subarray(0, 116)
-    .toString()
-    .replace(/\uFFFD$/, "")}...`;
+  return `${bytes.toString("utf8", 0, 116).replace(/\uFFFD$/, "")}...`;
 }

@@ -44,49 +44,40 @@ const MAX_CLIENT_MESSAGE_BYTES = 256;
 /** How long clients may take to say goodbye when the peer stops. */
 const GOODBYE_MS = 1_000;
 
+export type StreamSockets = ReturnType<typeof streamSockets>;
+
 /** All clients that follow something. Bounded, in all and for each address. */
-export class StreamSockets {
-  readonly #components: Components;
-  readonly #options: Options;
-  readonly #server = new WebSocketServer({
+export function streamSockets({ sources, clock, logger }: Components, options: Options) {
+  const { maxStreams, maxStreamsPerAddress, streamHeartbeatMs: heartbeatMs } = options;
+  const server = new WebSocketServer({
     noServer: true,
     clientTracking: false,
     maxPayload: MAX_CLIENT_MESSAGE_BYTES,
     perMessageDeflate: false,
   });
-  readonly #lines = new Map<StreamLine, { readonly path: string; readonly address: string }>();
-  readonly #sockets = new Set<WebSocket>();
-
-  constructor(components: Components, options: Options) {
-    this.#components = components;
-    this.#options = options;
-  }
-
-  /** All that can be followed. */
-  get sources(): readonly StreamSource[] {
-    return this.#components.sources;
-  }
+  const lines = new Map<StreamLine, { readonly path: string; readonly address: string }>();
+  const sockets = new Set<WebSocket>();
 
   /** How many follow what is at a path. */
-  size(path: string): number {
-    return [...this.#lines.values()].filter((line) => line.path === path).length;
+  function size(path: string): number {
+    return [...lines.values()].filter((line) => line.path === path).length;
   }
 
   /** Tells all that the peer stops, and waits a moment for their goodbyes. */
-  async stop(): Promise<void> {
-    const sockets = [...this.#sockets];
-    const closed = sockets.map((socket) => new Promise((resolve) => void socket.once("close", resolve)));
-    for (const socket of sockets) socket.close(1001, "The node is shutting down");
-    const timer = this.#components.clock.setTimer(() => {
-      for (const socket of sockets) socket.terminate();
+  async function stop(): Promise<void> {
+    const leaving = [...sockets];
+    const closed = leaving.map((socket) => new Promise((resolve) => void socket.once("close", resolve)));
+    for (const socket of leaving) socket.close(1001, "The node is shutting down");
+    const timer = clock.setTimer(() => {
+      for (const socket of leaving) socket.terminate();
     }, GOODBYE_MS);
     await Promise.all(closed);
     timer.cancel();
   }
 
   /** Ends the streams of all who may follow them no longer. */
-  recheck(): void {
-    for (const line of this.#lines.keys()) line.recheck();
+  function recheck(): void {
+    for (const line of lines.keys()) line.recheck();
   }
 
   /**
@@ -95,40 +86,38 @@ export class StreamSockets {
    *
    * @param objection why the client may follow this no longer, asked now and then; undefined while it may
    */
-  accept(
+  function accept(
     handshake: Handshake,
     source: StreamSource,
     request: StreamRequest,
     objection: () => MeshError | undefined,
   ): void {
-    const { clock, logger } = this.#components;
-    const heartbeatMs = this.#options.streamHeartbeatMs;
-    this.#take(handshake, (socket, address) => {
-      this.#expectRoom(address);
+    take(handshake, (socket, address) => {
+      expectRoom(address);
       const line = new StreamLine({ socket, clock, logger }, { heartbeatMs, objection });
       const opened = source.open(line, request);
-      this.#lines.set(line, { path: source.path, address });
-      socket.once("close", () => void this.#lines.delete(line));
+      lines.set(line, { path: source.path, address });
+      socket.once("close", () => void lines.delete(line));
       line.start(opened);
     });
   }
 
   /** Completes the handshake, only to say with a close code why there is no stream to be had. */
-  refuse(handshake: Handshake, error: MeshError): void {
-    this.#take(handshake, () => {
+  function refuse(handshake: Handshake, error: MeshError): void {
+    take(handshake, () => {
       throw error;
     });
   }
 
-  #take({ request, connection, head }: Handshake, open: (socket: WebSocket, address: string) => void): void {
-    const { clock, logger } = this.#components;
+  function take(
+    { request, connection, head }: Handshake,
+    open: (socket: WebSocket, address: string) => void,
+  ): void {
     const address = connectionInfo(request).remoteAddress;
-    this.#server.handleUpgrade(request, connection, head, (socket) => {
-      this.#sockets.add(socket);
-      socket.once("close", () => void this.#sockets.delete(socket));
-      socket.on("error", (error) => {
-        logger.debug({ error: error.message, address }, "A stream failed");
-      });
+    server.handleUpgrade(request, connection, head, (socket) => {
+      sockets.add(socket);
+      socket.once("close", () => void sockets.delete(socket));
+      socket.on("error", (error) => logger.debug({ error: error.message, address }, "A stream failed"));
       try {
         open(socket, address);
       } catch (error) {
@@ -137,12 +126,13 @@ export class StreamSockets {
     });
   }
 
-  #expectRoom(address: string): void {
-    const { maxStreams, maxStreamsPerAddress } = this.#options;
-    const isFull = this.#lines.size >= maxStreams;
-    const ofAddress = [...this.#lines.values()].filter((line) => line.address === address);
+  function expectRoom(address: string): void {
+    const isFull = lines.size >= maxStreams;
+    const ofAddress = [...lines.values()].filter((line) => line.address === address);
     if (!isFull && ofAddress.length < maxStreamsPerAddress) return;
     const bound = isFull ? `${maxStreams}` : `${maxStreamsPerAddress} from ${address}`;
     throw new MeshError("RESOURCE_EXHAUSTED", `This node serves at most ${bound} streams at once`);
   }
+
+  return { sources, size, stop, recheck, accept, refuse };
 }

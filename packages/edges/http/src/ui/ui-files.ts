@@ -1,5 +1,6 @@
 import { open, realpath } from "node:fs/promises";
 import { extname, join, sep } from "node:path";
+import { errorCode } from "@pi-controller/runtime";
 import { percentDecoded } from "../routes/router.ts";
 
 /** Kinds of files that a built UI has; anything else is offered as a download. */
@@ -28,6 +29,8 @@ const MAX_FILE_BYTES = 16 * 1024 * 1024;
 
 /** As it stands in the page that is built: the folder of the path that was asked for. */
 const OWN_BASE = '<base href="./">';
+
+const MISSING = ["ENOENT", "ENOTDIR", "EISDIR", "ENAMETOOLONG", "ELOOP"];
 
 const compressed = [
   ["br", ".br"],
@@ -62,48 +65,45 @@ export const SETUP_UI_NOT_BUILT =
 <pre>curl --json @setup.json http://127.0.0.1:8080/api/v1/setup</pre>
 <p>To have this node join a mesh that there is, approve it on any of the mesh's nodes, with the same code.</p>`);
 
-/** The built UI's files. They are read at every request, so that a new build shows without a restart. */
-export class UiFiles {
-  readonly #directory: string | undefined;
-  readonly #notBuilt: string;
+/**
+ * @param path of the URL, not decoded
+ * @param encodings that the client takes, as in `Accept-Encoding`
+ * @returns undefined when there is no such file, nor can it be a page of the UI's own router
+ */
+export type UiFiles = (path: string, encodings: string) => Promise<UiAnswer | undefined>;
 
-  /** @param notBuilt the page that is shown while there is no UI, HTML */
-  constructor(directory: string | undefined, notBuilt: string) {
-    this.#directory = directory;
-    this.#notBuilt = notBuilt;
-  }
-
-  /**
-   * @param path of the URL, not decoded
-   * @param encodings that the client takes, as in `Accept-Encoding`
-   * @returns undefined when there is no such file, nor can it be a page of the UI's own router
-   */
-  async answer(path: string, encodings: string): Promise<UiAnswer | undefined> {
+/**
+ * The built UI's files. They are read at every request, so that a new build shows without a restart.
+ *
+ * @param notBuilt the page that is shown while there is no UI, HTML
+ */
+export function uiFiles(directory: string | undefined, notBuilt: string): UiFiles {
+  async function answer(path: string, encodings: string): Promise<UiAnswer | undefined> {
     const asset = assetPathOf(path);
     if (asset === undefined) return undefined;
-    const file = asset === "" ? undefined : await this.#read(asset, encodings);
-    if (file !== undefined) return { status: 200, ...file };
+    const file = asset === "" ? undefined : await read(asset, encodings);
+    if (file !== undefined) return file;
     // A missing script must not be answered with a page; a page of the UI's router has no extension.
     if (extname(asset) !== "") return undefined;
-    const page = await this.#page(path, encodings);
-    if (page !== undefined) return { status: 200, ...page };
+    const page = await readPage(path, encodings);
+    if (page !== undefined) return page;
     const headers = { "content-type": contentTypeOf(".html"), "cache-control": "no-store" };
-    return { status: 503, body: Buffer.from(this.#notBuilt), headers };
+    return { status: 503, body: Buffer.from(notBuilt), headers };
   }
 
   /**
    * The UI's page says where the UI begins, as seen from the path that was asked for: a proxy may have taken another one
    * off before it.
    */
-  async #page(path: string, encodings: string): Promise<Omit<UiAnswer, "status"> | undefined> {
+  async function readPage(path: string, encodings: string): Promise<UiAnswer | undefined> {
     const folders = path.split("/").length - 2;
-    const page = await this.#read("index.html", folders > 0 ? "" : encodings);
+    const page = await read("index.html", folders > 0 ? "" : encodings);
     if (page === undefined || folders <= 0) return page;
     const body = page.body.toString().replace(OWN_BASE, `<base href="${"../".repeat(folders)}">`);
     return { ...page, body: Buffer.from(body) };
   }
 
-  async #read(asset: string, encodings: string): Promise<Omit<UiAnswer, "status"> | undefined> {
+  async function read(asset: string, encodings: string): Promise<UiAnswer | undefined> {
     const headers = {
       "content-type": contentTypeOf(extname(asset)),
       "cache-control": isImmutable(asset) ? "public, max-age=31536000, immutable" : "no-cache",
@@ -111,17 +111,18 @@ export class UiFiles {
     };
     for (const [encoding, suffix] of compressed) {
       if (!acceptsEncoding(encodings, encoding)) continue;
-      const body = await this.#bytes(asset + suffix);
-      if (body !== undefined) return { body, headers: { ...headers, "content-encoding": encoding } };
+      const body = await readBytes(asset + suffix);
+      if (body !== undefined)
+        return { status: 200, body, headers: { ...headers, "content-encoding": encoding } };
     }
-    const body = await this.#bytes(asset);
-    return body === undefined ? undefined : { body, headers };
+    const body = await readBytes(asset);
+    return body === undefined ? undefined : { status: 200, body, headers };
   }
 
-  async #bytes(asset: string): Promise<Buffer | undefined> {
-    if (this.#directory === undefined) return undefined;
+  async function readBytes(asset: string): Promise<Buffer | undefined> {
+    if (directory === undefined) return undefined;
     try {
-      const root = await realpath(this.#directory);
+      const root = await realpath(directory);
       const path = await realpath(join(root, asset));
       // A link in the directory could lead out of it.
       if (!path.startsWith(root + sep)) return undefined;
@@ -129,10 +130,12 @@ export class UiFiles {
       const status = await file.stat();
       return status.isFile() && status.size <= MAX_FILE_BYTES ? await file.readFile() : undefined;
     } catch (error) {
-      if (isMissing(error)) return undefined;
+      if (MISSING.includes(errorCode(error) ?? "")) return undefined;
       throw error;
     }
   }
+
+  return answer;
 }
 
 /** True when `Accept-Encoding` names the encoding and does not give it a weight of zero. */
@@ -144,11 +147,6 @@ export function acceptsEncoding(header: string, encoding: string): boolean {
       const [name, ...parameters] = entry.split(/\s*;\s*/);
       return name === encoding && !parameters.some((parameter) => /^q=0(\.0*)?$/.test(parameter));
     });
-}
-
-function isMissing(error: unknown): boolean {
-  const missing = ["ENOENT", "ENOTDIR", "EISDIR", "ENAMETOOLONG", "ELOOP"];
-  return error instanceof Error && "code" in error && missing.includes(String(error.code));
 }
 
 function contentTypeOf(extension: string): string {

@@ -116,11 +116,8 @@ function meshView(components: NodesComponents, options: NodesOptions, views: Nod
   const { network, discovery, documents, membership, clock } = components;
   const status = network.status();
   const nodes = views.all();
-  const counts = Object.fromEntries(membershipStateSchema.options.map((state) => [state, 0])) as Record<
-    MembershipState,
-    number
-  >;
-  for (const node of nodes) counts[node.membership.state]++;
+  const count = (state: MembershipState) => nodes.filter((node) => node.membership.state === state).length;
+  const counts = Object.fromEntries(membershipStateSchema.options.map((state) => [state, count(state)]));
   const partition = components.partition();
   const unknownTo = components.unknownTo?.() ?? [];
   return {
@@ -131,7 +128,7 @@ function meshView(components: NodesComponents, options: NodesOptions, views: Nod
     startedAt: new Date(options.startedAtMs).toISOString(),
     asOf: new Date(clock.now()).toISOString(),
     addresses: [...status.addresses],
-    counts,
+    counts: counts as MeshView["counts"],
     partition:
       partition === undefined
         ? null

@@ -55,7 +55,11 @@ export class Arrivals {
       socket,
       this.#clock.setTimer(() => socket.destroy(), handshakeTimeoutMs),
     );
-    if (this.#pending.size > maxHandshakes) this.#dropOldest();
+    const [oldest] = this.#pending.keys();
+    if (oldest !== undefined && this.#pending.size > maxHandshakes) {
+      this.settle(oldest);
+      oldest.destroy();
+    }
     return true;
   }
 
@@ -92,14 +96,6 @@ export class Arrivals {
 
   #countOf(client: string): number {
     return this.#perClient.get(client) ?? 0;
-  }
-
-  #dropOldest(): void {
-    for (const oldest of this.#pending.keys()) {
-      this.settle(oldest);
-      oldest.destroy();
-      return;
-    }
   }
 
   #remove(socket: Socket, client: string | undefined): void {

@@ -146,29 +146,23 @@ function contentOf(body: AnswerSpec["body"]): JsonSchema {
 }
 
 function problemResponses(route: RouteSpec): JsonSchema {
-  const codesOf = new Map<number, ErrorCode[]>();
   const takesInput = [route.params, route.query, route.body, route.headers].some(
     (part) => part !== undefined,
   );
   const invalid: readonly ErrorCode[] = takesInput ? ["INVALID_ARGUMENT"] : [];
   const login: readonly ErrorCode[] = route.access === "public" ? [] : ["UNAUTHENTICATED"];
-  for (const code of new Set([...invalid, ...login, ...COMMON_ERRORS, ...(route.errors ?? [])])) {
-    const { http } = statusOfCode[code];
-    codesOf.set(http, [...(codesOf.get(http) ?? []), code]);
-  }
+  const all = new Set([...invalid, ...login, ...COMMON_ERRORS, ...(route.errors ?? [])]);
+  const codesOf = Map.groupBy(all, (code) => statusOfCode[code].http);
   const named = (code: ErrorCode) => {
     const meaning = route.meanings?.[code];
     return meaning === undefined ? code : `${code} (${meaning})`;
   };
-  const responses = [...codesOf].map(([status, codes]) => [
-    status,
-    problemResponse(status, codes.map(named).join(", ")),
-  ]);
+  const responses: JsonSchema = {};
+  for (const [status, codes] of codesOf)
+    responses[status] = problemResponse(status, codes.map(named).join(", "));
   const ofBody = route.body === undefined && route.upload === undefined ? [] : [413, 415];
-  return Object.fromEntries([
-    ...responses,
-    ...ofBody.map((status) => [status, problemResponse(status, "INVALID_ARGUMENT")]),
-  ]) as JsonSchema;
+  for (const status of ofBody) responses[status] = problemResponse(status, "INVALID_ARGUMENT");
+  return responses;
 }
 
 function problemResponse(status: number, codes: string): JsonSchema {

@@ -7,7 +7,7 @@ const BUCKETS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10] as const;
 interface Durations {
   readonly method: string;
   readonly route: string;
-  /** How many took at most the bound of the same place. */
+  /** How many took at most the bound of the same place; none where it is empty. */
   readonly counts: number[];
   total: number;
   sumSeconds: number;
@@ -33,13 +33,7 @@ export class RequestMetrics {
 
   #observe(method: string, route: string, seconds: number): void {
     const key = `${method} ${route}`;
-    const durations = this.#durations.get(key) ?? {
-      method,
-      route,
-      counts: BUCKETS.map(() => 0),
-      total: 0,
-      sumSeconds: 0,
-    };
+    const durations = this.#durations.get(key) ?? { method, route, counts: [], total: 0, sumSeconds: 0 };
     for (const [index, bound] of BUCKETS.entries()) {
       if (seconds <= bound) durations.counts[index] = (durations.counts[index] ?? 0) + 1;
     }

@@ -71,11 +71,7 @@ function routeOf(
 }
 
 /** What the parts of a request make together. Each is looked at for itself, so that an error says where it is. */
-async function inputOf(
-  request: Pick<RawRequest, "params" | "query" | "readBody">,
-  spec: Pick<RouteSpec, "params" | "query" | "body">,
-  queryTypes: Readonly<Record<string, unknown>>,
-): Promise<Fields> {
+async function inputOf(request: RawRequest, spec: RouteSpec, queryTypes: Fields): Promise<Fields> {
   const query = spec.query === undefined ? {} : typedFields(request.query, queryTypes);
   if (spec.params !== undefined) parseInput(spec.params, request.params, "path");
   if (spec.query !== undefined) parseInput(spec.query, query, "query");
@@ -185,14 +181,14 @@ function fieldsOf(input: z.ZodObject, names: readonly string[]): z.ZodObject {
 }
 
 /** What JSON Schema calls the type of each field of a query. */
-function typesOf(query: z.ZodObject | undefined): Readonly<Record<string, unknown>> {
+function typesOf(query: z.ZodObject | undefined): Fields {
   if (query === undefined) return {};
   const { properties } = jsonSchemaOf(query, "input") as { properties: Record<string, { type?: unknown }> };
   return Object.fromEntries(Object.entries(properties).map(([name, { type }]) => [name, type]));
 }
 
 /** A query has text alone: that of numbers, booleans and lists becomes what the schema takes; all else it refuses. */
-function typedFields(query: Fields, types: Readonly<Record<string, unknown>>): Fields {
+function typedFields(query: Fields, types: Fields): Fields {
   const typed = ([name, text]: readonly [string, unknown]) => [name, typedValue(text, types[name])] as const;
   return Object.fromEntries(Object.entries(query).map(typed));
 }

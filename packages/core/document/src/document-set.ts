@@ -4,6 +4,7 @@ import { RecordReader } from "./collection.ts";
 import { Replica } from "./commit/replica.ts";
 import type { SharedDocument, Touched } from "./content/shared-document.ts";
 import { type AnnouncedDocument, announcedDocuments, MESH_LOG, nodeClient, nodeLog } from "./names.ts";
+import type { LogChange } from "./store/store.ts";
 import type { DocumentName } from "./sync/messages.ts";
 
 /** A node's document, in one of its generations. */
@@ -25,6 +26,12 @@ export function meshReplica(): Replica {
 export function nodeReplica(node: NodeId, guid: string): NodeReplica {
   const client = nodeClient(node, guid);
   return { guid, client, replica: new Replica(nodeLog(node, guid), (author) => author === client) };
+}
+
+/** What puts a generation with all of its content into the store, in the place of the one before. */
+export function generationChanges(next: NodeReplica, entry: Uint8Array, old?: NodeReplica): LogChange[] {
+  const begin: LogChange = { kind: "replace", log: next.replica.log, entry };
+  return old === undefined ? [begin] : [begin, { kind: "drop", log: old.replica.log }];
 }
 
 /** The documents that this peer holds, and who wants to hear of their changes. All in memory. */

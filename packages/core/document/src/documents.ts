@@ -1,14 +1,5 @@
-import type { Gossip, Network } from "@pi-controller/mesh";
-import {
-  type Clock,
-  type Logger,
-  type Random,
-  randomInteger,
-  type Service,
-  sleep,
-  type Unsubscribe,
-  type UnsyncedPage,
-} from "@pi-controller/runtime";
+import type { Gossip, GossipMessage, Network } from "@pi-controller/mesh";
+import { randomInteger, type Service, Subscriptions, sleep, type UnsyncedPage } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { Author, newlyUnchecked, noteWritten } from "./author.ts";
 import { ClockWitness, type OwnClocks } from "./clock-witness.ts";
@@ -17,7 +8,7 @@ import type { Applied, Local } from "./commit/batch.ts";
 import { Committer } from "./commit/committer.ts";
 import type { Replica } from "./commit/replica.ts";
 import { DocumentSet, type Scope } from "./document-set.ts";
-import { Intake } from "./intake.ts";
+import { updateIntake } from "./intake.ts";
 import {
   epochChange,
   type LoadedDocuments,
@@ -34,14 +25,14 @@ import {
   type WritableDocument,
   writableDocument,
 } from "./scope-view.ts";
-import { SetBack } from "./set-back.ts";
+import { setBackRecovery } from "./set-back.ts";
 import type { Store } from "./store/store.ts";
-import { Broadcaster } from "./sync/broadcaster.ts";
+import { type Broadcast, broadcaster, broadcastReceiver } from "./sync/broadcaster.ts";
 import { Buckets } from "./sync/buckets.ts";
 import { SYNC_METHOD, UPDATE_TOPIC } from "./sync/messages.ts";
-import { Puller } from "./sync/puller.ts";
+import { pullFrom } from "./sync/puller.ts";
 import { answerSync } from "./sync/responder.ts";
-import { SyncScheduler } from "./sync/scheduler.ts";
+import { type SchedulerComponents, SyncScheduler } from "./sync/scheduler.ts";
 
 const MESH: Scope = { kind: "mesh" };
 
@@ -57,17 +48,12 @@ const SOON_WITHIN_MS = 2000;
  */
 const FIRST_EXCHANGE_MS = 3000;
 
-export interface DocumentsComponents {
+export interface DocumentsComponents extends Omit<SchedulerComponents, "exchange"> {
   readonly network: Network;
   readonly gossip: Gossip;
   readonly store: Store;
   /** Where this peer's own clocks survive what the store loses; for these documents alone. */
   readonly clockPage: UnsyncedPage;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  /** The peers that can be reached for an exchange at this moment. */
-  readonly reachablePeers: () => readonly NodeId[];
   /**
    * Whether somebody should be connected with this peer for long; everybody, when left out. With any other, such as a
    * member of a large mesh that is only asked whether it lives, an exchange can wait for its turn.
@@ -129,11 +115,12 @@ export class Documents implements Service {
   readonly #compacting = new Set<Replica>();
   readonly #own: OwnDocument;
   readonly #buckets: Buckets;
-  readonly #broadcaster: Broadcaster;
+  readonly #broadcast: Broadcast;
+  readonly #receive: (message: GossipMessage) => Promise<void>;
   readonly #scheduler: SyncScheduler;
   readonly #firstExchange = Promise.withResolvers<void>();
   readonly #stopped = new AbortController();
-  readonly #subscriptions: Unsubscribe[] = [];
+  readonly #subscriptions = new Subscriptions();
   #writable: Promise<void> = Promise.reject(
     new MeshError("FAILED_PRECONDITION", "The documents are not open"),
   );
@@ -163,30 +150,25 @@ export class Documents implements Service {
       onApplied: (applied) => this.#onApplied(applied),
     });
     const newEpoch = () => this.#newEpoch();
-    const broadcast = (guid: string, update: Uint8Array) =>
-      this.#broadcaster.publish({ kind: "node", guid }, update);
+    const broadcast = broadcaster(components);
     const own = new OwnDocument({ set, committer, author, broadcast }, this.#options);
-    const intake = new Intake({ committer, set, author });
-    const broadcastMesh = (update: Uint8Array) =>
-      this.#broadcaster.publish({ kind: "mesh", epoch: author.meshEpoch }, update);
-    const recovery = new SetBack({ set, committer, author, own, logger, newEpoch, broadcastMesh });
+    const intake = updateIntake(committer, set, author);
+    const recovery = setBackRecovery({ set, committer, author, own, logger, newEpoch, broadcast });
     const buckets = new Buckets({ set });
-    const puller = new Puller({ network, set, buckets, author, intake, logger, recovery });
     this.#set = set;
     this.#author = author;
     this.#committer = committer;
     this.#witness = witness;
     this.#own = own;
     this.#buckets = buckets;
-    this.#broadcaster = new Broadcaster({
-      ...components,
-      intake,
-      onMissing: (peer, urgency) => this.#scheduler.request(peer, urgency === "gap" ? 0 : SOON_WITHIN_MS),
-    });
+    this.#broadcast = broadcast;
+    this.#receive = broadcastReceiver({ intake, logger }, (peer, urgency) =>
+      this.#scheduler.request(peer, urgency === "gap" ? 0 : SOON_WITHIN_MS),
+    );
     this.#scheduler = new SyncScheduler({
       ...components,
       exchange: async (peer, signal) => {
-        await puller.pull(peer, signal);
+        await pullFrom({ network, set, buckets, author, intake, logger, recovery }, peer, signal);
         this.#isSynced = true;
         this.#firstExchange.resolve();
       },
@@ -235,7 +217,7 @@ export class Documents implements Service {
 
   async start(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    const { network, gossip, store, logger, clock } = this.#components;
+    const { network, gossip, store, logger, clock, isNeeded } = this.#components;
     const seen = await this.#witness.load();
     const loaded = await loadDocuments(
       { store, logger },
@@ -258,13 +240,12 @@ export class Documents implements Service {
     this.#author.isChecked = loaded.unchecked === undefined && !this.#hasMetOthers();
     this.#writable = this.#waitBeforeWriting(loaded);
     const held = { set: this.#set, author: this.#author, buckets: this.#buckets };
-    this.#subscriptions.push(
+    this.#subscriptions.add(
       this.#set.observe(MESH, announcedDocuments.name, (ids) => this.#onAnnounced(ids)),
       network.handle(SYNC_METHOD, async ({ payload }) => answerSync(held, payload)),
-      gossip.subscribe(UPDATE_TOPIC, (message) => void this.#broadcaster.receive(message)),
+      gossip.subscribe(UPDATE_TOPIC, (message) => void this.#receive(message)),
       network.observe((event) => {
         if (event.kind !== "connected") return;
-        const { isNeeded } = this.#components;
         if (this.#isSynced && isNeeded?.(event.peer) === false) return;
         this.#scheduler.request(event.peer, CONNECTED_WITHIN_MS);
       }),
@@ -276,7 +257,7 @@ export class Documents implements Service {
 
   async stop(): Promise<void> {
     this.#stopped.abort(new MeshError("UNAVAILABLE", "This peer is stopping"));
-    for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
+    this.#subscriptions.end();
     await this.#scheduler.stop();
     await this.#committer.stop();
     await this.#witness.close();
@@ -353,13 +334,11 @@ export class Documents implements Service {
   #onWritten(scope: Scope, { update, writes }: Local): void {
     const { isUncertain, meshEpoch } = this.#author;
     if (scope.kind === "mesh") {
-      if (!isUncertain) this.#broadcaster.publish({ kind: "mesh", epoch: meshEpoch }, update);
+      if (!isUncertain) this.#broadcast({ kind: "mesh", epoch: meshEpoch }, update);
       return;
     }
     const { held } = this.#own;
-    if (held !== undefined && !isUncertain) {
-      this.#broadcaster.publish({ kind: "node", guid: held.guid }, update);
-    }
+    if (held !== undefined && !isUncertain) this.#broadcast({ kind: "node", guid: held.guid }, update);
     this.#inBackground(this.#own.noteWrites(writes.length), "Could not replace this node's document");
   }
 

@@ -1,3 +1,4 @@
+import { encodeJson } from "@pi-controller/mesh";
 import type { Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
@@ -25,7 +26,7 @@ export interface LoadedDocuments extends StoreEpoch {
 }
 
 export function epochChange(epoch: StoreEpoch): LogChange {
-  return { kind: "replace", log: STORAGE_LOG, entry: encodeEpoch(epoch) };
+  return { kind: "replace", log: STORAGE_LOG, entry: encodeJson(epoch) };
 }
 
 /**
@@ -41,12 +42,7 @@ export function uncheckedChange(
   const changed = changes.findLast((change) => change.log === STORAGE_LOG && change.kind !== "drop");
   const { epoch: name, ordinal } =
     changed === undefined || changed.kind === "drop" ? epoch : readEpoch([changed.entry]);
-  const entry = encodeEpoch({ epoch: name, ordinal, unchecked });
-  return { kind: "append", log: STORAGE_LOG, entry };
-}
-
-function encodeEpoch(epoch: StoreEpoch): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(epoch));
+  return { kind: "append", log: STORAGE_LOG, entry: encodeJson({ epoch: name, ordinal, unchecked }) };
 }
 
 /**
@@ -58,23 +54,20 @@ function encodeEpoch(epoch: StoreEpoch): Uint8Array {
  *   throws
  */
 export async function loadDocuments(
-  components: { store: Store; logger: Logger },
+  { store, logger }: { store: Store; logger: Logger },
   options: { recover: boolean; newEpoch: () => string; ordinal: number; suffix: () => string },
 ): Promise<LoadedDocuments> {
-  const { store, logger } = components;
   const { ordinal } = options;
-  // A peer that had an epoch before may have written what others still have.
-  const isFirst = (origin: "new" | "recovered") => origin === "new" && ordinal <= 1;
-  const newEpoch = (origin: "new" | "recovered") => ({
-    epoch: options.newEpoch(),
-    ordinal,
-    unchecked: isFirst(origin) ? undefined : { meshKeys: [], ownKeys: [] },
-  });
+  const begin = async (origin: "new" | "recovered"): Promise<LoadedDocuments> => {
+    // A peer that had an epoch before may have written what others still have.
+    const unchecked = origin === "new" && ordinal <= 1 ? undefined : { meshKeys: [], ownKeys: [] };
+    const epoch = { epoch: options.newEpoch(), ordinal, unchecked };
+    await store.write([epochChange(epoch)]);
+    return { ...epoch, origin, mesh: meshReplica(), nodes: [] };
+  };
   try {
     await store.open();
-    const loaded = await readAll(store);
-    if (loaded !== undefined) return loaded;
-    return { ...(await begin(store, newEpoch("new"))), origin: "new" };
+    return (await readAll(store)) ?? (await begin("new"));
   } catch (error) {
     if (!(error instanceof MeshError) || error.code !== "DATA_LOSS") throw error;
     if (!options.recover) {
@@ -89,7 +82,7 @@ export async function loadDocuments(
       { error, movedTo },
       "Moved the damaged document store aside; restoring its data from other nodes",
     );
-    return { ...(await begin(store, newEpoch("recovered"))), origin: "recovered" };
+    return await begin("recovered");
   }
 }
 
@@ -118,11 +111,6 @@ export async function takeNodes(
     set.setNode(node, undefined);
   }
   if (superfluous.length > 0) await store.write(superfluous.map((log) => ({ kind: "drop", log })));
-}
-
-async function begin(store: Store, epoch: StoreEpoch): Promise<Omit<LoadedDocuments, "origin">> {
-  await store.write([epochChange(epoch)]);
-  return { ...epoch, mesh: meshReplica(), nodes: [] };
 }
 
 async function readAll(store: Store): Promise<LoadedDocuments | undefined> {

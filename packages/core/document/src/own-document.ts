@@ -5,10 +5,11 @@ import type { Batch } from "./commit/batch.ts";
 import type { Committer } from "./commit/committer.ts";
 import { encodeWrites, type Write } from "./content/draft.ts";
 import { SharedDocument } from "./content/shared-document.ts";
-import { type DocumentSet, type NodeReplica, nodeReplica } from "./document-set.ts";
+import { type DocumentSet, generationChanges, type NodeReplica, nodeReplica } from "./document-set.ts";
 import { epochChange, uncheckedChange } from "./load-documents.ts";
 import { announcedDocuments, epochOf, generationOf } from "./names.ts";
 import type { LogChange } from "./store/store.ts";
+import type { Broadcast } from "./sync/broadcaster.ts";
 
 interface DocumentSize {
   /** Of the document as it is. */
@@ -38,7 +39,7 @@ interface NextGeneration {
   readonly generation: number;
   readonly writes: readonly Write[];
   /** Set when the old line of writing must not be continued. */
-  readonly epoch?: string;
+  readonly epoch?: string | undefined;
   /** Set when it goes on from a generation of an earlier epoch, which others may have more of. */
   readonly continued?: NodeReplica;
 }
@@ -47,8 +48,7 @@ export interface OwnDocumentComponents {
   readonly set: DocumentSet;
   readonly committer: Committer;
   readonly author: Author;
-  /** Tells other peers of a whole new generation. */
-  readonly broadcast: (guid: string, update: Uint8Array) => void;
+  readonly broadcast: Broadcast;
 }
 
 /**
@@ -115,7 +115,7 @@ export class OwnDocument {
     if (!wantsReplacement({ encodedBytes, freshBytes }, this.#options)) return;
     await this.#begin(() => {
       const current = this.held;
-      if (current === undefined || current.guid !== held.guid) return undefined;
+      if (current?.guid !== held.guid) return undefined;
       return { generation: this.#nextGeneration(), writes: writesOf(current.replica.document) };
     });
   }
@@ -145,7 +145,7 @@ export class OwnDocument {
       const generation = Math.max(this.#nextGeneration(), generationOf(guid) + 1);
       // A generation of this epoch that this peer does not know: its numbers would be given out twice.
       const isSetBack = guid.startsWith(this.#author.epoch);
-      return { generation, writes, ...(isSetBack ? { epoch: newEpoch } : {}) };
+      return { generation, writes, epoch: isSetBack ? newEpoch : undefined };
     }, true);
   }
 
@@ -176,12 +176,12 @@ export class OwnDocument {
       return true;
     });
     const isForNobody = this.#author.isUncertain && !isRecovered;
-    if (begun !== undefined && !isForNobody) this.#components.broadcast(begun.guid, begun.update);
+    if (begun === undefined || isForNobody) return;
+    this.#components.broadcast({ kind: "node", guid: begun.guid }, begun.update);
   }
 
   #stage(batch: Batch, next: NextGeneration): { readonly guid: string; readonly update: Uint8Array } {
     const { self } = this.#author;
-    const old = this.held;
     const guid = `${next.epoch ?? this.#author.epoch}-${next.generation}`;
     const held = nodeReplica(self, guid);
     const update = encodeWrites(held.replica.document, held.client, next.writes);
@@ -192,8 +192,7 @@ export class OwnDocument {
     const ordinal = this.#author.ordinal + 1;
     batch.change(
       [
-        { kind: "replace", log: held.replica.log, entry: update },
-        ...(old === undefined ? [] : [{ kind: "drop", log: old.replica.log } as const]),
+        ...generationChanges(held, update, this.held),
         ...(next.epoch === undefined ? [] : [epochChange({ epoch: next.epoch, ordinal, unchecked })]),
         ...this.#uncheckedOf(next),
       ],
@@ -227,8 +226,7 @@ function endOf({ guid, client, replica }: NodeReplica): NonNullable<Unchecked["o
 
 /** Whether a generation is another one or a later one of the same line. */
 function isSameOrLater(guid: string, other: string): boolean {
-  if (epochOf(guid) !== epochOf(other)) return false;
-  return generationOf(guid) >= generationOf(other);
+  return epochOf(guid) === epochOf(other) && generationOf(guid) >= generationOf(other);
 }
 
 function announcement(id: NodeId, guid: string): string {

@@ -1,25 +1,18 @@
 import type { Logger } from "@pi-controller/runtime";
-import type { Author } from "./author.ts";
-import type { Committer } from "./commit/committer.ts";
 import type { Replica } from "./commit/replica.ts";
 import { Draft } from "./content/draft.ts";
 import { inspectUpdate } from "./content/inspect-update.ts";
 import type { SharedDocument } from "./content/shared-document.ts";
-import { type DocumentSet, meshReplica, nodeReplica } from "./document-set.ts";
+import { meshReplica, nodeReplica } from "./document-set.ts";
 import { epochChange } from "./load-documents.ts";
 import { announcedDocuments, MESH_LOG, meshClient } from "./names.ts";
-import type { OwnDocument } from "./own-document.ts";
+import type { OwnDocument, OwnDocumentComponents } from "./own-document.ts";
 import type { Recovery } from "./sync/puller.ts";
 
-export interface SetBackComponents {
-  readonly set: DocumentSet;
-  readonly committer: Committer;
-  readonly author: Author;
+export interface SetBackComponents extends OwnDocumentComponents {
   readonly own: OwnDocument;
   readonly logger: Logger;
   readonly newEpoch: () => string;
-  /** Tells other peers what this one has written into the mesh document. */
-  readonly broadcastMesh: (update: Uint8Array) => void;
 }
 
 /**
@@ -28,24 +21,19 @@ export interface SetBackComponents {
  * documents would differ for ever. So it takes what the others hold, starts a new epoch and with it new
  * client ids, and writes again what it wrote since it started.
  */
-export class SetBack implements Recovery {
-  readonly #components: SetBackComponents;
+export function setBackRecovery(components: SetBackComponents): Recovery {
+  const { set, committer, author, own, logger, newEpoch, broadcast } = components;
+  return { announcedIn, recoverMesh, recoverOwn, noteChecked };
 
-  constructor(components: SetBackComponents) {
-    this.#components = components;
-  }
-
-  announcedIn(update: Uint8Array): string | undefined {
-    const { set, author } = this.#components;
+  function announcedIn(update: Uint8Array): string | undefined {
     const theirs = meshReplica();
-    if (!this.#fill(theirs, update)) return undefined;
+    if (!fill(theirs, update)) return undefined;
     return set.reader.read(announcedDocuments, author.self, theirs.document)?.guid;
   }
 
-  async recoverMesh(update: Uint8Array): Promise<void> {
-    const { set, committer, author, logger, newEpoch, broadcastMesh } = this.#components;
+  async function recoverMesh(update: Uint8Array): Promise<void> {
     const next = meshReplica();
-    if (!this.#fill(next, update)) return;
+    if (!fill(next, update)) return;
     const epoch = newEpoch();
     logger.warn(
       { epoch },
@@ -54,12 +42,11 @@ export class SetBack implements Recovery {
     let rewritten: Uint8Array | undefined;
     await committer.commit((batch) => {
       if (!batch.isEmpty) return false;
-      rewritten = this.#rewrite(next.document, meshClient(author.self, epoch));
+      rewritten = rewrite(next.document, meshClient(author.self, epoch));
       if (rewritten !== undefined) next.document.apply(rewritten);
       const entry = next.document.encode();
-      const { unchecked } = author;
       const ordinal = author.ordinal + 1;
-      const begun = epochChange({ epoch, ordinal, unchecked });
+      const begun = epochChange({ epoch, ordinal, unchecked: author.unchecked });
       batch.change([{ kind: "replace", log: MESH_LOG, entry }, begun], () => {
         next.noteSnapshot(entry.length);
         author.begin({ epoch, ordinal });
@@ -68,22 +55,20 @@ export class SetBack implements Recovery {
       batch.close();
       return true;
     });
-    if (rewritten !== undefined) broadcastMesh(rewritten);
+    if (rewritten !== undefined) broadcast({ kind: "mesh", epoch: author.meshEpoch }, rewritten);
   }
 
-  async recoverOwn(guid: string, update: Uint8Array | undefined): Promise<void> {
-    const { author, logger, newEpoch } = this.#components;
+  async function recoverOwn(guid: string, update: Uint8Array | undefined): Promise<void> {
     const theirs = nodeReplica(author.self, guid).replica;
-    if (update !== undefined && !this.#fill(theirs, update)) return;
+    if (update !== undefined && !fill(theirs, update)) return;
     logger.warn(
       { guid, found: update !== undefined },
       "This node's own document goes on from what others hold",
     );
-    await this.#components.own.recover(update === undefined ? undefined : theirs.document, guid, newEpoch());
+    await own.recover(update === undefined ? undefined : theirs.document, guid, newEpoch());
   }
 
-  async noteChecked(): Promise<void> {
-    const { committer, author } = this.#components;
+  async function noteChecked(): Promise<void> {
     await committer.commit((batch) => {
       if (!batch.isEmpty) return false;
       const { epoch, ordinal, isUncertain } = author;
@@ -95,14 +80,13 @@ export class SetBack implements Recovery {
     });
   }
 
-  #fill({ document, isAuthor }: Replica, update: Uint8Array): boolean {
+  function fill({ document, isAuthor }: Replica, update: Uint8Array): boolean {
     const inspection = inspectUpdate(update, { document, staged: new Map(), isAuthor });
     if (inspection.verdict === "fit") document.apply(inspection.update);
     return inspection.verdict === "fit" || inspection.verdict === "known";
   }
 
-  #rewrite(document: SharedDocument, client: number): Uint8Array | undefined {
-    const { set, author } = this.#components;
+  function rewrite(document: SharedDocument, client: number): Uint8Array | undefined {
     const draft = new Draft(document, client);
     for (const { collection, id } of author.meshWritten) {
       // Which generation of this node's document counts comes of what the others hold of that.

@@ -48,8 +48,8 @@ export const documentMutations: readonly Mutation[] = [
   {
     name: "documents-set-back-is-not-recovered-from",
     file: `${folder}/set-back.ts`,
-    find: "if (!this.#fill(next, update)) return;",
-    replace: "if (this.#fill(next, update)) return;",
+    find: "if (!fill(next, update)) return;",
+    replace: "if (fill(next, update)) return;",
     why: "Who lost writes and has used their clocks twice takes what others hold, and goes on as another author.",
     invariant: "documents",
     hunt: {
@@ -135,9 +135,9 @@ export const documentMutations: readonly Mutation[] = [
   {
     name: "documents-old-generation-stays",
     file: `${folder}/intake.ts`,
-    find: 'if (this.#set.announced(node)?.guid !== guid) return { kind: "unannounced" };',
+    find: 'if (set.announced(node)?.guid !== guid) return { verdict: "unannounced" };',
     replace:
-      'if (held !== undefined || this.#set.announced(node)?.guid !== guid) return { kind: "unannounced" };',
+      'if (old !== undefined || set.announced(node)?.guid !== guid) return { verdict: "unannounced" };',
     why: "A node's next generation takes the place of the one that is held.",
     invariant: "documents",
     hunt: { peers: 4, minutes: 2, seed: 1, faultsPerPeerMinute: 0.2, weights: { kill: 1 } },

@@ -126,11 +126,8 @@ export class Batch {
   }
 
   #of(replica: Replica): Staged {
-    let staged = this.#staged.get(replica);
-    if (staged === undefined) {
-      staged = { draft: undefined, remote: [], clocks: new Map() };
-      this.#staged.set(replica, staged);
-    }
+    const staged = this.#staged.get(replica) ?? { draft: undefined, remote: [], clocks: new Map() };
+    this.#staged.set(replica, staged);
     return staged;
   }
 }

@@ -51,20 +51,14 @@ export class Committer {
 
   /** Resolves when it is on the disk and visible; rejects when it is neither. */
   commit(stage: (batch: Batch) => boolean): Promise<void> {
-    return new Promise((committed, failed) => this.#submit({ stage, committed, failed }));
-  }
-
-  #submit(job: Job): void {
-    if (this.#isStopped) {
-      job.failed(new MeshError("UNAVAILABLE", "This peer is stopping"));
-      return;
-    }
-    if (this.#queue.length >= MAX_QUEUE) {
-      job.failed(new MeshError("RESOURCE_EXHAUSTED", "The disk is too slow: too many changes are waiting"));
-      return;
-    }
-    this.#queue.push(job);
-    this.#running ??= this.#run();
+    return new Promise((committed, failed) => {
+      if (this.#isStopped) throw new MeshError("UNAVAILABLE", "This peer is stopping");
+      if (this.#queue.length >= MAX_QUEUE) {
+        throw new MeshError("RESOURCE_EXHAUSTED", "The disk is too slow: too many changes are waiting");
+      }
+      this.#queue.push({ stage, committed, failed });
+      this.#running ??= this.#run();
+    });
   }
 
   /** Commits what was submitted, and refuses everything after that. */

@@ -77,13 +77,15 @@ export class SharedDocument {
 
   /** A record as it was written, JSON that is not checked; undefined when there is none. */
   record(collection: string, id: string): string | undefined {
-    const cell = this.#cell(collection, id);
+    const cell = this.cell(collection, id);
     return cell === undefined ? undefined : String(cell.getContent()[0]);
   }
 
   /** An object that stands for what `record` returns, as long as it does not change: a key for what is made of it. */
-  cell(collection: string, id: string): object | undefined {
-    return this.#cell(collection, id);
+  cell(collection: string, id: string): Cell | undefined {
+    if (this.#resting !== undefined) return this.#resting.cells.get(collection)?.get(id);
+    const item = this.#map(collection)?._map.get(id);
+    return item === undefined || item.deleted ? undefined : item.content;
   }
 
   /** Also of records that were deleted, it may be. */
@@ -186,14 +188,8 @@ export class SharedDocument {
 
   #cells(): Resting["cells"] {
     const cellsOf = (collection: string) =>
-      new Map(this.ids(collection).flatMap((id) => pairOf(id, this.#cell(collection, id))));
+      new Map(this.ids(collection).flatMap((id) => pairOf(id, this.cell(collection, id))));
     return new Map(this.collections().map((collection) => [collection, cellsOf(collection)]));
-  }
-
-  #cell(collection: string, id: string): Cell | undefined {
-    if (this.#resting !== undefined) return this.#resting.cells.get(collection)?.get(id);
-    const item = this.#map(collection)?._map.get(id);
-    return item === undefined || item.deleted ? undefined : item.content;
   }
 
   /** Undefined while it rests. */

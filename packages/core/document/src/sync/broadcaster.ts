@@ -15,76 +15,70 @@ const MAX_REPORTED = 1000;
  */
 const AGAIN_AFTER_MS = [250, 500, 1_000, 2_000, 4_000];
 
-export interface BroadcasterComponents {
+interface BroadcastComponents {
   readonly gossip: Gossip;
-  readonly intake: Intake;
   readonly clock: Pick<Clock, "setTimer">;
   readonly logger: Logger;
   /** Who is connected. */
   readonly reachablePeers: () => readonly NodeId[];
-  /** Something of this peer's has not arrived: `gap` when it is certain, `soon` when it may be on its way. */
-  readonly onMissing: (peer: NodeId, urgency: "gap" | "soon") => void;
 }
 
-/** Tells all peers of this one's updates, and takes in theirs. What gets lost is repaired by exchanges. */
-export class Broadcaster {
-  readonly #components: BroadcasterComponents;
-  readonly #reported = new Set<NodeId>();
+/** @param update of this peer's writing alone, and on its disk */
+export type Broadcast = (header: UpdateHeader, update: Uint8Array) => void;
 
-  constructor(components: BroadcasterComponents) {
-    this.#components = components;
-  }
-
-  /** @param update of this peer's writing alone, and on its disk */
-  publish(header: UpdateHeader, update: Uint8Array): void {
+/** Tells all peers of this one's updates. What gets lost is repaired by exchanges. */
+export function broadcaster({ gossip, clock, logger, reachablePeers }: BroadcastComponents): Broadcast {
+  return (header, update) => {
     const frame = encodeFrame(header, update.length > MAX_BROADCAST_BYTES ? [] : [update]);
-    this.#tell(frame, 0).catch((error: unknown) => {
-      this.#components.logger.warn({ error }, "Could not broadcast an update; others will fetch it");
+    tell(frame, 0).catch((error: unknown) => {
+      logger.warn({ error }, "Could not broadcast an update; others will fetch it");
     });
-  }
+  };
 
   /** Peers that have the frame already ignore the repetition. */
-  async #tell(frame: Uint8Array, attempt: number): Promise<void> {
-    const { gossip, clock, logger, reachablePeers } = this.#components;
+  async function tell(frame: Uint8Array, attempt: number): Promise<void> {
     const told = await gossip.publish(UPDATE_TOPIC, frame);
     const pauseMs = AGAIN_AFTER_MS[attempt];
     if (pauseMs === undefined || reachablePeers().every((peer) => told.includes(peer))) return;
     clock.setTimer(() => {
-      this.#tell(frame, attempt + 1).catch((error: unknown) => {
-        logger.debug({ error }, "Could not broadcast an update again");
-      });
+      tell(frame, attempt + 1).catch((error: unknown) =>
+        logger.debug({ error }, "Could not broadcast an update again"),
+      );
     }, pauseMs);
   }
+}
 
-  /** Never throws. */
-  async receive({ from, payload }: GossipMessage): Promise<void> {
-    const { intake, onMissing } = this.#components;
+/**
+ * Takes in what other peers broadcast; never rejects.
+ *
+ * @param onMissing something of that peer's has not arrived: `gap` when it is certain, `soon` when it may be on its way
+ */
+export function broadcastReceiver(
+  { intake, logger }: { readonly intake: Intake; readonly logger: Logger },
+  onMissing: (peer: NodeId, urgency: "gap" | "soon") => void,
+): (message: GossipMessage) => Promise<void> {
+  const reported = new Set<NodeId>();
+  return async ({ from, payload }) => {
     try {
       const { header, parts } = decodeFrame(updateHeaderSchema, payload);
       const [update] = parts;
-      if (update === undefined) {
-        onMissing(from, "soon");
-        return;
-      }
-      const outcome = await intake.receive(remoteUpdate(from, header, update));
-      if (outcome.kind === "gap") onMissing(from, "gap");
-      if (outcome.kind === "unannounced") onMissing(from, "soon");
-      if (outcome.kind === "malformed") this.#report(from, outcome.reason);
+      if (update === undefined) return onMissing(from, "soon");
+      const outcome = await intake(remoteUpdate(from, header, update));
+      if (outcome.verdict === "gap") onMissing(from, "gap");
+      if (outcome.verdict === "unannounced") onMissing(from, "soon");
+      if (outcome.verdict === "malformed") report(from, outcome.reason);
     } catch (error) {
       // What cannot be stored now is fetched later; the committer says why it could not.
       if (error instanceof MeshError && error.code !== "INVALID_ARGUMENT") return;
-      this.#report(from, error);
+      report(from, error);
     }
-  }
+  };
 
   /** Each peer once: one that sends garbage once may send a lot of it. */
-  #report(peer: NodeId, problem: unknown): void {
-    if (this.#reported.has(peer) || this.#reported.size >= MAX_REPORTED) return;
-    this.#reported.add(peer);
-    this.#components.logger.warn(
-      { peer, problem },
-      "Skipped an update; more of this peer's will not be reported",
-    );
+  function report(peer: NodeId, problem: unknown): void {
+    if (reported.has(peer) || reported.size >= MAX_REPORTED) return;
+    reported.add(peer);
+    logger.warn({ peer, problem }, "Skipped an update; more of this peer's will not be reported");
   }
 }
 

@@ -5,13 +5,13 @@ import { Author } from "../author.ts";
 import { Committer } from "../commit/committer.ts";
 import { encodeWrites } from "../content/draft.ts";
 import { DocumentSet, nodeReplica } from "../document-set.ts";
-import { Intake } from "../intake.ts";
+import { updateIntake } from "../intake.ts";
 import { announcedDocuments, meshClient, nodeClient } from "../names.ts";
 import { SimulatedDisk } from "../testing/simulated-disk.ts";
 import { SimulatedStore } from "../testing/simulated-store.ts";
 import { Buckets } from "./buckets.ts";
 import { type DocumentName, encodeFrame } from "./messages.ts";
-import { Puller, type Recovery } from "./puller.ts";
+import { pullFrom, type Recovery } from "./puller.ts";
 import { answerSync } from "./responder.ts";
 
 const EPOCH = "0123456789abcdef";
@@ -73,11 +73,11 @@ async function pull(here: DocumentSet, there: DocumentSet): Promise<{ requests: 
     onApplied: () => undefined,
   });
   const author = new Author("node-puller");
-  const intake = new Intake({ committer, set: here, author });
+  const intake = updateIntake(committer, here, author);
   const buckets = new Buckets({ set: here });
   const logger = silentLogger;
   const components = { network, set: here, buckets, author, intake, logger, recovery: noRecovery };
-  await new Puller(components).pull("node-other", new AbortController().signal);
+  await pullFrom(components, "node-other", new AbortController().signal);
   return traffic;
 }
 

@@ -44,48 +44,42 @@ export interface Recovery {
   noteChecked(): Promise<void>;
 }
 
-/** Fetches from one peer what this one lacks. It never sends: the other one fetches for itself. */
-export class Puller {
-  readonly #components: PullerComponents;
-
-  constructor(components: PullerComponents) {
-    this.#components = components;
-  }
-
-  /**
-   * One exchange. Two peers in sync need one small request.
-   *
-   * @throws MeshError what the network or the store throws; what was taken in until then stays
-   */
-  async pull(peer: NodeId, signal: AbortSignal): Promise<void> {
-    const { set, buckets, author, recovery } = this.#components;
-    set.rest();
-    await this.#checkWhatWasWritten(peer, signal);
-    const question = { kind: "compare", mesh: set.mesh.document.digest(), buckets: buckets.digests() };
-    const answer = await this.#request(peer, encodeFrame(question, []), signal);
-    const { meshDiffers, holdings } = decodeFrame(compareAnswerSchema, answer).header;
-    // First, because it says which generations of node documents count.
-    if (meshDiffers) await this.#pullMesh(peer, signal);
-    let wanted: readonly DocumentName[] = holdings.filter((holding) => this.#wants(holding)).map(nameOf);
-    while (wanted.length > 0) wanted = await this.#pullNodes(peer, wanted, signal);
-    await this.#reconcileOwn(peer, signal);
-    if (!author.isChecked) await recovery.noteChecked();
-  }
+/**
+ * One exchange: fetches from a peer what this one lacks. It never sends: the other one fetches for itself. Two peers in
+ * sync need one small request.
+ *
+ * @throws MeshError what the network or the store throws; what was taken in until then stays
+ */
+export async function pullFrom(
+  components: PullerComponents,
+  peer: NodeId,
+  signal: AbortSignal,
+): Promise<void> {
+  const { network, set, buckets, author, intake, logger, recovery } = components;
+  set.rest();
+  await checkWhatWasWritten();
+  const answer = await ask({ kind: "compare", mesh: set.mesh.document.digest(), buckets: buckets.digests() });
+  const { meshDiffers, holdings } = decodeFrame(compareAnswerSchema, answer).header;
+  // First, because it says which generations of node documents count.
+  if (meshDiffers) await pullMesh();
+  let wanted: readonly DocumentName[] = holdings.filter(wants).map(nameOf);
+  while (wanted.length > 0) wanted = await pullNodes(wanted);
+  await reconcileOwn();
+  if (!author.isChecked) await recovery.noteChecked();
 
   /**
    * A peer that wrote before it met another may have written as much as its disk had lost, or more: then none is ahead
    * of it, and the same clocks stand for different things. A peer that has more than it had when it began has what was lost.
    */
-  async #checkWhatWasWritten(peer: NodeId, signal: AbortSignal): Promise<void> {
-    const { network, author, recovery } = this.#components;
+  async function checkWhatWasWritten(): Promise<void> {
     const { isUncertain, meshBeginning, ownBeginning } = author;
     if (!isUncertain) return;
     const names: DocumentName[] = [{ kind: "mesh" }];
     if (ownBeginning !== undefined) names.push({ kind: "node", node: network.self, guid: ownBeginning.guid });
     // Both before anything is done about one of them, which would have the other side drop what is old.
-    const [mesh, node] = await this.#fetchAll(peer, names, signal);
-    const later = mesh && ownBeginning && this.#generationAfter(ownBeginning.guid, mesh);
-    const [laterNode] = later === undefined ? [] : await this.#fetchAll(peer, [later], signal);
+    const [mesh, node] = await fetchAll(names);
+    const later = mesh && ownBeginning && generationAfter(ownBeginning.guid, mesh);
+    const [laterNode] = later === undefined ? [] : await fetchAll([later]);
     if (mesh !== undefined && isBeyond(mesh, meshBeginning)) await recovery.recoverMesh(mesh);
     if (later !== undefined && laterNode !== undefined) {
       await recovery.recoverOwn(later.guid, laterNode);
@@ -97,8 +91,7 @@ export class Puller {
   }
 
   /** The generation of the own document that others know of and this peer has lost; undefined when there is none. */
-  #generationAfter(guid: string, mesh: Uint8Array): (DocumentName & { kind: "node" }) | undefined {
-    const { network, recovery } = this.#components;
+  function generationAfter(guid: string, mesh: Uint8Array): (DocumentName & { kind: "node" }) | undefined {
     const announced = recovery.announcedIn(mesh);
     if (announced === undefined || announced === guid) return undefined;
     // One before that is what somebody holds who has not heard of this one.
@@ -106,71 +99,60 @@ export class Puller {
     return { kind: "node", node: network.self, guid: announced };
   }
 
-  async #pullMesh(peer: NodeId, signal: AbortSignal): Promise<void> {
+  async function pullMesh(): Promise<void> {
     const name: DocumentName = { kind: "mesh" };
-    const [update] = await this.#fetch(peer, [name], signal);
-    if (update === undefined || (await this.#take(peer, name, update)).kind !== "set-back") return;
-    const [everything] = await this.#fetch(peer, [name], signal, EVERYTHING);
-    if (everything !== undefined) await this.#components.recovery.recoverMesh(everything);
+    const [update] = await fetchSome([name]);
+    if (update === undefined || (await take(name, update)).verdict !== "set-back") return;
+    const [everything] = await fetchSome([name], EVERYTHING);
+    if (everything !== undefined) await recovery.recoverMesh(everything);
   }
 
   /** @returns what did not fit into one answer */
-  async #pullNodes(
-    peer: NodeId,
-    names: readonly DocumentName[],
-    signal: AbortSignal,
-  ): Promise<readonly DocumentName[]> {
+  async function pullNodes(names: readonly DocumentName[]): Promise<readonly DocumentName[]> {
     const asked = names.slice(0, MAX_FETCH);
-    const updates = await this.#fetch(peer, asked, signal);
+    const updates = await fetchSome(asked);
     await Promise.all(
       updates.map(async (update, index) => {
         const name = asked[index];
         if (update === undefined || name === undefined) return;
-        const outcome = await this.#take(peer, name, update);
-        if (name.kind === "node" && outcome.kind === "set-back") await this.#recoverOwn(peer, name, signal);
+        const outcome = await take(name, update);
+        if (name.kind === "node" && outcome.verdict === "set-back") await recoverOwn(name);
       }),
     );
     return names.slice(updates.length);
   }
 
   /** After its disk was lost, a peer finds in the mesh document that it once wrote another generation. */
-  async #reconcileOwn(peer: NodeId, signal: AbortSignal): Promise<void> {
-    const { network, set } = this.#components;
+  async function reconcileOwn(): Promise<void> {
     const announced = set.announced(network.self);
     if (announced === undefined || announced.guid === set.nodes.get(network.self)?.guid) return;
-    await this.#recoverOwn(peer, { kind: "node", node: network.self, guid: announced.guid }, signal);
+    await recoverOwn({ kind: "node", node: network.self, guid: announced.guid });
   }
 
-  async #recoverOwn(peer: NodeId, name: DocumentName & { kind: "node" }, signal: AbortSignal): Promise<void> {
-    const [everything] = await this.#fetch(peer, [name], signal, EVERYTHING);
-    await this.#components.recovery.recoverOwn(name.guid, everything);
+  async function recoverOwn(name: DocumentName & { kind: "node" }): Promise<void> {
+    const [everything] = await fetchSome([name], EVERYTHING);
+    await recovery.recoverOwn(name.guid, everything);
   }
 
-  #wants({ node, guid, digest }: Holding): boolean {
-    const { network, set } = this.#components;
+  function wants({ node, guid, digest }: Holding): boolean {
     const held = set.nodes.get(node);
     if (held?.guid === guid) return held.replica.document.digest() !== digest;
     return node !== network.self && set.announced(node)?.guid === guid;
   }
 
-  async #take(peer: NodeId, name: DocumentName, update: Uint8Array): Promise<Outcome> {
-    const { intake, logger } = this.#components;
-    const outcome = await intake.receive({ ...name, update });
-    if (outcome.kind === "malformed") {
+  async function take(name: DocumentName, update: Uint8Array): Promise<Outcome> {
+    const outcome = await intake({ ...name, update });
+    if (outcome.verdict === "malformed") {
       logger.warn({ peer, document: name, reason: outcome.reason }, "Refused a document of another peer");
     }
     return outcome;
   }
 
   /** @returns for each document asked for, in order, everything, in as many answers as that takes */
-  async #fetchAll(
-    peer: NodeId,
-    names: readonly DocumentName[],
-    signal: AbortSignal,
-  ): Promise<readonly (Uint8Array | undefined)[]> {
+  async function fetchAll(names: readonly DocumentName[]): Promise<readonly (Uint8Array | undefined)[]> {
     const found: (Uint8Array | undefined)[] = [];
     while (found.length < names.length) {
-      const some = await this.#fetch(peer, names.slice(found.length), signal, EVERYTHING);
+      const some = await fetchSome(names.slice(found.length), EVERYTHING);
       if (some.length === 0) throw invalidMessage("no answer");
       found.push(...some);
     }
@@ -178,25 +160,22 @@ export class Puller {
   }
 
   /** @returns for each document asked for, in order, what is lacking; fewer when not all fitted */
-  async #fetch(
-    peer: NodeId,
+  async function fetchSome(
     names: readonly DocumentName[],
-    signal: AbortSignal,
     stateVector?: Uint8Array,
   ): Promise<readonly (Uint8Array | undefined)[]> {
-    const { set } = this.#components;
     const vectors = names.map((name) => stateVector ?? set.find(name)?.stateVector() ?? EVERYTHING);
-    const question = encodeFrame({ kind: "fetch", documents: names }, vectors);
-    const { header, parts } = decodeFrame(fetchAnswerSchema, await this.#request(peer, question, signal));
+    const fetched = await ask({ kind: "fetch", documents: names }, vectors);
+    const { header, parts } = decodeFrame(fetchAnswerSchema, fetched);
     const held = header.held.slice(0, names.length);
     if (held.filter(Boolean).length !== parts.length) throw invalidMessage("expected one update a document");
     let next = 0;
     return held.map((isHeld) => (isHeld ? parts[next++] : undefined));
   }
 
-  #request(peer: NodeId, payload: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
-    const { network } = this.#components;
-    return network.request(peer, SYNC_METHOD, payload, { timeoutMs: REQUEST_TIMEOUT_MS, signal });
+  function ask(question: object, parts: readonly Uint8Array[] = []): Promise<Uint8Array> {
+    const options = { timeoutMs: REQUEST_TIMEOUT_MS, signal };
+    return network.request(peer, SYNC_METHOD, encodeFrame(question, parts), options);
   }
 }
 

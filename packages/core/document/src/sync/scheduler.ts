@@ -18,6 +18,7 @@ export interface SchedulerComponents {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  /** The peers that can be reached for an exchange at this moment. */
   readonly reachablePeers: () => readonly NodeId[];
   readonly exchange: (peer: NodeId, signal: AbortSignal) => Promise<void>;
 }

@@ -1,4 +1,4 @@
-import { MeshError } from "@pi-controller/schema";
+import { fieldError } from "@pi-controller/schema";
 
 /** A row with its place in the order in which the rows of its table came. */
 interface Counted {
@@ -25,8 +25,5 @@ export function readPage<Row extends Counted>(
 
 function placeOf(cursor: string): number {
   if (/^\d{1,15}$/.test(cursor)) return Number(cursor);
-  const message = "must be the nextCursor of an earlier page";
-  throw new MeshError("INVALID_ARGUMENT", `Invalid cursor: ${message}`, {
-    fields: [{ field: "cursor", message }],
-  });
+  throw fieldError("Invalid cursor", "cursor", "must be the nextCursor of an earlier page");
 }

@@ -1,4 +1,11 @@
-import { type EventType, eventSchema, eventTypes, type MeshEvent, type NodeId } from "@pi-controller/schema";
+import {
+  type EventType,
+  eventSchema,
+  eventTypes,
+  type MeshEvent,
+  type NodeId,
+  parseJson,
+} from "@pi-controller/schema";
 import * as z from "zod";
 
 export const MAX_EVENTS = 200;
@@ -14,13 +21,13 @@ const encoder = new TextEncoder();
 
 /** Messages for the topic `events`, as few as the limits allow, in the order given. */
 export function encodeEvents(events: readonly MeshEvent[]): Uint8Array[] {
-  const batches: string[][] = [[]];
+  const batches: string[][] = [];
   let bytes = 0;
   for (const event of events) {
     const text = JSON.stringify(event);
     const size = encoder.encode(text).byteLength;
-    const batch = batches.at(-1) ?? [];
-    if (batch.length > 0 && (batch.length === MAX_EVENTS || bytes + size > MAX_BATCH_BYTES)) {
+    const batch = batches.at(-1);
+    if (batch === undefined || batch.length === MAX_EVENTS || bytes + size > MAX_BATCH_BYTES) {
       batches.push([text]);
       bytes = size;
     } else {
@@ -28,9 +35,7 @@ export function encodeEvents(events: readonly MeshEvent[]): Uint8Array[] {
       bytes += size;
     }
   }
-  return batches
-    .filter((batch) => batch.length > 0)
-    .map((batch) => encoder.encode(`{"version":1,"events":[${batch.join(",")}]}`));
+  return batches.map((batch) => encoder.encode(`{"version":1,"events":[${batch.join(",")}]}`));
 }
 
 export interface ReceivedEvents {
@@ -45,7 +50,9 @@ export interface ReceivedEvents {
  * @param from its author, proven by a signature: nobody speaks of what happened at another peer
  */
 export function decodeEvents(payload: Uint8Array, from: NodeId): ReceivedEvents {
-  const message = messageSchema.safeParse(parseJson(payload));
+  const json =
+    payload.byteLength > 2 * MAX_BATCH_BYTES ? undefined : parseJson(new TextDecoder().decode(payload));
+  const message = messageSchema.safeParse(json);
   if (!message.success) return { events: [], refused: ["it is no message with events"] };
   const refused: string[] = [];
   const events = message.data.events.flatMap((item) => {
@@ -69,14 +76,4 @@ function refusal(event: MeshEvent, from: NodeId): string | undefined {
 
 function isKnown(type: string): type is EventType {
   return Object.hasOwn(eventTypes, type);
-}
-
-function parseJson(payload: Uint8Array): unknown {
-  if (payload.byteLength > 2 * MAX_BATCH_BYTES) return undefined;
-  try {
-    return JSON.parse(new TextDecoder().decode(payload));
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }

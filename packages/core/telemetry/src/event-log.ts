@@ -16,6 +16,7 @@ import {
   type Random,
   repeat,
   type Service,
+  SingleTimer,
   type Timer,
   type Unsubscribe,
   ulidFactory,
@@ -73,12 +74,12 @@ export class EventLog implements Service {
   readonly #file: DatabaseFile;
   readonly #listeners: Emitter<LoggedEvent>;
   readonly #limitedLogger: Logger;
+  readonly #writeTimer: SingleTimer;
   #store: EventStore | undefined;
   #waiting: MeshEvent[] = [];
   /** Written, and not yet told to listeners. */
   #untold: LoggedEvent[] = [];
   #telling = false;
-  #writeTimer: Timer | undefined;
   #retentionTimer: Timer | undefined;
   #damaged = false;
 
@@ -86,6 +87,7 @@ export class EventLog implements Service {
     this.#components = components;
     this.#options = options;
     this.#file = { path: options.file, name: "event log" };
+    this.#writeTimer = new SingleTimer(components.clock, () => this.#flush());
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
     this.#listeners = new Emitter((error) =>
       components.logger.error({ error }, "A listener for events has failed."),
@@ -141,11 +143,8 @@ export class EventLog implements Service {
   append(event: MeshEvent): void {
     this.#opened();
     this.#waiting.push(event);
-    if (this.#waiting.length >= MAX_WAITING) {
-      this.#flush();
-    } else {
-      this.#writeTimer ??= this.#components.clock.setTimer(() => this.#flush(), WRITE_DELAY_MS);
-    }
+    if (this.#waiting.length >= MAX_WAITING) this.#flush();
+    else this.#writeTimer.ensure(WRITE_DELAY_MS);
   }
 
   /** Calls back with every event once it is written, in the order of the log. */
@@ -204,8 +203,7 @@ export class EventLog implements Service {
 
   /** Writes all waiting events in one transaction and tells the listeners; a refusal is logged. */
   #flush(): void {
-    this.#writeTimer?.cancel();
-    this.#writeTimer = undefined;
+    this.#writeTimer.cancel();
     const events = this.#waiting;
     if (events.length === 0) return;
     this.#waiting = [];

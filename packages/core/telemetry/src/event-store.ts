@@ -1,6 +1,6 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { type DatabaseFile, inTransaction, openDatabase, type Tables } from "@pi-controller/database";
-import { eventSchema, type MeshEvent } from "@pi-controller/schema";
+import { eventSchema, type MeshEvent, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import { type EventFilter, filterConditions } from "./event-filter.ts";
 
@@ -26,7 +26,7 @@ export interface StoreQuery {
   readonly newestFirst: boolean;
 }
 
-const rowSchema = z.object({ sequence: z.int(), body: z.string() });
+const rowsSchema = z.array(z.object({ sequence: z.int(), body: z.string() }));
 
 /** The tables of the event log. Every method throws SQLite's own errors. */
 export class EventStore {
@@ -101,10 +101,9 @@ export class EventStore {
          ORDER BY sequence ${newestFirst ? "DESC" : "ASC"} LIMIT ?`,
       )
       .all(...parameters, after, before, limit);
-    return z
-      .array(rowSchema)
+    return rowsSchema
       .parse(rows)
-      .map(({ sequence, body }) => ({ sequence, event: parseEvent(body) }));
+      .map(({ sequence, body }) => ({ sequence, event: eventSchema.safeParse(parseJson(body)).data }));
   }
 
   /**
@@ -117,15 +116,6 @@ export class EventStore {
       this.#deleteUpTo.run(this.newest() - maxEvents);
       this.#deleteLoggedBefore.run(Math.floor(loggedBeforeMs), this.newest() - minEvents);
     });
-  }
-}
-
-function parseEvent(body: string): MeshEvent | undefined {
-  try {
-    return eventSchema.safeParse(JSON.parse(body)).data;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
   }
 }
 

@@ -1,12 +1,10 @@
 import type { Gossip, GossipMessage } from "@pi-controller/mesh";
 import {
-  type Clock,
   type Logger,
   limitedLogger,
-  type Random,
   RateLimiter,
   type Service,
-  type Timer,
+  SingleTimer,
   type Unsubscribe,
   ulidFactory,
 } from "@pi-controller/runtime";
@@ -18,23 +16,16 @@ import {
   type NodeId,
 } from "@pi-controller/schema";
 import { decodeEvents, encodeEvents } from "./event-codec.ts";
-import type { EventLog } from "./event-log.ts";
+import type { EventLog, EventLogComponents } from "./event-log.ts";
 
-export interface EventsComponents {
+export interface EventsComponents extends EventLogComponents {
   readonly gossip: Gossip;
   readonly log: Pick<EventLog, "append">;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
   /**
    * Whether any other peer is connected. While none is, events wait to be told, at most a minute, so that
    * `cluster.node.started` is heard although it comes before the first connection. Left out: they never wait.
    */
   readonly hasAudience?: () => boolean;
-}
-
-export interface EventsOptions {
-  readonly self: NodeId;
 }
 
 export interface EventInput<Type extends EventType> {
@@ -63,16 +54,20 @@ export class Events implements Service {
   readonly #nextId: () => string;
   readonly #limitedLogger: Logger;
   readonly #senders = new RateLimiter(SENDER_LIMIT);
+  readonly #sendTimer: SingleTimer;
   #queue: MeshEvent[] = [];
-  #sendTimer: Timer | undefined;
   /** Since when events wait for somebody to hear them. */
   #aloneSinceMs: number | undefined;
   #unsubscribe: Unsubscribe | undefined;
 
-  constructor(components: EventsComponents, options: EventsOptions) {
+  constructor(components: EventsComponents, options: { readonly self: NodeId }) {
     this.#components = components;
     this.#self = options.self;
     this.#nextId = ulidFactory(components);
+    this.#sendTimer = new SingleTimer(components.clock, () => {
+      if (this.#shouldWait()) this.#sendTimer.set(AUDIENCE_DELAY_MS);
+      else void this.#send();
+    });
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
   }
 
@@ -91,8 +86,7 @@ export class Events implements Service {
 
   /** Tells the mesh now what is waiting; resolves once it was handed to the network. */
   async flush(): Promise<void> {
-    this.#sendTimer?.cancel();
-    this.#sendTimer = undefined;
+    this.#sendTimer.cancel();
     await this.#send();
   }
 
@@ -125,16 +119,7 @@ export class Events implements Service {
       this.#queue.shift();
       this.#limitedLogger.warn({}, "More events than can be told; the oldest is left out.");
     }
-    this.#sendTimer ??= this.#components.clock.setTimer(() => this.#onTimer(), BATCH_DELAY_MS);
-  }
-
-  #onTimer(): void {
-    this.#sendTimer = undefined;
-    if (this.#shouldWait()) {
-      this.#sendTimer = this.#components.clock.setTimer(() => this.#onTimer(), AUDIENCE_DELAY_MS);
-    } else {
-      void this.#send();
-    }
+    this.#sendTimer.ensure(BATCH_DELAY_MS);
   }
 
   /** True while alone, and once more after that, as a connection alone does not yet carry gossip. */

@@ -68,21 +68,20 @@ export function publishIntervalMs(memberCount: number): number {
 
 /** How long a peer of a mesh of more than 32 waits between two exchanges that it begins. */
 export function exchangeIntervalMs(memberCount: number): number {
-  const bytes = 2 * (REQUESTS_PER_EXCHANGE * BYTES_PER_REQUEST + comparisonBytes(memberCount));
-  return Math.max(MIN_EXCHANGE_MS, (1_000 * bytes) / BUDGET_OF_COMPARING);
+  return Math.max(MIN_EXCHANGE_MS, (1_000 * comparingBytes(memberCount)) / BUDGET_OF_COMPARING);
 }
 
 /** What metrics cost a peer, in bytes a second, sent and received, while nobody joins or fails. */
 export function bytesPerSecond(memberCount: number): number {
   const publishing = publishIntervalMs(memberCount) / 1_000;
   if (!spreadsByExchange(memberCount)) return (memberCount * BYTES_PER_DIRECT_MESSAGE) / publishing;
-  const comparing = 2 * (REQUESTS_PER_EXCHANGE * BYTES_PER_REQUEST + comparisonBytes(memberCount));
   const samples = 2 * memberCount * BYTES_PER_BYTE * BYTES_PER_SAMPLE;
-  return comparing / (exchangeIntervalMs(memberCount) / 1_000) + samples / publishing;
+  return comparingBytes(memberCount) / (exchangeIntervalMs(memberCount) / 1_000) + samples / publishing;
 }
 
-function comparisonBytes(memberCount: number): number {
-  return memberCount * BYTES_PER_VERSION * BYTES_PER_BYTE;
+/** What a peer carries for one exchange that it begins and one that it answers, without samples. */
+function comparingBytes(memberCount: number): number {
+  return 2 * (REQUESTS_PER_EXCHANGE * BYTES_PER_REQUEST + memberCount * BYTES_PER_VERSION * BYTES_PER_BYTE);
 }
 
 /**

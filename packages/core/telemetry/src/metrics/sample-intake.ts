@@ -1,5 +1,5 @@
 import type { SelfReportSigner } from "@pi-controller/mesh";
-import { type Clock, type Logger, limitedLogger, RecentMap, type Timer } from "@pi-controller/runtime";
+import { type Clock, type Logger, limitedLogger, RecentMap, SingleTimer } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { MAX_NODES } from "./metrics-budget.ts";
 import { decodeSample, type PackedSample } from "./metrics-codec.ts";
@@ -11,7 +11,7 @@ export interface SampleIntakeComponents {
   readonly signer: SelfReportSigner;
   readonly clock: Pick<Clock, "monotonic" | "setTimer">;
   readonly logger: Logger;
-  /** Called with each sample that was taken. `measuredAtMs` is on the monotonic clock. */
+  /** Called with each sample of another node that was taken. `measuredAtMs` is on the monotonic clock. */
   readonly onTaken: (node: NodeId, sample: PackedSample, measuredAtMs: number) => void;
   /** The newest version that this node has made, as far as it knows. */
   readonly ownVersion: () => SampleVersion;
@@ -41,12 +41,13 @@ export class SampleIntake {
   readonly #limitedLogger: Logger;
   /** Until when. */
   readonly #distrusted = new RecentMap<NodeId, number>(MAX_DISTRUSTED);
+  readonly #pause: SingleTimer;
   #waiting: Waiting[] = [];
-  #timer: Timer | undefined;
 
   constructor(components: SampleIntakeComponents, options: { readonly self: NodeId }) {
     this.#components = components;
     this.#self = options.self;
+    this.#pause = new SingleTimer(components.clock, () => this.#work());
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
   }
 
@@ -62,7 +63,7 @@ export class SampleIntake {
     for (const sample of samples.slice(0, Math.max(room, 0))) {
       this.#waiting.push({ from, sample, measuredAtMs: askedAtMs - sample.ageMs });
     }
-    if (this.#timer === undefined) this.#work();
+    if (!this.#pause.isSet) this.#work();
   }
 
   /** Whether this peer has lately passed on something that is not genuine. */
@@ -79,21 +80,18 @@ export class SampleIntake {
   }
 
   stop(): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    this.#pause.cancel();
     this.#waiting = [];
   }
 
   #work(): void {
-    this.#timer = undefined;
     let judged = 0;
     let next = 0;
     for (; next < this.#waiting.length && judged < BATCH; next++) {
       if (this.#judge(this.#waiting[next] as Waiting)) judged++;
     }
     this.#waiting.splice(0, next);
-    if (this.#waiting.length === 0) return;
-    this.#timer = this.#components.clock.setTimer(() => this.#work(), PAUSE_MS);
+    if (this.#waiting.length > 0) this.#pause.set(PAUSE_MS);
   }
 
   /** @returns whether it cost anything */

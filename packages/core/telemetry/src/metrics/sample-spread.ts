@@ -1,20 +1,18 @@
-import type { IncomingRequest, Network, SelfReportSigner } from "@pi-controller/mesh";
+import type { IncomingRequest, Network } from "@pi-controller/mesh";
 import {
   type Clock,
   jitter,
-  type Logger,
   pick,
   type Random,
   RateLimiter,
   RecentMap,
   repeat,
-  type Timer,
-  type Unsubscribe,
+  Subscriptions,
 } from "@pi-controller/runtime";
 import { MeshError, type MetricsSample, type NodeId } from "@pi-controller/schema";
 import { exchangeIntervalMs, MAX_NODES, MIN_INTERVAL_MS, spreadsByExchange } from "./metrics-budget.ts";
-import { encodeSample, type PackedSample } from "./metrics-codec.ts";
-import { SampleIntake } from "./sample-intake.ts";
+import { encodeSample } from "./metrics-codec.ts";
+import { SampleIntake, type SampleIntakeComponents } from "./sample-intake.ts";
 import {
   type CarriedSample,
   decodeAnswer,
@@ -29,19 +27,16 @@ import {
 } from "./sample-messages.ts";
 import { type HeldSample, SampleTable } from "./sample-table.ts";
 
-export interface SampleSpreadComponents {
+export interface SampleSpreadComponents
+  extends Pick<SampleIntakeComponents, "signer" | "logger" | "onTaken"> {
   /** To one connected peer: for a mesh of more than 32. */
   readonly network: Pick<Network, "self" | "request" | "handle" | "status">;
-  readonly signer: SelfReportSigner;
   readonly clock: Clock;
   readonly random: Random;
-  readonly logger: Logger;
   /** How many peers the mesh has, this one included. */
   readonly memberCount: () => number;
   /** Whether a node belongs to the mesh: what others pass on is taken of members alone. */
   readonly isMember: (node: NodeId) => boolean;
-  /** Called with each sample of another node that was taken. `measuredAtMs` is on the monotonic clock. */
-  readonly onTaken: (node: NodeId, sample: PackedSample, measuredAtMs: number) => void;
 }
 
 export interface SampleSpreadOptions {
@@ -78,10 +73,9 @@ export class SampleSpread {
   readonly #givingInAll = new RateLimiter(GIVING_LIMIT_IN_ALL);
   /** When peers that have not given yet were asked to, on the monotonic clock. */
   readonly #wantedAtMs = new RecentMap<NodeId, number>(MAX_GIVERS);
+  readonly #subscriptions = new Subscriptions();
   #version: SampleVersion;
   #hasExchanged = false;
-  #stops: Unsubscribe[] = [];
-  #timer: Timer | undefined;
   /** Exists while started. */
   #running: AbortController | undefined;
 
@@ -103,23 +97,22 @@ export class SampleSpread {
   start(): void {
     const { clock, logger, network } = this.#components;
     this.#running = new AbortController();
-    this.#stops = [
+    this.#subscriptions.add(
       network.handle(EXCHANGE_METHOD, async (request) => this.#onAsked(request)),
       network.handle(GIFT_METHOD, async (request) => this.#onGift(request)),
-    ];
-    this.#timer = repeat(
-      clock,
-      () => this.#waitMs(),
-      () => this.#exchange(),
-      (error) => logger.error({ error }, "An exchange of metrics has failed."),
+      repeat(
+        clock,
+        () => this.#waitMs(),
+        () => this.#exchange(),
+        (error) => logger.error({ error }, "An exchange of metrics has failed."),
+      ),
     );
   }
 
   stop(): void {
     this.#running?.abort();
     this.#running = undefined;
-    this.#timer?.cancel();
-    for (const stop of this.#stops.splice(0)) stop();
+    this.#subscriptions.end();
     this.#intake.stop();
     this.#wantedAtMs.clear();
     this.#hasExchanged = false;

@@ -10,11 +10,6 @@ import {
   shortIdOf,
 } from "./sample-messages.ts";
 
-export interface SampleTableComponents {
-  /** Whose samples are kept and passed on at all. */
-  readonly isMember: (node: NodeId) => boolean;
-}
-
 export interface HeldSample extends SignedSample {
   readonly short: ShortId;
   /** On this peer's monotonic clock. */
@@ -30,18 +25,19 @@ export interface Difference {
 
 /** The newest sample of each member, as it is passed on. */
 export class SampleTable {
-  readonly #components: SampleTableComponents;
+  readonly #isMember: (node: NodeId) => boolean;
   /** In the order in which they came, the longest silent node first. */
   readonly #held = new RecentMap<NodeId, HeldSample>(MAX_NODES);
 
-  constructor(components: SampleTableComponents) {
-    this.#components = components;
+  /** @param components `isMember`: whose samples are kept and passed on at all */
+  constructor(components: { readonly isMember: (node: NodeId) => boolean }) {
+    this.#isMember = components.isMember;
   }
 
   /** Whether a sample would be taken: of a member, and newer than what is here. */
   isNews(node: NodeId, version: SampleVersion): boolean {
     const held = this.#held.get(node);
-    return (held === undefined || isNewer(version, held.version)) && this.#components.isMember(node);
+    return (held === undefined || isNewer(version, held.version)) && this.#isMember(node);
   }
 
   /** @param sample is news, and genuine */
@@ -65,25 +61,16 @@ export class SampleTable {
 
   /** All of them, what came last at the end. */
   all(): HeldSample[] {
-    const { isMember } = this.#components;
     // Nodes that are no longer members are dropped on the way.
-    for (const node of this.#held.keys()) if (!isMember(node)) this.#held.delete(node);
+    for (const node of this.#held.keys()) if (!this.#isMember(node)) this.#held.delete(node);
     return [...this.#held.values()];
   }
 
   /** @param theirs what the other peer has */
   compare(theirs: readonly HeldVersion[]): Difference {
     const held = this.all();
-    const there = oldestOf(theirs);
-    const here = oldestOf(held);
-    const lacks = (known: ReadonlyMap<ShortId, SampleVersion>, short: ShortId, version: SampleVersion) => {
-      const old = known.get(short);
-      return old === undefined || isNewer(version, old);
-    };
-    const newer = held.filter(({ short, version }) => lacks(there, short, version)).toReversed();
-    const wanted = theirs
-      .filter(({ short, version }) => lacks(here, short, version))
-      .map(({ short }) => short);
+    const newer = held.filter(isNewsTo(theirs)).toReversed();
+    const wanted = theirs.filter(isNewsTo(held)).map(({ short }) => short);
     return { newer, wanted: [...new Set(wanted)] };
   }
 
@@ -96,12 +83,18 @@ export class SampleTable {
   }
 }
 
-/** Of nodes that have the same short id the older version, so that neither misses anything. */
-function oldestOf(versions: readonly HeldVersion[]): Map<ShortId, SampleVersion> {
+/**
+ * Whether a version is news to the holder of `versions`. Of nodes that have the same short id the older version counts, so
+ * that neither misses anything.
+ */
+function isNewsTo(versions: readonly HeldVersion[]): (offered: HeldVersion) => boolean {
   const oldest = new Map<ShortId, SampleVersion>();
   for (const { short, version } of versions) {
     const other = oldest.get(short);
     if (other === undefined || isNewer(other, version)) oldest.set(short, version);
   }
-  return oldest;
+  return ({ short, version }) => {
+    const known = oldest.get(short);
+    return known === undefined || isNewer(version, known);
+  };
 }

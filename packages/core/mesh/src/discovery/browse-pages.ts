@@ -1,21 +1,12 @@
-import { type Clock, type Random, silentLogger, sleep } from "@pi-controller/runtime";
-import { type LocalInterface, originsOn, type ReadInterfaces } from "./interfaces.ts";
-import { mdns } from "./mdns.ts";
+import { silentLogger, sleep } from "@pi-controller/runtime";
+import { type LocalInterface, originsOn } from "./interfaces.ts";
+import { type MdnsComponents, type MdnsOptions, mdns } from "./mdns.ts";
 import type { MdnsTopic, Telling } from "./mdns-topic.ts";
 import { PAGE_SERVICE, type Page, pageOf } from "./pages.ts";
 
-interface Components {
-  readonly clock: Clock;
-  readonly random: Random;
-  /** Those of this machine that last, when left out. */
-  readonly interfaces?: ReadInterfaces;
-}
-
-interface Options {
+interface Options extends MdnsOptions {
   /** How long to listen. */
   readonly forMs: number;
-  /** 5353 when left out. */
-  readonly port?: number;
 }
 
 export interface FoundPages {
@@ -29,7 +20,7 @@ const MAX_PAGES = 1_000;
 
 /** Looks for pages of peers on the local networks. Nothing of what is found is proven. */
 export async function browsePages(
-  components: Components,
+  components: Omit<MdnsComponents, "logger">,
   { forMs, ...options }: Options,
 ): Promise<FoundPages> {
   const pages = new Map<string, Page>();

@@ -1,24 +1,14 @@
-import {
-  type Clock,
-  type Logger,
-  RecentMap,
-  repeat,
-  type Service,
-  type Timer,
-  type Unsubscribe,
-} from "@pi-controller/runtime";
+import { RecentMap, repeat, type Service, type Unsubscribe } from "@pi-controller/runtime";
 import { MESH_HOST_NAME, type NodeId } from "@pi-controller/schema";
 import { type LocalInterface, originsOn } from "./interfaces.ts";
-import type { Mdns } from "./mdns.ts";
 import { TTL_SECONDS, valueOf } from "./mdns-records.ts";
-import type { Announcement, MdnsTalk, MdnsTopic, Telling } from "./mdns-topic.ts";
-
-interface Components {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** Has to be started, and stopped after this. */
-  readonly mdns: Pick<Mdns, "speak">;
-}
+import {
+  type Announcement,
+  type MdnsTopic,
+  type Telling,
+  type TopicComponents,
+  topicService,
+} from "./mdns-topic.ts";
 
 export interface HostMesh {
   /** Members that are alive, but this one. */
@@ -103,61 +93,44 @@ export function givesWay(self: Claim & { readonly isAnswering: boolean }, other:
   return !self.isAnswering || other.id < self.id;
 }
 
-/** Answers for `MESH_HOST_NAME` on those networks where it is this peer's turn. */
-class HostAnnouncer implements Service, MdnsTopic {
-  readonly name = "host-announcer";
-  readonly longestQuestionIntervalMs = LONGEST_QUESTION_INTERVAL_MS;
-  readonly #components: Components;
-  readonly #options: Options;
+/**
+ * Has the local network find one of those who serve a page under `MESH_HOST_NAME`: answers for it on those networks where
+ * it is this peer's turn. This peer's page has to be served already.
+ */
+export function hostAnnouncer(components: TopicComponents, { mesh, self, urls }: Options): Service {
+  const { clock, logger } = components;
   /** By the name of the interface. */
-  readonly #places = new Map<string, Place>();
-  #talk: MdnsTalk | undefined;
-  #timers: Timer[] = [];
-  #unsubscribe: Unsubscribe | undefined;
-
-  constructor(components: Components, options: Options) {
-    this.#components = components;
-    this.#options = options;
-  }
-
-  async start(): Promise<void> {
-    const { clock, logger, mdns } = this.#components;
-    this.#talk = mdns.speak(this);
-    const refresh = () => this.#talk?.refresh();
-    this.#unsubscribe = this.#options.mesh?.observe(refresh);
-    this.#timers = [
+  const places = new Map<string, Place>();
+  const topic: MdnsTopic = {
+    longestQuestionIntervalMs: LONGEST_QUESTION_INTERVAL_MS,
+    browsed: () => [HOST_SERVICE],
+    announced,
+    heard,
+  };
+  const { refresh, ...service } = topicService("host-announcer", components, topic, (subscriptions) => {
+    if (mesh !== undefined) subscriptions.add(mesh.observe(refresh));
+    subscriptions.add(
       clock.setTimer(refresh, LISTEN_MS),
       repeat(
         clock,
         () => LOOK_INTERVAL_MS,
-        async () => refresh(),
+        refresh,
         (error) => logger.error({ error }, "Looking who answers for the mesh's host name failed"),
       ),
-    ];
-  }
+    );
+  });
+  return service;
 
-  async stop(): Promise<void> {
-    this.#unsubscribe?.();
-    for (const timer of this.#timers) timer.cancel();
-    await this.#talk?.end();
-    this.#talk = undefined;
-  }
-
-  browsed(): readonly string[] {
-    return [HOST_SERVICE];
-  }
-
-  announced(local: LocalInterface): Announcement | undefined {
-    const { mesh, self, urls } = this.#options;
+  function announced(local: LocalInterface): Announcement | undefined {
     const hosts = urls().map((url) => new URL(url).hostname.replace(/^\[|\]$/g, ""));
     const addresses = local.addresses.filter((address) => hosts.includes(address));
-    const place = this.#placeOf(local);
-    const isAnswering = !local.loopback && addresses.length > 0 && this.#isOwnTurn(place, local);
+    const place = placeOf(local);
+    const isAnswering = !local.loopback && addresses.length > 0 && isOwnTurn(place, local);
     if (isAnswering !== place.isAnswering) {
       const message = isAnswering
         ? "Answers for the mesh's host name"
         : "Leaves the mesh's host name to others";
-      this.#components.logger.info({ interface: local.name, hostName: MESH_HOST_NAME }, message);
+      logger.info({ interface: local.name, hostName: MESH_HOST_NAME }, message);
     }
     place.isAnswering = isAnswering;
     if (!isAnswering) return undefined;
@@ -169,37 +142,35 @@ class HostAnnouncer implements Service, MdnsTopic {
     };
   }
 
-  heard({ texts, ttlSeconds }: Telling, local: LocalInterface): void {
+  function heard({ texts, ttlSeconds }: Telling, local: LocalInterface): void {
     const id = valueOf("id", texts);
-    if (id === undefined || id === this.#options.self) return;
-    const { claims, silent } = this.#placeOf(local);
+    if (id === undefined || id === self) return;
+    const { claims, silent } = placeOf(local);
     silent.delete(id);
-    const nowMs = this.#components.clock.monotonic();
+    const nowMs = clock.monotonic();
     const isNew = (claims.get(id)?.untilMs ?? 0) <= nowMs;
     if (isNew && ttlSeconds === 0) return;
     const lifeMs = ttlSeconds === 0 ? SUCCESSION_MS : Math.min(ttlSeconds, TTL_SECONDS) * 1_000;
     claims.set(id, { id, isMember: valueOf("m", texts) !== undefined, untilMs: nowMs + lifeMs });
-    if (isNew) this.#talk?.refresh();
+    if (isNew) refresh();
   }
 
-  #isOwnTurn(place: Place, local: LocalInterface): boolean {
-    const { mesh, self } = this.#options;
+  function isOwnTurn(place: Place, local: LocalInterface): boolean {
     const { claims, isAnswering, sinceMs } = place;
-    const nowMs = this.#components.clock.monotonic();
+    const nowMs = clock.monotonic();
     if (nowMs - sinceMs < LISTEN_MS) return false;
-    if (mesh !== undefined && this.#answeringMember(mesh, place, local) !== self) return false;
+    if (mesh !== undefined && memberInTurn(mesh, place, local) !== self) return false;
     const own = { id: self, isMember: mesh !== undefined, isAnswering };
-    const others = [...claims].map(([, claim]) => claim);
+    const others = [...claims.values()];
     return !others.some((other) => other.untilMs > nowMs && !mesh?.knows(other.id) && givesWay(own, other));
   }
 
-  #answeringMember(mesh: HostMesh, place: Place, local: LocalInterface): NodeId | undefined {
-    const { self, urls } = this.#options;
-    const nowMs = this.#components.clock.monotonic();
+  function memberInTurn(mesh: HostMesh, place: Place, local: LocalInterface): NodeId | undefined {
+    const nowMs = clock.monotonic();
     const servers = [...mesh.alive(), { id: self, urls: urls() }];
     for (;;) {
-      const heard = servers.filter(({ id }) => !place.silent.has(id));
-      const next = answeringMember(heard, (there) => originsOn(local, there).length > 0);
+      const speaking = servers.filter(({ id }) => !place.silent.has(id));
+      const next = answeringMember(speaking, (there) => originsOn(local, there).length > 0);
       if (next === undefined || next === self) return next;
       if (next !== place.turn?.of) place.turn = { of: next, sinceMs: nowMs };
       const isAnswering = (place.claims.get(next)?.untilMs ?? 0) > nowMs;
@@ -208,22 +179,14 @@ class HostAnnouncer implements Service, MdnsTopic {
     }
   }
 
-  #placeOf(local: LocalInterface): Place {
-    const known = this.#places.get(local.name);
-    if (known !== undefined) return known;
-    const sinceMs = this.#components.clock.monotonic();
-    const place = {
-      sinceMs,
+  function placeOf(local: LocalInterface): Place {
+    const place = places.get(local.name) ?? {
+      sinceMs: clock.monotonic(),
       claims: new RecentMap<NodeId, Heard>(MAX_CLAIMS),
       isAnswering: false,
       silent: new Set<NodeId>(),
     };
-    this.#places.set(local.name, place);
+    places.set(local.name, place);
     return place;
   }
-}
-
-/** Has the local network find one of those who serve a page under `MESH_HOST_NAME`. This peer's has to be served already. */
-export function hostAnnouncer(components: Components, options: Options): Service {
-  return new HostAnnouncer(components, options);
 }

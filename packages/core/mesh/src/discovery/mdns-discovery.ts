@@ -1,25 +1,16 @@
-import {
-  type Clock,
-  Emitter,
-  type Logger,
-  RateLimiter,
-  RecentMap,
-  type Timer,
-  type Unsubscribe,
-} from "@pi-controller/runtime";
+import { Emitter, RateLimiter, RecentMap } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import type { DiscoveredPeer, Discovery, DiscoveryStatus } from "../network.ts";
+import type { DiscoveredPeer, Discovery } from "../network.ts";
 import { dialableOn, type LocalInterface, originsOn } from "./interfaces.ts";
 import type { Mdns } from "./mdns.ts";
-import type { Announcement, MdnsTalk, MdnsTopic, Telling } from "./mdns-topic.ts";
+import {
+  type Announcement,
+  type MdnsTopic,
+  type Telling,
+  type TopicComponents,
+  topicService,
+} from "./mdns-topic.ts";
 import { peerOf, peerTexts, runOf, runTexts, serviceOf, urlsAt } from "./peer-records.ts";
-
-interface Components {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** Has to be started, and stopped after this. */
-  readonly mdns: Mdns;
-}
 
 interface Options {
   readonly self: NodeId;
@@ -54,65 +45,44 @@ const MAX_PEERS = 5_000;
 /** Everybody on the LAN sees the tag and can make up peers. */
 const LOG_RATE = { perSecond: 1, burst: 100, maxSenders: 1 } as const;
 
-/** Finds the peers of a mesh on the local network. */
-class MeshDiscovery implements MdnsDiscovery, MdnsTopic {
-  readonly name = "discovery";
-  readonly #components: Components;
-  readonly #options: Options;
-  readonly #events: Emitter<DiscoveredPeer>;
+/** Finds the peers of one mesh on the local network, by multicast DNS. */
+export function mdnsDiscovery(
+  { clock, logger, mdns }: TopicComponents & { readonly mdns: Mdns },
+  { self, tags, double }: Options,
+): MdnsDiscovery {
+  const events = new Emitter<DiscoveredPeer>((error) =>
+    logger.error({ error }, "A listener of discovery failed"),
+  );
   /** When each was heard of last, longest ago first. */
-  readonly #heardMs = new RecentMap<NodeId, number>(MAX_PEERS);
-  readonly #rate = new RateLimiter(LOG_RATE);
-  #addresses: readonly string[] = [];
-  #talk: MdnsTalk | undefined;
-  #patience: Timer | undefined;
+  const lastHeardMs = new RecentMap<NodeId, number>(MAX_PEERS);
+  const rate = new RateLimiter(LOG_RATE);
+  let ownAddresses: readonly string[] = [];
+  const topic: MdnsTopic = {
+    browsed: () => tags().map(serviceOf),
+    announced,
+    heard,
+    knownCount,
+    // Members that know each other tell who is there; one that has found nobody may be among those without IPv4.
+    asksSecond: () => knownCount() === 0,
+  };
+  const { refresh, ...service } = topicService("discovery", { mdns }, topic, (subscriptions) =>
+    subscriptions.add(clock.setTimer(sayWhetherAlone, PATIENCE_MS)),
+  );
+  return {
+    ...service,
+    announce(addresses) {
+      ownAddresses = addresses;
+      refresh();
+    },
+    retag: refresh,
+    observe: (listener) => events.on(listener),
+    status: () => mdns.status(),
+  };
 
-  constructor(components: Components, options: Options) {
-    this.#components = components;
-    this.#options = options;
-    this.#events = new Emitter((error) =>
-      components.logger.error({ error }, "A listener of discovery failed"),
-    );
-  }
-
-  async start(): Promise<void> {
-    const { clock, mdns } = this.#components;
-    this.#talk = mdns.speak(this);
-    this.#patience = clock.setTimer(() => this.#sayWhetherAlone(), PATIENCE_MS);
-  }
-
-  async stop(): Promise<void> {
-    this.#patience?.cancel();
-    await this.#talk?.end();
-    this.#talk = undefined;
-  }
-
-  announce(addresses: readonly string[]): void {
-    this.#addresses = addresses;
-    this.#talk?.refresh();
-  }
-
-  retag(): void {
-    this.#talk?.refresh();
-  }
-
-  observe(listener: (peer: DiscoveredPeer) => void): Unsubscribe {
-    return this.#events.on(listener);
-  }
-
-  status(): readonly DiscoveryStatus[] {
-    return this.#components.mdns.status();
-  }
-
-  browsed(): readonly string[] {
-    return this.#options.tags().map(serviceOf);
-  }
-
-  announced(local: LocalInterface): Announcement | undefined {
-    const [newest] = this.#options.tags();
-    const addresses = dialableOn(local, this.#addresses);
+  function announced(local: LocalInterface): Announcement | undefined {
+    const [newest] = tags();
+    const addresses = dialableOn(local, ownAddresses);
     if (newest === undefined || addresses.length === 0) return undefined;
-    const { double, self } = this.#options;
     const texts = [
       ...peerTexts(self, addresses),
       ...(double === undefined ? [] : runTexts(double.run, urlsAt(addresses, double.urls()))),
@@ -120,10 +90,9 @@ class MeshDiscovery implements MdnsDiscovery, MdnsTopic {
     return { service: serviceOf(newest), instance: self, texts };
   }
 
-  heard(telling: Telling, local: LocalInterface): void {
+  function heard(telling: Telling, local: LocalInterface): void {
     const peer = peerOf(telling);
     if (telling.ttlSeconds === 0 || peer === undefined) return;
-    const { double, self } = this.#options;
     if (peer.peer === self) {
       const { run, urls } = runOf(telling);
       if (double !== undefined && run !== undefined && run !== double.run) {
@@ -131,45 +100,34 @@ class MeshDiscovery implements MdnsDiscovery, MdnsTopic {
       }
       return;
     }
-    const { clock, logger } = this.#components;
     const nowMs = clock.monotonic();
-    const isNew = !this.#heardMs.has(peer.peer);
-    this.#heardMs.set(peer.peer, nowMs);
-    if (isNew && this.#rate.take("", nowMs) === 0) {
+    const isNew = !lastHeardMs.has(peer.peer);
+    lastHeardMs.set(peer.peer, nowMs);
+    if (isNew && rate.take("", nowMs) === 0) {
       const { name, address } = local;
       logger.info({ interface: name, address, ...peer }, "Found a peer by mDNS");
     }
-    this.#events.emit(peer);
+    events.emit(peer);
   }
 
-  /** Members that know each other tell who is there; one that has found nobody may be among those without IPv4. */
-  asksSecond(): boolean {
-    return this.knownCount() === 0;
-  }
-
-  knownCount(): number {
-    const oldestMs = this.#components.clock.monotonic() - PEER_LIFETIME_MS;
-    for (const [peer, heardMs] of this.#heardMs) {
+  function knownCount(): number {
+    const oldestMs = clock.monotonic() - PEER_LIFETIME_MS;
+    for (const [peer, heardMs] of lastHeardMs) {
       if (heardMs >= oldestMs) break;
-      this.#heardMs.delete(peer);
+      lastHeardMs.delete(peer);
     }
-    return this.#heardMs.size;
+    return lastHeardMs.size;
   }
 
-  #sayWhetherAlone(): void {
-    if (this.#heardMs.size > 0 || this.#options.tags().length === 0) return;
-    const working = this.status().filter(({ status }) => status === "active");
+  function sayWhetherAlone(): void {
+    if (lastHeardMs.size > 0 || tags().length === 0) return;
+    const working = mdns.status().filter(({ status }) => status === "active");
     const interfaces = working.map((entry) => `${entry.interface} (${entry.address})`).join(", ");
-    this.#components.logger.warn(
-      { interfaces: this.status() },
+    logger.warn(
+      { interfaces: mdns.status() },
       working.length === 0
         ? "mDNS does not work on any network interface, so other peers are not found automatically; give one with --join"
         : `No other peers found by mDNS within ${PATIENCE_MS / 1_000} s on ${interfaces}; if multicast is blocked (some Wi-Fi, VLANs, containers), give a peer with --join`,
     );
   }
-}
-
-/** Discovery of the peers of one mesh by multicast DNS. */
-export function mdnsDiscovery(components: Components, options: Options): MdnsDiscovery {
-  return new MeshDiscovery(components, options);
 }

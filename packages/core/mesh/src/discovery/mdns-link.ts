@@ -1,5 +1,6 @@
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
-import type { Clock, Random } from "@pi-controller/runtime";
+import { once } from "node:events";
+import { type Clock, type Random, toError } from "@pi-controller/runtime";
 import { AUTHORITATIVE_ANSWER, decode, encode, type Packet } from "dns-packet";
 import { isFrom, type LocalInterface } from "./interfaces.ts";
 import { MdnsSpeaker } from "./mdns-speaker.ts";
@@ -55,7 +56,8 @@ export class MdnsLink {
     try {
       // Over IPv4 to all addresses: bound to one of them it would not hear multicast. Over IPv6 to the group on this
       // interface, so that nothing else is heard.
-      await bind(socket, this.#port, isIpv6 ? `${GROUPS[family]}%${name}` : undefined);
+      socket.bind({ port: this.#port, address: isIpv6 ? `${GROUPS[family]}%${name}` : undefined });
+      await once(socket, "listening");
       socket.addMembership(GROUPS[family], where);
       // Sends there without asking the routing table, so that no default route is needed.
       socket.setMulticastInterface(where);
@@ -123,7 +125,7 @@ export class MdnsLink {
     const sending = sent
       .then(
         () => this.#report(undefined),
-        (error: unknown) => this.#report(error instanceof Error ? error : new Error(String(error))),
+        (error: unknown) => this.#report(toError(error)),
       )
       .finally(() => this.#sending.delete(sending));
     this.#sending.add(sending);
@@ -138,16 +140,6 @@ export class MdnsLink {
 
 function response(packet: Packet): Packet {
   return { ...packet, type: "response", flags: AUTHORITATIVE_ANSWER };
-}
-
-function bind(socket: Socket, port: number, address: string | undefined): Promise<void> {
-  return new Promise((resolve, reject) => {
-    socket.once("error", reject);
-    socket.bind({ port, ...(address === undefined ? {} : { address }) }, () => {
-      socket.removeListener("error", reject);
-      resolve();
-    });
-  });
 }
 
 /** What is no DNS packet is skipped: anybody on the network can send anything. */

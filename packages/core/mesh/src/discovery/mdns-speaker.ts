@@ -1,4 +1,4 @@
-import type { Clock, Random, Timer } from "@pi-controller/runtime";
+import { type Clock, type Random, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import type { Packet } from "dns-packet";
 import type { LocalInterface } from "./interfaces.ts";
 import {
@@ -35,11 +35,11 @@ export class MdnsSpeaker {
   readonly #components: Components;
   readonly #local: LocalInterface;
   readonly #topic: MdnsTopic;
-  readonly #announcing = new Set<Timer>();
+  readonly #announcing = new Subscriptions();
+  readonly #asking: SingleTimer;
+  readonly #answering: SingleTimer;
   #announced: Announcement | undefined;
   #browsed: readonly string[] = [];
-  #asking: Timer | undefined;
-  #answering: Timer | undefined;
   /** How often the question was asked, by any peer. */
   #asked = 0;
   #askedMs = Number.NEGATIVE_INFINITY;
@@ -49,6 +49,8 @@ export class MdnsSpeaker {
     this.#components = components;
     this.#local = local;
     this.#topic = topic;
+    this.#asking = new SingleTimer(components.clock, () => this.#ask());
+    this.#answering = new SingleTimer(components.clock, () => this.#tell());
   }
 
   /** Begins, or takes in what has changed about the topic. */
@@ -80,21 +82,15 @@ export class MdnsSpeaker {
     const before = this.#announced;
     if (JSON.stringify(announcement) === JSON.stringify(before)) return;
     this.#announced = announcement;
-    for (const timer of this.#announcing) timer.cancel();
-    this.#announcing.clear();
-    this.#answering?.cancel();
-    this.#answering = undefined;
+    this.#announcing.end();
+    this.#answering.cancel();
     const isGone = before?.service !== announcement?.service || before?.instance !== announcement?.instance;
     const isHeard = !this.#local.isSecond || this.#answeredMs > Number.NEGATIVE_INFINITY;
     // It is lost like any packet: nothing depends on it.
     if (before !== undefined && isGone && isHeard) this.#components.mouth.tell(records(before, 0));
     if (announcement === undefined || !isHeard) return;
     for (const delayMs of ANNOUNCEMENT_DELAYS_MS) {
-      const timer = this.#components.clock.setTimer(() => {
-        this.#announcing.delete(timer);
-        this.#tell();
-      }, delayMs);
-      this.#announcing.add(timer);
+      this.#announcing.add(this.#components.clock.setTimer(() => this.#tell(), delayMs));
     }
   }
 
@@ -103,7 +99,7 @@ export class MdnsSpeaker {
     this.#browsed = [...services];
     this.#asked = this.#local.isSecond ? ASKED_OVER_IPV4 : 0;
     this.#askedMs = Number.NEGATIVE_INFINITY;
-    this.#asking?.cancel();
+    this.#asking.cancel();
     if (services.length > 0) this.#askLater();
   }
 
@@ -112,17 +108,11 @@ export class MdnsSpeaker {
     const announced = this.#announced;
     if (
       announced !== undefined &&
-      this.#answering === undefined &&
+      !this.#answering.isSet &&
       (isQuestionFor(announced.service, packet) || isQuestionForHost(announced, packet))
     ) {
       const sinceLastMs = clock.monotonic() - this.#answeredMs;
-      this.#answering = clock.setTimer(
-        () => {
-          this.#answering = undefined;
-          this.#tell();
-        },
-        answerDelayMs(sinceLastMs, random, this.#knownCount),
-      );
+      this.#answering.set(answerDelayMs(sinceLastMs, random, this.#knownCount));
     }
     // Everybody answers everybody: once somebody has asked, nobody else needs to for a while.
     const isAsked =
@@ -149,18 +139,17 @@ export class MdnsSpeaker {
     this.#components.mouth.tell(records(this.#announced));
   }
 
+  #ask(): void {
+    this.#noteAsked();
+    this.#askLater();
+    if (!this.#local.isSecond || this.#topic.asksSecond?.())
+      this.#components.mouth.ask(question(this.#browsed));
+  }
+
   #askLater(): void {
-    const { clock, mouth, random } = this.#components;
+    const { random } = this.#components;
     const { longestQuestionIntervalMs } = this.#topic;
-    this.#asking?.cancel();
-    this.#asking = clock.setTimer(
-      () => {
-        this.#noteAsked();
-        this.#askLater();
-        if (!this.#local.isSecond || this.#topic.asksSecond?.()) mouth.ask(question(this.#browsed));
-      },
-      questionDelayMs(this.#asked, this.#knownCount, random, longestQuestionIntervalMs),
-    );
+    this.#asking.set(questionDelayMs(this.#asked, this.#knownCount, random, longestQuestionIntervalMs));
   }
 
   get #knownCount(): number {

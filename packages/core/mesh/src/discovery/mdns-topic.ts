@@ -1,3 +1,4 @@
+import { type Clock, type Logger, type Service, Subscriptions } from "@pi-controller/runtime";
 import type { LocalInterface } from "./interfaces.ts";
 
 /** One instance of a DNS-SD service: who offers it, and what is to be known of it. */
@@ -44,4 +45,39 @@ export interface MdnsTalk {
   refresh(): void;
   /** Says goodbye, and ends. */
   end(): Promise<void>;
+}
+
+export interface TopicComponents {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Has to be started, and stopped after this. */
+  readonly mdns: { speak(topic: MdnsTopic): MdnsTalk };
+}
+
+/**
+ * Speaks of a topic from its start to its stop; `refresh` does nothing at other times.
+ *
+ * @param begin adds what else lasts that long
+ */
+export function topicService(
+  name: string,
+  { mdns }: Pick<TopicComponents, "mdns">,
+  topic: MdnsTopic,
+  begin?: (subscriptions: Subscriptions) => void,
+): Service & { readonly refresh: () => void } {
+  const subscriptions = new Subscriptions();
+  let talk: MdnsTalk | undefined;
+  return {
+    name,
+    async start() {
+      talk = mdns.speak(topic);
+      begin?.(subscriptions);
+    },
+    async stop() {
+      subscriptions.end();
+      await talk?.end();
+      talk = undefined;
+    },
+    refresh: () => talk?.refresh(),
+  };
 }

@@ -1,5 +1,7 @@
 import {
   type Clock,
+  errorCode,
+  errorMessage,
   type Logger,
   lastingInterfaces,
   type Random,
@@ -23,7 +25,7 @@ const REASONS: Readonly<Record<string, string>> = {
   ENOBUFS: "the machine has no buffer left for it",
 };
 
-interface Components {
+export interface MdnsComponents {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -31,7 +33,7 @@ interface Components {
   readonly interfaces?: ReadInterfaces;
 }
 
-interface Options {
+export interface MdnsOptions {
   /** 5353 when left out. */
   readonly port?: number;
 }
@@ -52,133 +54,116 @@ export interface Mdns extends Service {
   status(): readonly DiscoveryStatus[];
 }
 
-class MulticastDns implements Mdns {
-  readonly name = "mdns";
-  readonly #components: Components;
-  readonly #port: number;
-  readonly #topics = new Set<MdnsTopic>();
-  readonly #spoken = new Map<string, Spoken>();
-  #rescanning: Timer | undefined;
-  #saidNoInterface = false;
-  #running = false;
+/** Multicast DNS. Nothing is opened before `start`. */
+export function mdns(components: MdnsComponents, { port = MDNS_PORT }: MdnsOptions = {}): Mdns {
+  const { clock, interfaces = lastingInterfaces, logger } = components;
+  const topics = new Set<MdnsTopic>();
+  const links = new Map<string, Spoken>();
+  let rescanning: Timer | undefined;
+  let saidNoInterface = false;
+  let running = false;
+  return {
+    name: "mdns",
+    async start() {
+      running = true;
+      await rescan();
+      const onError = (error: unknown) => logger.error({ error }, "Looking for network interfaces failed");
+      rescanning = repeat(clock, () => RESCAN_INTERVAL_MS, rescan, onError);
+    },
+    async stop() {
+      running = false;
+      rescanning?.cancel();
+      const open = [...links.values()];
+      links.clear();
+      await Promise.all(open.map(({ link }) => link.close()));
+    },
+    speak,
+    status: () =>
+      [...links.values()].map(({ link, failure }) => ({
+        ...about(link.local),
+        status: failure === undefined ? "active" : "failed",
+        reason: failure ?? "",
+      })),
+  };
 
-  constructor(components: Components, options: Options) {
-    this.#components = components;
-    this.#port = options.port ?? MDNS_PORT;
-  }
-
-  async start(): Promise<void> {
-    const { clock, logger } = this.#components;
-    this.#running = true;
-    await this.#rescan();
-    this.#rescanning = repeat(
-      clock,
-      () => RESCAN_INTERVAL_MS,
-      () => this.#rescan(),
-      (error) => logger.error({ error }, "Looking for network interfaces failed"),
-    );
-  }
-
-  async stop(): Promise<void> {
-    this.#running = false;
-    this.#rescanning?.cancel();
-    const links = [...this.#spoken.values()].map(({ link }) => link);
-    this.#spoken.clear();
-    await Promise.all(links.map((link) => link.close()));
-  }
-
-  speak(topic: MdnsTopic): MdnsTalk {
-    this.#topics.add(topic);
+  function speak(topic: MdnsTopic): MdnsTalk {
+    topics.add(topic);
     const refresh = () => {
-      if (!this.#topics.has(topic)) return;
-      for (const { link } of this.#spoken.values()) link.speak(topic);
+      if (topics.has(topic)) for (const { link } of links.values()) link.speak(topic);
     };
     refresh();
     return {
       refresh,
       end: async () => {
-        this.#topics.delete(topic);
-        await Promise.all([...this.#spoken.values()].map(({ link }) => link.silence(topic)));
+        topics.delete(topic);
+        await Promise.all([...links.values()].map(({ link }) => link.silence(topic)));
       },
     };
   }
 
-  status(): readonly DiscoveryStatus[] {
-    return [...this.#spoken.values()].map(({ link, failure }) => ({
-      interface: link.local.name,
-      address: link.local.address,
-      status: failure === undefined ? "active" : "failed",
-      reason: failure ?? "",
-    }));
-  }
-
-  async #rescan(): Promise<void> {
-    const { interfaces = lastingInterfaces, logger } = this.#components;
+  async function rescan(): Promise<void> {
     const wanted = new Map(
       usableInterfaces(interfaces()).map((local) => [`${local.name} ${local.networks.join()}`, local]),
     );
-    for (const [key, { link, failure }] of this.#spoken) {
+    for (const [key, { link, failure }] of links) {
       // One that failed is opened anew: what was wrong may be over.
       if (wanted.has(key) && failure === undefined) continue;
       if (!wanted.has(key)) logger.info(about(link.local), "A network interface was removed");
       await link.close();
-      if (!wanted.has(key)) this.#spoken.delete(key);
+      if (!wanted.has(key)) links.delete(key);
     }
     for (const [key, local] of wanted) {
-      if (!this.#running) return;
-      if (this.#spoken.get(key)?.failure === undefined && this.#spoken.has(key)) continue;
-      await this.#speakOn(key, local);
+      if (!running) return;
+      if (links.get(key)?.failure === undefined && links.has(key)) continue;
+      await speakOn(key, local);
     }
-    this.#sayWhetherCutOff();
+    sayWhetherCutOff();
   }
 
-  async #speakOn(key: string, local: LocalInterface): Promise<void> {
-    const link = new MdnsLink(this.#components, local, this.#port, {
-      onFailure: (error) => this.#onFailure(key, error),
-      onWorking: () => this.#onWorking(key),
+  async function speakOn(key: string, local: LocalInterface): Promise<void> {
+    const link = new MdnsLink(components, local, port, {
+      onFailure: (error) => onFailure(key, error),
+      onWorking: () => onWorking(key),
     });
-    const known = this.#spoken.get(key)?.failure;
-    this.#spoken.set(key, { link, failure: known });
+    const known = links.get(key)?.failure;
+    links.set(key, { link, failure: known });
     try {
       await link.open();
-      if (!this.#running) {
+      if (!running) {
         await link.close();
         return;
       }
-      for (const topic of this.#topics) link.speak(topic);
-      if (known === undefined) this.#components.logger.info(about(local), "Speaking mDNS");
+      for (const topic of topics) link.speak(topic);
+      if (known === undefined) logger.info(about(local), "Speaking mDNS");
       // One that failed before works again when a packet has left.
     } catch (error) {
-      this.#onFailure(key, error instanceof Error ? error : new Error(String(error)));
+      onFailure(key, error);
     }
   }
 
-  #onFailure(key: string, error: Error): void {
-    const spoken = this.#spoken.get(key);
+  function onFailure(key: string, error: unknown): void {
+    const spoken = links.get(key);
     if (spoken === undefined) return;
-    const reason = explainMulticastError(error, this.#port);
+    const reason = explainMulticastError(error, port);
     if (spoken.failure !== reason) {
-      this.#components.logger.warn(
-        { ...about(spoken.link.local), reason },
-        "mDNS does not work on a network interface",
-      );
+      logger.warn({ ...about(spoken.link.local), reason }, "mDNS does not work on a network interface");
     }
     spoken.failure = reason;
   }
 
-  #onWorking(key: string): void {
-    const spoken = this.#spoken.get(key);
+  function onWorking(key: string): void {
+    const spoken = links.get(key);
     if (spoken?.failure === undefined) return;
     spoken.failure = undefined;
-    this.#components.logger.info(about(spoken.link.local), "mDNS works again on a network interface");
+    logger.info(about(spoken.link.local), "mDNS works again on a network interface");
   }
 
-  #sayWhetherCutOff(): void {
-    const cutOff = [...this.#spoken.values()].every(({ link }) => link.local.loopback);
-    if (cutOff && !this.#saidNoInterface) {
-      this.#components.logger.warn({}, "mDNS is limited to this machine: only peers on it can be found");
+  function sayWhetherCutOff(): void {
+    const cutOff = [...links.values()].every(({ link }) => link.local.loopback);
+    if (cutOff && !saidNoInterface) {
+      logger.warn({}, "mDNS is limited to this machine: only peers on it can be found");
     }
-    this.#saidNoInterface = cutOff;
+    saidNoInterface = cutOff;
   }
 }
 
@@ -186,15 +171,10 @@ function about({ name, address }: LocalInterface): { interface: string; address:
   return { interface: name, address };
 }
 
-/** Multicast DNS. Nothing is opened before `start`. */
-export function mdns(components: Components, options: Options = {}): Mdns {
-  return new MulticastDns(components, options);
-}
-
 /** Why multicast DNS does not work, in a sentence for the log. */
-function explainMulticastError(error: Error, port: number): string {
-  const code = "code" in error && typeof error.code === "string" ? error.code : "";
+function explainMulticastError(error: unknown, port: number): string {
+  const code = errorCode(error) ?? "";
   if (code === "EADDRINUSE") return `UDP port ${port} is taken by a program that does not share it`;
   const reason = REASONS[code];
-  return reason === undefined ? error.message : `${reason} (${code})`;
+  return reason === undefined ? errorMessage(error) : `${reason} (${code})`;
 }

@@ -2,9 +2,8 @@ import type { Service, Unsubscribe } from "@pi-controller/runtime";
 import { type NodeId, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { originsOn } from "./interfaces.ts";
-import type { Mdns } from "./mdns.ts";
 import { valueOf, valuesOf } from "./mdns-records.ts";
-import type { MdnsTalk, MdnsTopic } from "./mdns-topic.ts";
+import { type MdnsTopic, type TopicComponents, topicService } from "./mdns-topic.ts";
 
 /** Where every peer tells people's programs of its page and API, whatever mesh it is of. */
 export const PAGE_SERVICE = "_pi-controller._tcp.local";
@@ -61,11 +60,8 @@ interface AnnouncerOptions {
   readonly otherPeers?: () => number;
 }
 
-/**
- * Makes the page of this peer known to people's programs on the local network. It has to serve already; `mdns` has to be
- * started, and stopped after this.
- */
-export function pageAnnouncer({ mdns }: { readonly mdns: Mdns }, options: AnnouncerOptions): Service {
+/** Makes the page of this peer known to people's programs on the local network. It has to serve already. */
+export function pageAnnouncer(components: Pick<TopicComponents, "mdns">, options: AnnouncerOptions): Service {
   const topic: MdnsTopic = {
     announced(local) {
       const page = options.page();
@@ -75,18 +71,8 @@ export function pageAnnouncer({ mdns }: { readonly mdns: Mdns }, options: Announ
     },
     knownCount: () => options.otherPeers?.() ?? 0,
   };
-  let talk: MdnsTalk | undefined;
-  let unsubscribe: Unsubscribe | undefined;
-  return {
-    name: "page-announcer",
-    async start() {
-      talk = mdns.speak(topic);
-      unsubscribe = options.observe?.(() => talk?.refresh());
-    },
-    async stop() {
-      unsubscribe?.();
-      await talk?.end();
-      talk = undefined;
-    },
-  };
+  const service = topicService("page-announcer", components, topic, (subscriptions) => {
+    if (options.observe !== undefined) subscriptions.add(options.observe(service.refresh));
+  });
+  return service;
 }

@@ -1,17 +1,7 @@
-import {
-  type Clock,
-  Emitter,
-  type Logger,
-  limitedLogger,
-  RateLimiter,
-  type Service,
-  type Timer,
-  type Unsubscribe,
-} from "@pi-controller/runtime";
+import { Emitter, limitedLogger, RateLimiter, type Service, SingleTimer } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import type { Mdns } from "./mdns.ts";
 import { TTL_SECONDS } from "./mdns-records.ts";
-import type { MdnsTalk, MdnsTopic, Telling } from "./mdns-topic.ts";
+import { type MdnsTopic, type Telling, type TopicComponents, topicService } from "./mdns-topic.ts";
 import { MAX_ADDRESSES } from "./peer-records.ts";
 import {
   PENDING_SERVICE,
@@ -137,13 +127,6 @@ function isSame(one: PendingPeer, other: PendingPeer): boolean {
   );
 }
 
-interface Components {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** Has to be started, and stopped after this. */
-  readonly mdns: Mdns;
-}
-
 interface Options {
   /** This peer was pending once itself. */
   readonly self: NodeId;
@@ -155,97 +138,62 @@ const LOG_PERIOD_MS = 60_000;
 /** Anybody can make up unclaimed peers; a room of real ones that are switched on together is told of in full. */
 const LOG_RATE = { perSecond: 1, burst: 40, maxSenders: 1 } as const;
 
-/** Looks for unclaimed peers, and for nothing else. */
-class PendingBrowser implements PendingDiscovery, Service, MdnsTopic {
-  readonly name = "pending-discovery";
-  readonly longestQuestionIntervalMs = LONGEST_QUESTION_INTERVAL_MS;
-  readonly #components: Components;
-  readonly #self: NodeId;
-  readonly #events: Emitter<PendingChange>;
-  readonly #limitedLogger: Logger;
-  readonly #rate = new RateLimiter(LOG_RATE);
-  readonly #table = new PendingTable();
-  #talk: MdnsTalk | undefined;
-  #timer: Timer | undefined;
+/** Finds the unclaimed peers on the local network, for a member to show and to admit. */
+export function pendingDiscovery(components: TopicComponents, { self }: Options): PendingDiscovery & Service {
+  const { clock, logger } = components;
+  const limited = limitedLogger(components, LOG_PERIOD_MS);
+  const events = new Emitter<PendingChange>((error) =>
+    logger.error({ error }, "A listener to pending peers failed"),
+  );
+  const rate = new RateLimiter(LOG_RATE);
+  const table = new PendingTable();
+  const nextTelling = new SingleTimer(clock, tell);
+  let isRunning = false;
+  const topic: MdnsTopic = {
+    longestQuestionIntervalMs: LONGEST_QUESTION_INTERVAL_MS,
+    browsed: () => [PENDING_SERVICE],
+    knownCount: () => table.size,
+    // Nobody else tells of them, and few answer.
+    asksSecond: () => true,
+    heard,
+  };
+  const service = topicService("pending-discovery", components, topic, (subscriptions) => {
+    isRunning = true;
+    subscriptions.add(nextTelling, () => {
+      isRunning = false;
+    });
+    tell();
+  });
+  return { ...service, observe: (listener) => events.on(listener), pending: () => table.all() };
 
-  constructor(components: Components, options: Options) {
-    this.#components = components;
-    this.#self = options.self;
-    this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
-    this.#events = new Emitter((error) =>
-      components.logger.error({ error }, "A listener to pending peers failed"),
-    );
-  }
-
-  async start(): Promise<void> {
-    this.#talk = this.#components.mdns.speak(this);
-    this.#tell();
-  }
-
-  async stop(): Promise<void> {
-    this.#timer?.cancel();
-    await this.#talk?.end();
-    this.#talk = undefined;
-  }
-
-  observe(listener: (change: PendingChange) => void): Unsubscribe {
-    return this.#events.on(listener);
-  }
-
-  pending(): readonly PendingPeer[] {
-    return this.#table.all();
-  }
-
-  browsed(): readonly string[] {
-    return [PENDING_SERVICE];
-  }
-
-  knownCount(): number {
-    return this.#table.size;
-  }
-
-  /** Nobody else tells of them, and few answer. */
-  asksSecond(): boolean {
-    return true;
-  }
-
-  heard(telling: Telling): void {
-    const { clock } = this.#components;
+  function heard(telling: Telling): void {
     const peer = pendingPeerOf(telling);
-    if (this.#talk === undefined || peer === undefined || peer.peer === this.#self) return;
+    if (!isRunning || peer === undefined || peer.peer === self) return;
     const nowMs = clock.monotonic();
-    if (telling.ttlSeconds === 0) this.#table.goodbye(peer.peer, nowMs);
-    else if (!this.#table.heard(peer, telling.ttlSeconds, nowMs)) {
-      this.#limitedLogger.warn(
+    if (telling.ttlSeconds === 0) table.goodbye(peer.peer, nowMs);
+    else if (!table.heard(peer, telling.ttlSeconds, nowMs)) {
+      limited.warn(
         peer,
         `Left out an unclaimed peer: ${MAX_PENDING} are known already, which somebody may have made up`,
       );
     }
-    this.#tell();
+    tell();
   }
 
   /** Tells what is due, and looks again when more is. */
-  #tell(): void {
-    const { clock } = this.#components;
-    for (const change of this.#table.changes(clock.monotonic())) {
-      this.#log(change);
-      this.#events.emit(change);
+  function tell(): void {
+    for (const change of table.changes(clock.monotonic())) {
+      log(change);
+      events.emit(change);
     }
-    this.#timer?.cancel();
-    const dueMs = this.#table.nextDueMs;
-    if (this.#talk === undefined || dueMs === Number.POSITIVE_INFINITY) return;
-    this.#timer = clock.setTimer(() => this.#tell(), Math.max(0, dueMs - clock.monotonic()));
+    const dueMs = table.nextDueMs;
+    if (!isRunning || dueMs === Number.POSITIVE_INFINITY) nextTelling.cancel();
+    else nextTelling.set(Math.max(0, dueMs - clock.monotonic()));
   }
 
-  #log({ kind, peer }: PendingChange): void {
-    const { clock, logger } = this.#components;
-    if (this.#rate.take("", clock.monotonic()) > 0) return;
+  function log({ kind, peer }: PendingChange): void {
+    if (rate.take("", clock.monotonic()) > 0) return;
     if (kind === "found") logger.info(peer, "Found a node on the local network that waits for approval");
     else logger.info({ peer: peer.peer, name: peer.name }, "A node that waited for approval is gone");
   }
-}
-
-/** Finds the unclaimed peers on the local network, for a member to show and to admit. */
-export function pendingDiscovery(components: Components, options: Options): PendingDiscovery & Service {
-  return new PendingBrowser(components, options);
 }

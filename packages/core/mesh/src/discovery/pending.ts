@@ -3,9 +3,8 @@ import { type NodeId, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DiscoveredPeer } from "../network.ts";
 import { dialableOn } from "./interfaces.ts";
-import type { Mdns } from "./mdns.ts";
 import { valueOf, valuesOf } from "./mdns-records.ts";
-import type { MdnsTalk, MdnsTopic, Telling } from "./mdns-topic.ts";
+import { type MdnsTopic, type Telling, type TopicComponents, topicService } from "./mdns-topic.ts";
 import { peerOf, peerTexts } from "./peer-records.ts";
 
 /** A peer on the local network that belongs to no mesh yet. Nothing of it is proven: anybody can announce anything. */
@@ -70,15 +69,11 @@ export function pendingPeerOf(telling: Telling): PendingPeer | undefined {
   if (peer === undefined || !claim.success) return undefined;
   const { name, joinToken, macAddresses } = claim.data;
   return {
-    ...{ ...peer, name },
+    ...peer,
+    name,
     ...(joinToken === undefined ? {} : { joinToken }),
     ...(macAddresses.length === 0 ? {} : { macAddresses }),
   };
-}
-
-interface Components {
-  /** Has to be started, and stopped after this. */
-  readonly mdns: Mdns;
 }
 
 interface Options {
@@ -91,10 +86,12 @@ interface Options {
 }
 
 /** Makes an unclaimed peer known to the members of whatever mesh on the local network. */
-export function pendingAnnouncer({ mdns }: Components, options: Options): PendingAnnouncer {
+export function pendingAnnouncer(
+  components: Pick<TopicComponents, "mdns">,
+  options: Options,
+): PendingAnnouncer {
   const { self: peer, name, joinToken, macAddresses = () => [] } = options;
   let known: readonly string[] = [];
-  let talk: MdnsTalk | undefined;
   const topic: MdnsTopic = {
     announced(local) {
       const addresses = dialableOn(local, known);
@@ -104,18 +101,12 @@ export function pendingAnnouncer({ mdns }: Components, options: Options): Pendin
       return { service: PENDING_SERVICE, instance: peer, texts };
     },
   };
+  const { refresh, ...service } = topicService("pending-announcer", components, topic);
   return {
-    name: "pending-announcer",
-    async start() {
-      talk = mdns.speak(topic);
-    },
-    async stop() {
-      await talk?.end();
-      talk = undefined;
-    },
+    ...service,
     announce(addresses) {
       known = addresses;
-      talk?.refresh();
+      refresh();
     },
   };
 }

@@ -42,7 +42,7 @@ export interface Inquiry {
   roundTripBoundMs(): number;
 }
 
-interface Components {
+export interface BeliefsComponents {
   readonly random: Random;
   readonly signer: SelfReportSigner;
   /** Whether others' word about somebody is taken in at all. */
@@ -64,14 +64,14 @@ interface Components {
 export class Beliefs {
   readonly table = new MemberTable();
   readonly self: Self;
-  readonly #components: Components;
+  readonly #components: BeliefsComponents;
   readonly #id: NodeId;
   readonly #suspicions = new Map<NodeId, Suspicion>();
   readonly #news = new Dissemination();
   /** No suspicion is due before then. */
   #nextDueAtMs = Infinity;
 
-  constructor(components: Components, options: { readonly self: NodeId; readonly bootEpoch: number }) {
+  constructor(components: BeliefsComponents, options: { readonly self: NodeId; readonly bootEpoch: number }) {
     this.#components = components;
     this.#id = options.self;
     this.self = new Self(components.signer, options.self, options.bootEpoch);

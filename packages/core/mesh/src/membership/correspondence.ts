@@ -1,4 +1,4 @@
-import { type Clock, type Logger, limitedLogger } from "@pi-controller/runtime";
+import { type Clock, type Logger, limitedLogger, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { encodeJson } from "../json-payload.ts";
@@ -65,9 +65,9 @@ export class Correspondence {
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
   }
 
-  /** Answers requests from now on. @returns stops that */
-  listen(respondent: Respondent): () => void {
-    const stops = [
+  /** Answers requests from now on. @returns what stops that */
+  listen(respondent: Respondent): Unsubscribe[] {
+    return [
       this.#network.handle(PROBE, async ({ from, payload }) =>
         this.#probes.encode(respondent.probed(from, this.#probes.decode(from, payload))),
       ),
@@ -82,9 +82,6 @@ export class Correspondence {
         return encodeJson({ report: await this.#help(target, timeoutMs, respondent) });
       }),
     ];
-    return () => {
-      for (const stop of stops) stop();
-    };
   }
 
   /** @param timeoutMs give up then; without it, wait for a late sign of life */

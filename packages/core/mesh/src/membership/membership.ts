@@ -5,7 +5,8 @@ import {
   limitedLogger,
   type Random,
   type Service,
-  type Timer,
+  SingleTimer,
+  Subscriptions,
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { type MembershipState, MeshError, type NodeId } from "@pi-controller/schema";
@@ -82,8 +83,8 @@ export class Membership implements Service {
   readonly #changes: Emitter<MembershipChange>;
   readonly #startedMs: number;
   #roster: ReadonlySet<NodeId> | undefined;
-  #stops: Unsubscribe[] = [];
-  #timer: Timer | undefined;
+  readonly #subscriptions = new Subscriptions();
+  readonly #timer: SingleTimer;
   /** When the timer fires; no earlier than the machine last wished, or it is set anew. */
   #timerAtMs = Infinity;
   #running = false;
@@ -104,6 +105,10 @@ export class Membership implements Service {
       { self: network.self, bootEpoch: options.bootEpoch },
       this.#startedMs,
     );
+    this.#timer = new SingleTimer(clock, () => {
+      this.#timerAtMs = Infinity;
+      this.#handle({ kind: "tick" });
+    });
     this.#correspondence = new Correspondence(components);
     this.#limitedLogger = limitedLogger({ clock, logger }, LOG_PERIOD_MS);
     this.#changes = new Emitter((error) => logger.error({ error }, "A listener to membership failed"));
@@ -112,8 +117,8 @@ export class Membership implements Service {
   async start(): Promise<void> {
     const { network, gossip, gater } = this.#components;
     this.#running = true;
-    this.#stops = [
-      this.#correspondence.listen({
+    this.#subscriptions.add(
+      ...this.#correspondence.listen({
         probed: (peer, { report, updates }) => {
           this.#handle({ kind: "heard", peer, report, updates });
           return this.#message(peer);
@@ -134,7 +139,7 @@ export class Membership implements Service {
       network.observe((event) => this.#onNetworkEvent(event)),
       gossip.subscribe(TOPIC, (message) => this.#onGossip(message)),
       gater.observe(() => this.#forgetDisallowed()),
-    ];
+    );
     if (this.#roster !== undefined) this.#handle({ kind: "roster", ids: this.#roster });
     for (const { peer } of network.status().connections) this.#handle({ kind: "connected", peer });
     this.#handle({ kind: "tick" });
@@ -142,8 +147,9 @@ export class Membership implements Service {
 
   async stop(): Promise<void> {
     this.#running = false;
-    this.#setTimer(Infinity);
-    for (const stop of this.#stops.splice(0)) stop();
+    this.#timer.cancel();
+    this.#timerAtMs = Infinity;
+    this.#subscriptions.end();
   }
 
   /** All members with what is believed of them, this peer included. */
@@ -207,22 +213,12 @@ export class Membership implements Service {
     const effects = this.#swim.handle(input, this.#components.clock.monotonic());
     // Most of what happens plans nothing earlier: then the timer stays, and finds perhaps that nothing is due.
     const wakeAtMs = this.#swim.nextWakeAtMs;
-    if (wakeAtMs < this.#timerAtMs) this.#setTimer(wakeAtMs);
+    if (wakeAtMs < this.#timerAtMs) {
+      this.#timerAtMs = wakeAtMs;
+      // In whole ms: Node's timers leave out the rest, and would fire once more for it.
+      this.#timer.set(Math.ceil(wakeAtMs - this.#components.clock.monotonic()));
+    }
     for (const effect of effects) this.#perform(effect);
-  }
-
-  #setTimer(atMs: number): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
-    this.#timerAtMs = atMs;
-    if (atMs === Infinity) return;
-    const { clock } = this.#components;
-    // In whole ms: Node's timers leave out the rest, and would fire once more for it.
-    const delayMs = Math.ceil(atMs - clock.monotonic());
-    this.#timer = clock.setTimer(() => {
-      this.#timerAtMs = Infinity;
-      this.#handle({ kind: "tick" });
-    }, delayMs);
   }
 
   #perform(effect: SwimEffect): void {
@@ -276,8 +272,8 @@ export class Membership implements Service {
   }
 
   async #dial(peer: NodeId): Promise<void> {
-    const { outcome, reason } = await this.#components.network.dial({ peer }, DIAL_TIMEOUT_MS);
-    this.#handle({ kind: "dialled", peer, outcome, reason });
+    const result = await this.#components.network.dial({ peer }, DIAL_TIMEOUT_MS);
+    this.#handle({ ...result, kind: "dialled", peer });
   }
 
   /** Most of the time two peers agree; then a digest says all. */

@@ -18,10 +18,7 @@ const MAX_HELPER_TIMEOUT_MS = 10_000;
 /** 64 bytes in base64url. */
 const SIGNATURE = /^[A-Za-z0-9_-]{86}$/;
 
-const versionNumber = z
-  .int()
-  .nonnegative()
-  .max(VERSION_LIMIT - 1);
+const versionNumber = z.int().nonnegative().lt(VERSION_LIMIT);
 const version = {
   bootEpoch: versionNumber,
   incarnation: versionNumber,
@@ -63,14 +60,7 @@ export const viewSchema = z.object({
 
 /** The same, and which groups: the answer is of these. */
 export const syncSchema = viewSchema.extend({
-  buckets: z
-    .array(
-      z
-        .int()
-        .nonnegative()
-        .max(VIEW_BUCKETS - 1),
-    )
-    .max(VIEW_BUCKETS),
+  buckets: z.array(z.int().nonnegative().lt(VIEW_BUCKETS)).max(VIEW_BUCKETS),
 });
 
 /** Broadcast. */
@@ -141,7 +131,7 @@ export class ProbeCodec {
   /** @throws MeshError INVALID_ARGUMENT as `decode` */
   decode(from: NodeId, payload: Uint8Array): ProbeMessage {
     const last = this.#last.get(from);
-    if (last !== undefined && isSame(last.bytes, payload)) return last.message;
+    if (last !== undefined && Buffer.compare(last.bytes, payload) === 0) return last.message;
     const message = decode(probeSchema, payload);
     if (message.updates.length === 0 && payload.byteLength <= MAX_KEPT_BYTES) {
       // A copy: what arrives may be a part of a much larger buffer.
@@ -149,8 +139,4 @@ export class ProbeCodec {
     }
     return message;
   }
-}
-
-function isSame(one: Uint8Array, other: Uint8Array): boolean {
-  return one.byteLength === other.byteLength && Buffer.compare(one, other) === 0;
 }

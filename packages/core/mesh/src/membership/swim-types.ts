@@ -1,29 +1,24 @@
 import type { NodeId } from "@pi-controller/schema";
-import type { DialOutcome } from "../network.ts";
+import type { DialResult } from "../network.ts";
 import type { MemberChange, MemberUpdate } from "./member.ts";
 import type { SelfReport } from "./self.ts";
+
+/** What a peer says of members. */
+export interface Word {
+  readonly peer: NodeId;
+  readonly updates: readonly MemberUpdate[];
+}
 
 /** What happened. */
 export type SwimInput =
   /** Time has passed. */
   | { readonly kind: "tick" }
   /** A message that this peer itself sent; `probe` when it answers that one. */
-  | {
-      readonly kind: "heard";
-      readonly peer: NodeId;
-      readonly report: SelfReport;
-      readonly updates: readonly MemberUpdate[];
-      readonly probe?: number | undefined;
-    }
+  | (Word & { readonly kind: "heard"; readonly report: SelfReport; readonly probe?: number | undefined })
   /** The peer's belief of all members: older news than what travels with probes and gossip. */
-  | {
-      readonly kind: "view";
-      readonly peer: NodeId;
-      readonly report: SelfReport;
-      readonly updates: readonly MemberUpdate[];
-    }
+  | (Word & { readonly kind: "view"; readonly report: SelfReport })
   /** Broadcast news, of which `peer` is the author. */
-  | { readonly kind: "news"; readonly peer: NodeId; readonly updates: readonly MemberUpdate[] }
+  | (Word & { readonly kind: "news" })
   /** The probe could not even be sent. */
   | { readonly kind: "unsendable"; readonly probe: number }
   /** A helper's answer: the target's report, or null when the target did not answer the helper either. */
@@ -36,12 +31,7 @@ export type SwimInput =
   | { readonly kind: "connected"; readonly peer: NodeId }
   /** `isMissed`: it should be connected, so that what the loss means has to be found out. */
   | { readonly kind: "disconnected"; readonly peer: NodeId; readonly isMissed: boolean }
-  | {
-      readonly kind: "dialled";
-      readonly peer: NodeId;
-      readonly outcome: DialOutcome;
-      readonly reason?: string | undefined;
-    }
+  | (DialResult & { readonly kind: "dialled"; readonly peer: NodeId })
   /** All nodes that should be known. */
   | { readonly kind: "roster"; readonly ids: ReadonlySet<NodeId> }
   | { readonly kind: "forget"; readonly id: NodeId }

@@ -1,30 +1,18 @@
 import { jitter, type Random } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { Beliefs } from "./beliefs.ts";
+import { Beliefs, type BeliefsComponents } from "./beliefs.ts";
 import type { Member, MemberUpdate } from "./member.ts";
 import { isPresent } from "./member-table.ts";
 import { Prober } from "./prober.ts";
-import type { SelfReport, SelfReportSigner } from "./self.ts";
-import type { SwimEffect, SwimInput } from "./swim-types.ts";
+import type { SelfReport } from "./self.ts";
+import type { SwimEffect, SwimInput, Word } from "./swim-types.ts";
 import { syncIntervalMs, TIMING } from "./timing.ts";
-
-interface Components {
-  readonly random: Random;
-  readonly signer: SelfReportSigner;
-  /** Whether others' word about somebody is taken in at all. */
-  readonly isAllowed: (id: NodeId) => boolean;
-}
 
 interface Options {
   readonly self: NodeId;
   readonly bootEpoch: number;
   /** That of `TIMING` when left out. */
   readonly syncIntervalMs?: number;
-}
-
-interface Message {
-  readonly peer: NodeId;
-  readonly updates: readonly MemberUpdate[];
 }
 
 /**
@@ -45,7 +33,7 @@ export class Swim {
   /** Nothing is planned before the first input, however long that takes to come. */
   #wakeAtMs = Infinity;
 
-  constructor(components: Components, options: Options, nowMs: number) {
+  constructor(components: Omit<BeliefsComponents, "emit" | "inquiry">, options: Options, nowMs: number) {
     const { random } = components;
     const emit = (effect: SwimEffect) => void this.#effects.push(effect);
     this.#options = options;
@@ -192,7 +180,7 @@ export class Swim {
    * thousands of its own reports; and an honest peer passes on nothing unproven, so the rest of a
    * message that has such is left out.
    */
-  #learn(message: Message, kind: "news" | "view", nowMs: number): void {
+  #learn(message: Word, kind: "news" | "view", nowMs: number): void {
     if (message.updates.length === 0) return;
     const told = new Set<NodeId>();
     const unproven = message.updates.find((update) => {

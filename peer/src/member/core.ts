@@ -5,8 +5,8 @@ import {
   type AddressBook,
   type ConnectionGater,
   Connector,
-  DirectGossip,
   type Discovery,
+  directGossip,
   type Gossip,
   Membership,
   type MemberView,
@@ -183,7 +183,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     },
     { self },
   );
-  const metricsGossip = new DirectGossip({
+  const metricsGossip = directGossip({
     ...component("metrics"),
     network,
     gossip,

@@ -2,7 +2,7 @@ import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { AddressBook } from "./address-book.ts";
-import { DirectGossip } from "./direct-gossip.ts";
+import { directGossip } from "./direct-gossip.ts";
 import { type GossipMessage, MAX_GOSSIP_BYTES } from "./network.ts";
 import { SimulatedNetwork } from "./testing/simulated/index.ts";
 
@@ -24,7 +24,7 @@ async function mesh(links: readonly (readonly [number, number])[]) {
       },
       subscribe: process.gossip.subscribe.bind(process.gossip),
     };
-    const direct = new DirectGossip({
+    const direct = directGossip({
       network: process.network,
       gossip,
       logger: silentLogger,
@@ -48,7 +48,7 @@ const full = [
 ] as const;
 const payload = new TextEncoder().encode("21 degrees");
 
-describe("DirectGossip", () => {
+describe("directGossip", () => {
   it("sends straight to everybody while it is connected to everybody", async () => {
     const { clock, one, two, three } = await mesh(full);
     await one.direct.publish("metrics", payload);

@@ -1,4 +1,4 @@
-import { Emitter, type Logger, type Unsubscribe } from "@pi-controller/runtime";
+import { Emitter, type Logger, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { FULL_MESH_SIZE } from "./connector/neighbours.ts";
 import { type Gossip, type GossipMessage, MAX_GOSSIP_BYTES, type Network } from "./network.ts";
@@ -20,22 +20,17 @@ const NOTHING = new Uint8Array();
  * sends straight to each: that costs an eighth of gossip, where everyone passes everything on. When it is not,
  * and in a larger mesh, it gossips. A message goes one way or the other, so it still arrives at most once.
  */
-export class DirectGossip implements Gossip {
-  readonly #components: Components;
+export function directGossip({ network, gossip, logger, alive }: Components): Gossip {
+  return { publish, subscribe };
 
-  constructor(components: Components) {
-    this.#components = components;
-  }
-
-  async publish(topic: string, payload: Uint8Array): Promise<readonly NodeId[]> {
+  async function publish(topic: string, payload: Uint8Array): Promise<readonly NodeId[]> {
     if (payload.byteLength > MAX_GOSSIP_BYTES) {
       throw new MeshError(
         "RESOURCE_EXHAUSTED",
         `A message of ${payload.byteLength} bytes is too large for gossip`,
       );
     }
-    const { network, gossip } = this.#components;
-    const audience = this.#audience();
+    const audience = everybody();
     if (audience === undefined) return gossip.publish(topic, payload);
     for (const peer of audience) {
       network.request(peer, methodOf(topic), payload, { timeoutMs: TIMEOUT_MS }).catch(() => {
@@ -45,27 +40,24 @@ export class DirectGossip implements Gossip {
     return [...audience];
   }
 
-  subscribe(topic: string, listener: (message: GossipMessage) => void): Unsubscribe {
-    const { network, gossip, logger } = this.#components;
+  function subscribe(topic: string, listener: (message: GossipMessage) => void): Unsubscribe {
     const heard = new Emitter<GossipMessage>((error) =>
       logger.error({ error, topic }, "A listener of gossip failed"),
     );
-    const unsubscribes = [
+    const subscriptions = new Subscriptions();
+    subscriptions.add(
       heard.on(listener),
       gossip.subscribe(topic, listener),
       network.handle(methodOf(topic), async ({ from, payload }) => {
         heard.emit({ from, payload });
         return NOTHING;
       }),
-    ];
-    return () => {
-      for (const unsubscribe of unsubscribes) unsubscribe();
-    };
+    );
+    return () => subscriptions.end();
   }
 
   /** All others, when this peer is connected to every one that is alive; undefined when it is not. */
-  #audience(): ReadonlySet<NodeId> | undefined {
-    const { network, alive } = this.#components;
+  function everybody(): ReadonlySet<NodeId> | undefined {
     const connected = new Set(network.status().connections.map(({ peer }) => peer));
     const others = new Set<NodeId>();
     for (const id of alive()) {

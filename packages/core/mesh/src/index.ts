@@ -8,7 +8,7 @@ export {
   parseJoinTarget,
 } from "./connector/join.ts";
 export { neighbours } from "./connector/neighbours.ts";
-export { DirectGossip } from "./direct-gossip.ts";
+export { directGossip } from "./direct-gossip.ts";
 export { type HostMesh, hostAnnouncer } from "./discovery/host-announcer.ts";
 export { type Mdns, mdns } from "./discovery/mdns.ts";
 export { mdnsDiscovery } from "./discovery/mdns-discovery.ts";

@@ -1,33 +1,25 @@
 import {
   backoffMs,
-  type Clock,
-  type Logger,
   pick,
   type Random,
   type Service,
-  type Timer,
-  type Unsubscribe,
+  SingleTimer,
+  Subscriptions,
 } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../address-book.ts";
 import type { ConnectionGater } from "../gating/ports.ts";
-import type { DiscoveredPeer, Discovery, Network, NetworkEvent } from "../network.ts";
-import { JoinLoop, type LookUpHost, lookUpHost } from "./join.ts";
+import type { DiscoveredPeer, Discovery, NetworkEvent } from "../network.ts";
+import { type JoinComponents, joinLoop } from "./join.ts";
 import { connectionsToTrim, neighbours } from "./neighbours.ts";
 
-interface Components {
-  readonly network: Network;
+interface Components extends JoinComponents {
   /** Which peers may be dialled at all, even if they announce themselves or are in the roster. */
   readonly gater: ConnectionGater;
   readonly discovery?: Discovery;
   readonly addressBook: AddressBook;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
   /** Ids of the peers in the roster, whether dead or alive. */
   readonly members: () => readonly NodeId[];
-  /** The system's resolver, when left out. */
-  readonly lookUpHost?: LookUpHost;
 }
 
 interface Options {
@@ -75,7 +67,7 @@ export class Connector implements Service {
   readonly name = "connector";
   readonly #components: Components;
   readonly #self: NodeId;
-  readonly #joins: readonly JoinLoop[];
+  readonly #joins: readonly ((signal: AbortSignal) => Promise<void>)[];
   readonly #connected = new Map<NodeId, number>();
   readonly #redials = new Map<NodeId, Redial>();
   readonly #dialling = new Set<NodeId>();
@@ -87,38 +79,37 @@ export class Connector implements Service {
   #members: readonly NodeId[] = [];
   #memberSet: ReadonlySet<NodeId> = new Set();
   #neighbours: ReadonlySet<NodeId> = new Set();
-  #subscriptions: Unsubscribe[] = [];
-  #timer: Timer | undefined;
+  readonly #subscriptions = new Subscriptions();
+  readonly #nextPass: SingleTimer;
   #running: AbortController | undefined;
 
   /** @throws MeshError INVALID_ARGUMENT when a place to join at is none */
   constructor(components: Components, options: Options = {}) {
     this.#components = components;
     this.#self = components.network.self;
+    this.#nextPass = new SingleTimer(components.clock, () => this.#pass());
     const isMember = (peer: NodeId) => components.gater.allows(peer) && components.members().includes(peer);
-    this.#joins = (options.join ?? []).map(
-      (target) => new JoinLoop({ lookUpHost, ...components }, target, isMember),
-    );
+    this.#joins = (options.join ?? []).map((target) => joinLoop(components, target, isMember));
   }
 
   async start(): Promise<void> {
     const { discovery, gater, logger, network } = this.#components;
     const running = new AbortController();
     this.#running = running;
-    this.#subscriptions = [
+    this.#subscriptions.add(
       network.observe((event) => this.#onNetworkEvent(event)),
       gater.observe(() => this.#onGaterChanged()),
-    ];
+    );
     if (discovery !== undefined) {
-      this.#subscriptions.push(discovery.observe((peer) => this.#onDiscovered(peer)));
+      this.#subscriptions.add(discovery.observe((peer) => this.#onDiscovered(peer)));
       discovery.announce(network.status().addresses);
     }
     const nowMs = this.#components.clock.monotonic();
     for (const { peer } of network.status().connections) this.#connected.set(peer, nowMs);
     for (const join of this.#joins) {
-      join
-        .run(running.signal)
-        .catch((error: unknown) => logger.error({ error }, "Joining the mesh was given up"));
+      join(running.signal).catch((error: unknown) =>
+        logger.error({ error }, "Joining the mesh was given up"),
+      );
     }
     this.#passIn(0);
   }
@@ -126,8 +117,8 @@ export class Connector implements Service {
   async stop(): Promise<void> {
     this.#running?.abort(new Error("stopped"));
     this.#running = undefined;
-    this.#timer?.cancel();
-    for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
+    this.#nextPass.cancel();
+    this.#subscriptions.end();
     this.#connected.clear();
     this.#redials.clear();
     this.#discovered.clear();
@@ -197,9 +188,7 @@ export class Connector implements Service {
   }
 
   #passIn(delayMs: number): void {
-    if (this.#running === undefined) return;
-    this.#timer?.cancel();
-    this.#timer = this.#components.clock.setTimer(() => this.#pass(), Math.max(delayMs, MIN_PASS_DELAY_MS));
+    if (this.#running !== undefined) this.#nextPass.set(Math.max(delayMs, MIN_PASS_DELAY_MS));
   }
 
   /** Looks at everything once: what to dial, what to close, when to look again. */

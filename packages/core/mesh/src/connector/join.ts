@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
-import { backoffMs, type Clock, type Logger, type Random, sleep } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { backoffMs, type Clock, errorMessage, type Logger, type Random, sleep } from "@pi-controller/runtime";
+import { fieldError, type MeshError, type NodeId } from "@pi-controller/schema";
 import { withoutPeerId } from "../libp2p/dial-plan.ts";
 import type { DialResult, Network } from "../network.ts";
 
@@ -30,16 +30,14 @@ export function parseJoinTarget(text: string): JoinTarget {
   const dns = DNS_MULTIADDR.exec(text)?.groups;
   if (dns !== undefined) return { kind: "host", host: dns.host as string, rest: dns.rest as string };
   if (/^\/ip[46]\/[^/]+\/tcp\/\d+/.test(text)) return { kind: "address", address: text };
-  if (BARE_IPV6.test(text)) return at("ip6", text, undefined);
+  if (BARE_IPV6.test(text)) return at("ip6", text, DEFAULT_MESH_PORT);
   const ipv6 = BRACKETED_IPV6.exec(text)?.groups;
   if (ipv6 !== undefined) return at("ip6", ipv6.host as string, portOf(text, ipv6.port));
   const named = HOST_AND_PORT.exec(text)?.groups;
   if (named === undefined) throw invalid(text);
   const host = named.host as string;
   const port = portOf(text, named.port);
-  return IPV4.test(host)
-    ? at("ip4", host, port)
-    : { kind: "host", host, rest: `/tcp/${port ?? DEFAULT_MESH_PORT}` };
+  return IPV4.test(host) ? at("ip4", host, port) : { kind: "host", host, rest: `/tcp/${port}` };
 }
 
 /** @param addresses what the name stands for, as IP addresses */
@@ -48,33 +46,31 @@ export function addressesOf(target: JoinTarget, addresses: readonly string[]): s
   return addresses.map((address) => `/${address.includes(":") ? "ip6" : "ip4"}/${address}${target.rest}`);
 }
 
-function at(family: "ip4" | "ip6", host: string, port: number | undefined): JoinTarget {
-  return { kind: "address", address: `/${family}/${host}/tcp/${port ?? DEFAULT_MESH_PORT}` };
+function at(family: "ip4" | "ip6", host: string, port: number): JoinTarget {
+  return { kind: "address", address: `/${family}/${host}/tcp/${port}` };
 }
 
-function portOf(text: string, digits: string | undefined): number | undefined {
-  if (digits === undefined) return undefined;
-  const port = Number(digits);
+function portOf(text: string, digits: string | undefined): number {
+  const port = Number(digits ?? DEFAULT_MESH_PORT);
   if (port < 1 || port > 65_535) throw invalid(text);
   return port;
 }
 
 function invalid(text: string): MeshError {
   const expected = "must be a host name or IP address, with or without :port, or a multiaddr";
-  return new MeshError("INVALID_ARGUMENT", `Cannot join through "${text}": ${expected}`, {
-    fields: [{ field: "join", message: expected }],
-  });
+  return fieldError(`Cannot join through "${text}"`, "join", expected);
 }
 
 /** @returns IP addresses; throws when the name is not known */
 export type LookUpHost = (host: string) => Promise<readonly string[]>;
 
-interface Components {
+export interface JoinComponents {
   readonly network: Network;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  readonly lookUpHost: LookUpHost;
+  /** The system's resolver, when left out. */
+  readonly lookUpHost?: LookUpHost;
 }
 
 /** For all addresses together; but each gets its least. */
@@ -84,54 +80,51 @@ const BACKOFF = { initialMs: 1_000, maximumMs: 15_000, jitterFraction: 0.2 } as 
 /** How often to look whether the peer that answered is still with us. */
 const CHECK_INTERVAL_MS = 5_000;
 
-/** Dials one place that an operator named, until the mesh knows who is there. */
-export class JoinLoop {
-  readonly #components: Components;
-  readonly #text: string;
-  readonly #target: JoinTarget;
-  readonly #isMember: (peer: NodeId) => boolean;
-  #lastReason: string | undefined;
-
-  /**
-   * @param isMember whether a peer is in the roster, from where the connector redials it
-   * @throws MeshError INVALID_ARGUMENT for what is no place to dial
-   */
-  constructor(components: Components, text: string, isMember: (peer: NodeId) => boolean) {
-    this.#components = components;
-    this.#text = text;
-    this.#target = parseJoinTarget(text);
-    this.#isMember = isMember;
-  }
-
-  async run(signal: AbortSignal): Promise<void> {
-    const { clock, random } = this.#components;
+/**
+ * Dials one place that an operator named, until the mesh knows who is there.
+ *
+ * @param isMember whether a peer is in the roster, from where the connector redials it
+ * @returns the loop, which runs until its signal aborts
+ * @throws MeshError INVALID_ARGUMENT for what is no place to dial
+ */
+export function joinLoop(
+  { clock, logger, lookUpHost: lookUp = lookUpHost, network, random }: JoinComponents,
+  text: string,
+  isMember: (peer: NodeId) => boolean,
+): (signal: AbortSignal) => Promise<void> {
+  const target = parseJoinTarget(text);
+  let lastReason: string | undefined;
+  return async (signal) => {
     for (let failures = 0; !signal.aborted; ) {
-      const result = await this.#dial();
-      if (result.peer !== undefined && result.outcome === "connected") {
+      const { outcome, peer, reason = outcome } = await dial();
+      if (peer !== undefined && outcome === "connected") {
         failures = 0;
-        this.#sayJoined(result.peer);
-        await this.#whileKnown(result.peer, signal);
+        lastReason = undefined;
+        logger.info({ target: text, peer }, "Joined the mesh through a peer");
+        await whileKnown(peer, signal);
       } else {
         // One that is no member is refused by the network, which says so.
         failures++;
-        this.#sayFailed(result);
+        // Once a reason: it is tried for ever.
+        if (reason !== lastReason) {
+          logger.warn({ target: text, reason }, `Cannot join the mesh through ${text} yet: ${reason}`);
+        }
+        lastReason = reason;
         await pause(clock, backoffMs(failures, BACKOFF, random), signal);
       }
     }
-  }
+  };
 
   /** A name may stand for several peers, this one among them: each address is dialled for itself until one connects. */
-  async #dial(): Promise<DialResult> {
-    const { lookUpHost, network } = this.#components;
+  async function dial(): Promise<DialResult> {
     let hosts: readonly string[] = [];
     try {
-      if (this.#target.kind === "host") hosts = await lookUpHost(this.#target.host);
+      if (target.kind === "host") hosts = await lookUp(target.host);
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
-      return { outcome: "unreachable", reason: `the host name was not found: ${why}` };
+      return { outcome: "unreachable", reason: `the host name was not found: ${errorMessage(error)}` };
     }
     const own = new Set(network.status().addresses.map(withoutPeerId));
-    const others = addressesOf(this.#target, hosts).filter((address) => !own.has(address));
+    const others = addressesOf(target, hosts).filter((address) => !own.has(address));
     if (others.length === 0) return { outcome: "unreachable", reason: "only this node itself is there" };
     const timeoutMs = Math.max(DIAL_TIMEOUT_MS / others.length, LEAST_DIAL_TIMEOUT_MS);
     const reasons: string[] = [];
@@ -145,24 +138,10 @@ export class JoinLoop {
   }
 
   /** A peer that answered once but is neither connected nor in the roster may have been replaced. */
-  async #whileKnown(peer: NodeId, signal: AbortSignal): Promise<void> {
-    const { clock, network } = this.#components;
+  async function whileKnown(peer: NodeId, signal: AbortSignal): Promise<void> {
     const isConnected = () => network.status().connections.some((connection) => connection.peer === peer);
     do await pause(clock, CHECK_INTERVAL_MS, signal);
-    while (!signal.aborted && (this.#isMember(peer) || isConnected()));
-  }
-
-  #sayJoined(peer: NodeId): void {
-    this.#lastReason = undefined;
-    this.#components.logger.info({ target: this.#text, peer }, "Joined the mesh through a peer");
-  }
-
-  /** Once a reason: it is tried for ever. */
-  #sayFailed({ outcome, reason = outcome }: DialResult): void {
-    if (reason === this.#lastReason) return;
-    this.#lastReason = reason;
-    const fields = { target: this.#text, reason };
-    this.#components.logger.warn(fields, `Cannot join the mesh through ${this.#text} yet: ${reason}`);
+    while (!signal.aborted && (isMember(peer) || isConnected()));
   }
 }
 

@@ -10,9 +10,11 @@ const INTRODUCTION_TIMEOUT_MS = 5_000;
 /** Most requests of one connection that wait for its introduction. */
 const MAX_WAITING = 64;
 
-interface Components {
+export interface GatingComponents {
   readonly clock: Clock;
+  /** Who may be connected to, ask, and be heard. */
   readonly gater: ConnectionGater;
+  /** What comes first on each connection; without it, connections are used at once. */
   readonly introduction?: Introduction | undefined;
 }
 
@@ -25,13 +27,13 @@ type AskPeer = (payload: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
  */
 export class Readiness {
   readonly peer: NodeId;
-  readonly #components: Components;
+  readonly #components: GatingComponents;
   readonly #waiting = new Set<(error?: MeshError) => void>();
   /** Ends this side's introduction when the connection closes. */
   #abandon: ((error: MeshError) => void) | undefined;
   #state: "introducing" | "ready" | MeshError;
 
-  constructor(components: Components, peer: NodeId) {
+  constructor(components: GatingComponents, peer: NodeId) {
     this.#components = components;
     this.peer = peer;
     this.#state = components.introduction === undefined ? "ready" : "introducing";
@@ -110,30 +112,27 @@ export class Readiness {
   }
 }
 
+/** Never rejects: whatever happens becomes an answer. */
+export type GatedRequests = (call: Call, readiness: Readiness) => Promise<Answer>;
+
 /**
  * The one way to the request handlers: asks the gater at each request, and keeps all but the introduction waiting
  * until the connection has been introduced.
  */
-export class GatedRequests {
-  readonly #components: Components & { readonly handlers: RequestHandlers };
-
-  constructor(components: Components & { readonly handlers: RequestHandlers }) {
-    this.#components = components;
-    const { handlers, introduction } = components;
-    if (introduction === undefined) return;
+export function gatedRequests(
+  { clock, gater, introduction }: GatingComponents,
+  handlers: RequestHandlers,
+): GatedRequests {
+  if (introduction !== undefined) {
     handlers.add(INTRODUCTION_METHOD, ({ from, payload }) => introduction.answer(from, payload));
   }
-
-  /** Never rejects: whatever happens becomes an answer. */
-  answer(call: Call, readiness: Readiness): Promise<Answer> {
-    const { gater, handlers } = this.#components;
+  return (call, readiness) => {
     if (!gater.allows(call.from)) return Promise.resolve(failed(notAllowed(call.from)));
     if (readiness.isReady || call.method === INTRODUCTION_METHOD) return handlers.answer(call);
-    return this.#answerOnceOpen(call, readiness);
-  }
+    return answerOnceOpen(call, readiness);
+  };
 
-  async #answerOnceOpen(call: Call, readiness: Readiness): Promise<Answer> {
-    const { clock, gater, handlers } = this.#components;
+  async function answerOnceOpen(call: Call, readiness: Readiness): Promise<Answer> {
     const arrivedMs = clock.monotonic();
     try {
       await readiness.whenReady(call.signal);

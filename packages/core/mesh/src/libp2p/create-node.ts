@@ -13,13 +13,13 @@ import { noise } from "@libp2p/noise";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { tcp } from "@libp2p/tcp";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
-import { type Clock, type Logger, passingAddresses } from "@pi-controller/runtime";
+import { type Clock, errorMessage, type Logger, passingAddresses } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { createLibp2p } from "libp2p";
 import type { NetworkKeys } from "../gating/ports.ts";
 import { machineOf } from "./dial-plan.ts";
 import { gossipOptions } from "./gossip-options.ts";
-import { NetworkProtector } from "./network-protector.ts";
+import { networkProtector } from "./network-protector.ts";
 import { frameLimitedYamux } from "./yamux-frame-limit.ts";
 
 export interface NodeOptions {
@@ -94,9 +94,7 @@ export function createNode(
     start: false,
     logger: silentLibp2pLogger,
     connectionGater: gater,
-    ...(networkKeys === undefined
-      ? {}
-      : { connectionProtector: () => new NetworkProtector({ networkKeys, clock, logger }) }),
+    ...(networkKeys && { connectionProtector: () => networkProtector({ networkKeys, clock, logger }) }),
     addresses: {
       // The others follow when its port is known: see `startNode`.
       listen: listen.slice(0, 1),
@@ -142,17 +140,15 @@ export function createNode(
         };
         return listeners;
       },
-      ...(options.gossip
-        ? {
-            identify: (components) =>
-              identify({
-                protocolPrefix: protocolPrefix(options.meshName),
-                // Run by the gossip overlay, when a connection has been introduced.
-                runOnConnectionOpen: false,
-              })(holdStreams(components, whenReady)),
-            gossipsub: (components) => gossipsub(gossipOptions)(holdStreams(components, whenReady)),
-          }
-        : {}),
+      ...(options.gossip && {
+        identify: (components) =>
+          identify({
+            protocolPrefix: protocolPrefix(options.meshName),
+            // Run by the gossip overlay, when a connection has been introduced.
+            runOnConnectionOpen: false,
+          })(holdStreams(components, whenReady)),
+        gossipsub: (components) => gossipsub(gossipOptions)(holdStreams(components, whenReady)),
+      }),
     },
   });
 }
@@ -191,8 +187,8 @@ export async function startNode(node: Node, listen: readonly string[]): Promise<
     }
   } catch (error) {
     await node.stop();
-    const message = error instanceof Error ? error.message : String(error);
-    throw new MeshError("FAILED_PRECONDITION", explainListenError(message, listen), { cause: error });
+    const message = explainListenError(errorMessage(error), listen);
+    throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
   }
 }
 
@@ -223,31 +219,22 @@ function holdStreams<Components extends { registrar: object }>(
   components: Components,
   whenReady: (connection: Connection) => Promise<void>,
 ): Components {
-  const registrar = replaced(components.registrar, "handle", (protocol, handler, ...options) =>
-    (components.registrar as Registrar).handle(
-      protocol,
-      async (stream, connection) => {
-        await whenReady(connection);
-        await handler(stream, connection);
-      },
-      ...options,
-    ),
-  );
-  return new Proxy(components, {
-    get: (target, name) => (name === "registrar" ? registrar : Reflect.get(target, name, target)),
-  });
-}
-
-function replaced<Target extends object>(
-  target: Target,
-  method: keyof Registrar,
-  replacement: Registrar["handle"],
-): Target {
-  return new Proxy(target, {
-    get(_, name) {
-      if (name === method) return replacement;
+  const original = components.registrar as Registrar;
+  const handle: Registrar["handle"] = (protocol, handler, ...options) => {
+    const held: StreamHandler = async (stream, connection) => {
+      await whenReady(connection);
+      await handler(stream, connection);
+    };
+    return original.handle(protocol, held, ...options);
+  };
+  const registrar = new Proxy(original, {
+    get(target, name) {
+      if (name === "handle") return handle;
       const value: unknown = Reflect.get(target, name, target);
       return typeof value === "function" ? value.bind(target) : value;
     },
+  });
+  return new Proxy(components, {
+    get: (target, name) => (name === "registrar" ? registrar : Reflect.get(target, name, target)),
   });
 }

@@ -1,3 +1,4 @@
+import { errorCode } from "@pi-controller/runtime";
 import type { DialResult } from "../network.ts";
 
 /** What is known of a peer when it is to be dialled. All addresses are without the peer's id. */
@@ -108,7 +109,7 @@ const DENIED = ["ConnectionInterceptedError", "DialDeniedError"];
  */
 export function explainDialError(error: unknown): { failure: DialFailure; reason: string } {
   const errors = flatten(error);
-  const codes = errors.map(codeOf).filter((code) => code !== undefined);
+  const codes = errors.map(errorCode).filter((code) => code !== undefined);
   if (codes.includes("ECONNREFUSED")) return { failure: "refused", reason: "connection refused" };
   const known = codes.map((code) => REASONS[code]).find((reason) => reason !== undefined);
   return { failure: "unreachable", reason: known ?? libp2pReason(errors) ?? String(error) };
@@ -127,8 +128,4 @@ function libp2pReason(errors: readonly Error[]): string | undefined {
 function flatten(error: unknown): Error[] {
   if (error instanceof AggregateError) return error.errors.flatMap(flatten);
   return error instanceof Error ? [error] : [];
-}
-
-function codeOf(error: Error): string | undefined {
-  return "code" in error && typeof error.code === "string" ? error.code : undefined;
 }

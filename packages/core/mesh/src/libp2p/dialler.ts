@@ -22,41 +22,36 @@ interface Components {
   readonly own: () => readonly string[];
 }
 
+/** Never throws for what the network does. A dial that is under way already is joined. */
+export type Dial = (target: DialTarget, timeoutMs: number) => Promise<DialResult>;
+
 /** Connects to peers, address by address, and says what came of it. */
-export class Dialler {
-  readonly #components: Components;
-  readonly #underWay = new Map<string, Promise<DialResult>>();
-
-  constructor(components: Components) {
-    this.#components = components;
-  }
-
-  /** Never throws for what the network does. A dial that is under way already is joined. */
-  dial(target: DialTarget, timeoutMs: number): Promise<DialResult> {
-    const connected = "peer" in target ? this.#connectedTo(target.peer) : undefined;
+export function dialler({ addressBook, clock, gater, links, node, own }: Components): Dial {
+  const underWay = new Map<string, Promise<DialResult>>();
+  return (target, timeoutMs) => {
+    const connected = connectedTo(target);
     if (connected !== undefined) return Promise.resolve(connected);
-    if ("peer" in target && !this.#components.gater.allows(target.peer)) {
+    if ("peer" in target && !gater.allows(target.peer)) {
       return Promise.resolve({ outcome: "unreachable", reason: notAllowed(target.peer).message });
     }
     const key = "peer" in target ? target.peer : target.addresses.join();
-    const underWay = this.#underWay.get(key);
-    if (underWay !== undefined) return this.#within(underWay, timeoutMs);
-    const dialling = this.#dial(target, timeoutMs).finally(() => this.#underWay.delete(key));
-    this.#underWay.set(key, dialling);
+    const begun = underWay.get(key);
+    if (begun !== undefined) return within(begun, timeoutMs);
+    const dialling = dial(target, timeoutMs).finally(() => underWay.delete(key));
+    underWay.set(key, dialling);
     return dialling;
-  }
+  };
 
-  async #dial(target: DialTarget, timeoutMs: number): Promise<DialResult> {
-    const { clock } = this.#components;
+  async function dial(target: DialTarget, timeoutMs: number): Promise<DialResult> {
     const endMs = clock.monotonic() + timeoutMs;
-    const candidates = this.#plan(target);
+    const candidates = plan(target);
     const failures: Parameters<typeof failedDial>[0][number][] = [];
     for (const [index, candidate] of candidates.entries()) {
       const sharing = candidates.slice(index).filter(({ spare }) => spare === candidate.spare).length;
       const shareMs = (endMs - clock.monotonic()) / sharing;
       let hopeless = false;
       try {
-        const peer = await this.#dialOne(target, candidate, Math.max(shareMs, MIN_ADDRESS_TIMEOUT_MS));
+        const peer = await dialOne(target, candidate, Math.max(shareMs, MIN_ADDRESS_TIMEOUT_MS));
         return { outcome: "connected", peer };
       } catch (error) {
         failures.push({ candidate, ...explainDialError(error) });
@@ -64,16 +59,14 @@ export class Dialler {
         hopeless = error instanceof MeshError;
       }
       // The peer may have dialled us meanwhile: then libp2p ends the second connection.
-      const connected = "peer" in target ? this.#connectedTo(target.peer) : undefined;
+      const connected = connectedTo(target);
       if (connected !== undefined) return connected;
-      if (hopeless) break;
-      if (clock.monotonic() >= endMs) break;
+      if (hopeless || clock.monotonic() >= endMs) break;
     }
     return failedDial(failures);
   }
 
-  #plan(target: DialTarget): DialCandidate[] {
-    const { addressBook } = this.#components;
+  function plan(target: DialTarget): DialCandidate[] {
     if ("addresses" in target) {
       return target.addresses.map((address) => ({ address, decisive: true, spare: false }));
     }
@@ -81,12 +74,11 @@ export class Dialler {
       addresses: addressBook.addressesOf(target.peer).map(withoutPeerId),
       lastReached: addressBook.lastReachedOf(target.peer),
       seenHosts: addressBook.seenHostsOf(target.peer),
-      own: this.#components.own().map(withoutPeerId),
+      own: own().map(withoutPeerId),
     });
   }
 
-  async #dialOne(target: DialTarget, { address }: DialCandidate, timeoutMs: number): Promise<NodeId> {
-    const { addressBook, clock, links, node } = this.#components;
+  async function dialOne(target: DialTarget, { address }: DialCandidate, timeoutMs: number): Promise<NodeId> {
     const deadline = new AbortController();
     const timer = clock.setTimer(
       () => deadline.abort(new DOMException("no answer in time", "TimeoutError")),
@@ -104,13 +96,14 @@ export class Dialler {
     }
   }
 
-  #connectedTo(peer: NodeId): DialResult | undefined {
-    return this.#components.links.of(peer) === undefined ? undefined : { outcome: "connected", peer };
+  function connectedTo(target: DialTarget): DialResult | undefined {
+    const isConnected = "peer" in target && links.of(target.peer) !== undefined;
+    return isConnected ? { outcome: "connected", peer: target.peer } : undefined;
   }
 
-  async #within(dialling: Promise<DialResult>, timeoutMs: number): Promise<DialResult> {
+  async function within(dialling: Promise<DialResult>, timeoutMs: number): Promise<DialResult> {
     const waited = new AbortController();
-    const late = sleep(this.#components.clock, timeoutMs, waited.signal).then(
+    const late = sleep(clock, timeoutMs, waited.signal).then(
       (): DialResult => ({ outcome: "unreachable", reason: "no answer in time" }),
       (): Promise<DialResult> => dialling,
     );

@@ -1,20 +1,18 @@
 import type { Connection, PrivateKey, Stream } from "@libp2p/interface";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import {
-  type Clock,
   Emitter,
   type Logger,
   repeat,
+  Subscriptions,
   senderOf,
-  type Timer,
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../address-book.ts";
-import type { ConnectionGater, Introduction, NetworkKeys } from "../gating/ports.ts";
-import { GatedRequests, notAllowed } from "../gating/readiness.ts";
+import type { NetworkKeys } from "../gating/ports.ts";
+import { type GatedRequests, type GatingComponents, gatedRequests, notAllowed } from "../gating/readiness.ts";
 import type {
-  ConnectionStatus,
   DialResult,
   DialTarget,
   Gossip,
@@ -28,22 +26,17 @@ import type {
 import { type Call, RequestHandlers } from "../request-handlers.ts";
 import { createNode, type Node, type NodeOptions, protocolPrefix, startNode } from "./create-node.ts";
 import { explainDialError, isLoopback, machineOf } from "./dial-plan.ts";
-import { Dialler } from "./dialler.ts";
+import { type Dial, dialler } from "./dialler.ts";
 import { libp2pGater } from "./libp2p-gater.ts";
 import { GossipOverlay, Libp2pGossip } from "./libp2p-gossip.ts";
 import { closeConnection, KEEP_ALIVE_INTERVAL_MS, type PeerLink } from "./peer-link.ts";
 import { PeerLinks } from "./peer-links.ts";
-import { RequestAnswerer } from "./request-answerer.ts";
+import { answerRequests } from "./request-answerer.ts";
 import { type Route, sendRequest } from "./request-sender.ts";
 
-export interface Libp2pNetworkComponents {
+export interface Libp2pNetworkComponents extends GatingComponents {
   readonly privateKey: PrivateKey;
   readonly addressBook: AddressBook;
-  readonly clock: Clock;
-  /** Who may be connected to, ask, and be heard. */
-  readonly gater: ConnectionGater;
-  /** What comes first on each connection; without it, connections are used at once. */
-  readonly introduction?: Introduction | undefined;
   /** Keys under which all that goes over a connection is enciphered; without it, only Noise does that. */
   readonly networkKeys?: NetworkKeys | undefined;
   readonly logger: Logger;
@@ -58,9 +51,7 @@ interface Running {
   readonly node: Node;
   readonly links: PeerLinks;
   readonly overlay: GossipOverlay;
-  readonly dialler: Dialler;
-  readonly keepAlive: Timer;
-  readonly unsubscribe: Unsubscribe;
+  readonly dial: Dial;
 }
 
 /** The real network: libp2p over TCP, Noise and Yamux, with one stream protocol for requests. */
@@ -76,6 +67,7 @@ class Libp2pNetwork implements Network {
   readonly #route: Route;
   readonly #events: Emitter<NetworkEvent>;
   readonly #offenders = new Set<NodeId>();
+  readonly #subscriptions = new Subscriptions();
   #running: Running | undefined;
   /** Found out now and then: asking the system takes longer than sending a message. */
   #addresses: readonly string[] = [];
@@ -91,7 +83,7 @@ class Libp2pNetwork implements Network {
     this.#gossip = components.gossip;
     this.#protocol = `/${protocolPrefix(options.meshName)}/request/1`;
     this.#handlers = new RequestHandlers(components);
-    this.#requests = new GatedRequests({ ...components, handlers: this.#handlers });
+    this.#requests = gatedRequests(components, this.#handlers);
     this.#route = {
       clock: components.clock,
       linkTo: (peer) => this.#running?.links.of(peer),
@@ -130,10 +122,7 @@ class Libp2pNetwork implements Network {
     await node.handle(
       this.#protocol,
       (stream, connection) => this.#onRequestStream(links, stream, connection),
-      {
-        maxInboundStreams: MAX_REQUEST_STREAMS,
-        maxOutboundStreams: MAX_REQUEST_STREAMS,
-      },
+      { maxInboundStreams: MAX_REQUEST_STREAMS, maxOutboundStreams: MAX_REQUEST_STREAMS },
     );
     await startNode(node, this.#options.listen);
     const keepAlive = repeat(
@@ -142,9 +131,12 @@ class Libp2pNetwork implements Network {
       () => this.#tick(),
       (error) => logger.error({ error }, "The keep-alive of the network failed"),
     );
-    const dialler = new Dialler({ ...this.#components, links, node, own: () => this.#addresses });
-    const unsubscribe = gater.observe(() => this.#cutDisallowed());
-    this.#running = { node, links, overlay, dialler, keepAlive, unsubscribe };
+    const dial = dialler({ ...this.#components, links, node, own: () => this.#addresses });
+    this.#subscriptions.add(
+      keepAlive,
+      gater.observe(() => this.#cutDisallowed()),
+    );
+    this.#running = { node, links, overlay, dial };
     if (node.services.gossipsub !== undefined) this.#gossip?.attach(node.services.gossipsub);
     this.#cutDisallowed();
     this.#noticeAddresses();
@@ -154,8 +146,7 @@ class Libp2pNetwork implements Network {
     const running = this.#running;
     if (running === undefined) return;
     this.#running = undefined;
-    running.keepAlive.cancel();
-    running.unsubscribe();
+    this.#subscriptions.end();
     running.links.stop();
     this.#gossip?.detach();
     await running.node.stop();
@@ -163,15 +154,14 @@ class Libp2pNetwork implements Network {
 
   async dial(target: DialTarget, timeoutMs: number): Promise<DialResult> {
     if (this.#running === undefined) return { outcome: "unreachable", reason: "the network is not started" };
-    return this.#running.dialler.dial(target, timeoutMs);
+    return this.#running.dial(target, timeoutMs);
   }
 
   async disconnect(peer: NodeId): Promise<void> {
     const connections = this.#running?.node.getConnections() ?? [];
-    const closing = connections
-      .filter(({ remotePeer }) => remotePeer.toString() === peer)
-      .map(closeConnection);
-    await Promise.all(closing);
+    await Promise.all(
+      connections.filter(({ remotePeer }) => remotePeer.toString() === peer).map(closeConnection),
+    );
   }
 
   request(peer: NodeId, method: string, payload: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
@@ -187,15 +177,13 @@ class Libp2pNetwork implements Network {
   }
 
   status(): NetworkStatus {
-    const connections = (this.#running?.links.all() ?? []).map(
-      (link): ConnectionStatus => ({
-        peer: link.peer,
-        address: link.address,
-        direction: link.connection.direction,
-        roundTripMs: link.roundTripMs,
-        openedAtMs: link.openedAtMs,
-      }),
-    );
+    const connections = (this.#running?.links.all() ?? []).map((link) => ({
+      peer: link.peer,
+      address: link.address,
+      direction: link.connection.direction,
+      roundTripMs: link.roundTripMs,
+      openedAtMs: link.openedAtMs,
+    }));
     return { addresses: this.#running === undefined ? [] : this.#addresses, connections };
   }
 
@@ -227,9 +215,9 @@ class Libp2pNetwork implements Network {
   #onRequestStream(links: PeerLinks, stream: Stream, connection: Connection): void {
     const peer = connection.remotePeer.toString();
     const readiness = links.readinessOf(connection);
-    const handle = (call: Call) => this.#requests.answer(call, readiness);
-    const answerer = new RequestAnswerer({ handle, budget: links.budgetOf(connection), stream }, peer);
-    answerer.start((error) => this.#onMalformed(peer, error.message));
+    const handle = (call: Call) => this.#requests(call, readiness);
+    const budget = links.budgetOf(connection);
+    answerRequests({ handle, budget, stream }, peer, (error) => this.#onMalformed(peer, error.message));
   }
 
   #onMalformed(peer: NodeId, reason: string): void {
@@ -256,13 +244,11 @@ class Libp2pNetwork implements Network {
 
   /** At once and without a word: a peer that is no longer allowed has no say in how its connection ends. */
   #cutDisallowed(): void {
+    const { gater, logger } = this.#components;
     for (const connection of this.#running?.node.getConnections() ?? []) {
       const peer = connection.remotePeer.toString();
-      if (this.#components.gater.allows(peer)) continue;
-      this.#components.logger.info(
-        { peer },
-        "A peer is no longer allowed in this mesh: its connection is cut",
-      );
+      if (gater.allows(peer)) continue;
+      logger.info({ peer }, "A peer is no longer allowed in this mesh: its connection is cut");
       connection.abort(notAllowed(peer));
     }
   }
@@ -279,10 +265,7 @@ class Libp2pNetwork implements Network {
 /** Loopback last: it is of no use to other machines. */
 function listenAddresses(node: Node): readonly string[] {
   const addresses = node.getMultiaddrs().map((address) => address.toString());
-  return [
-    ...addresses.filter((address) => !isLoopback(address)),
-    ...addresses.filter((address) => isLoopback(address)),
-  ];
+  return addresses.sort((one, other) => Number(isLoopback(one)) - Number(isLoopback(other)));
 }
 
 /**

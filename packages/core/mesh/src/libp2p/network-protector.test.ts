@@ -1,15 +1,15 @@
-import type { MessageStream } from "@libp2p/interface";
+import type { ConnectionProtector, MessageStream } from "@libp2p/interface";
 import { byteStream, multiaddrConnectionPair } from "@libp2p/utils";
 import { type Random, seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
 import type { NetworkKeys } from "../gating/ports.ts";
 import { beginCipher, HELLO_BYTES, recogniseKey, SALT_BYTES } from "./network-cipher.ts";
-import { NetworkProtector } from "./network-protector.ts";
+import { networkProtector } from "./network-protector.ts";
 
 const keyOf = (number: number) => new Uint8Array(32).fill(number);
 
-function protectorOf(networkKeys: NetworkKeys): NetworkProtector {
-  return new NetworkProtector({ networkKeys, clock: systemClock(), logger: silentLogger });
+function protectorOf(networkKeys: NetworkKeys): ConnectionProtector {
+  return networkProtector({ networkKeys, clock: systemClock(), logger: silentLogger });
 }
 
 function randomBytes(random: Random, length: number): Uint8Array {
@@ -32,7 +32,7 @@ async function exchange(
   return (await received).subarray();
 }
 
-describe("NetworkProtector", () => {
+describe("networkProtector", () => {
   it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     "carries bytes both ways in whatever pieces they come (seed %i)",
     async (seed) => {

@@ -41,28 +41,26 @@ const MAX_ACCEPTED_KEYS = 16;
  * ChaCha20 with a key from HKDF-SHA256(network key, salt). Listener: 32 bytes of salt, then the same with a key of
  * both salts. It hides and keeps out; that nothing was changed and who is there is proven by Noise, inside of it.
  */
-export class NetworkProtector implements ConnectionProtector {
-  readonly #networkKeys: NetworkKeys;
-  readonly #limitedLogger: Logger;
+export function networkProtector(components: {
+  networkKeys: NetworkKeys;
+  clock: Clock;
+  logger: Logger;
+}): ConnectionProtector {
+  const { networkKeys } = components;
+  const limited = limitedLogger(components, LOG_PERIOD_MS);
   /** How many diallers of each machine have not sent their hello yet; none is kept at zero. */
-  readonly #waiting = new Map<string, number>();
+  const waitingAt = new Map<string, number>();
+  return {
+    /** @throws MeshError PERMISSION_DENIED for a dialler that knows no key; what libp2p throws when it is too slow */
+    async protect(stream: MessageStream, options: AbortOptions = {}): Promise<MessageStream> {
+      // libp2p's upgrader is the only caller and gives it the transport's connection.
+      const connection = stream as MultiaddrConnection;
+      return connection.direction === "outbound" ? enter(connection) : guard(connection, options.signal);
+    },
+  };
 
-  constructor(components: { networkKeys: NetworkKeys; clock: Clock; logger: Logger }) {
-    this.#networkKeys = components.networkKeys;
-    this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
-  }
-
-  /** @throws MeshError PERMISSION_DENIED for a dialler that knows no key; what libp2p throws when it is too slow */
-  async protect(stream: MessageStream, options: AbortOptions = {}): Promise<MessageStream> {
-    // libp2p's upgrader is the only caller and gives it the transport's connection.
-    const connection = stream as MultiaddrConnection;
-    return connection.direction === "outbound"
-      ? this.#enter(connection)
-      : this.#guard(connection, options.signal);
-  }
-
-  #enter(connection: MultiaddrConnection): MessageStream {
-    const networkKey = this.#networkKeys.dialling(peerIn(connection.remoteAddr.toString()));
+  function enter(connection: MultiaddrConnection): MessageStream {
+    const networkKey = networkKeys.dialling(peerIn(connection.remoteAddr.toString()));
     if (networkKey === undefined) return connection;
     const { hello, cipher } = beginCipher(networkKey);
     const diallerSalt = hello.subarray(0, SALT_BYTES);
@@ -78,15 +76,18 @@ export class NetworkProtector implements ConnectionProtector {
     });
   }
 
-  async #guard(connection: MultiaddrConnection, signal: AbortSignal | undefined): Promise<MessageStream> {
-    const accepted = this.#networkKeys.accepted().slice(0, MAX_ACCEPTED_KEYS);
+  async function guard(
+    connection: MultiaddrConnection,
+    signal: AbortSignal | undefined,
+  ): Promise<MessageStream> {
+    const accepted = networkKeys.accepted().slice(0, MAX_ACCEPTED_KEYS);
     if (accepted.length === 0) return connection;
     const bytes = byteStream(connection, { maxBufferSize: HELLO_BYTES + MAX_EARLY_BYTES });
-    const hello = await this.#wait(connection, () => readHello(bytes, signal));
+    const host = machineOf(connection.remoteAddr.toString());
+    const hello = await wait(host, () => readHello(bytes, signal));
     const recognised = recogniseKey(hello, accepted);
     if (recognised === undefined) {
-      const host = machineOf(connection.remoteAddr.toString());
-      this.#limitedLogger.info({ host }, "Somebody without a key of this mesh was turned away");
+      limited.info({ host }, "Somebody without a key of this mesh was turned away");
       throw new MeshError("PERMISSION_DENIED", "The dialler does not have a key of this mesh");
     }
     const listenerSalt = newSalt();
@@ -98,22 +99,21 @@ export class NetworkProtector implements ConnectionProtector {
     return fenced;
   }
 
-  async #wait<T>(connection: MultiaddrConnection, read: () => Promise<T>): Promise<T> {
-    const host = machineOf(connection.remoteAddr.toString());
-    const waiting = this.#waiting.get(host) ?? 0;
+  async function wait<T>(host: string, read: () => Promise<T>): Promise<T> {
+    const waiting = waitingAt.get(host) ?? 0;
     if (waiting >= MAX_WAITING_PER_HOST) {
       throw new MeshError(
         "RESOURCE_EXHAUSTED",
         `Too many connections from ${host} wait for their first message`,
       );
     }
-    this.#waiting.set(host, waiting + 1);
+    waitingAt.set(host, waiting + 1);
     try {
       return await read();
     } finally {
-      const left = (this.#waiting.get(host) ?? 1) - 1;
-      if (left > 0) this.#waiting.set(host, left);
-      else this.#waiting.delete(host);
+      const left = (waitingAt.get(host) ?? 1) - 1;
+      if (left > 0) waitingAt.set(host, left);
+      else waitingAt.delete(host);
     }
   }
 }

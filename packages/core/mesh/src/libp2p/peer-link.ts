@@ -1,5 +1,5 @@
 import type { Connection } from "@libp2p/interface";
-import type { Clock, Logger } from "@pi-controller/runtime";
+import { type Clock, type Logger, toError } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { withoutPeerId } from "./dial-plan.ts";
 import type { ByteBudget } from "./request-assembly.ts";
@@ -111,7 +111,7 @@ export async function closeConnection(connection: Connection): Promise<void> {
   try {
     await connection.close({ signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) });
   } catch (error) {
-    connection.abort(error instanceof Error ? error : new Error(String(error)));
+    connection.abort(toError(error));
   }
 }
 

@@ -1,8 +1,7 @@
 import type { Connection } from "@libp2p/interface";
-import { type Clock, type Logger, sleep } from "@pi-controller/runtime";
+import { type Logger, sleep } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import type { ConnectionGater, Introduction } from "../gating/ports.ts";
-import { INTRODUCTION_METHOD, notAllowed, Readiness } from "../gating/readiness.ts";
+import { type GatingComponents, INTRODUCTION_METHOD, notAllowed, Readiness } from "../gating/readiness.ts";
 import { closeConnection, PeerLink, preferredLink } from "./peer-link.ts";
 import { ByteBudget } from "./request-assembly.ts";
 
@@ -15,10 +14,7 @@ const PROOF_POLL_MS = 100;
 /** How long requests on the other one may take to end. */
 const RETIRE_TIMEOUT_MS = 10_000;
 
-interface Components {
-  readonly clock: Clock;
-  readonly gater: ConnectionGater;
-  readonly introduction?: Introduction | undefined;
+interface Components extends GatingComponents {
   readonly logger: Logger;
 }
 
@@ -62,9 +58,7 @@ export class PeerLinks {
 
   /** What a connection may hold in memory of requests and answers that arrive. */
   budgetOf(connection: Connection): ByteBudget {
-    const known = this.#budgets.get(connection);
-    if (known !== undefined) return known;
-    const budget = new ByteBudget(PEER_BUDGET_BYTES, this.#budget);
+    const budget = this.#budgets.get(connection) ?? new ByteBudget(PEER_BUDGET_BYTES, this.#budget);
     this.#budgets.set(connection, budget);
     return budget;
   }

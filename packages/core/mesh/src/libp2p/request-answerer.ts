@@ -22,41 +22,33 @@ interface Components {
   readonly stream: Stream;
 }
 
-/** Answers what arrives on one stream that another peer opened. */
-export class RequestAnswerer {
-  readonly #components: Components;
-  readonly #outbox: RequestOutbox;
-  readonly #from: NodeId;
-  readonly #incoming = new Map<number, Incoming>();
+/**
+ * Answers what arrives on one stream that another peer opened.
+ *
+ * @param onMalformed told once, when the peer sends what is no frame; the stream is closed then
+ */
+export function answerRequests(
+  { handle, budget, stream }: Components,
+  from: NodeId,
+  onMalformed: (error: MeshError) => void,
+): void {
+  const outbox = new RequestOutbox(stream);
+  const requests = new Map<number, Incoming>();
+  readFrames(stream, { onFrame, onMalformed, onClose });
 
-  constructor(components: Components, from: NodeId) {
-    this.#components = components;
-    this.#outbox = new RequestOutbox(components.stream);
-    this.#from = from;
-  }
-
-  /** @param onMalformed told once, when the peer sends what is no frame; the stream is closed then */
-  start(onMalformed: (error: MeshError) => void): void {
-    readFrames(this.#components.stream, {
-      onFrame: (frame) => this.#onFrame(frame),
-      onMalformed,
-      onClose: () => this.#onClose(),
-    });
-  }
-
-  #onFrame(frame: Frame): void {
+  function onFrame(frame: Frame): void {
     switch (frame.kind) {
       case "request":
-        this.#begin(frame);
+        begin(frame);
         break;
       case "more":
-        this.#add(frame.id, frame.part);
+        add(frame.id, frame.part);
         break;
       case "cancel":
-        this.#cancel(frame.id);
+        onCancel(frame.id);
         break;
       case "ping":
-        if (this.#outbox.accepts(0)) this.#outbox.sendFrame({ kind: "pong", id: frame.id });
+        if (outbox.accepts(0)) outbox.sendFrame({ kind: "pong", id: frame.id });
         break;
       case "answer":
       case "error":
@@ -65,73 +57,72 @@ export class RequestAnswerer {
     }
   }
 
-  #begin(request: Frame & { kind: "request" }): void {
-    if (this.#incoming.has(request.id)) {
+  function begin(request: Frame & { kind: "request" }): void {
+    if (requests.has(request.id)) {
       throw new MeshError("INVALID_ARGUMENT", "The peer used the id of a request twice");
     }
-    if (this.#incoming.size >= MAX_REQUESTS) {
-      this.#send(request.id, overloaded("too many requests at a time"));
+    if (requests.size >= MAX_REQUESTS) {
+      send(request.id, overloaded("too many requests at a time"));
       return;
     }
-    const assembly = new RequestAssembly(this.#components.budget, request.totalBytes);
-    this.#incoming.set(request.id, { request, assembly, cancel: new AbortController(), answering: false });
-    this.#add(request.id, request.part);
+    const assembly = new RequestAssembly(budget, request.totalBytes);
+    requests.set(request.id, { request, assembly, cancel: new AbortController(), answering: false });
+    add(request.id, request.part);
   }
 
   /** What belongs to a request that was cancelled or refused is dropped. */
-  #add(id: number, part: Uint8Array): void {
-    const incoming = this.#incoming.get(id);
+  function add(id: number, part: Uint8Array): void {
+    const incoming = requests.get(id);
     if (incoming === undefined || incoming.answering) return;
     if (!incoming.assembly.add(part)) {
-      this.#forget(id);
-      this.#send(id, overloaded("too many bytes at a time"));
+      forget(id);
+      send(id, overloaded("too many bytes at a time"));
       return;
     }
     if (!incoming.assembly.complete) return;
     incoming.answering = true;
-    void this.#answer(id, incoming);
+    void respond(id, incoming);
   }
 
-  async #answer(id: number, { request, assembly, cancel }: Incoming): Promise<void> {
-    const answer = await this.#components.handle({
-      from: this.#from,
+  async function respond(id: number, { request, assembly, cancel }: Incoming): Promise<void> {
+    const answer = await handle({
+      from,
       method: request.method,
       payload: assembly.payload(),
       timeoutMs: request.timeoutMs,
       signal: cancel.signal,
     });
-    // Cancelled, or the stream is gone: nobody waits.
-    if (!this.#forget(id)) return;
-    this.#send(id, answer);
+    // Nobody waits when it was cancelled, or the stream is gone.
+    if (forget(id)) send(id, answer);
   }
 
-  #send(id: number, answer: Answer): void {
+  function send(id: number, answer: Answer): void {
     if (!answer.ok) {
-      if (this.#outbox.accepts(0)) this.#outbox.sendFrame({ kind: "error", id, error: answer });
-    } else if (this.#outbox.accepts(answer.payload.byteLength)) {
+      if (outbox.accepts(0)) outbox.sendFrame({ kind: "error", id, error: answer });
+    } else if (outbox.accepts(answer.payload.byteLength)) {
       const totalBytes = answer.payload.byteLength;
-      this.#outbox.sendMessage(id, answer.payload, (part) => ({ kind: "answer", id, totalBytes, part }));
+      outbox.sendMessage(id, answer.payload, (part) => ({ kind: "answer", id, totalBytes, part }));
     } else {
-      this.#send(id, overloaded("too many answers are waiting to be sent"));
+      send(id, overloaded("too many answers are waiting to be sent"));
     }
   }
 
-  #cancel(id: number): void {
-    const incoming = this.#incoming.get(id);
-    this.#outbox.drop(id);
-    if (this.#forget(id)) incoming?.cancel.abort(new MeshError("CANCELLED", "The caller gave up"));
+  function onCancel(id: number): void {
+    const incoming = requests.get(id);
+    outbox.drop(id);
+    if (forget(id)) incoming?.cancel.abort(new MeshError("CANCELLED", "The caller gave up"));
   }
 
-  #forget(id: number): boolean {
-    this.#incoming.get(id)?.assembly.release();
-    return this.#incoming.delete(id);
+  function forget(id: number): boolean {
+    requests.get(id)?.assembly.release();
+    return requests.delete(id);
   }
 
-  #onClose(): void {
-    this.#outbox.clear();
+  function onClose(): void {
+    outbox.clear();
     const lost = new MeshError("UNAVAILABLE", "The connection to the caller was lost");
-    for (const [id, { cancel }] of this.#incoming) {
-      this.#forget(id);
+    for (const [id, { cancel }] of requests) {
+      forget(id);
       cancel.abort(lost);
     }
   }

@@ -1,7 +1,7 @@
 import { errorCodeSchema, fieldProblemSchema, MeshError } from "@pi-controller/schema";
 import { Uint8ArrayList } from "uint8arraylist";
 import * as z from "zod";
-import { encodeJson } from "../json-payload.ts";
+import { decodeJson, encodeJson } from "../json-payload.ts";
 import { MAX_REQUEST_BYTES } from "../network.ts";
 import type { Answer } from "../request-handlers.ts";
 
@@ -44,8 +44,8 @@ const errorBodySchema = z.object({
   message: z.string(),
   details: z
     .object({
-      fields: z.array(fieldProblemSchema).optional(),
-      retryAfterMs: z.number().nonnegative().optional(),
+      fields: z.array(fieldProblemSchema).exactOptional(),
+      retryAfterMs: z.number().nonnegative().exactOptional(),
     })
     .default({}),
 });
@@ -149,24 +149,11 @@ function checkTotal(totalBytes: number, part: Uint8Array): void {
 }
 
 function decodeError(body: Uint8Array): Answer & { ok: false } {
-  let input: unknown;
-  try {
-    input = JSON.parse(textOf(body));
-  } catch (error) {
-    throw malformed("an error that is not JSON", error);
-  }
+  const input = decodeJson(body);
+  if (input === undefined) throw malformed("an error that is not JSON");
   const parsed = errorBodySchema.safeParse(input);
   if (!parsed.success) throw malformed("an error of another form", parsed.error);
-  const { code, message, details } = parsed.data;
-  return {
-    ok: false,
-    code,
-    message,
-    details: {
-      ...(details.fields === undefined ? {} : { fields: details.fields }),
-      ...(details.retryAfterMs === undefined ? {} : { retryAfterMs: details.retryAfterMs }),
-    },
-  };
+  return { ok: false, ...parsed.data };
 }
 
 function textOf(bytes: Uint8Array): string {

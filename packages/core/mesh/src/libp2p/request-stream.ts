@@ -1,4 +1,5 @@
 import type { Stream } from "@libp2p/interface";
+import { toError } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { encodeFrame, FRAME_PAYLOAD_BYTES, type Frame, FrameReader } from "./request-frames.ts";
 
@@ -122,7 +123,7 @@ export class RequestOutbox {
     if (this.#sending) return;
     this.#sendAll().catch((error: unknown) => {
       this.clear();
-      this.#stream.abort(error instanceof Error ? error : new Error(String(error)));
+      this.#stream.abort(toError(error));
     });
   }
 

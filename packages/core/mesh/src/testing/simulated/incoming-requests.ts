@@ -26,7 +26,7 @@ export class IncomingRequests {
     const cancel = new AbortController();
     connection.answering.set(cancel, call);
     const incoming = { from: connection.remote.self, method, payload, timeoutMs, signal: cancel.signal };
-    const answer = await this.#requests.answer(incoming, connection.readiness);
+    const answer = await this.#requests(incoming, connection.readiness);
     // Cancelled, or the connection is gone: nobody waits.
     if (!connection.answering.delete(cancel) || cancel.signal.aborted) return;
     this.#send(connection, call, answer);

@@ -2,7 +2,7 @@ import { Emitter, type Logger, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../../address-book.ts";
 import { type ConnectionGater, type Introduction, type NetworkKeys, openGater } from "../../gating/ports.ts";
-import { GatedRequests, INTRODUCTION_METHOD, notAllowed } from "../../gating/readiness.ts";
+import { gatedRequests, INTRODUCTION_METHOD, notAllowed } from "../../gating/readiness.ts";
 import {
   type DialResult,
   type DialTarget,
@@ -71,7 +71,7 @@ export class SimulatedPeer implements Network, Gossip {
     this.trust = { gater, introduction, networkKeys };
     this.connections = new PeerConnections({ ...this.trust, addressBook, clock, links: hub.links }, this);
     this.#handlers = new RequestHandlers(components);
-    const requests = new GatedRequests({ ...this.trust, clock, handlers: this.#handlers });
+    const requests = gatedRequests({ ...this.trust, clock }, this.#handlers);
     this.#incoming = new IncomingRequests({ wire: hub.wire, requests });
     this.#onError = (error) => components.logger.error({ error }, "A listener of the network failed");
     this.#events = new Emitter(this.#onError);

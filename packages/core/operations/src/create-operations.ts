@@ -1,22 +1,14 @@
-import type { Documents } from "@pi-controller/document";
-import { decodeJson, encodeJson, type Gossip, type Network } from "@pi-controller/mesh";
-import {
-  answeredWith,
-  type MeshNodes,
-  noAnswerOfIts,
-  type UserEvidence,
-  whileThere,
-} from "@pi-controller/procedures";
-import { type Clock, type Logger, type Random, type Service, ulidFactory } from "@pi-controller/runtime";
+import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { answeredWith, noAnswerOfIts, whileThere } from "@pi-controller/procedures";
+import type { Service } from "@pi-controller/runtime";
 import { type NodeId, parseInput } from "@pi-controller/schema";
+import type { OperationsComponents } from "./components.ts";
 import { Coordinators } from "./coordinator/coordinators.ts";
 import type { OperationsOptions } from "./coordinator/drive.ts";
-import { MeshOperations, type OperationEvents } from "./mesh-operations.ts";
+import { meshOperations } from "./mesh-operations.ts";
 import { OperationStore } from "./operation-store.ts";
 import { ProgressNews } from "./progress-news.ts";
 import { Questions } from "./questions.ts";
-import { Signatures } from "./signatures.ts";
-import type { StepAction } from "./step-action.ts";
 import { StepRunner } from "./target/step-runner.ts";
 import type { Operations } from "./use-cases.ts";
 import {
@@ -29,22 +21,6 @@ import {
   stepRequestSchema,
 } from "./wire.ts";
 
-export interface OperationsComponents {
-  readonly network: Pick<Network, "self" | "request" | "handle">;
-  readonly gossip: Gossip;
-  readonly documents: Pick<Documents, "mesh" | "own" | "node">;
-  readonly nodes: MeshNodes;
-  readonly evidence: Pick<UserEvidence, "verifyIntent">;
-  readonly events: OperationEvents;
-  /** Wall clock, ms since 1970, that never lies before what is known to have happened. */
-  readonly now: () => number;
-  /** What features can do as steps; asked for by name, since they are made of operations themselves. */
-  readonly action: (name: string) => StepAction | undefined;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-}
-
 export const defaultOperationsOptions: OperationsOptions = {
   awayMs: 10 * 60_000,
   leaveOutMs: 2 * 60_000,
@@ -56,35 +32,16 @@ export function createOperations(
   components: OperationsComponents,
   options: OperationsOptions = defaultOperationsOptions,
 ): { readonly useCases: Operations; readonly services: readonly Service[] } {
-  const { clock, documents, events, network, nodes } = components;
+  const { documents, events, network, nodes } = components;
   const { self } = network;
-  const store = new OperationStore(documents);
-  const isMember = (node: NodeId) => components.nodes.all().includes(node);
-  const signatures = new Signatures({ ...components, store });
-  const questions = new Questions({ clock, network, signatures, store });
-  const progress = new ProgressNews({
-    ...components,
-    nodeOf: (operation, step) => store.get(operation)?.plan.steps.find(({ id }) => id === step)?.node,
-  });
-  const runner = new StepRunner(
-    {
-      ...components,
-      own: documents.own,
-      store,
-      signatures,
-      ask: (...asked) => questions.ask(...asked),
-      report: (told) => progress.report(told),
-    },
-    { self },
-  );
+  const parts = { ...components, store: new OperationStore(documents) };
+  const questions = new Questions(parts);
+  const progress = new ProgressNews(parts);
+  const runner = new StepRunner({ ...parts, questions, progress }, { self });
   const coordinators = new Coordinators(
     {
-      ...components,
-      store,
-      signatures,
-      isMember,
-      alive: () => components.nodes.all().filter((id) => id === self || nodes.stateOf(id) === "alive"),
-      onAliveChanged: (listener) => nodes.observe(listener),
+      ...parts,
+      alive: () => nodes.all().filter((id) => id === self || nodes.stateOf(id) === "alive"),
       forget: (olderThanMs) => runner.forget(olderThanMs),
       send: (node, request, signal) =>
         node === self ? runner.answer(self, request) : sendStep(components, node, request, signal),
@@ -93,14 +50,7 @@ export function createOperations(
     },
     { ...options, self },
   );
-  const useCases = new MeshOperations({
-    ...components,
-    store,
-    progress,
-    questions,
-    isMember,
-    nextId: ulidFactory({ clock: components, random: components.random }),
-  });
+  const useCases = meshOperations({ ...parts, progress, questions });
   network.handle(STEP_METHOD, async ({ from, payload }) =>
     encodeJson(await runner.answer(from, parseInput(stepRequestSchema, decodeJson(payload), "step"))),
   );

@@ -1,11 +1,10 @@
+export type { OperationEvents, OperationsComponents } from "./components.ts";
 export * from "./contract/index.ts";
 export type { OperationsOptions } from "./coordinator/drive.ts";
 export {
   createOperations,
   defaultOperationsOptions,
-  type OperationsComponents,
 } from "./create-operations.ts";
-export type { OperationEvents } from "./mesh-operations.ts";
 export { type StepAction, type StepContext, StepFailure, stepAction } from "./step-action.ts";
 export {
   type AskingNode,

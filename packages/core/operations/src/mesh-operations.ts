@@ -1,152 +1,104 @@
-import {
-  type CallContext,
-  demand,
-  KEY_LIFETIME_MS,
-  type MeshNodes,
-  otherRequest,
-  requestKeyOf,
-} from "@pi-controller/procedures";
-import type { Unsubscribe } from "@pi-controller/runtime";
-import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
-import type { OperationPage, OperationView } from "./contract/index.ts";
-import {
-  hasEnded,
-  isSameSubject,
-  type OperationDocuments,
-  type OperationStore,
-  type StoredOperation,
-} from "./operation-store.ts";
+import { demand, KEY_LIFETIME_MS, otherRequest, requestKeyOf } from "@pi-controller/procedures";
+import { ulidFactory } from "@pi-controller/runtime";
+import { MeshError, parseInput } from "@pi-controller/schema";
+import type { OperationsComponents } from "./components.ts";
+import type { OperationView } from "./contract/index.ts";
+import { hasEnded, isSameSubject, type OperationStore, type StoredOperation } from "./operation-store.ts";
 import { operationState, operationView } from "./operation-view.ts";
 import type { ProgressNews } from "./progress-news.ts";
 import type { Questions } from "./questions.ts";
 import { cancellationsCollection, planSchema } from "./records.ts";
 import { cancellationDigest, LIFETIME_MS, planDigest } from "./signatures.ts";
-import type { StepAction } from "./step-action.ts";
 import type { OperationPlan, Operations } from "./use-cases.ts";
 
-/** Port: tells everybody that something has happened. */
-export interface OperationEvents {
-  emit(
-    type: "operation.started" | "operation.cancelled" | "operation.ended",
-    data: { readonly operation: string; readonly title: string; readonly state: string; readonly by: string },
-    correlationId?: string,
-  ): void;
-}
-
-export interface MeshOperationsComponents {
-  readonly documents: OperationDocuments;
+export interface MeshOperationsComponents
+  extends Pick<OperationsComponents, "documents" | "events" | "nodes" | "action" | "now" | "random"> {
   readonly store: OperationStore;
   readonly progress: ProgressNews;
   readonly questions: Questions;
-  readonly events: OperationEvents;
-  readonly nodes: Pick<MeshNodes, "nameOf" | "stateOf">;
-  readonly isMember: (node: NodeId) => boolean;
-  readonly action: (name: string) => StepAction | undefined;
-  readonly nextId: () => string;
-  readonly now: () => number;
 }
 
 /** What any peer does for people: it takes plans and cancellations, and shows how far everything is. */
-export class MeshOperations implements Operations {
-  readonly #components: MeshOperationsComponents;
+export function meshOperations(components: MeshOperationsComponents): Operations {
+  const { documents, events, nodes, now, progress, questions, random, store } = components;
+  const nextId = ulidFactory({ clock: components, random });
+  const get = (id: string) => viewOf(find(id));
+  return {
+    get,
+    handle: (question, answer) => questions.handle(question, answer),
 
-  constructor(components: MeshOperationsComponents) {
-    this.#components = components;
-  }
-
-  preview(plan: OperationPlan, { requester }: CallContext): OperationView {
-    const draft = { ...this.#draft(plan), by: requester.userName };
-    const view = operationView(draft, {
-      nameOf: (node) => this.#components.nodes.nameOf(node),
-      isAway: () => false,
-      run: undefined,
-      cancellation: undefined,
-      outcomes: new Map(),
-      progressOf: () => undefined,
-    });
-    return { ...view, state: "planned", cancellable: false };
-  }
-
-  async start(plan: OperationPlan, context: CallContext): Promise<OperationView> {
-    const { events, store } = this.#components;
-    const { correlationId, requester } = context;
-    demand(requester, plan.access);
-    const requestKey = requestKeyOf(context);
-    const earlier = this.#repeated(plan, requestKey);
-    if (earlier !== undefined) return this.get(earlier.id);
-    const draft = this.#draft(plan);
-    this.#demandAlone(draft);
-    const signature = await context.signIntent(planDigest(draft), LIFETIME_MS);
-    const operation = { ...draft, by: requester.userName, requestKey, signature };
-    await store.add(operation, () => this.#demandAlone(draft));
-    const { title } = operation.plan;
-    const data = { operation: operation.id, title, state: "running", by: requester.userName };
-    events.emit("operation.started", data, correlationId);
-    return this.get(operation.id);
-  }
-
-  list({ cursor, limit, state, subject }: Parameters<Operations["list"]>[0]): OperationPage {
-    const found = this.#components.store
-      .all()
-      .filter(({ plan }) => subject === undefined || plan.subject.id === subject)
-      .map((operation) => this.#view(operation))
-      .filter((view) => state === undefined || view.state === state)
-      .toReversed();
-    const page = found.filter(({ id }) => cursor === undefined || id < cursor);
-    const items = page.slice(0, limit);
-    return {
-      items,
-      total: found.length,
-      nextCursor: page.length > limit ? (items.at(-1)?.id ?? null) : null,
-    };
-  }
-
-  plans(kind: string): ReturnType<Operations["plans"]> {
-    const { store } = this.#components;
-    return store
-      .all()
-      .filter(({ plan }) => plan.kind === kind)
-      .map(({ id, plan }) => {
-        const facts = { run: store.run(id), cancellation: store.cancellation(id) };
-        return { plan, state: operationState(plan, facts) };
+    preview(plan, { requester }) {
+      const draft = { ...draftOf(plan), by: requester.userName };
+      const view = operationView(draft, {
+        nameOf: (node) => nodes.nameOf(node),
+        isAway: () => false,
+        run: undefined,
+        cancellation: undefined,
+        outcomes: new Map(),
+        progressOf: () => undefined,
       });
-  }
+      return { ...view, state: "planned", cancellable: false };
+    },
 
-  get(id: string): OperationView {
-    return this.#view(this.#find(id));
-  }
+    async start(plan, context) {
+      const { correlationId, requester } = context;
+      demand(requester, plan.access);
+      const requestKey = requestKeyOf(context);
+      const earlier = repeated(plan, requestKey);
+      if (earlier !== undefined) return get(earlier.id);
+      const draft = draftOf(plan);
+      demandAlone(draft);
+      const signature = await context.signIntent(planDigest(draft), LIFETIME_MS);
+      const operation = { ...draft, by: requester.userName, requestKey, signature };
+      await store.add(operation, () => demandAlone(draft));
+      const { title } = operation.plan;
+      const data = { operation: operation.id, title, state: "running", by: requester.userName };
+      events.emit("operation.started", data, correlationId);
+      return get(operation.id);
+    },
 
-  async cancel(id: string, context: CallContext): Promise<OperationView> {
-    const { documents, events, now, store } = this.#components;
-    const { correlationId, requester } = context;
-    const { plan } = this.#find(id);
-    demand(requester, plan.access);
-    if (hasEnded(store.run(id)))
-      throw new MeshError("FAILED_PRECONDITION", "The operation has already ended");
-    if (!this.get(id).cancellable) return this.get(id);
-    const signature = await context.signIntent(cancellationDigest(id), LIFETIME_MS);
-    const at = new Date(now()).toISOString();
-    const by = requester.userName;
-    await documents.mesh.collection(cancellationsCollection).put(id, { id, by, at, signature });
-    events.emit(
-      "operation.cancelled",
-      { operation: id, title: plan.title, state: "undoing", by },
-      correlationId,
-    );
-    return this.get(id);
-  }
+    list({ cursor, limit, state, subject }) {
+      const found = store
+        .all()
+        .filter(({ plan }) => subject === undefined || plan.subject.id === subject)
+        .map((operation) => viewOf(operation))
+        .filter((view) => state === undefined || view.state === state)
+        .toReversed();
+      const page = found.filter(({ id }) => cursor === undefined || id < cursor);
+      const items = page.slice(0, limit);
+      const nextCursor = page.length > limit ? (items.at(-1)?.id ?? null) : null;
+      return { items, total: found.length, nextCursor };
+    },
 
-  handle(...given: Parameters<Operations["handle"]>): Unsubscribe {
-    return this.#components.questions.handle(...given);
-  }
+    plans(kind) {
+      return store
+        .all()
+        .filter(({ plan }) => plan.kind === kind)
+        .map(({ id, plan }) => {
+          const facts = { run: store.run(id), cancellation: store.cancellation(id) };
+          return { plan, state: operationState(plan, facts) };
+        });
+    },
 
-  #draft(plan: OperationPlan) {
-    const { nextId, now } = this.#components;
-    return {
-      id: nextId(),
-      createdAt: new Date(now()).toISOString(),
-      plan: checkPlan(plan, this.#components),
-    };
+    async cancel(id, context) {
+      const { correlationId, requester } = context;
+      const { plan } = find(id);
+      demand(requester, plan.access);
+      if (hasEnded(store.run(id)))
+        throw new MeshError("FAILED_PRECONDITION", "The operation has already ended");
+      if (!get(id).cancellable) return get(id);
+      const signature = await context.signIntent(cancellationDigest(id), LIFETIME_MS);
+      const at = new Date(now()).toISOString();
+      const by = requester.userName;
+      await documents.mesh.collection(cancellationsCollection).put(id, { id, by, at, signature });
+      const data = { operation: id, title: plan.title, state: "undoing", by };
+      events.emit("operation.cancelled", data, correlationId);
+      return get(id);
+    },
+  };
+
+  function draftOf(plan: OperationPlan) {
+    return { id: nextId(), createdAt: new Date(now()).toISOString(), plan: checkPlan(plan, components) };
   }
 
   /**
@@ -155,13 +107,10 @@ export class MeshOperations implements Operations {
    *
    * @throws MeshError INVALID_ARGUMENT when the key was used for another request
    */
-  #repeated(plan: OperationPlan, requestKey: string | null): StoredOperation | undefined {
-    const { now, store } = this.#components;
+  function repeated(plan: OperationPlan, requestKey: string | null): StoredOperation | undefined {
     const isRecent = ({ createdAt }: StoredOperation) => now() - Date.parse(createdAt) < KEY_LIFETIME_MS;
-    const earlier =
-      requestKey === null
-        ? undefined
-        : store.all().findLast((each) => each.requestKey === requestKey && isRecent(each));
+    if (requestKey === null) return undefined;
+    const earlier = store.all().findLast((each) => each.requestKey === requestKey && isRecent(each));
     if (earlier === undefined) return undefined;
     const { kind, title } = earlier.plan;
     if (kind === plan.kind && title === plan.title && isSameSubject(earlier, { plan })) return earlier;
@@ -169,8 +118,7 @@ export class MeshOperations implements Operations {
   }
 
   /** @throws MeshError ABORTED */
-  #demandAlone(draft: Pick<StoredOperation, "plan" | "id">): void {
-    const { store } = this.#components;
+  function demandAlone(draft: Pick<StoredOperation, "plan" | "id">): void {
     const other = store.all().find((each) => isSameSubject(each, draft) && !hasEnded(store.run(each.id)));
     if (other === undefined) return;
     throw new MeshError(
@@ -179,14 +127,13 @@ export class MeshOperations implements Operations {
     );
   }
 
-  #find(id: string): StoredOperation {
-    const operation = this.#components.store.get(id);
+  function find(id: string): StoredOperation {
+    const operation = store.get(id);
     if (operation === undefined) throw new MeshError("NOT_FOUND", "Operation not found");
     return operation;
   }
 
-  #view(operation: StoredOperation): OperationView {
-    const { nodes, progress, store } = this.#components;
+  function viewOf(operation: StoredOperation): OperationView {
     const { id } = operation;
     return operationView(operation, {
       nameOf: (node) => nodes.nameOf(node),
@@ -205,7 +152,7 @@ export class MeshOperations implements Operations {
  * @returns the plan as it is stored
  * @throws MeshError INVALID_ARGUMENT that names the step
  */
-function checkPlan(plan: OperationPlan, { action, isMember }: MeshOperationsComponents) {
+function checkPlan(plan: OperationPlan, { action, nodes }: MeshOperationsComponents) {
   const checked = parseInput(planSchema, plan, "plan");
   const fail = (step: string, problem: string): never => {
     throw new MeshError("INVALID_ARGUMENT", `Invalid plan: step ${step}: ${problem}`);
@@ -213,7 +160,7 @@ function checkPlan(plan: OperationPlan, { action, isMember }: MeshOperationsComp
   const ids = new Set<string>();
   for (const step of checked.steps) {
     if (ids.has(step.id)) fail(step.id, "there are two of that name");
-    if (!isMember(step.node)) fail(step.id, `${step.node} is no member of the mesh`);
+    if (!nodes.all().includes(step.node)) fail(step.id, `${step.node} is no member of the mesh`);
     const known = action(step.action);
     if (known === undefined) return fail(step.id, `there is no action ${step.action}`);
     parseInput(known.input, step.input, `plan: step ${step.id}`);

@@ -1,5 +1,6 @@
-import type { Documents } from "@pi-controller/document";
+import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { OperationsComponents } from "./components.ts";
 import {
   cancellationsCollection,
   type OperationRecord,
@@ -19,18 +20,15 @@ export interface StoredOperation extends Omit<OperationRecord, "plan" | "parts">
   readonly plan: OperationRecord["plan"] & { readonly steps: readonly PlannedStep[] };
 }
 
-/** Port: what was agreed, and what each node says of itself. */
-export type OperationDocuments = Pick<Documents, "mesh" | "own" | "node">;
-
 /** Characters of the steps in one record, which may have 64 Ki in all. */
 const PART_CHARACTERS = 32 * 1024;
 
 export class OperationStore {
-  readonly #documents: OperationDocuments;
+  readonly #documents: OperationsComponents["documents"];
   /** Put together once; the record is another object as soon as it changes. */
   readonly #whole = new WeakMap<OperationRecord, StoredOperation>();
 
-  constructor(documents: OperationDocuments) {
+  constructor(documents: OperationsComponents["documents"]) {
     this.#documents = documents;
   }
 
@@ -111,19 +109,16 @@ export class OperationStore {
   }
 
   /** Calls back with the ids of operations of which something in the mesh's document has changed. */
-  observe(listener: (ids: readonly string[]) => void): () => void {
+  observe(listener: (ids: readonly string[]) => void): readonly Unsubscribe[] {
     const { mesh } = this.#documents;
     const tell = (changes: readonly { readonly id: string }[]) =>
       listener(changes.map(({ id }) => id.split("/")[0] ?? id));
-    const subscriptions = [
+    return [
       mesh.collection(operationsCollection).observe(tell),
       mesh.collection(planPartsCollection).observe(tell),
       mesh.collection(cancellationsCollection).observe(tell),
       mesh.collection(runsCollection).observe(tell),
     ];
-    return () => {
-      for (const unsubscribe of subscriptions) unsubscribe();
-    };
   }
 
   #wholeOf(record: OperationRecord): StoredOperation | undefined {

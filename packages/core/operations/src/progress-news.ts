@@ -1,14 +1,12 @@
-import { decodeJson, encodeJson, type Gossip } from "@pi-controller/mesh";
-import { type Clock, type Logger, RecentMap, type Timer, type Unsubscribe } from "@pi-controller/runtime";
-import type { NodeId } from "@pi-controller/schema";
+import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { RecentMap, SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
+import type { OperationsComponents } from "./components.ts";
+import type { OperationStore } from "./operation-store.ts";
 import { partKey } from "./records.ts";
 import { PROGRESS_TOPIC, progressSchema, type StepProgress } from "./wire.ts";
 
-export interface ProgressNewsComponents {
-  readonly gossip: Gossip;
-  readonly nodeOf: (operation: string, step: string) => NodeId | undefined;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface ProgressNewsComponents extends Pick<OperationsComponents, "gossip" | "clock" | "logger"> {
+  readonly store: Pick<OperationStore, "get">;
 }
 
 const INTERVAL_MS = 1_000;
@@ -23,19 +21,22 @@ export class ProgressNews {
   readonly #components: ProgressNewsComponents;
   readonly #latest = new RecentMap<string, StepProgress>(MAX_KEPT);
   readonly #unsent = new Map<string, StepProgress>();
-  #timer: Timer | undefined;
+  readonly #sending: SingleTimer;
 
   constructor(components: ProgressNewsComponents) {
     this.#components = components;
+    this.#sending = new SingleTimer(components.clock, () => this.#send());
   }
 
   /** Listens from now on. May be called before the network starts. */
   listen(): Unsubscribe {
-    const { gossip, nodeOf } = this.#components;
+    const { gossip, store } = this.#components;
     return gossip.subscribe(PROGRESS_TOPIC, ({ from, payload }) => {
-      const parsed = progressSchema.safeParse(decodeJson(payload));
+      const told = progressSchema.safeParse(decodeJson(payload)).data;
+      if (told === undefined) return;
+      const step = store.get(told.operation)?.plan.steps.find(({ id }) => id === told.step);
       // Only the node of a step speaks for it.
-      if (parsed.success && nodeOf(parsed.data.operation, parsed.data.step) === from) this.#keep(parsed.data);
+      if (step?.node === from) this.#keep(told);
     });
   }
 
@@ -43,8 +44,7 @@ export class ProgressNews {
   report(progress: StepProgress): void {
     this.#keep(progress);
     this.#unsent.set(partKey(progress.operation, progress.step), progress);
-    if (this.#timer !== undefined) return;
-    this.#timer = this.#components.clock.setTimer(() => this.#send(), INTERVAL_MS);
+    this.#sending.ensure(INTERVAL_MS);
   }
 
   get(operation: string, step: string): StepProgress | undefined {
@@ -57,7 +57,6 @@ export class ProgressNews {
 
   #send(): void {
     const { gossip, logger } = this.#components;
-    this.#timer = undefined;
     const messages = [...this.#unsent.values()];
     this.#unsent.clear();
     for (const message of messages) {

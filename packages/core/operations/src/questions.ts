@@ -1,18 +1,14 @@
-import { decodeJson, encodeJson, type IncomingRequest, type Network } from "@pi-controller/mesh";
+import { decodeJson, encodeJson, type IncomingRequest } from "@pi-controller/mesh";
 import { answeredWith, InFlight } from "@pi-controller/procedures";
-import { type Clock, pollPauseMs, sleep, type Unsubscribe } from "@pi-controller/runtime";
+import { pollPauseMs, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
-import { hasEnded, type OperationStore, type StoredOperation } from "./operation-store.ts";
-import type { Signatures } from "./signatures.ts";
+import type { OperationsComponents } from "./components.ts";
+import { hasEnded, type StoredOperation } from "./operation-store.ts";
+import { objectionTo, type SignaturesComponents } from "./signatures.ts";
 import type { Operations } from "./use-cases.ts";
 import { ASK_METHOD, askRequestSchema, MAX_MESSAGE_BYTES } from "./wire.ts";
 
-export interface QuestionsComponents {
-  readonly network: Pick<Network, "self" | "request">;
-  readonly store: OperationStore;
-  readonly signatures: Signatures;
-  readonly clock: Clock;
-}
+type QuestionsComponents = SignaturesComponents & Pick<OperationsComponents, "network" | "clock">;
 
 type Answer = Parameters<Operations["handle"]>[1];
 
@@ -86,7 +82,7 @@ export class Questions {
     from: NodeId,
     { operation: id, step: stepId }: { readonly operation: string; readonly step: string },
   ): Promise<{ readonly operation: StoredOperation; readonly isUndoing: boolean }> {
-    const { signatures, store } = this.#components;
+    const { store } = this.#components;
     const operation = store.get(id);
     const step = operation?.plan.steps.find((each) => each.id === stepId);
     if (operation !== undefined && step?.node !== from) {
@@ -97,7 +93,7 @@ export class Questions {
     if (operation === undefined || !(isRunning || state === "undoing")) {
       throw new MeshError("UNAVAILABLE", "This node does not know yet that the step is active");
     }
-    const objection = await signatures.objection(operation);
+    const objection = await objectionTo(this.#components, operation);
     if (objection !== undefined) throw new MeshError("PERMISSION_DENIED", objection);
     return { operation, isUndoing: state === "undoing" };
   }

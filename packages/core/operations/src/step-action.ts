@@ -51,11 +51,11 @@ export class StepFailure extends Error {
 
   constructor(
     message: string,
-    { advice, retryable = false }: { readonly advice?: string; readonly retryable?: boolean } = {},
+    { advice, retryable }: { readonly advice?: string | undefined; readonly retryable?: boolean } = {},
     options?: ErrorOptions,
   ) {
     super(message, options);
     this.advice = advice ?? null;
-    this.retryable = retryable;
+    this.retryable = retryable ?? false;
   }
 }

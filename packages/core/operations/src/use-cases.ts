@@ -1,6 +1,7 @@
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { Access, NodeId } from "@pi-controller/schema";
+import type * as z from "zod";
 import {
   cancelOperation,
   getOperation,
@@ -61,12 +62,7 @@ export interface Operations {
    *   ABORTED while another operation on the same subject runs
    */
   start(plan: OperationPlan, context: CallContext): Promise<OperationView>;
-  list(query: {
-    readonly subject?: string | undefined;
-    readonly state?: OperationState | undefined;
-    readonly limit: number;
-    readonly cursor?: string | undefined;
-  }): OperationPage;
+  list(query: z.output<typeof listOperations.input>): OperationPage;
   /**
    * What users have asked for of a kind, the oldest first, and what has become of it. So a feature can show what is to be
    * made before the first step has run.

@@ -1,4 +1,4 @@
-import { repeat, type Service, type Timer, type Unsubscribe } from "@pi-controller/runtime";
+import { repeat, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { hasEnded, type StoredOperation } from "../operation-store.ts";
 import { LIFETIME_MS } from "../signatures.ts";
@@ -6,8 +6,6 @@ import { electCoordinator, leftBehind } from "./decisions.ts";
 import { Drive, type DriveComponents, type DriveOptions } from "./drive.ts";
 
 export interface CoordinatorsComponents extends DriveComponents {
-  /** Calls back when that has changed. */
-  readonly onAliveChanged: (listener: () => void) => Unsubscribe;
   /** Forgets what this node has written of operations that are gone. */
   readonly forget: (olderThanMs: number) => Promise<void>;
 }
@@ -34,8 +32,7 @@ export class Coordinators implements Service {
     { readonly drive: Drive; readonly abort: AbortController; ended: Promise<void> }
   >();
   readonly #leastTerms = new Map<string, number>();
-  #subscriptions: readonly Unsubscribe[] = [];
-  #timers: Timer[] = [];
+  readonly #subscriptions = new Subscriptions();
   #isRunning = false;
 
   constructor(components: CoordinatorsComponents, options: CoordinatorsOptions) {
@@ -44,23 +41,23 @@ export class Coordinators implements Service {
   }
 
   async start(): Promise<void> {
-    const { clock, logger, onAliveChanged, store } = this.#components;
+    const { clock, logger, nodes, store } = this.#components;
     // Not fatal: others then leave this peer out.
     await store.takePart(this.#options.self).catch((error: unknown) => {
       logger.warn({ error }, "Others cannot be told that this peer takes part in operations");
     });
     const begin = () => {
       this.#isRunning = true;
-      this.#subscriptions = [
-        onAliveChanged(() => this.#check()),
-        store.observe((ids) => {
+      this.#subscriptions.add(
+        nodes.observe(() => this.#check()),
+        ...store.observe((ids) => {
           for (const id of ids) this.#drives.get(id)?.drive.wake();
           this.#check();
         }),
-      ];
+      );
       this.#check();
     };
-    this.#timers = [
+    this.#subscriptions.add(
       clock.setTimer(begin, START_MS),
       repeat(
         clock,
@@ -74,14 +71,12 @@ export class Coordinators implements Service {
         () => this.#tidy(),
         (error) => logger.warn({ error }, "Old operations could not be forgotten"),
       ),
-    ];
+    );
   }
 
   async stop(): Promise<void> {
     this.#isRunning = false;
-    for (const timer of this.#timers) timer.cancel();
-    for (const unsubscribe of this.#subscriptions) unsubscribe();
-    this.#subscriptions = [];
+    this.#subscriptions.end();
     const drives = [...this.#drives.values()];
     for (const { abort } of drives) abort.abort(new MeshError("CANCELLED", "The peer stops"));
     await Promise.all(drives.map(({ ended }) => ended));

@@ -1,29 +1,22 @@
 import { isDeepStrictEqual } from "node:util";
-import type { MeshNodes } from "@pi-controller/procedures";
-import { abortable, type Clock, type Logger, pollPauseMs, sleep } from "@pi-controller/runtime";
+import { abortable, pollPauseMs, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { hasEnded, isSameSubject, type OperationStore, type StoredOperation } from "../operation-store.ts";
+import type { OperationsComponents } from "../components.ts";
+import { hasEnded, isSameSubject, type StoredOperation } from "../operation-store.ts";
 import type { OperationRun, StepOutcome, StepProblem } from "../records.ts";
-import type { Signatures } from "../signatures.ts";
-import type { StepAction } from "../step-action.ts";
+import { isCancelled, type SignaturesComponents } from "../signatures.ts";
 import type { PlannedStep } from "../use-cases.ts";
 import { highestTerm, type StepAnswer, type StepRequest } from "../wire.ts";
 import { type Direction, type Moves, nextMoves, type OperationFacts } from "./decisions.ts";
 
-export interface DriveComponents {
-  readonly store: OperationStore;
-  readonly signatures: Signatures;
-  readonly nodes: Pick<MeshNodes, "nameOf">;
-  readonly isMember: (node: NodeId) => boolean;
+export interface DriveComponents
+  extends SignaturesComponents,
+    Pick<OperationsComponents, "nodes" | "action" | "now" | "clock" | "logger"> {
   /** Members that are believed to be alive, this one among them. */
   readonly alive: () => readonly NodeId[];
-  readonly action: (name: string) => StepAction | undefined;
   /** Asks the node of a step, this one too. */
   readonly send: (node: NodeId, request: StepRequest, signal: AbortSignal) => Promise<StepAnswer>;
   readonly onEnd: (operation: StoredOperation, end: NonNullable<Moves["end"]>) => void;
-  readonly now: () => number;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 export interface OperationsOptions {
@@ -149,7 +142,7 @@ export class Drive {
   }
 
   async #facts(): Promise<OperationFacts> {
-    const { signatures, store } = this.#components;
+    const { store } = this.#components;
     const { id, plan } = this.#operation;
     const outcomes = new Map<string, Known>(store.outcomes(this.#operation));
     for (const [step, answered] of this.#answered) {
@@ -164,7 +157,7 @@ export class Drive {
       steps: plan.steps,
       onFailure: plan.onFailure,
       outcomes,
-      isCancelled: run?.end?.state !== "done" && (await signatures.isCancelled(this.#operation)),
+      isCancelled: run?.end?.state !== "done" && (await isCancelled(this.#components, this.#operation)),
       problem: run?.problem ?? objection ?? abandoned,
       abandoned: new Set(this.#abandoned.keys()),
       leftOut,
@@ -184,11 +177,11 @@ export class Drive {
   }
 
   async #noteProblem({ direction, problem }: Moves): Promise<void> {
-    const { signatures, store } = this.#components;
+    const { store } = this.#components;
     const { id } = this.#operation;
     const isNoted = (store.run(id)?.problem ?? null) !== null;
     if (isNoted || (problem === null && direction === "run")) return;
-    if (problem === null && (await signatures.isCancelled(this.#operation))) return;
+    if (problem === null && (await isCancelled(this.#components, this.#operation))) return;
     await this.#write({ problem: problem ?? CUT_OFF });
   }
 
@@ -264,18 +257,13 @@ export class Drive {
   async #follow(step: PlannedStep, direction: Direction, signal: AbortSignal): Promise<void> {
     const { clock, send } = this.#components;
     const { awayMs, leaveOutMs, refusedMs } = this.#options;
-    const request = {
-      operation: this.#operation.id,
-      step: step.id,
-      direction,
-      term: this.#term,
-      waitMs: WAIT_MS,
-    };
+    const operation = this.#operation.id;
+    const request = { operation, step: step.id, direction, term: this.#term, waitMs: WAIT_MS };
     let heardMs = clock.monotonic();
     let acceptedMs = heardMs;
     for (;;) {
       signal.throwIfAborted();
-      const isMember = this.#components.isMember(step.node);
+      const isMember = this.#components.nodes.all().includes(step.node);
       const silentMs = isMember ? clock.monotonic() - heardMs : Number.POSITIVE_INFINITY;
       const canLeaveOut = () => this.#canLeaveOut(step.node, { isLost: silentMs >= awayMs });
       if (direction === "run" && silentMs >= leaveOutMs && canLeaveOut()) return this.#leaveOut(step);
@@ -379,13 +367,8 @@ export class Drive {
 
   #awayProblem({ id, node }: PlannedStep, isAway: boolean, reason: string): StepProblem {
     const name = this.#components.nodes.nameOf(node);
-    const minutes = Math.round(this.#options.awayMs / 60_000);
-    return isAway
-      ? {
-          step: id,
-          message: `${name} did not respond for ${minutes} minutes`,
-          advice: `Bring ${name} back, then start again`,
-        }
-      : { step: id, message: `${name} refuses: ${reason}`.slice(0, 1_000), advice: null };
+    if (!isAway) return { step: id, message: `${name} refuses: ${reason}`.slice(0, 1_000), advice: null };
+    const message = `${name} did not respond for ${Math.round(this.#options.awayMs / 60_000)} minutes`;
+    return { step: id, message, advice: `Bring ${name} back, then start again` };
   }
 }

@@ -1,27 +1,23 @@
-import type { WritableDocument } from "@pi-controller/document";
 import { within } from "@pi-controller/procedures";
-import { type Clock, type Logger, type Service, sleep } from "@pi-controller/runtime";
+import { type Service, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
+import type { OperationsComponents } from "../components.ts";
 import { hasSucceeded } from "../coordinator/decisions.ts";
-import type { OperationStore, StoredOperation } from "../operation-store.ts";
+import { hasEnded, type StoredOperation } from "../operation-store.ts";
+import type { ProgressNews } from "../progress-news.ts";
 import type { Questions } from "../questions.ts";
 import { outcomesCollection, partKey, type StepOutcome } from "../records.ts";
-import type { Signatures } from "../signatures.ts";
+import { isCancelled, objectionTo, type SignaturesComponents } from "../signatures.ts";
 import { type StepAction, type StepContext, StepFailure } from "../step-action.ts";
 import type { PlannedStep } from "../use-cases.ts";
-import { highestTerm, type StepAnswer, type StepProgress, type StepRequest } from "../wire.ts";
+import { highestTerm, type StepAnswer, type StepRequest } from "../wire.ts";
 
-export interface StepRunnerComponents {
-  readonly own: WritableDocument;
-  readonly store: OperationStore;
-  readonly signatures: Signatures;
-  readonly action: (name: string) => StepAction | undefined;
-  readonly ask: Questions["ask"];
-  readonly report: (progress: StepProgress) => void;
-  readonly now: () => number;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface StepRunnerComponents
+  extends SignaturesComponents,
+    Pick<OperationsComponents, "documents" | "action" | "now" | "clock" | "logger"> {
+  readonly questions: Pick<Questions, "ask">;
+  readonly progress: Pick<ProgressNews, "report">;
 }
 
 /** What a step does at this moment. */
@@ -39,6 +35,7 @@ interface Coordinator {
 /** How often an action that says that it may succeed in a moment is tried, and the pause before each repetition. */
 const ATTEMPTS = 4;
 const RETRY_MS = 5_000;
+const UPGRADE = "Upgrade Pi-Controller on this node to the version of the others";
 
 /**
  * Does the steps that are this node's. It follows one coordinator an operation, that with the highest term, and does
@@ -126,12 +123,12 @@ export class StepRunner implements Service {
     operation: StoredOperation,
     direction: StepRequest["direction"],
   ): Promise<string | undefined> {
-    const { signatures, store } = this.#components;
-    const objection = await signatures.objection(operation);
+    const { store } = this.#components;
+    const objection = await objectionTo(this.#components, operation);
     if (objection !== undefined) return objection;
     const run = store.run(operation.id);
-    if (direction === "run") return (run?.end ?? null) === null ? undefined : "The operation has ended";
-    if (await signatures.isCancelled(operation)) return undefined;
+    if (direction === "run") return hasEnded(run) ? "The operation has ended" : undefined;
+    if (await isCancelled(this.#components, operation)) return undefined;
     // Nobody takes back what has succeeded, or goes on.
     const isOver = hasSucceeded(operation.plan.steps, store.outcomes(operation), new Set(run?.leftOut));
     if ((run?.problem ?? null) !== null && !isOver) return undefined;
@@ -213,7 +210,7 @@ export class StepRunner implements Service {
   }
 
   #prepared({ operation, step, signal }: Given) {
-    const { ask, clock, logger, report } = this.#components;
+    const { clock, logger, progress, questions } = this.#components;
     const action = this.#components.action(step.action) ?? unknownAction(step.action);
     const context: StepContext = {
       operation,
@@ -221,20 +218,18 @@ export class StepRunner implements Service {
       signal,
       clock,
       logger,
-      report: (message, progress) =>
-        report({
+      report: (message, share) =>
+        progress.report({
           operation,
           step: step.id,
           message: message.slice(0, 1_000),
-          progress: progress === undefined ? null : Math.min(Math.max(progress, 0), 1),
+          progress: share === undefined ? null : Math.min(Math.max(share, 0), 1),
         }),
-      ask: (node, question, payload) => ask({ operation, step: step.id }, node, question, payload),
+      ask: (node, question, payload) => questions.ask({ operation, step: step.id }, node, question, payload),
     };
     const input = action.input.safeParse(step.input);
     if (input.success) return { action, context, input: input.data };
-    throw new StepFailure(`This node does not support this form of ${step.action}`, {
-      advice: "Upgrade Pi-Controller on this node to the version of the others",
-    });
+    throw new StepFailure(`This node does not support this form of ${step.action}`, { advice: UPGRADE });
   }
 
   #problemOf(error: unknown, { operation, step }: Given): StepOutcome["problem"] {
@@ -249,7 +244,7 @@ export class StepRunner implements Service {
   /** A step that goes on under another coordinator: lower terms are refused after a restart, too. */
   async #noteCoordinator(key: string, { term, node }: Coordinator): Promise<void> {
     if ((this.#outcome(key)?.term ?? term) >= term) return;
-    await this.#components.own.transact((transaction) => {
+    await this.#components.documents.own.transact((transaction) => {
       const outcome = transaction.get(outcomesCollection, key);
       if (outcome === undefined || outcome.term >= term) return;
       transaction.put(outcomesCollection, key, { ...outcome, term, coordinator: node });
@@ -261,12 +256,12 @@ export class StepRunner implements Service {
     state: StepOutcome["state"],
     problem: StepOutcome["problem"] = null,
   ): Promise<void> {
-    const { logger, now: nowMs, own } = this.#components;
+    const { documents, logger, now: nowMs } = this.#components;
     const { operation, step } = given;
     const coordinator = this.#coordinators.get(operation) ?? given.coordinator;
     const now = new Date(nowMs()).toISOString();
     const isOver = state !== "running" && state !== "undoing";
-    await own.collection(outcomesCollection).put(keyOf(given), {
+    await documents.own.collection(outcomesCollection).put(keyOf(given), {
       operation,
       step: step.id,
       state,
@@ -281,20 +276,20 @@ export class StepRunner implements Service {
 
   /** Deletes what this node wrote of operations that are forgotten. */
   async forget(olderThanMs: number): Promise<void> {
-    const { now, own, store } = this.#components;
+    const { documents, now, store } = this.#components;
     const before = new Date(now() - olderThanMs).toISOString();
     const isOld = ({ operation, startedAt }: StepOutcome) =>
       startedAt < before && store.get(operation) === undefined;
-    const old = own.collection(outcomesCollection).all().filter(isOld);
+    const old = documents.own.collection(outcomesCollection).all().filter(isOld);
     if (old.length === 0) return;
-    await own.transact((transaction) => {
+    await documents.own.transact((transaction) => {
       for (const { operation, step } of old) transaction.delete(outcomesCollection, partKey(operation, step));
     });
     for (const { operation } of old) this.#coordinators.delete(operation);
   }
 
   #outcome(key: string): StepOutcome | undefined {
-    return this.#components.own.collection(outcomesCollection).get(key);
+    return this.#components.documents.own.collection(outcomesCollection).get(key);
   }
 
   async #ended({ ended }: Task, { waitMs }: StepRequest): Promise<void> {
@@ -324,9 +319,7 @@ function refused(reason: string): StepAnswer {
 /** Fails as an action does: the peer here may run an older version than the one that made the plan. */
 function unknownAction(name: string): StepAction {
   const fail = async () => {
-    throw new StepFailure(`This node does not know the action ${name}`, {
-      advice: "Upgrade Pi-Controller on this node to the version of the others",
-    });
+    throw new StepFailure(`This node does not know the action ${name}`, { advice: UPGRADE });
   };
   return { name, input: z.object({}) as z.ZodObject, run: fail };
 }

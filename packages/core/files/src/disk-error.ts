@@ -1,3 +1,4 @@
+import { errorCode } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 
 const FULL = new Set(["ENOSPC", "EDQUOT", "EFBIG"]);
@@ -5,7 +6,7 @@ const READ_ONLY = new Set(["EROFS", "EACCES", "EPERM"]);
 
 /** What went wrong with the disk, for people; any other error as it is. */
 export function diskError(error: unknown): unknown {
-  const code = codeOf(error);
+  const code = error instanceof Error && "syscall" in error ? errorCode(error) : undefined;
   if (code === undefined) return error;
   if (FULL.has(code)) return new MeshError("RESOURCE_EXHAUSTED", "The disk is full", { cause: error });
   if (READ_ONLY.has(code)) {
@@ -14,14 +15,4 @@ export function diskError(error: unknown): unknown {
   }
   if (code === "EIO") return new MeshError("DATA_LOSS", "The disk has an I/O error (EIO)", { cause: error });
   return error;
-}
-
-export function isMissing(error: unknown): boolean {
-  return codeOf(error) === "ENOENT";
-}
-
-function codeOf(error: unknown): string | undefined {
-  return error instanceof Error && "code" in error && typeof error.code === "string" && "syscall" in error
-    ? error.code
-    : undefined;
 }

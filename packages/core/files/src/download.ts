@@ -1,11 +1,11 @@
 import { type FileHandle, open, stat } from "node:fs/promises";
-import { encodeJson, type Network } from "@pi-controller/mesh";
-import { type Clock, type Logger, type Random, sleep } from "@pi-controller/runtime";
+import { encodeJson } from "@pi-controller/mesh";
+import { sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { FileDirectory } from "./file-directory.ts";
 import { decodePieces, decodeReadAnswer, PIECES_METHOD, READ_METHOD } from "./file-messages.ts";
 import type { ComingFile } from "./file-server.ts";
-import { type StoredFile, throwIfCancelled } from "./file-store.ts";
+import { type MeshFileStoreComponents, type StoredFile, throwIfCancelled } from "./file-store.ts";
 import type { Holders } from "./holders.ts";
 import { PieceSources, type WantedPiece } from "./piece-sources.ts";
 import {
@@ -20,11 +20,8 @@ import {
   writeAll,
 } from "./pieces.ts";
 
-export interface DownloadComponents {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly random: Random;
-  readonly network: Pick<Network, "request">;
+export interface DownloadComponents
+  extends Pick<MeshFileStoreComponents, "clock" | "logger" | "random" | "network"> {
   readonly directory: FileDirectory;
   readonly holders: Pick<Holders, "of" | "forget">;
 }
@@ -190,16 +187,10 @@ export class Download {
         }
       }
     };
-    const workers = Array.from({ length: PARALLEL }, async () => {
-      try {
-        await work();
-      } catch (error) {
-        // The others end, too; the first reason is the one that counts.
-        failure.abort(error);
-        throw error;
-      }
-    });
-    await Promise.allSettled(workers);
+    // When one fails the others end, too; the first reason is the one that counts.
+    await Promise.all(
+      Array.from({ length: PARALLEL }, () => work().catch((error: unknown) => failure.abort(error))),
+    );
     throwIfCancelled(signal);
     if (failure.signal.aborted) throw failure.signal.reason as Error;
     return sources.isEmpty;
@@ -300,9 +291,8 @@ class PartFile {
   }
 
   missing(): readonly number[] {
-    return Array.from({ length: pieceCount(this.pieces.bytes) }, (_, piece) => piece).filter(
-      (piece) => !this.#there.has(piece),
-    );
+    const all = Array.from({ length: pieceCount(this.pieces.bytes) }, (_, piece) => piece);
+    return all.filter((piece) => !this.#there.has(piece));
   }
 
   /** @param content that was judged */

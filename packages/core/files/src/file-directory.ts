@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
 import { mkdir, open, readdir, readFile, rename, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
-import type { Clock, Logger } from "@pi-controller/runtime";
+import { type Clock, errorCode, type Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { diskError, isMissing } from "./disk-error.ts";
+import { diskError } from "./disk-error.ts";
 import {
   type ExpectedFile,
   type FileRoom,
@@ -114,36 +114,32 @@ export class FileDirectory {
     const hashes: Buffer[] = [];
     let bytes = 0;
     try {
-      const file = await open(path, "wx", FILE_MODE);
-      try {
-        for await (const piece of inPieces(content)) {
-          throwIfCancelled(signal);
-          if (expected.bytes === undefined) await this.checkRoom(piece.byteLength);
-          else if (bytes + piece.byteLength > expected.bytes) throw wrongSize(expected.bytes);
-          if (bytes + piece.byteLength > maxBytes) throw tooLong(maxBytes);
-          const [hash] = await Promise.all([
-            hashPiece(piece),
-            whole.update(piece),
-            writeAll(file, piece, bytes),
-          ]);
-          hashes.push(hash);
-          bytes += piece.byteLength;
-          progress(bytes);
-        }
+      await using file = await open(path, "wx", FILE_MODE);
+      for await (const piece of inPieces(content)) {
         throwIfCancelled(signal);
-        const sha256 = whole.digest();
-        if (expected.bytes !== undefined && bytes !== expected.bytes) throw wrongSize(expected.bytes);
-        if (bytes === 0) throw new MeshError("INVALID_ARGUMENT", "The file is empty");
-        if (expected.sha256 !== undefined && sha256 !== expected.sha256) {
-          const message = `Wrong file: its SHA-256 is ${sha256}, not ${expected.sha256}`;
-          throw new MeshError("INVALID_ARGUMENT", message);
-        }
-        await file.sync();
-        await this.adopt(path, { sha256, bytes }, { bytes, hashes: Buffer.concat(hashes) });
-        return { sha256, bytes };
-      } finally {
-        await file.close();
+        if (expected.bytes === undefined) await this.checkRoom(piece.byteLength);
+        else if (bytes + piece.byteLength > expected.bytes) throw wrongSize(expected.bytes);
+        if (bytes + piece.byteLength > maxBytes) throw tooLong(maxBytes);
+        const [hash] = await Promise.all([
+          hashPiece(piece),
+          whole.update(piece),
+          writeAll(file, piece, bytes),
+        ]);
+        hashes.push(hash);
+        bytes += piece.byteLength;
+        progress(bytes);
       }
+      throwIfCancelled(signal);
+      const sha256 = whole.digest();
+      if (expected.bytes !== undefined && bytes !== expected.bytes) throw wrongSize(expected.bytes);
+      if (bytes === 0) throw new MeshError("INVALID_ARGUMENT", "The file is empty");
+      if (expected.sha256 !== undefined && sha256 !== expected.sha256) {
+        const message = `Wrong file: its SHA-256 is ${sha256}, not ${expected.sha256}`;
+        throw new MeshError("INVALID_ARGUMENT", message);
+      }
+      await file.sync();
+      await this.adopt(path, { sha256, bytes }, { bytes, hashes: Buffer.concat(hashes) });
+      return { sha256, bytes };
     } catch (error) {
       await rm(path, { force: true }).catch(() => {});
       throw diskError(error);
@@ -258,7 +254,8 @@ export class FileDirectory {
     try {
       return await readdir(this.#path);
     } catch (error) {
-      if (!isMissing(error)) this.#logger.warn({ error, path: this.#path }, "Large files cannot be listed");
+      if (errorCode(error) !== "ENOENT")
+        this.#logger.warn({ error, path: this.#path }, "Large files cannot be listed");
       return [];
     }
   }
@@ -283,7 +280,7 @@ export class FileDirectory {
       const hashes = await readFile(`${this.pathOf(sha256)}.pieces`);
       if (hashes.byteLength === pieceCount(bytes) * HASH_BYTES) return { bytes, hashes };
     } catch (error) {
-      if (!isMissing(error)) throw diskError(error);
+      if (errorCode(error) !== "ENOENT") throw diskError(error);
     }
     await using file = await open(this.pathOf(sha256), "r");
     const made = await hashFile(file, bytes, this.#stopping.signal);
@@ -314,7 +311,7 @@ export class FileDirectory {
       await rename(path, `${path}.damaged`);
       await rm(`${path}.pieces`, { force: true });
     } catch (cause) {
-      if (!isMissing(cause))
+      if (errorCode(cause) !== "ENOENT")
         this.#logger.warn({ sha256, error: cause }, "A damaged file cannot be set aside");
     }
   }

@@ -43,57 +43,43 @@ export interface FileServerComponents {
 /**
  * Gives files to other members, piece by piece. Each piece goes to two nodes; nodes that ask after that are told to take it
  * from these. So a file spreads in a tree, and the one node that had it sends two copies however many want it.
+ *
+ * Answers from now on, and may be called before the network starts.
  */
-export class FileServer {
-  readonly #components: FileServerComponents;
-  readonly #taken = new Map<string, Taken>();
-  #reads = 0;
+export function serveFiles(components: FileServerComponents): readonly Unsubscribe[] {
+  const { clock, coming, directory, network } = components;
+  const takenByFile = new Map<string, Taken>();
+  let reads = 0;
+  return [
+    network.handle(PIECES_METHOD, async ({ payload }) => {
+      const { sha256 } = parseQuestion(piecesQuestionSchema, payload);
+      return encodePieces(coming(sha256)?.pieces ?? (await directory.pieces(sha256)));
+    }),
+    network.handle(READ_METHOD, answerRead),
+  ];
 
-  constructor(components: FileServerComponents) {
-    this.#components = components;
-  }
-
-  /** Answers from now on. May be called before the network starts. */
-  serve(): Unsubscribe {
-    const { network } = this.#components;
-    const unsubscribe = [
-      network.handle(PIECES_METHOD, (request) => this.#pieces(request)),
-      network.handle(READ_METHOD, (request) => this.#read(request)),
-    ];
-    return () => {
-      for (const each of unsubscribe) each();
-    };
-  }
-
-  async #pieces({ payload }: IncomingRequest): Promise<Uint8Array> {
-    const { coming, directory } = this.#components;
-    const { sha256 } = parseQuestion(piecesQuestionSchema, payload);
-    return encodePieces(coming(sha256)?.pieces ?? (await directory.pieces(sha256)));
-  }
-
-  async #read({ from, payload }: IncomingRequest): Promise<Uint8Array> {
+  async function answerRead({ from, payload }: IncomingRequest): Promise<Uint8Array> {
     const question = parseQuestion(readQuestionSchema, payload);
-    const takers = this.#takersOf(question);
+    const takers = takersOf(question);
     const others = [...takers].filter((node) => node !== from && !question.asked.includes(node));
     if (others.length >= COPIES) return encodeReadAnswer({ ask: others.slice(0, COPIES) });
-    if (this.#reads >= MAX_READS) {
+    if (reads >= MAX_READS) {
       throw new MeshError("RESOURCE_EXHAUSTED", "The node gives files to others", { retryAfterMs: 100 });
     }
-    this.#reads += 1;
+    reads += 1;
     // Before it is read: a node that asks meanwhile is sent to this one.
     takers.add(from);
     try {
-      return encodeReadAnswer({ content: await this.#content(question) });
+      return encodeReadAnswer({ content: await contentOf(question) });
     } catch (error) {
       takers.delete(from);
       throw error;
     } finally {
-      this.#reads -= 1;
+      reads -= 1;
     }
   }
 
-  async #content({ sha256, piece }: ReadQuestion): Promise<Uint8Array> {
-    const { coming, directory } = this.#components;
+  async function contentOf({ sha256, piece }: ReadQuestion): Promise<Uint8Array> {
     const partial = coming(sha256);
     if (partial === undefined) return directory.read(sha256, piece);
     const content = await partial.read(piece);
@@ -101,18 +87,17 @@ export class FileServer {
     throw new MeshError("UNAVAILABLE", "This piece is not here yet", { retryAfterMs: 100 });
   }
 
-  #takersOf({ sha256, piece }: ReadQuestion): Set<NodeId> {
-    const nowMs = this.#components.clock.monotonic();
-    for (const [other, { usedAtMs }] of this.#taken) {
-      if (nowMs - usedAtMs > MEMORY_MS) this.#taken.delete(other);
+  function takersOf({ sha256, piece }: ReadQuestion): Set<NodeId> {
+    const nowMs = clock.monotonic();
+    for (const [other, { usedAtMs }] of takenByFile) {
+      if (nowMs - usedAtMs > MEMORY_MS) takenByFile.delete(other);
     }
-    const { coming, directory } = this.#components;
     const bytes = coming(sha256)?.pieces.bytes ?? directory.get(sha256)?.bytes;
     if (bytes === undefined) throw missing(sha256);
     if (piece >= pieceCount(bytes)) throw new MeshError("OUT_OF_RANGE", "The file ends before this piece");
-    const taken = this.#taken.get(sha256) ?? { byPiece: new Map<number, Set<NodeId>>(), usedAtMs: nowMs };
+    const taken = takenByFile.get(sha256) ?? { byPiece: new Map<number, Set<NodeId>>(), usedAtMs: nowMs };
     taken.usedAtMs = nowMs;
-    this.#taken.set(sha256, taken);
+    takenByFile.set(sha256, taken);
     const takers = taken.byPiece.get(piece) ?? new Set<NodeId>();
     taken.byPiece.set(piece, takers);
     return takers;

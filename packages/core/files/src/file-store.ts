@@ -1,4 +1,5 @@
-import type { Clock, Unsubscribe } from "@pi-controller/runtime";
+import type { Gossip, Network } from "@pi-controller/mesh";
+import type { Clock, Logger, Random, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 
 /** A file as everybody names it: by what is in it. */
@@ -28,6 +29,16 @@ export interface FileRoom {
   readonly freeBytes: number;
   /** What the files take now, those that are still coming included. */
   readonly usedBytes: number;
+}
+
+export interface MeshFileStoreComponents {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly random: Random;
+  readonly network: Pick<Network, "self" | "request" | "handle" | "observe">;
+  readonly gossip: Gossip;
+  readonly isMember: (node: NodeId) => boolean;
+  readonly isAlive: (node: NodeId) => boolean;
 }
 
 /** No file is larger. */

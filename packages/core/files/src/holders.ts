@@ -1,5 +1,5 @@
-import { decodeJson, encodeJson, type Gossip, type Network } from "@pi-controller/mesh";
-import type { Clock, Logger, Timer, Unsubscribe } from "@pi-controller/runtime";
+import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { SingleTimer, type Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
   decodeHeldAnswer,
@@ -10,22 +10,16 @@ import {
   heldListSchema,
   MAX_FILES,
 } from "./file-messages.ts";
-import type { StoredFile } from "./file-store.ts";
+import type { MeshFileStoreComponents, StoredFile } from "./file-store.ts";
 
 interface Heard extends HeldList {
   /** From the node itself. */
   readonly isFirstHand: boolean;
 }
 
-export interface HoldersComponents {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly network: Pick<Network, "self" | "request" | "handle" | "observe">;
-  readonly gossip: Gossip;
+export interface HoldersComponents extends Omit<MeshFileStoreComponents, "random"> {
   /** What this node has. */
   readonly own: () => readonly StoredFile[];
-  readonly isMember: (node: NodeId) => boolean;
-  readonly isAlive: (node: NodeId) => boolean;
 }
 
 /** Changes that come together are told together. */
@@ -39,19 +33,24 @@ const TIMEOUT_MS = 10_000;
 export class Holders {
   readonly #components: HoldersComponents;
   readonly #heard = new Map<NodeId, Heard>();
-  readonly #subscriptions: Unsubscribe[] = [];
+  readonly #announcement: SingleTimer;
   #revision: number;
-  #announcement: Timer | undefined;
 
   /** @param options.bootEpoch grows with each start, so that a restarted node's lists are newer */
   constructor(components: HoldersComponents, options: { readonly bootEpoch: number }) {
     this.#components = components;
     this.#revision = options.bootEpoch * 1_000_000;
+    this.#announcement = new SingleTimer(components.clock, () => {
+      components.gossip.publish(HELD_TOPIC, encodeJson(this.#ownList())).catch((error: unknown) => {
+        components.logger.warn({ error }, "Others could not be told which files are here");
+      });
+    });
   }
 
-  start(): void {
+  start(subscriptions: Subscriptions): void {
     const { gossip, network } = this.#components;
-    this.#subscriptions.push(
+    subscriptions.add(
+      this.#announcement,
       network.handle(HELD_METHOD, async () => encodeJson(this.#answer())),
       gossip.subscribe(HELD_TOPIC, ({ from, payload }) => {
         const list = heldListSchema.safeParse(decodeJson(payload));
@@ -63,20 +62,10 @@ export class Holders {
     );
   }
 
-  stop(): void {
-    this.#announcement?.cancel();
-    for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
-  }
-
   /** Tells others soon that this node has other files now. */
   announce(): void {
     this.#revision += 1;
-    this.#announcement ??= this.#components.clock.setTimer(() => {
-      this.#announcement = undefined;
-      this.#components.gossip.publish(HELD_TOPIC, encodeJson(this.#ownList())).catch((error: unknown) => {
-        this.#components.logger.warn({ error }, "Others could not be told which files are here");
-      });
-    }, ANNOUNCE_AFTER_MS);
+    this.#announcement.ensure(ANNOUNCE_AFTER_MS);
   }
 
   /** Other nodes that say they have a file; alive ones first. */

@@ -1,21 +1,13 @@
-import type { Gossip, Network } from "@pi-controller/mesh";
-import {
-  abortable,
-  type Clock,
-  type Logger,
-  type Random,
-  type Service,
-  type Unsubscribe,
-} from "@pi-controller/runtime";
+import { abortable, type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { diskError } from "./disk-error.ts";
 import { Download } from "./download.ts";
 import { FileDirectory, missing } from "./file-directory.ts";
-import { FileServer } from "./file-server.ts";
+import { serveFiles } from "./file-server.ts";
 import {
-  type ExpectedFile,
   type FileRoom,
   type FileStore,
+  type MeshFileStoreComponents,
   progressOf,
   type StoredFile,
   type TransferOptions,
@@ -23,16 +15,6 @@ import {
 } from "./file-store.ts";
 import { Holders } from "./holders.ts";
 import { pieceCount } from "./pieces.ts";
-
-export interface MeshFileStoreComponents {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly random: Random;
-  readonly network: Pick<Network, "self" | "request" | "handle" | "observe">;
-  readonly gossip: Gossip;
-  readonly isMember: (node: NodeId) => boolean;
-  readonly isAlive: (node: NodeId) => boolean;
-}
 
 export interface MeshFileStoreOptions {
   /** The directory, which nothing else uses. */
@@ -56,32 +38,26 @@ export class MeshFileStore implements FileStore, Service {
   readonly #components: MeshFileStoreComponents;
   readonly #directory: FileDirectory;
   readonly #holders: Holders;
-  readonly #server: FileServer;
   readonly #transfers = new Map<string, Transfer>();
   readonly #needs = new Set<(file: StoredFile) => boolean>();
-  #unserve: Unsubscribe | undefined;
+  readonly #subscriptions = new Subscriptions();
 
   constructor(components: MeshFileStoreComponents, options: MeshFileStoreOptions) {
     this.#components = components;
     this.#directory = new FileDirectory({ ...components, onLost: () => this.#holders.announce() }, options);
     this.#holders = new Holders({ ...components, own: () => this.#directory.list() }, options);
-    this.#server = new FileServer({
-      ...components,
-      directory: this.#directory,
-      coming: (sha256) => this.#transfers.get(sha256)?.download.coming(),
-    });
   }
 
   async start(): Promise<void> {
     await this.#directory.open();
-    this.#unserve = this.#server.serve();
-    this.#holders.start();
+    const coming = (sha256: string) => this.#transfers.get(sha256)?.download.coming();
+    this.#subscriptions.add(...serveFiles({ ...this.#components, directory: this.#directory, coming }));
+    this.#holders.start(this.#subscriptions);
     if (this.#directory.list().length > 0) this.#holders.announce();
   }
 
   async stop(): Promise<void> {
-    this.#holders.stop();
-    this.#unserve?.();
+    this.#subscriptions.end();
     this.#directory.close();
     const ending = [...this.#transfers.values()];
     for (const { cancel } of ending) cancel.abort(new MeshError("CANCELLED", "The peer stops"));
@@ -106,12 +82,8 @@ export class MeshFileStore implements FileStore, Service {
     return this.has(sha256) ? [this.#components.network.self, ...others] : others;
   }
 
-  async add(
-    content: AsyncIterable<Uint8Array>,
-    expected: ExpectedFile,
-    options: TransferOptions,
-  ): Promise<StoredFile> {
-    const file = await this.#directory.add(content, expected, options);
+  async add(...given: Parameters<FileStore["add"]>): Promise<StoredFile> {
+    const file = await this.#directory.add(...given);
     this.#holders.announce();
     return file;
   }
@@ -199,7 +171,12 @@ export class MeshFileStore implements FileStore, Service {
     const download = this.#download(file, (doneBytes) => {
       for (const listener of listeners) listener(doneBytes);
     });
-    const done = this.#run(download, cancel.signal);
+    const done = download.run(cancel.signal).then(
+      () => this.#holders.announce(),
+      (error: unknown) => {
+        throw diskError(error);
+      },
+    );
     // Also when nobody waits any more.
     done.catch(() => {});
     const transfer = { download, done, cancel, listeners };
@@ -210,14 +187,5 @@ export class MeshFileStore implements FileStore, Service {
   #download(file: StoredFile, onProgress: (doneBytes: number) => void = () => {}): Download {
     const components = { ...this.#components, directory: this.#directory, holders: this.#holders };
     return new Download(components, file, onProgress);
-  }
-
-  async #run(download: Download, signal: AbortSignal): Promise<void> {
-    try {
-      await download.run(signal);
-      this.#holders.announce();
-    } catch (error) {
-      throw diskError(error);
-    }
   }
 }

@@ -42,12 +42,8 @@ export async function readPiece(file: FileHandle, bytes: number, piece: number):
   const content = Buffer.allocUnsafeSlow(pieceLength(bytes, piece));
   let done = 0;
   while (done < content.byteLength) {
-    const { bytesRead } = await file.read(
-      content,
-      done,
-      content.byteLength - done,
-      piece * PIECE_BYTES + done,
-    );
+    const position = piece * PIECE_BYTES + done;
+    const { bytesRead } = await file.read(content, done, content.byteLength - done, position);
     if (bytesRead === 0) break;
     done += bytesRead;
   }

@@ -1,7 +1,9 @@
+import { once } from "node:events";
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { connect, type Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
+import { errorCode } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { PublicAccess } from "../acts/begun-upgrade.ts";
 import { firewallState } from "../acts/firewall.ts";
@@ -11,7 +13,7 @@ import { installedPeer } from "../acts/upgrade-peer.ts";
 import { installedSystem } from "../acts/upgrade-system.ts";
 import type { Host } from "../host.ts";
 import type { K3sFiles } from "../host-types.ts";
-import { hasCode, localAccess } from "../local/local-access.ts";
+import { localAccess } from "../local/local-access.ts";
 import {
   type Act,
   type Answer,
@@ -32,8 +34,9 @@ export interface HelperHostOptions {
 
 /** Longer than any act takes. */
 const SILENT_MS = 900_000;
+const NO_ACCESS = "This peer has no access to the root helper: it must run in the group pi-controller";
 
-type Files = Readonly<Partial<Record<Upload, string>>>;
+type Files = Readonly<Partial<Record<Upload, string | undefined>>>;
 
 /** This machine, by its root helper. */
 export function helperHost({ socket = HELPER_SOCKET, access = localAccess() }: HelperHostOptions = {}): Host {
@@ -55,7 +58,7 @@ export function helperHost({ socket = HELPER_SOCKET, access = localAccess() }: H
           package: { ...upgrade.package, path: "package" satisfies Upload },
           before: before && { ...before, path: "before" satisfies Upload },
         },
-        { package: upgrade.package.path, ...(before === null ? {} : { before: before.path }) },
+        { package: upgrade.package.path, before: before?.path },
       ),
     // Everybody may read these: that starts no helper.
     firewall: () => firewallState(access),
@@ -75,7 +78,7 @@ function withoutPaths(files: K3sFiles): [K3sFiles, Files] {
       program: { ...program, path: "program" satisfies Upload },
       images: images && { ...images, path: "images" satisfies Upload },
     },
-    { program: program.path, ...(images === null ? {} : { images: images.path }) },
+    { program: program.path, images: images?.path },
   ];
 }
 
@@ -115,22 +118,12 @@ async function sendFile(socket: Socket, path: string): Promise<void> {
 /** @throws MeshError UNAVAILABLE that says what to do when there is no helper, or it does not let this peer in */
 async function open(path: string): Promise<Socket> {
   const socket = connect(path);
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
-  socket.once("connect", resolve).once("error", reject);
-  try {
-    await promise;
-  } catch (error) {
-    throw new MeshError("UNAVAILABLE", reasonOf(error), { cause: error });
-  }
-  socket.setTimeout(SILENT_MS, () => socket.destroy());
   // What breaks later is seen where the connection is read.
   socket.on("error", () => undefined);
+  await once(socket, "connect").catch((error: unknown) => {
+    const reason = errorCode(error) === "EACCES" ? NO_ACCESS : `This needs ${NO_HELPER}`;
+    throw new MeshError("UNAVAILABLE", reason, { cause: error });
+  });
+  socket.setTimeout(SILENT_MS, () => socket.destroy());
   return socket;
-}
-
-function reasonOf(error: unknown): string {
-  if (hasCode(error, "EACCES")) {
-    return "This peer has no access to the root helper: it must run in the group pi-controller";
-  }
-  return `This needs ${NO_HELPER}`;
 }

@@ -22,6 +22,8 @@ export interface HelperServerComponents {
   readonly access: (openSource: OpenSource) => RootAccess;
   /** Writes one line about each act. */
   readonly journal: (line: string) => void;
+  /** Called whenever the last connection has ended. */
+  readonly onIdle: () => void;
 }
 
 export interface HelperServerOptions {
@@ -52,43 +54,32 @@ const QUESTIONS: ReadonlySet<Act> = new Set([
 ]);
 
 /** Does the acts of a host for any process that may connect to the server. */
-export class HelperServer {
-  readonly #components: HelperServerComponents;
-  readonly #options: HelperServerOptions;
-  readonly #changes = new SerialQueue();
-  readonly #told = new Set<Act>();
-  #connections = 0;
-
-  constructor(components: HelperServerComponents, options: HelperServerOptions = helperServerOptions) {
-    this.#components = components;
-    this.#options = options;
-  }
-
-  /** @param onIdle called whenever the last connection has ended */
-  serve(server: Server, onIdle: () => void): void {
-    server.on("connection", (socket) => {
-      this.#connections++;
-      void this.#answer(socket).finally(() => {
-        socket.destroy();
-        this.#connections--;
-        if (this.#connections === 0) onIdle();
-      });
+export function serveHelper(
+  server: Server,
+  { access, journal, onIdle }: HelperServerComponents,
+  { requestWithinMs, uploadWithinMs, maxConnections }: HelperServerOptions = helperServerOptions,
+): { isIdle(): boolean } {
+  const changes = new SerialQueue();
+  const told = new Set<Act>();
+  let connections = 0;
+  server.on("connection", (socket) => {
+    connections++;
+    void converse(socket).finally(() => {
+      socket.destroy();
+      connections--;
+      if (connections === 0) onIdle();
     });
-  }
-
-  get isIdle(): boolean {
-    return this.#connections === 0;
-  }
+  });
+  return { isIdle: () => connections === 0 };
 
   /** Never rejects. */
-  async #answer(socket: Socket): Promise<void> {
-    const { requestWithinMs, uploadWithinMs, maxConnections } = this.#options;
+  async function converse(socket: Socket): Promise<void> {
     socket.on("error", () => undefined);
     const reader = new SocketReader(socket);
     let limit = setTimeout(() => socket.destroy(), requestWithinMs);
     const say = (answer: Answer) => socket.write(`${JSON.stringify(answer)}\n`);
     try {
-      if (this.#connections > maxConnections) {
+      if (connections > maxConnections) {
         throw new MeshError("RESOURCE_EXHAUSTED", "Too many acts are under way on this machine", {
           retryAfterMs: 1_000,
         });
@@ -103,7 +94,7 @@ export class HelperServer {
         yield* reader.bytes(bytes);
         clearTimeout(limit);
       };
-      say({ result: (await this.#do(request.act, request.arguments, receive)) ?? null });
+      say({ result: (await doAct(request.act, request.arguments, receive)) ?? null });
     } catch (error) {
       say({ error: failureOf(error) });
     }
@@ -114,13 +105,12 @@ export class HelperServer {
     clearTimeout(limit);
   }
 
-  async #do(act: Act, args: readonly unknown[], openSource: OpenSource): Promise<unknown> {
-    const { access, journal } = this.#components;
-    const host = hostWith(access(openSource), this.#changes);
+  async function doAct(act: Act, args: readonly unknown[], openSource: OpenSource): Promise<unknown> {
+    const host = hostWith(access(openSource), changes);
     try {
       const result = await (host[act] as (...args: readonly unknown[]) => Promise<unknown>)(...args);
-      if (!QUESTIONS.has(act) || !this.#told.has(act)) journal(`${act}${detailsOf(act, args)}: done`);
-      this.#told.add(act);
+      if (!QUESTIONS.has(act) || !told.has(act)) journal(`${act}${detailsOf(act, args)}: done`);
+      told.add(act);
       return result;
     } catch (error) {
       // As JSON: what the caller has sent may be in it, line ends too.

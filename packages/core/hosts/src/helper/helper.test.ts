@@ -7,13 +7,15 @@ import { localFiles } from "../local/local-access.ts";
 import { describeHostContract } from "../testing/host-contract.ts";
 import { startSimulatedMachine } from "../testing/simulated-machine.ts";
 import { helperHost } from "./helper-host.ts";
-import { HelperServer, helperServerOptions } from "./helper-server.ts";
+import { helperServerOptions, serveHelper } from "./helper-server.ts";
 
 /** A helper whose machine is simulated; all else is as it ships. */
 async function startHelper(options = helperServerOptions) {
   const machine = await startSimulatedMachine();
   const journal: string[] = [];
-  const helper = new HelperServer(
+  const server = createServer();
+  serveHelper(
+    server,
     {
       access: (openSource) => {
         const files = localFiles({ root: machine.root, openSource });
@@ -31,11 +33,10 @@ async function startHelper(options = helperServerOptions) {
         };
       },
       journal: (line) => journal.push(line),
+      onIdle: () => undefined,
     },
     options,
   );
-  const server = createServer();
-  helper.serve(server, () => undefined);
   const socket = join(machine.dataDirectory, "helper.sock");
   await listening(server, socket);
   return {

@@ -2,7 +2,7 @@
 // when nobody has wanted anything for a while.
 import { createServer } from "node:net";
 import { localAccess } from "../local/local-access.ts";
-import { HelperServer } from "./helper-server.ts";
+import { serveHelper } from "./helper-server.ts";
 
 const IDLE_MS = 30_000;
 /** The first socket that systemd hands over (sd_listen_fds(3)). */
@@ -13,18 +13,18 @@ if (process.env.LISTEN_FDS !== "1") {
   process.exit(2);
 }
 
-const helper = new HelperServer({
-  access: localAccess,
-  // systemd reads the level from the beginning of the line (sd-daemon(3)).
-  journal: (line) => process.stderr.write(`<6>${line}\n`),
-});
 let idle: NodeJS.Timeout | undefined;
 const waitForMore = () => {
   clearTimeout(idle);
   // A peer that connects at that moment waits in systemd's socket for the next start.
-  idle = setTimeout(() => helper.isIdle && process.exit(0), IDLE_MS);
+  idle = setTimeout(() => helper.isIdle() && process.exit(0), IDLE_MS);
 };
 const server = createServer();
-helper.serve(server, waitForMore);
+const helper = serveHelper(server, {
+  access: localAccess,
+  // systemd reads the level from the beginning of the line (sd-daemon(3)).
+  journal: (line) => process.stderr.write(`<6>${line}\n`),
+  onIdle: waitForMore,
+});
 server.listen({ fd: SYSTEMD_SOCKET });
 waitForMore();

@@ -4,6 +4,7 @@ import { access, mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { errorCode, errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { MAX_TEXT_BYTES, type RootAccess, type SourceFile, unfinished } from "../root-access.ts";
 import { runProgram } from "./run-program.ts";
@@ -64,7 +65,7 @@ export function localFiles({
         }
         return Buffer.concat(chunks).toString("utf8");
       } catch (error) {
-        if (hasCode(error, "ENOENT", "ENOTDIR")) return undefined;
+        if (errorCode(error) === "ENOENT" || errorCode(error) === "ENOTDIR") return undefined;
         throw fileErrorOf(error, path);
       }
     },
@@ -106,14 +107,9 @@ export function localFiles({
           source.close();
         }
       } catch (error) {
-        if ((error as { readonly errcode?: number }).errcode === SQLITE_FULL) {
-          throw new MeshError(
-            "RESOURCE_EXHAUSTED",
-            `The disk of this machine is full: cannot write ${target}`,
-          );
-        }
-        if (!hasCode(error, "ERR_SQLITE_ERROR")) throw fileErrorOf(error, path);
-        const reason = (error as Error).message;
+        if ((error as { readonly errcode?: number }).errcode === SQLITE_FULL) throw diskFull(target);
+        if (errorCode(error) !== "ERR_SQLITE_ERROR") throw fileErrorOf(error, path);
+        const reason = errorMessage(error);
         throw new MeshError("INTERNAL", `The database ${path} cannot be copied: ${reason}`, { cause: error });
       }
     },
@@ -164,24 +160,22 @@ async function replace(
   }
 }
 
-export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof Error && codes.includes((error as NodeJS.ErrnoException).code ?? "");
-}
-
 /** What went wrong with a file, in words for people. */
 function fileErrorOf(error: unknown, path: string): MeshError {
   if (error instanceof MeshError) return error;
-  if (hasCode(error, "ENOSPC", "EDQUOT")) {
-    return new MeshError("RESOURCE_EXHAUSTED", `The disk of this machine is full: cannot write ${path}`);
-  }
-  if (hasCode(error, "EROFS")) {
+  const code = errorCode(error) ?? "unknown error";
+  if (code === "ENOSPC" || code === "EDQUOT") return diskFull(path);
+  if (code === "EROFS") {
     return new MeshError(
       "FAILED_PRECONDITION",
       `The disk of this machine is read-only: cannot write ${path}`,
     );
   }
-  const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
   return new MeshError("INTERNAL", `Cannot use ${path}: ${code}`, { cause: error });
+}
+
+function diskFull(path: string): MeshError {
+  return new MeshError("RESOURCE_EXHAUSTED", `The disk of this machine is full: cannot write ${path}`);
 }
 
 /** A file of this machine with its hash. */

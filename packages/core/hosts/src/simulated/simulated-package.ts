@@ -94,10 +94,7 @@ export async function packageFields(root: string, path: string): Promise<Program
 }
 
 async function installed(root: string): Promise<string | undefined> {
-  return readFile(join(root, INSTALLED), "utf8").then(
-    (text) => text.trim(),
-    () => undefined,
-  );
+  return (await readFile(join(root, INSTALLED), "utf8").catch(() => undefined))?.trim();
 }
 
 async function put(path: string, text: string, mode: number): Promise<void> {

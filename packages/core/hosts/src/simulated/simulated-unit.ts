@@ -1,7 +1,7 @@
 import { mkdir, open, rm } from "node:fs/promises";
 import { connect, createServer, type Socket } from "node:net";
 import { basename, dirname, join } from "node:path";
-import { type Clock, type Logger, sleep } from "@pi-controller/runtime";
+import { type Clock, errorMessage, type Logger, sleep } from "@pi-controller/runtime";
 import type { KeptProcess } from "./kept-process.ts";
 
 const LOG_LINES = 500;
@@ -121,7 +121,7 @@ export class SimulatedUnit {
     } catch (error) {
       if (signal.aborted) return;
       logger.warn({ error }, "A program of the simulated machine cannot be started");
-      this.#write(`Failed to start: ${error instanceof Error ? error.message : String(error)}`);
+      this.#write(`Failed to start: ${errorMessage(error)}`);
       this.#failed = true;
     } finally {
       this.#process = undefined;

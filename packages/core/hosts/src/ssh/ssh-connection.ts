@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { Client, ClientChannel, ConnectConfig } from "ssh2";
 import { collectOutput } from "../local/run-program.ts";
@@ -135,7 +136,7 @@ export class SshConnection {
       });
       return await promise;
     } catch (error) {
-      const reason = (error as Error).message;
+      const reason = errorMessage(error);
       throw new MeshError("UNAVAILABLE", `Cannot run programs on the machine over SSH: ${reason}`);
     }
   }

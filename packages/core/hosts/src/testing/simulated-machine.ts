@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
 import { hostWith } from "../acts/host-with.ts";
-import { SimulatedMachineRoot } from "../simulated/simulated-host.ts";
+import { simulatedMachineRoot } from "../simulated/simulated-host.ts";
 import { simulatedPlace } from "../simulated/simulated-place.ts";
 import { writeK3sFiles } from "./k3s-program.ts";
 import { writePeerPackage } from "./peer-package.ts";
@@ -41,7 +41,7 @@ export type SimulatedMachine = Awaited<ReturnType<typeof startSimulatedMachine>>
  */
 export async function startSimulatedMachine(dataDirectory = mkdtempSync(join(tmpdir(), "simulated-host-"))) {
   const place = simulatedPlace(dataDirectory);
-  const access = new SimulatedMachineRoot(
+  const access = simulatedMachineRoot(
     { clock: systemClock(), logger: silentLogger, board: async () => board },
     place,
     FIRST_VERSION,
@@ -52,7 +52,7 @@ export async function startSimulatedMachine(dataDirectory = mkdtempSync(join(tmp
     writeFileSync(file, text);
   };
   await put("/etc/environment", `MACHINE_ROOT=${place.root}\nMACHINE_ADDRESS="${place.address}"\n`);
-  await access.start();
+  await access.start(new AbortController().signal);
   return {
     ...place,
     dataDirectory,

@@ -1,3 +1,3 @@
 export * from "./contract/index.ts";
-export { type ProvisioningPorts, provisioningFeature } from "./feature.ts";
-export type { ClustersPort, MachinesPort, MachineView, MeshPort } from "./ports.ts";
+export { provisioningFeature } from "./feature.ts";
+export type { ClustersPort, MachinesPort, MachineView, MeshPort, ProvisioningPorts } from "./ports.ts";

@@ -24,8 +24,9 @@ const JOIN_TOKEN = "/boot/join-token";
 const API_PORT = 8_080;
 const NEEDED_BYTES = 600_000_000;
 const INSTALL_WITHIN_MS = 900_000;
-/** Debian may be installing updates by itself. */
-const WAIT_FOR_DPKG_S = 300;
+const APT_OPTIONS = ["--yes", "--quiet", "--no-install-recommends"];
+/** In seconds: Debian may be installing updates by itself. */
+const WAIT_FOR_DPKG = ["-o", "DPkg::Lock::Timeout=300"];
 
 /**
  * Installs the peer on a machine that has none, so that it joins the mesh of the token. A machine on which that fails is
@@ -46,14 +47,7 @@ export async function installPeer(access: RootAccess, installation: PeerInstalla
     await access.copyIn(file, PACKAGE_FILE, 0o600);
     await access.write(JOIN_TOKEN, joinToken, 0o600);
     onStep("install");
-    const options = [
-      "--yes",
-      "--quiet",
-      "--no-install-recommends",
-      "-o",
-      `DPkg::Lock::Timeout=${WAIT_FOR_DPKG_S}`,
-    ];
-    await runChecked(access, "apt-get", ["install", ...options, PACKAGE_FILE], {
+    await runChecked(access, "apt-get", ["install", ...APT_OPTIONS, ...WAIT_FOR_DPKG, PACKAGE_FILE], {
       timeoutMs: INSTALL_WITHIN_MS,
     });
     onStep("start");

@@ -1,7 +1,7 @@
 import type { RootAccess } from "@pi-controller/hosts";
 import { SshConnection, type SshLogin, type SshTarget, sshAccess } from "@pi-controller/hosts/ssh";
 import type { Clock, Timer } from "@pi-controller/runtime";
-import type { Asker } from "./ports.ts";
+import type { MeshCallContext } from "./ports.ts";
 
 /** What one operation needs to become root on a machine. All of it is secret, and in no log, error or document. */
 export interface Login {
@@ -12,7 +12,7 @@ export interface Login {
   /** For an installation. */
   readonly joinToken?: string;
   /** For a removal: the user's own in the mesh. */
-  readonly asker?: Asker & { readonly password: string };
+  readonly context?: MeshCallContext & { readonly password: string };
   /** Whether this operation has put a peer there. */
   hasInstalled?: boolean;
 }

@@ -1,6 +1,6 @@
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { MachineFinder, type MachineFinderParts } from "./machine-finder.ts";
+import { type MachineFinderParts, machineFinder } from "./machine-finder.ts";
 
 const interfaces = (): ReturnType<NonNullable<MachineFinderParts["interfaces"]>> => ({
   eth0: [
@@ -64,7 +64,7 @@ function world(
 ) {
   const clock = new VirtualClock();
   const knocked: string[] = [];
-  const finder = new MachineFinder({
+  const find = machineFinder({
     machines: { isKnown },
     clock,
     interfaces,
@@ -78,17 +78,17 @@ function world(
       knocked.push(address);
     },
   });
-  return { finder, knocked, clock };
+  return { find, knocked, clock };
 }
 
 describe("finding Raspberry Pis without a peer", () => {
   it("reads the leases of three DHCP servers, and asks nobody", async () => {
-    const { finder, knocked } = world({
+    const { find, knocked } = world({
       "/var/lib/misc/dnsmasq.leases": DNSMASQ,
       "/var/lib/dhcp/dhcpd.leases": ISC,
       "/var/lib/kea/kea-leases4.csv": KEA,
     });
-    const { items, problems, ranges } = await finder.find();
+    const { items, problems, ranges } = await find();
     const foundBy = ["leases"];
     expect(items).toEqual([
       { address: "192.168.1.20", macAddress: "dc:a6:32:00:00:20", name: "shed", foundBy },
@@ -104,8 +104,8 @@ describe("finding Raspberry Pis without a peer", () => {
       "/var/lib/misc/dnsmasq.leases": DNSMASQ,
       "/var/lib/kea/kea-leases4.csv": "",
     };
-    const { finder, knocked } = world(files, ({ address }) => address === "192.168.1.5");
-    const { items, problems } = await finder.find("192.168.1.0/24");
+    const { find, knocked } = world(files, ({ address }) => address === "192.168.1.5");
+    const { items, problems } = await find("192.168.1.0/24");
     expect(items).toEqual([
       {
         address: "192.168.1.99",
@@ -129,8 +129,8 @@ describe("finding Raspberry Pis without a peer", () => {
     const files = {
       "/proc/net/arp": HEADER + pairs.map(([address, macAddress]) => neighbour(address, macAddress)).join(""),
     };
-    const { finder } = world(files, ({ macAddress }) => macAddress === "b8:27:eb:55:55:65");
-    const { items } = await finder.find();
+    const { find } = world(files, ({ macAddress }) => macAddress === "b8:27:eb:55:55:65");
+    const { items } = await find();
     expect(items.map(({ address }) => address)).toEqual(["192.168.1.10", "192.168.1.20"]);
     expect(items.map(({ otherAddresses }) => otherAddresses)).toEqual([["192.168.1.11"], ["192.168.1.21"]]);
   });
@@ -140,8 +140,8 @@ describe("finding Raspberry Pis without a peer", () => {
     const leases = names.map(
       (name, index) => `1766600000 dc:a6:32:00:10:0${index} 192.168.1.1${index} ${name} *\n`,
     );
-    const { finder } = world({ "/var/lib/misc/dnsmasq.leases": leases.join("") });
-    const { items } = await finder.find();
+    const { find } = world({ "/var/lib/misc/dnsmasq.leases": leases.join("") });
+    const { items } = await find();
     const listed = items.map(({ name, address, otherAddresses = [] }) => [name, address, ...otherAddresses]);
     expect(listed).toEqual([
       ["greenhouse", "192.168.1.10"],
@@ -155,18 +155,18 @@ describe("finding Raspberry Pis without a peer", () => {
     ["192.168.0.0/16", "must have at most 256 addresses"],
     ["8.8.8.0/24", "must be within a private network"],
   ])("refuses %s, and asks nobody", async (range, message) => {
-    const { finder, knocked } = world({});
+    const { find, knocked } = world({});
     const error = { code: "INVALID_ARGUMENT", message: expect.stringContaining(message) as string };
-    await expect(finder.find(range)).rejects.toMatchObject(error);
+    await expect(find(range)).rejects.toMatchObject(error);
     expect(knocked).toEqual([]);
   });
 
   it("searches once in ten seconds", async () => {
-    const { clock, finder, knocked } = world({});
-    await finder.find("192.168.1.8/30");
-    await expect(finder.find("192.168.1.8/30")).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
+    const { clock, find, knocked } = world({});
+    await find("192.168.1.8/30");
+    await expect(find("192.168.1.8/30")).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
     await clock.advance(10_000);
-    await finder.find("192.168.1.8/30");
+    await find("192.168.1.8/30");
     expect(knocked).toEqual(["192.168.1.9", "192.168.1.10", "192.168.1.9", "192.168.1.10"]);
   });
 });

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { networkInterfaces } from "node:os";
-import { type Clock, RateLimiter } from "@pi-controller/runtime";
+import { type Clock, errorCode, RateLimiter } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { FoundMachine, FoundMachines } from "./contract/index.ts";
 import { type Lease, leaseFiles } from "./leases.ts";
@@ -31,28 +31,22 @@ export interface MachineFinderParts {
   readonly knock?: (address: string) => Promise<void>;
 }
 
-/** Finds Raspberry Pis that run no peer yet, and so say nothing of themselves. */
-export class MachineFinder {
-  readonly #parts: Required<MachineFinderParts>;
-  readonly #limiter = new RateLimiter(SEARCHES);
+/**
+ * Finds Raspberry Pis that run no peer yet, and so say nothing of themselves. Without a range nothing is sent: there are those
+ * with a lease of a DHCP server on this machine, and those that this machine has spoken with lately.
+ *
+ * @returns what takes a range, as `192.168.1.0/24`, and tries each address in it once. It throws MeshError INVALID_ARGUMENT for a
+ *   range of others, and RESOURCE_EXHAUSTED soon after another search
+ */
+export function machineFinder(parts: MachineFinderParts): (range?: string) => Promise<FoundMachines> {
+  const { clock, machines, interfaces = networkInterfaces, read = readText, knock = knockAtSsh } = parts;
+  const limiter = new RateLimiter(SEARCHES);
 
-  constructor(parts: MachineFinderParts) {
-    this.#parts = { interfaces: networkInterfaces, read: (path) => readFile(path, "utf8"), knock, ...parts };
-  }
-
-  /**
-   * Without a range nothing is sent: there are those with a lease of a DHCP server on this machine, and those that this
-   * machine has spoken with lately.
-   *
-   * @param range as `192.168.1.0/24`: each address in it is tried once
-   * @throws MeshError INVALID_ARGUMENT for a range of others; RESOURCE_EXHAUSTED soon after another search
-   */
-  async find(range?: string): Promise<FoundMachines> {
-    const { interfaces, machines } = this.#parts;
+  return async (range) => {
     const ranges = privateRanges(interfaces());
     const neighbours =
-      range === undefined ? await this.#neighbours() : await this.#search(addressesIn(range, ranges));
-    const { leases, problems } = await this.#leases();
+      range === undefined ? await readNeighbours() : await search(addressesIn(range, ranges));
+    const { leases, problems } = await readLeases();
     const byMacAddress = new Map<string, FoundMachine>();
     // Where it is now counts for more than where it was when it got its lease, which in turn has its name.
     for (const { address, macAddress, name, foundBy } of [...neighbours, ...leases]) {
@@ -71,11 +65,10 @@ export class MachineFinder {
       );
     const unknown = [...byMacAddress.values()].filter((machine) => !isKnown(machine));
     return { items: onceEach(unknown), ranges, problems };
-  }
+  };
 
-  async #search(addresses: readonly string[]): Promise<Found[]> {
-    const { clock, knock } = this.#parts;
-    const waitMs = this.#limiter.take("anybody", clock.monotonic());
+  async function search(addresses: readonly string[]): Promise<Found[]> {
+    const waitMs = limiter.take("anybody", clock.monotonic());
     if (waitMs > 0) {
       const seconds = Math.ceil(waitMs / 1_000);
       throw new MeshError("RESOURCE_EXHAUSTED", `This node has just searched: try again in ${seconds} s`);
@@ -85,7 +78,7 @@ export class MachineFinder {
       const asked = addresses.slice(begin, begin + ASKED_TOGETHER);
       await Promise.all(asked.map(knock));
       // After each few: the kernel forgets neighbours when there are many.
-      for (const neighbour of await this.#neighbours()) {
+      for (const neighbour of await readNeighbours()) {
         if (asked.includes(neighbour.address))
           found.set(neighbour.address, { ...neighbour, foundBy: "range" });
       }
@@ -93,8 +86,8 @@ export class MachineFinder {
     return [...found.values()];
   }
 
-  async #neighbours(): Promise<Found[]> {
-    const [, ...lines] = (await this.#parts.read(NEIGHBOURS).catch(() => "")).trim().split("\n");
+  async function readNeighbours(): Promise<Found[]> {
+    const [, ...lines] = (await read(NEIGHBOURS).catch(() => "")).trim().split("\n");
     return lines.flatMap((line) => {
       const [address = "", , flags, macAddress = ""] = line.split(/ +/);
       // ATF_COM: it has answered.
@@ -103,14 +96,14 @@ export class MachineFinder {
     });
   }
 
-  async #leases(): Promise<{ readonly leases: readonly Found[]; readonly problems: string[] }> {
+  async function readLeases(): Promise<{ readonly leases: readonly Found[]; readonly problems: string[] }> {
     const problems: string[] = [];
     const leases = await Promise.all(
       leaseFiles.map(async ({ path, parse }) => {
         try {
-          return parse(await this.#parts.read(path));
+          return parse(await read(path));
         } catch (error) {
-          const { code } = error as NodeJS.ErrnoException;
+          const code = errorCode(error);
           if (code !== "ENOENT") problems.push(`${path} cannot be read (${code ?? "unknown error"})`);
           return [];
         }
@@ -119,6 +112,8 @@ export class MachineFinder {
     return { leases: leases.flat().map((lease) => ({ ...lease, foundBy: "leases" as const })), problems };
   }
 }
+
+const readText = (path: string) => readFile(path, "utf8");
 
 /** Up to the Pi 3 both addresses are made of the serial number, that of Wi-Fi with these bits turned over. */
 const BY_SERIAL = "b8:27:eb:";
@@ -169,7 +164,7 @@ function numberOf(macAddress: string): number {
 }
 
 /** Opens and closes a connection to where SSH would answer. Whether it does is of no interest: the kernel has asked for the machine. */
-function knock(address: string): Promise<void> {
+function knockAtSsh(address: string): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const socket = connect({ host: address, port: SSH_PORT, timeout: ANSWERS_WITHIN_MS });
   for (const event of ["connect", "timeout", "error"]) socket.once(event, () => socket.destroy());

@@ -1,6 +1,16 @@
 import type { OperationView } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
+import type { InstallationPage } from "./contract/index.ts";
+
+/** What provisioning needs of the roster, of enrolment and of clusters. */
+export interface ProvisioningPorts {
+  readonly machines: MachinesPort;
+  readonly mesh: MeshPort;
+  readonly clusters: ClustersPort;
+  /** Where this node serves, and what with. */
+  readonly page: () => InstallationPage;
+}
 
 export interface MachineView {
   readonly id: NodeId;
@@ -26,8 +36,8 @@ export interface MachinesPort {
   merge(registered: NodeId, member: NodeId, correlationId: string): Promise<boolean>;
 }
 
-/** On whose behalf keys of the mesh are used. */
-export interface Asker extends Pick<CallContext, "correlationId"> {
+/** As much of a `CallContext` as says on whose behalf keys of the mesh are used. */
+export interface MeshCallContext extends Pick<CallContext, "correlationId"> {
   readonly requester: Pick<CallContext["requester"], "userId" | "userName">;
 }
 
@@ -41,7 +51,7 @@ export interface MeshPort {
   createJoinToken(
     label: string,
     password: string,
-    asker: Asker,
+    context: MeshCallContext,
   ): Promise<{ readonly id: string; readonly token: string }>;
   /** Whether a join token that somebody shows would let a node in now. */
   isGoodToken(token: string): boolean;
@@ -50,7 +60,7 @@ export interface MeshPort {
   /** Looks for a pending node where multicast may not reach; finding it is enough for it to be admitted. */
   lookFor(address: string): Promise<void>;
   /** @throws MeshError as `createJoinToken` */
-  revoke(node: NodeId, password: string, asker: Asker): Promise<void>;
+  revoke(node: NodeId, password: string, context: MeshCallContext): Promise<void>;
 }
 
 /** Port: the clusters of the mesh. */

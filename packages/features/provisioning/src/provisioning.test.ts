@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { provisionInputSchema } from "./contract/index.ts";
 import { Logins } from "./logins.ts";
 import type { MachineView, MeshPort } from "./ports.ts";
-import { Provisioning } from "./provisioning.ts";
+import { type ProvisioningParts, provision } from "./provisioning.ts";
 import { provisioningSteps } from "./steps.ts";
 
 const HOST_KEY = `SHA256:${"a".repeat(43)}`;
@@ -84,7 +84,7 @@ function world({ status = "" } = {}) {
   /** A peer's process: what it keeps in memory ends with it. */
   const start = () => {
     const logins = new Logins({ clock: systemClock() });
-    const provisioning = new Provisioning({
+    const provisioning: ProvisioningParts = {
       machines,
       mesh,
       logins,
@@ -97,7 +97,7 @@ function world({ status = "" } = {}) {
       },
       fetchHostKey: async () => HOST_KEY,
       newId: () => "login-1",
-    });
+    };
     const packages = { find: async () => ({ path: "peer.deb", sha256: "" }) };
     const steps = provisioningSteps({
       logins,
@@ -142,7 +142,7 @@ const whole = ask({ hostKey: HOST_KEY, userName: "pi", ...secrets });
 describe("installing the peer from a node's page", () => {
   it("tells the host key first, and starts nothing", async () => {
     const { plans, start } = world();
-    expect(await start().provisioning.provision(ask(), context)).toEqual({
+    expect(await provision(start().provisioning, ask(), context)).toEqual({
       hostKey: HOST_KEY,
       operation: null,
     });
@@ -152,11 +152,11 @@ describe("installing the peer from a node's page", () => {
   it("names what is missing, and a wrong password of one's own", async () => {
     const { plans, start } = world();
     const { provisioning } = start();
-    await expect(provisioning.provision(ask({ hostKey: HOST_KEY }), context)).rejects.toMatchObject({
+    await expect(provision(provisioning, ask({ hostKey: HOST_KEY }), context)).rejects.toMatchObject({
       code: "INVALID_ARGUMENT",
       details: { fields: [{ field: "userName" }, { field: "sshPassword" }, { field: "password" }] },
     });
-    await expect(provisioning.provision({ ...whole, password: "other" }, context)).rejects.toMatchObject({
+    await expect(provision(provisioning, { ...whole, password: "other" }, context)).rejects.toMatchObject({
       code: "UNAUTHENTICATED",
     });
     expect(plans).toEqual([]);
@@ -164,7 +164,7 @@ describe("installing the peer from a node's page", () => {
 
   it("writes no secret into the operation, which every node can read", async () => {
     const { plans, start } = world();
-    await start().provisioning.provision(whole, context);
+    await provision(start().provisioning, whole, context);
     expect(plans).toHaveLength(1);
     expect(JSON.stringify(plans)).not.toContain("secret");
   });
@@ -172,7 +172,7 @@ describe("installing the peer from a node's page", () => {
   it("installs, waits for the new member, and makes one node of the two entries", async () => {
     const { isInstalled, join, merged, start } = world();
     const { provisioning, step } = start();
-    await provisioning.provision(whole, context);
+    await provision(provisioning, whole, context);
     await step("install").run();
     expect(isInstalled()).toBe("installed");
     join();
@@ -182,7 +182,7 @@ describe("installing the peer from a node's page", () => {
 
   it("says so when the asked node was restarted during the installation", async () => {
     const { commands, start } = world();
-    await start().provisioning.provision(whole, context);
+    await provision(start().provisioning, whole, context);
     await expect(start().step("install").run()).rejects.toThrow("restarted during the installation");
     expect(commands).toEqual([]);
   });
@@ -190,14 +190,14 @@ describe("installing the peer from a node's page", () => {
   it("takes back what it has installed, and never a peer that was there before", async () => {
     const fresh = world();
     const one = fresh.start();
-    await one.provisioning.provision(whole, context);
+    await provision(one.provisioning, whole, context);
     await one.step("install").run();
     await one.step("install").undo();
     expect(fresh.isInstalled()).toBe("");
 
     const taken = world({ status: "installed" });
     const other = taken.start();
-    await other.provisioning.provision(whole, context);
+    await provision(other.provisioning, whole, context);
     await expect(other.step("install").run()).rejects.toThrow("already installed");
     await other.step("install").undo();
     expect(taken.isInstalled()).toBe("installed");
@@ -206,7 +206,7 @@ describe("installing the peer from a node's page", () => {
   it("stops between two stages when somebody cancels, and leaves nothing", async () => {
     const { isInstalled, start } = world();
     const { provisioning, step } = start();
-    await provisioning.provision(whole, context);
+    await provision(provisioning, whole, context);
     await expect(step("install").run(AbortSignal.abort(new Error("cancelled")))).rejects.toThrow("cancelled");
     expect(isInstalled()).toBe("");
   });

@@ -1,20 +1,17 @@
-import type { SshTarget } from "@pi-controller/hosts/ssh";
+// What people ask for. All that takes long is an operation.
+import type { FeatureContext } from "@pi-controller/feature";
+import type { fetchHostKey } from "@pi-controller/hosts/ssh";
 import type { OperationPlan, Operations } from "@pi-controller/operations";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { Provisioning as Answer, DeprovisionInput, ProvisionInput } from "./contract/index.ts";
 import type { Login, Logins } from "./logins.ts";
-import type { ClustersPort, MachinesPort, MachineView, MeshPort } from "./ports.ts";
+import type { MachineView, ProvisioningPorts } from "./ports.ts";
 
-export interface ProvisioningParts {
-  readonly machines: MachinesPort;
-  readonly mesh: MeshPort;
-  readonly clusters: ClustersPort;
+export interface ProvisioningParts extends Omit<ProvisioningPorts, "page">, Pick<FeatureContext, "newId"> {
   readonly operations: Pick<Operations, "start">;
   readonly logins: Logins;
-  /** See `fetchHostKey`. */
-  readonly fetchHostKey: (target: Pick<SshTarget, "address" | "port">, withinMs: number) => Promise<string>;
-  readonly newId: () => string;
+  readonly fetchHostKey: typeof fetchHostKey;
 }
 
 type SshInput = Omit<ProvisionInput, "cluster">;
@@ -22,124 +19,132 @@ type SshInput = Omit<ProvisionInput, "cluster">;
 /** Left of a request's time for the answer, after a machine that does not speak. */
 const SPARE_MS = 1_000;
 
-/** What people ask for. All that takes long is an operation. */
-export class Provisioning {
-  readonly #parts: ProvisioningParts;
-
-  constructor(parts: ProvisioningParts) {
-    this.#parts = parts;
+export async function provision(
+  parts: ProvisioningParts,
+  { cluster, ...input }: ProvisionInput,
+  context: CallContext,
+): Promise<Answer> {
+  const { clusters, machines, mesh } = parts;
+  const machine = machines.get(input.id);
+  if (cluster !== undefined) {
+    if (machine.kind === "peer") return started(await clusters.add(cluster, machine.id, context));
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `Pi-Controller is not installed on ${machine.name} yet: install it first`,
+    );
   }
-
-  async provision({ cluster, ...input }: ProvisionInput, context: CallContext): Promise<Answer> {
-    const { clusters, machines, mesh } = this.#parts;
-    const machine = machines.get(input.id);
-    if (cluster !== undefined) {
-      if (machine.kind === "peer") return started(await clusters.add(cluster, machine.id, context));
-      throw new MeshError(
-        "FAILED_PRECONDITION",
-        `Pi-Controller is not installed on ${machine.name} yet: install it first`,
-      );
-    }
-    if (machine.kind === "peer") {
-      throw new MeshError(
-        "FAILED_PRECONDITION",
-        `Pi-Controller is already installed on ${machine.name}: to add it to a cluster, name the cluster`,
-      );
-    }
-    if (input.hostKey === undefined) return this.#hostKeyOf(machine, input, context);
-    const access = { verb: "create", resource: "join-tokens" } as const;
-    demand(context.requester, access);
-    const { password, ...login } = loginOf(machine, input, input.hostKey);
-    const made = await mesh.createJoinToken(`Installation on ${machine.name}`, password, context);
-    const ids = { login: this.#parts.newId(), node: machine.id, name: machine.name, joinToken: made.id };
-    const step = { node: machines.self, input: ids };
-    return this.#start(machine, { ...login, joinToken: made.token }, context, {
-      kind: "nodes.provision",
-      title: `Install Pi-Controller on ${machine.name}`,
-      access,
-      login: ids.login,
-      steps: [
-        {
-          ...step,
-          id: "install",
-          action: "provisioning.install",
-          title: `Install Pi-Controller on ${machine.name} over SSH`,
-          after: [],
-        },
-        {
-          ...step,
-          id: "join",
-          action: "provisioning.join",
-          title: `Wait for ${machine.name} to join the mesh`,
-          after: ["install"],
-        },
-      ],
-    });
+  if (machine.kind === "peer") {
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `Pi-Controller is already installed on ${machine.name}: to add it to a cluster, name the cluster`,
+    );
   }
+  if (input.hostKey === undefined) return hostKeyOf(parts, machine, input.port, context);
+  const access = { verb: "create", resource: "join-tokens" } as const;
+  demand(context.requester, access);
+  const { password, ...login } = loginOf(machine, input, input.hostKey);
+  const made = await mesh.createJoinToken(`Installation on ${machine.name}`, password, context);
+  const ids = { login: parts.newId(), node: machine.id, name: machine.name, joinToken: made.id };
+  const step = { node: machines.self, input: ids };
+  return start(parts, context, {
+    machine,
+    login: { ...login, joinToken: made.token },
+    kind: "nodes.provision",
+    title: `Install Pi-Controller on ${machine.name}`,
+    access,
+    loginId: ids.login,
+    steps: [
+      {
+        ...step,
+        id: "install",
+        action: "provisioning.install",
+        title: `Install Pi-Controller on ${machine.name} over SSH`,
+        after: [],
+      },
+      {
+        ...step,
+        id: "join",
+        action: "provisioning.join",
+        title: `Wait for ${machine.name} to join the mesh`,
+        after: ["install"],
+      },
+    ],
+  });
+}
 
-  async deprovision({ remove, ...input }: DeprovisionInput, context: CallContext): Promise<Answer> {
-    const { clusters, machines } = this.#parts;
-    const machine = machines.get(input.id);
-    if (machine.kind === "manual") {
-      throw new MeshError("FAILED_PRECONDITION", `${machine.name} is not a member of this mesh`);
-    }
-    if (remove === "kubernetes") return started(await clusters.remove(machine.id, context));
-    if (machine.id === machines.self) {
-      throw new MeshError("FAILED_PRECONDITION", "A node cannot remove itself: use another node");
-    }
-    const access = { verb: "revoke", resource: "nodes", name: machine.id } as const;
-    demand(context.requester, access);
-    if (await clusters.isInCluster(machine.id, context)) {
-      throw new MeshError("FAILED_PRECONDITION", `${machine.name} is in a cluster: remove Kubernetes first`);
-    }
-    if (input.hostKey === undefined) return this.#hostKeyOf(machine, input, context);
-    const { password, ...login } = loginOf(machine, input, input.hostKey);
-    const { correlationId, requester } = context;
-    const asker = { requester, correlationId, password };
-    const ids = { login: this.#parts.newId(), node: machine.id, name: machine.name };
-    return this.#start(machine, { ...login, asker }, context, {
-      kind: "nodes.deprovision",
-      title: `Remove Pi-Controller from ${machine.name}`,
-      access,
-      login: ids.login,
-      steps: [
-        {
-          id: "remove",
-          node: machines.self,
-          action: "provisioning.remove",
-          input: ids,
-          title: `Revoke ${machine.name} and remove Pi-Controller over SSH`,
-          after: [],
-        },
-      ],
-    });
+export async function deprovision(
+  parts: ProvisioningParts,
+  { remove, ...input }: DeprovisionInput,
+  context: CallContext,
+): Promise<Answer> {
+  const { clusters, machines } = parts;
+  const machine = machines.get(input.id);
+  if (machine.kind === "manual") {
+    throw new MeshError("FAILED_PRECONDITION", `${machine.name} is not a member of this mesh`);
   }
-
-  async #hostKeyOf(machine: MachineView, { port }: SshInput, { timeoutMs }: CallContext): Promise<Answer> {
-    const target = { address: addressOf(machine), port };
-    const hostKey = await this.#parts.fetchHostKey(target, Math.max(SPARE_MS, timeoutMs - SPARE_MS));
-    return { hostKey, operation: null };
+  if (remove === "kubernetes") return started(await clusters.remove(machine.id, context));
+  if (machine.id === machines.self) {
+    throw new MeshError("FAILED_PRECONDITION", "A node cannot remove itself: use another node");
   }
+  const access = { verb: "revoke", resource: "nodes", name: machine.id } as const;
+  demand(context.requester, access);
+  if (await clusters.isInCluster(machine.id, context)) {
+    throw new MeshError("FAILED_PRECONDITION", `${machine.name} is in a cluster: remove Kubernetes first`);
+  }
+  if (input.hostKey === undefined) return hostKeyOf(parts, machine, input.port, context);
+  const { password, ...login } = loginOf(machine, input, input.hostKey);
+  const { correlationId, requester } = context;
+  const ids = { login: parts.newId(), node: machine.id, name: machine.name };
+  return start(parts, context, {
+    machine,
+    login: { ...login, context: { requester, correlationId, password } },
+    kind: "nodes.deprovision",
+    title: `Remove Pi-Controller from ${machine.name}`,
+    access,
+    loginId: ids.login,
+    steps: [
+      {
+        id: "remove",
+        node: machines.self,
+        action: "provisioning.remove",
+        input: ids,
+        title: `Revoke ${machine.name} and remove Pi-Controller over SSH`,
+        after: [],
+      },
+    ],
+  });
+}
 
-  async #start(
-    machine: MachineView,
-    login: Login,
-    context: CallContext,
-    {
-      login: id,
-      ...plan
-    }: Pick<OperationPlan, "kind" | "title" | "access" | "steps"> & { readonly login: string },
-  ): Promise<Answer> {
-    const { logins, operations } = this.#parts;
-    // Before the first step can look for it.
-    logins.keep(id, login);
-    try {
-      const subject = { type: "node", id: machine.id };
-      return started(await operations.start({ ...plan, subject, remarks: [], onFailure: "undo" }, context));
-    } catch (error) {
-      logins.forget(id);
-      throw error;
-    }
+async function hostKeyOf(
+  { fetchHostKey }: ProvisioningParts,
+  machine: MachineView,
+  port: number,
+  { timeoutMs }: CallContext,
+): Promise<Answer> {
+  const withinMs = Math.max(SPARE_MS, timeoutMs - SPARE_MS);
+  return { hostKey: await fetchHostKey({ address: addressOf(machine), port }, withinMs), operation: null };
+}
+
+/** An operation with one machine, and the login that its steps know by `loginId`. */
+interface MachinePlan extends Pick<OperationPlan, "kind" | "title" | "access" | "steps"> {
+  readonly machine: MachineView;
+  readonly loginId: string;
+  readonly login: Login;
+}
+
+async function start(
+  { logins, operations }: ProvisioningParts,
+  context: CallContext,
+  { machine, loginId, login, ...plan }: MachinePlan,
+): Promise<Answer> {
+  // Before the first step can look for it.
+  logins.keep(loginId, login);
+  try {
+    const subject = { type: "node", id: machine.id };
+    return started(await operations.start({ ...plan, subject, remarks: [], onFailure: "undo" }, context));
+  } catch (error) {
+    logins.forget(loginId);
+    throw error;
   }
 }
 

@@ -5,15 +5,12 @@ import type { PackageSource } from "@pi-controller/hosts/package";
 import { within } from "@pi-controller/procedures";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { InstallationPage } from "./contract/index.ts";
 import { filledScript } from "./install-script.ts";
-import type { MeshPort } from "./ports.ts";
+import type { MeshPort, ProvisioningPorts } from "./ports.ts";
 
-export interface SelfInstallationParts {
+export interface SelfInstallationParts extends Pick<ProvisioningPorts, "page"> {
   readonly packages: Pick<PackageSource, "find">;
   readonly mesh: Pick<MeshPort, "isGoodToken">;
-  /** Where this node serves, and what with. */
-  readonly page: () => InstallationPage;
   readonly clock: Clock;
 }
 

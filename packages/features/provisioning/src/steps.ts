@@ -1,18 +1,16 @@
 import type { PackageSource } from "@pi-controller/hosts/package";
-import { type StepAction, type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
+import { type StepAction, StepFailure, stepAction } from "@pi-controller/operations";
 import { type Clock, sleep } from "@pi-controller/runtime";
 import { MeshError, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type InstallStep, installPeer, removePeer } from "./install-peer.ts";
 import type { Logins, WithRoot } from "./logins.ts";
-import type { MachinesPort, MeshPort } from "./ports.ts";
+import type { ProvisioningPorts } from "./ports.ts";
 
-export interface StepParts {
+export interface StepParts extends Pick<ProvisioningPorts, "machines" | "mesh"> {
   readonly logins: Logins;
   readonly withRoot: WithRoot;
   readonly packages: Pick<PackageSource, "find">;
-  readonly machines: MachinesPort;
-  readonly mesh: MeshPort;
   readonly clock: Clock;
 }
 
@@ -87,12 +85,9 @@ function joinStep({ clock, logins, machines, mesh }: StepParts): StepAction {
         if (member !== undefined && (await machines.merge(node, member, operation))) break;
         const nowMs = clock.monotonic();
         if (nowMs - startMs > JOINED_WITHIN_MS) {
-          throw new StepFailure(
-            `Pi-Controller runs on ${name}, but the node has not joined within 10 minutes`,
-            {
-              advice: "Check that its clock is right, and that it can reach other nodes on port 4101.",
-            },
-          );
+          const message = `Pi-Controller runs on ${name}, but the node has not joined within 10 minutes`;
+          const advice = "Check that its clock is right, and that it can reach other nodes on port 4101.";
+          throw new StepFailure(message, { advice });
         }
         if (member === undefined && address !== undefined && nowMs > searchMs) {
           searchMs = nowMs + SEARCH_EVERY_MS;
@@ -110,16 +105,16 @@ function removeStep({ logins, mesh, withRoot }: StepParts): StepAction {
   return stepAction({
     name: "provisioning.remove",
     input: removalSchema,
-    async run({ login: id, name, node }, { report }: StepContext) {
+    async run({ login: id, name, node }, { report }) {
       const login = logins.get(id);
       logins.forget(id);
-      const asker = login?.asker;
-      if (login === undefined || asker === undefined) throw restarted(name);
+      if (login?.context === undefined) throw restarted(name);
+      const { context } = login;
       let isRevoked = false;
       const remove = () =>
         withRoot(login, async (access) => {
           report("Revoking the node", 0.2);
-          await mesh.revoke(node, asker.password, asker);
+          await mesh.revoke(node, context.password, context);
           isRevoked = true;
           report("Removing Pi-Controller", 0.5);
           await removePeer(access);
@@ -150,6 +145,6 @@ async function explained(
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
     const text = typeof advice === "function" ? advice() : advice;
-    throw new StepFailure(error.message, text === undefined ? {} : { advice: text }, { cause: error });
+    throw new StepFailure(error.message, { advice: text }, { cause: error });
   }
 }

@@ -1,13 +1,13 @@
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Clusters, createClusters, type K3sReleases } from "@pi-controller/clusters";
+import { type Clusters, clustersFeature, type K3sReleases } from "@pi-controller/clusters";
 import type { WritableDocument } from "@pi-controller/document";
 import type { Host, K3sFiles } from "@pi-controller/hosts";
 import { simulatedHost, simulatedPlace } from "@pi-controller/hosts/simulated";
 import type { OperationPlan, Operations, OperationView } from "@pi-controller/operations";
 import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
-import { silentLogger, systemClock, systemRandom } from "@pi-controller/runtime";
+import { silentLogger, startAll, stopAll, systemClock, systemRandom } from "@pi-controller/runtime";
 import { type Board, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { buildK3sStandIn } from "../k3s/build.ts";
@@ -151,31 +151,30 @@ export class PlayedMesh {
     this.#answers.set(node, new Map());
     const components = {
       host,
-      releases,
       nodes: {
         self: node,
-        nameOf: (id: NodeId) => this.#byNode(id)?.[0],
+        nameOf: (id: NodeId) => this.#byNode(id)?.[0] ?? id,
         all: () => [...this.machines.values()].map((it) => it.node),
         isAlive: (id: NodeId) => !this.away.has(id),
-        boardOf: () => board,
-        ownHostNames: () => [`${name}.local`],
       },
+      boardOf: () => board,
+      hostNames: () => [`${name}.local`],
       documents: {
         mesh: this.mesh,
         own,
         node: (id: NodeId) => (id === node ? own : (this.#byNode(id)?.[1].own ?? memoryDocument())),
       },
       operations: this.#operationsAt(node),
-      backups: () => this.backups,
       calls: this,
       clock: this.clock,
       random: systemRandom(),
       logger: silentLogger,
       newId: () => `01KCWQ7M1V${String(++this.#ids).padStart(16, "0")}`,
     };
-    const clusters = createClusters(components, { buildDateMs: Date.parse("2026-01-01") });
-    await clusters.service.start(new AbortController().signal);
-    cleanup.add(() => clusters.service.stop());
+    const ports = { releases, backups: () => this.backups };
+    const clusters = clustersFeature(components, ports, { buildDateMs: Date.parse("2026-01-01") });
+    await startAll(clusters.services, new AbortController().signal);
+    cleanup.add(() => stopAll(clusters.services));
     const actions = new Map(clusters.actions.map((action) => [action.name, action]));
     const fault = (text: string) => writeFileSync(faultFile, text);
     const setVariables = (more: Readonly<Record<string, string>>) =>

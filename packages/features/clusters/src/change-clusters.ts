@@ -1,19 +1,20 @@
-import type { OperationPlan, Operations } from "@pi-controller/operations";
-import { type CallContext, demand, type Procedures } from "@pi-controller/procedures";
-import type { Clock } from "@pi-controller/runtime";
+import type { OperationPlan } from "@pi-controller/operations";
+import { type CallContext, demand, type Implementation, implement } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
-import type * as z from "zod";
-import type {
-  ClusterChange,
-  ClusterCreation,
-  ClusterNodeRequest,
-  ClusterRestore,
-  clusterDeletionSchema,
-  clusterNodeAdditionSchema,
-  clusterNodeRemovalSchema,
-  clusterUpgradeSchema,
-  PlannedNode,
-  ReleaseArchitecture,
+import {
+  addClusterNodes,
+  type ClusterChange,
+  type ClusterNodeRequest,
+  type ClusterView,
+  createCluster,
+  deleteCluster,
+  type PlannedNode,
+  type ReleaseArchitecture,
+  releaseArchitectures,
+  removeClusterNode,
+  restoreCluster,
+  updateCluster,
+  upgradeCluster,
 } from "./contract/index.ts";
 import type { Directory } from "./directory.ts";
 import { readHostFacts } from "./node-procedures.ts";
@@ -21,24 +22,15 @@ import { planAddition } from "./plans/add-nodes.ts";
 import { planCreation, planRestore } from "./plans/create-cluster.ts";
 import { planDeletion, planRemoval } from "./plans/remove-nodes.ts";
 import { planUpgrade } from "./plans/upgrade-cluster.ts";
-import type { ClusterBackups, K3sReleases, MeshNodesPort } from "./ports.ts";
-import { type ClusterRecord, clusterRecordSchema } from "./records.ts";
+import type { ClustersComponents, ClustersOptions } from "./ports.ts";
+import { type ClusterRecord, clusterRecordSchema, clustersCollection } from "./records.ts";
 import { type Candidate, type ChosenRole, chooseRoles } from "./survey/choose-roles.ts";
 import { CLOCK_TOLERANCE_MS } from "./survey/find-obstacles.ts";
 import { believedTime, planNodes } from "./survey/plan-nodes.ts";
 
-export interface ChangeClustersComponents {
-  readonly calls: Pick<Procedures, "call">;
-  readonly operations: Operations;
+interface ChangeComponents extends ClustersComponents, ClustersOptions {
   readonly directory: Directory;
-  readonly nodes: MeshNodesPort;
-  readonly releases: K3sReleases;
-  readonly backups: () => ClusterBackups;
-  readonly clock: Clock;
-  /** A new ULID. */
-  readonly newId: () => string;
-  /** When this program was built, in ms since 1970: no clock that is right says less. */
-  readonly buildDateMs: number;
+  readonly view: (record: ClusterRecord, context: CallContext) => Promise<ClusterView>;
 }
 
 interface Planned {
@@ -56,153 +48,135 @@ interface Surveyed {
 }
 
 /** Plans changes of clusters, from how the machines are now, and has them carried out. */
-export class ChangeClusters {
-  readonly #components: ChangeClustersComponents;
+export function changeProcedures(components: ChangeComponents): readonly Implementation[] {
+  const { boardOf, clock, directory, documents, newId, nodes, operations, releases, view } = components;
+  return [
+    implement(createCluster, async ({ dryRun, nodes: requests, version: wanted, ...asked }, context) => {
+      const leftOver = directory.find(asked.id);
+      if (leftOver !== undefined && !directory.isLeftOver(leftOver)) {
+        throw new MeshError("ALREADY_EXISTS", `The name ${asked.id} is already taken`);
+      }
+      const survey = await surveyMachines(components, requests, context);
+      const version = wanted ?? (await releases.newest([...survey.architectures]));
+      if (wanted !== undefined) await releases.check(wanted, [...survey.architectures]);
+      const { roles, datastore } = chooseRoles(survey.candidates);
+      if (![...roles.values()].some(({ role }) => role === "server")) {
+        throw invalidNodes("must include a server, or a node without a role");
+      }
+      const planned = planNodes(survey.candidates, roles, { ...survey, version, datastore });
+      const record: ClusterRecord = {
+        ...asked,
+        uid: newId(),
+        version,
+        datastore,
+        createdAt: new Date(clock.now()).toISOString(),
+        createdBy: context.requester.userName,
+      };
+      const plan = planCreation({ ...survey, record, leftOver, nodes: planned });
+      return carryOut({ record, nodes: planned, plan }, dryRun, context);
+    }),
 
-  constructor(components: ChangeClustersComponents) {
-    this.#components = components;
-  }
+    // As a creation, with what a backup has, and in the place of what is left of the cluster.
+    implement(restoreCluster, async ({ backup, dryRun, id, kitKey, nodes: requests }, context) => {
+      const backups = components.backups();
+      const saved = backups.find(id, backup);
+      const key = await backups.unlock(saved.id, kitKey);
+      const former = directory.find(id);
+      const described = clusterRecordSchema.safeParse(saved.record).data ?? former;
+      if (described === undefined) {
+        const message = `This mesh does not know what cluster ${id} was like: restore a backup that this mesh has made`;
+        throw new MeshError("FAILED_PRECONDITION", message);
+      }
+      const members = former === undefined ? [] : directory.membersOf(former);
+      if (members.length > 0) demand(context.requester, { verb: "delete", resource: "clusters", name: id });
+      const survey = await surveyMachines(components, requests, context, former);
+      const { version } = described;
+      await releases.check(version, [...survey.architectures]);
+      const { datastore: chosen, roles } = chooseRoles(survey.candidates);
+      // K3s knows no way from etcd back to SQLite.
+      const datastore = (saved.datastore ?? described.datastore) === "etcd" ? "etcd" : chosen;
+      const planned = planNodes(survey.candidates, roles, { ...survey, version, datastore });
+      const first = planned.find(({ role }) => role === "server");
+      if (first === undefined) throw invalidNodes("must include a server, or a node without a role");
+      const record: ClusterRecord = { ...described, id, uid: newId(), datastore };
+      const plan = planRestore({ ...survey, record, former, members, nodes: planned, first, saved });
+      if (!dryRun) await backups.give(saved.id, key, first.node, context);
+      return carryOut({ record, nodes: planned, plan }, dryRun, context);
+    }),
 
-  async create(
-    { dryRun, nodes: requests, version: wanted, ...asked }: ClusterCreation,
-    context: CallContext,
-  ): Promise<ClusterChange> {
-    const { clock, directory, newId, releases } = this.#components;
-    const leftOver = directory.find(asked.id);
-    if (leftOver !== undefined && !directory.isLeftOver(leftOver)) {
-      throw new MeshError("ALREADY_EXISTS", `The name ${asked.id} is already taken`);
-    }
-    const survey = await this.#survey(requests, context);
-    const version = wanted ?? (await releases.newest([...survey.architectures]));
-    if (wanted !== undefined) await releases.check(wanted, [...survey.architectures]);
-    const { roles, datastore } = chooseRoles(survey.candidates);
-    if (![...roles.values()].some(({ role }) => role === "server")) {
-      throw invalidNodes("must include a server, or a node without a role");
-    }
-    const planned = planNodes(survey.candidates, roles, { ...survey, version, datastore });
-    const record: ClusterRecord = {
-      ...asked,
-      uid: newId(),
-      version,
-      datastore,
-      createdAt: new Date(clock.now()).toISOString(),
-      createdBy: context.requester.userName,
-    };
-    const plan = planCreation({ ...survey, record, leftOver, nodes: planned });
-    return this.#carryOut({ record, nodes: planned, plan }, dryRun, context);
-  }
+    implement(updateCluster, async ({ id, description }, context) => {
+      directory.get(id);
+      const changed = await documents.mesh.transact((transaction) => {
+        const record = transaction.get(clustersCollection, id);
+        if (record === undefined) return undefined;
+        transaction.put(clustersCollection, id, { ...record, description });
+        return { ...record, description };
+      });
+      if (changed !== undefined) return view(changed, context);
+      throw new MeshError("ABORTED", `Cluster ${id} is still being created: try again in a moment`);
+    }),
 
-  /** As `create`, with what a backup has, and in the place of what is left of the cluster. */
-  async restore(
-    { backup, dryRun, id, kitKey, nodes: requests }: ClusterRestore,
-    context: CallContext,
-  ): Promise<ClusterChange> {
-    const { directory, newId, releases } = this.#components;
-    const backups = this.#components.backups();
-    const saved = backups.find(id, backup);
-    const key = await backups.unlock(saved.id, kitKey);
-    const former = directory.find(id);
-    const described = clusterRecordSchema.safeParse(saved.record).data ?? former;
-    if (described === undefined) {
-      const message = `This mesh does not know what cluster ${id} was like: restore a backup that this mesh has made`;
-      throw new MeshError("FAILED_PRECONDITION", message);
-    }
-    const members = former === undefined ? [] : directory.membersOf(former);
-    if (members.length > 0) demand(context.requester, { verb: "delete", resource: "clusters", name: id });
-    const survey = await this.#survey(requests, context, former);
-    const { version } = described;
-    await releases.check(version, [...survey.architectures]);
-    const { datastore: chosen, roles } = chooseRoles(survey.candidates);
-    // K3s knows no way from etcd back to SQLite.
-    const datastore = (saved.datastore ?? described.datastore) === "etcd" ? "etcd" : chosen;
-    const planned = planNodes(survey.candidates, roles, { ...survey, version, datastore });
-    const first = planned.find(({ role }) => role === "server");
-    if (first === undefined) throw invalidNodes("must include a server, or a node without a role");
-    const record: ClusterRecord = { ...described, id, uid: newId(), datastore };
-    const plan = planRestore({ ...survey, record, former, members, nodes: planned, first, saved });
-    if (!dryRun) await backups.give(saved.id, key, first.node, context);
-    return this.#carryOut({ record, nodes: planned, plan }, dryRun, context);
-  }
+    implement(deleteCluster, ({ id, dryRun }, context) => {
+      const record = directory.get(id);
+      const { self } = nodes;
+      const selfName = nodes.nameOf(self);
+      const plan = planDeletion({ record, members: directory.membersOf(record), self, selfName });
+      return carryOut({ record, nodes: [], plan }, dryRun, context);
+    }),
 
-  async addNodes(
-    { id, nodes: requests, dryRun }: z.output<typeof clusterNodeAdditionSchema>,
-    context: CallContext,
-  ): Promise<ClusterChange> {
-    const { directory, releases } = this.#components;
-    const record = directory.get(id);
-    const members = directory.membersOf(record);
-    const survey = await this.#survey(requests, context);
-    await releases.check(record.version, [...survey.architectures]);
-    const roles = new Map(
-      survey.candidates.map(({ node, role }): [NodeId, ChosenRole] => [
-        node,
-        role === undefined
-          ? { role: "agent", reason: "Runs pods: the cluster has enough servers" }
-          : { role, reason: "Chosen by you" },
-      ]),
-    );
-    const nodes = planNodes(survey.candidates, roles, {
-      ...survey,
-      version: record.version,
-      // Another server makes them share their data.
-      datastore: "etcd",
-      takenKubeNames: new Set(members.map(({ kubeName }) => kubeName)),
-    });
-    const snapshot = this.#snapshotName("before-etcd");
-    const plan = planAddition({ ...survey, record, members, nodes, snapshot });
-    return this.#carryOut({ record, nodes, plan }, dryRun, context);
-  }
+    implement(upgradeCluster, async ({ id, version, dryRun }, context) => {
+      const record = directory.get(id);
+      const members = directory.membersOf(record);
+      const snapshot = snapshotName(`before-${version.replaceAll(/[^a-z0-9]+/g, "-")}`);
+      const plan = planUpgrade({ record, members, to: version, snapshot });
+      const known = new Set(members.map(({ node }) => boardOf(node)?.architecture));
+      const architectures = releaseArchitectures.filter((it) => known.has(it));
+      await releases.check(version, architectures);
+      return carryOut({ record: { ...record, version }, nodes: [], plan }, dryRun, context);
+    }),
 
-  removeNode(
-    { id, node, dryRun, drainTimeoutMs }: z.output<typeof clusterNodeRemovalSchema>,
-    context: CallContext,
-  ): Promise<ClusterChange> {
-    const { directory } = this.#components;
-    const record = directory.get(id);
-    const members = directory.membersOf(record);
-    const leaving = members.find((member) => member.node === node);
-    if (leaving === undefined) {
-      throw new MeshError("NOT_FOUND", `Node ${node} is not in cluster ${id}`);
-    }
-    const plan = planRemoval({ record, members, leaving, drainTimeoutMs });
-    return this.#carryOut({ record, nodes: [], plan }, dryRun, context);
-  }
+    implement(addClusterNodes, async ({ id, nodes: requests, dryRun }, context) => {
+      const record = directory.get(id);
+      const members = directory.membersOf(record);
+      const survey = await surveyMachines(components, requests, context);
+      await releases.check(record.version, [...survey.architectures]);
+      const roles = new Map(
+        survey.candidates.map(({ node, role }): [NodeId, ChosenRole] => [
+          node,
+          role === undefined
+            ? { role: "agent", reason: "Runs pods: the cluster has enough servers" }
+            : { role, reason: "Chosen by you" },
+        ]),
+      );
+      const planned = planNodes(survey.candidates, roles, {
+        ...survey,
+        version: record.version,
+        // Another server makes them share their data.
+        datastore: "etcd",
+        takenKubeNames: new Set(members.map(({ kubeName }) => kubeName)),
+      });
+      const snapshot = snapshotName("before-etcd");
+      const plan = planAddition({ ...survey, record, members, nodes: planned, snapshot });
+      return carryOut({ record, nodes: planned, plan }, dryRun, context);
+    }),
 
-  delete(
-    { id, dryRun }: z.output<typeof clusterDeletionSchema>,
-    context: CallContext,
-  ): Promise<ClusterChange> {
-    const { directory, nodes } = this.#components;
-    const record = directory.get(id);
-    const { self } = nodes;
-    const selfName = nodes.nameOf(self) ?? self;
-    const plan = planDeletion({ record, members: directory.membersOf(record), self, selfName });
-    return this.#carryOut({ record, nodes: [], plan }, dryRun, context);
-  }
+    implement(removeClusterNode, ({ id, node, dryRun, drainTimeoutMs }, context) => {
+      const record = directory.get(id);
+      const members = directory.membersOf(record);
+      const leaving = members.find((member) => member.node === node);
+      if (leaving === undefined) {
+        throw new MeshError("NOT_FOUND", `Node ${node} is not in cluster ${id}`);
+      }
+      const plan = planRemoval({ record, members, leaving, drainTimeoutMs });
+      return carryOut({ record, nodes: [], plan }, dryRun, context);
+    }),
+  ];
 
-  async upgrade(
-    { id, version, dryRun }: z.output<typeof clusterUpgradeSchema>,
-    context: CallContext,
-  ): Promise<ClusterChange> {
-    const { directory, nodes, releases } = this.#components;
-    const record = directory.get(id);
-    const members = directory.membersOf(record);
-    const snapshot = this.#snapshotName(`before-${version.replaceAll(/[^a-z0-9]+/g, "-")}`);
-    const plan = planUpgrade({ record, members, to: version, snapshot });
-    const known = new Set(members.map(({ node }) => nodes.boardOf(node)?.architecture));
-    await releases.check(
-      version,
-      (["arm64", "x64"] as const).filter((it) => known.has(it)),
-    );
-    return this.#carryOut({ record: { ...record, version }, nodes: [], plan }, dryRun, context);
-  }
-
-  async #carryOut(
+  async function carryOut(
     { record, nodes, plan }: Planned,
     dryRun: boolean,
     context: CallContext,
   ): Promise<ClusterChange> {
-    const { operations } = this.#components;
     const problems = nodes.flatMap(({ name, findings }) =>
       findings
         .filter(({ kind }) => kind === "problem")
@@ -215,58 +189,55 @@ export class ChangeClusters {
     return { ...shown, operation: await operations.start(plan, context) };
   }
 
-  /** Looks at all machines at once. @param former whose nodes are free again. @throws MeshError for nodes that cannot be had */
-  async #survey(
-    requests: readonly ClusterNodeRequest[],
-    context: CallContext,
-    former?: ClusterRecord,
-  ): Promise<Surveyed> {
-    const { calls, clock, directory, nodes } = this.#components;
-    const seen = new Set<NodeId>();
-    for (const [index, { node }] of requests.entries()) {
-      const name = nodes.nameOf(node);
-      const cluster = directory.clusterOf(node);
-      if (name === undefined)
-        throw invalidNodes(`must be the id of a node that runs Pi-Controller, not ${node}`, index);
-      if (seen.has(node)) throw invalidNodes(`${name} is listed twice`, index);
-      if (cluster !== undefined && cluster.uid !== former?.uid)
-        throw invalidNodes(`${name} is already in cluster ${cluster.id}`, index);
-      if (!nodes.isAlive(node))
-        throw new MeshError("UNAVAILABLE", `${name} is offline: start it, or leave it out`);
-      seen.add(node);
-    }
-    const candidates = await Promise.all(
-      requests.map(async ({ node, role }): Promise<Candidate> => {
-        const name = nodes.nameOf(node) ?? node;
-        const facts = await calls.call(readHostFacts, { node }, context).catch((error: unknown) => {
-          if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
-          const message = `${name} runs an older version of Pi-Controller: upgrade it, or leave it out`;
-          throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
-        });
-        return { node, role, facts, name };
-      }),
-    );
-    const nowMs = believedTime(
-      [clock.now(), ...candidates.map(({ facts }) => facts.nowMs)],
-      this.#components.buildDateMs,
-    );
-    if (nowMs === undefined) {
-      throw new MeshError(
-        "FAILED_PRECONDITION",
-        "No node has the correct time, which certificates need: connect a node to a time server, or set its clock",
-      );
-    }
-    const timeFrom = candidates
-      .filter(({ facts }) => Math.abs(facts.nowMs - nowMs) <= CLOCK_TOLERANCE_MS)
-      .map(({ node }) => node);
-    const architectures = new Set(candidates.map(({ facts }) => facts.architecture));
-    return { candidates, architectures, nowMs, timeFrom };
-  }
-
-  #snapshotName(why: string): string {
-    const time = new Date(this.#components.clock.now()).toISOString().slice(0, 19);
+  function snapshotName(why: string): string {
+    const time = new Date(clock.now()).toISOString().slice(0, 19);
     return `${why}-${time.replaceAll(/[^0-9]/g, "")}`;
   }
+}
+
+/** Looks at all machines at once. @param former whose nodes are free again. @throws MeshError for nodes that cannot be had */
+async function surveyMachines(
+  { buildDateMs, calls, clock, directory, nodes }: ChangeComponents,
+  requests: readonly ClusterNodeRequest[],
+  context: CallContext,
+  former?: ClusterRecord,
+): Promise<Surveyed> {
+  const seen = new Set<NodeId>();
+  for (const [index, { node }] of requests.entries()) {
+    const name = nodes.nameOf(node);
+    const cluster = directory.clusterOf(node);
+    if (!nodes.all().includes(node))
+      throw invalidNodes(`must be the id of a node that runs Pi-Controller, not ${node}`, index);
+    if (seen.has(node)) throw invalidNodes(`${name} is listed twice`, index);
+    if (cluster !== undefined && cluster.uid !== former?.uid)
+      throw invalidNodes(`${name} is already in cluster ${cluster.id}`, index);
+    if (!nodes.isAlive(node))
+      throw new MeshError("UNAVAILABLE", `${name} is offline: start it, or leave it out`);
+    seen.add(node);
+  }
+  const candidates = await Promise.all(
+    requests.map(async ({ node, role }): Promise<Candidate> => {
+      const name = nodes.nameOf(node);
+      const facts = await calls.call(readHostFacts, { node }, context).catch((error: unknown) => {
+        if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
+        const message = `${name} runs an older version of Pi-Controller: upgrade it, or leave it out`;
+        throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
+      });
+      return { node, role, facts, name };
+    }),
+  );
+  const nowMs = believedTime([clock.now(), ...candidates.map(({ facts }) => facts.nowMs)], buildDateMs);
+  if (nowMs === undefined) {
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      "No node has the correct time, which certificates need: connect a node to a time server, or set its clock",
+    );
+  }
+  const timeFrom = candidates
+    .filter(({ facts }) => Math.abs(facts.nowMs - nowMs) <= CLOCK_TOLERANCE_MS)
+    .map(({ node }) => node);
+  const architectures = new Set(candidates.map(({ facts }) => facts.architecture));
+  return { candidates, architectures, nowMs, timeFrom };
 }
 
 function invalidNodes(message: string, index?: number): MeshError {

@@ -1,9 +1,7 @@
-import type { Documents } from "@pi-controller/document";
-import type { Operations } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
 import { CREATE, createdBy } from "./plans/create-cluster.ts";
 import type { ClusterMember } from "./plans/members.ts";
-import type { MeshNodesPort } from "./ports.ts";
+import type { ClustersComponents } from "./ports.ts";
 import {
   type ClusterRecord,
   clustersCollection,
@@ -13,11 +11,7 @@ import {
 } from "./records.ts";
 import type { ViewedNode } from "./views/cluster-view.ts";
 
-export interface DirectoryComponents {
-  readonly documents: Pick<Documents, "mesh" | "node">;
-  readonly nodes: MeshNodesPort;
-  readonly operations: Pick<Operations, "plans">;
-}
+type DirectoryComponents = Pick<ClustersComponents, "documents" | "nodes" | "operations">;
 
 /** Which clusters there are, and who says to be in them. */
 export class Directory {
@@ -29,11 +23,8 @@ export class Directory {
 
   /** By id. One that somebody has asked for is among them before the first step of its creation has listed it. */
   all(): readonly ClusterRecord[] {
-    const records = new Map(
-      this.#clusters()
-        .all()
-        .map((record) => [record.id, record]),
-    );
+    const listed = this.#clusters().all();
+    const records = new Map(listed.map((record) => [record.id, record]));
     for (const record of this.#beingCreated()) {
       if (!records.has(record.id)) records.set(record.id, record);
     }
@@ -70,17 +61,24 @@ export class Directory {
   /** Servers first, each kind by name. */
   nodesOf({ uid }: Pick<ClusterRecord, "uid">): readonly ViewedNode[] {
     const { documents, nodes } = this.#components;
-    return nodes
-      .all()
+    const known = nodes.all();
+    return known
       .flatMap((node) => this.#kubeNode(node) ?? [])
       .filter(({ cluster }) => cluster.uid === uid)
       .map((record) => ({
         record,
-        name: nodes.nameOf(record.node) ?? record.kubeName,
+        name: known.includes(record.node) ? nodes.nameOf(record.node) : record.kubeName,
         isAlive: nodes.isAlive(record.node),
         health: documents.node(record.node).collection(kubeHealthCollection).get(record.node),
       }))
       .sort(byRoleAndName);
+  }
+
+  /** Servers that Kubernetes has called ready, those that are away among them. */
+  serversOf(cluster: Pick<ClusterRecord, "uid">): readonly ViewedNode[] {
+    return this.nodesOf(cluster).filter(
+      ({ record }) => record.role === "server" && record.state === "member",
+    );
   }
 
   membersOf(cluster: Pick<ClusterRecord, "uid">): readonly ClusterMember[] {

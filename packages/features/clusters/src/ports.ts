@@ -1,19 +1,26 @@
+import type { FeatureContext } from "@pi-controller/feature";
 import type { TransferOptions } from "@pi-controller/files";
 import type { HostFacts, K3sFiles, K3sRestore } from "@pi-controller/hosts";
 import type { CallContext } from "@pi-controller/procedures";
-import type { Board, NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 
-/** Port: what is known of the nodes of the mesh. */
-export interface MeshNodesPort {
-  readonly self: NodeId;
-  /** Undefined when there is no such node, or no peer runs there. */
-  nameOf(node: NodeId): string | undefined;
-  /** All that run a peer. */
-  all(): readonly NodeId[];
-  isAlive(node: NodeId): boolean;
-  boardOf(node: NodeId): Board | undefined;
-  /** Names by which people reach this node, as `pi-a.local`. */
-  ownHostNames(): readonly string[];
+/** What clusters need of other features. */
+export interface ClustersPorts {
+  readonly releases: K3sReleases;
+  /** Once the peer is put together. */
+  readonly backups: () => ClusterBackups;
+}
+
+export interface ClustersComponents
+  extends ClustersPorts,
+    Pick<FeatureContext, "clock" | "random" | "logger" | "newId" | "calls" | "operations">,
+    Pick<FeatureContext, "nodes" | "boardOf" | "hostNames" | "host"> {
+  readonly documents: Omit<FeatureContext["documents"], "status">;
+}
+
+export interface ClustersOptions {
+  /** When this program was built, in ms since 1970: no clock that is right says less. */
+  readonly buildDateMs: number;
 }
 
 /** What is known of a backup of a cluster before it is opened. */
@@ -51,20 +58,21 @@ export interface ClusterBackups {
 /** Port: files of K3s' releases, wherever they come from: this node, another one, an upload, the internet. */
 export interface K3sReleases {
   /**
-   * What a cluster gets when nobody names a version: the newest that this mesh has files for, or can download.
+   * What a cluster gets when nobody names a version: the newest that this mesh has files for, or else the recommended one.
    *
    * @throws MeshError FAILED_PRECONDITION, with what to do, when there is none for one of the architectures
    */
   newest(architectures: readonly HostFacts["architecture"][]): Promise<string>;
   /** @throws MeshError FAILED_PRECONDITION, with what to do, when the version cannot be had for one of them */
   check(version: string, architectures: readonly HostFacts["architecture"][]): Promise<void>;
-  /** Whether all files of a version are on this node. */
+  /** Whether all files of a version are on this node, as far as is known without asking anybody. */
   has(version: string, architecture: HostFacts["architecture"]): boolean;
   /**
-   * Has the files of a version on this node. Nodes that ask at the same time share one download.
+   * Has the files of a version on this node, each checked against the hash that a user signed or K3s publishes. Nodes that ask at
+   * the same time share one download.
    *
    * @returns where they lie here, with the hashes that they have
-   * @throws MeshError as `FileStore.fetch`
+   * @throws MeshError FAILED_PRECONDITION as `check`; as `FileStore.fetch`
    */
   provide(
     version: string,

@@ -56,14 +56,10 @@ export function fetchStep(
   };
 }
 
-export interface JoinOptions {
-  readonly cluster: ClusterKey;
-  readonly version: string;
+export interface JoinOptions extends Omit<EntryOptions, "timeFrom"> {
   /** Servers that are there before. */
   readonly servers: readonly NodeId[];
   readonly clusterStays: boolean;
-  /** Steps before any of these. */
-  readonly after: readonly string[];
 }
 
 /** Has nodes join: servers one by one, since each changes etcd's quorum; then agents side by side. */

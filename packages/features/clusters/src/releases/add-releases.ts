@@ -1,7 +1,7 @@
+// The ways by which files of K3s get into the mesh, all at this node.
 import { createReadStream } from "node:fs";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { FileStore, StoredFile } from "@pi-controller/files";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
 import { decodeTyped } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -11,135 +11,111 @@ import {
   releaseFileNameSchema,
 } from "../contract/k3s-release.ts";
 import { checkEnd, type IncomingFile, storeChecked } from "./check-content.ts";
-import type { ReleaseAuthor, ReleaseCatalogue } from "./release-catalogue.ts";
+import { type OfficialFilesComponents, storeDownload } from "./official-files.ts";
+import type { HashedFile, ReleaseAuthor, ReleaseCatalogue } from "./release-catalogue.ts";
 import type { ReleaseTransfers, RunningTransfer } from "./release-transfers.ts";
-import { fileNamesOf, parseChecksums, type ReleaseWebsite } from "./release-website.ts";
+import { fileNamesOf, parseChecksums } from "./release-website.ts";
 
-export interface AddReleasesComponents {
-  readonly files: FileStore;
+export interface AddReleasesComponents extends Pick<OfficialFilesComponents, "files" | "website"> {
   readonly catalogue: ReleaseCatalogue;
   readonly transfers: ReleaseTransfers;
-  readonly website: Pick<ReleaseWebsite, "checksums" | "file">;
+  /** Where people copy files to by hand. */
+  readonly importDirectory: string;
 }
 
-interface Named {
-  readonly version: string;
-  readonly fileName: string;
-}
+type Named = Pick<ReleaseFile, "version" | "fileName">;
 
 /** An expected time for the checksums of a release, which are small. */
 const CHECKSUMS_WITHIN_MS = 6_000;
 
-/** The ways by which files of K3s get into the mesh, all at this node. */
-export class AddReleases {
-  readonly #components: AddReleasesComponents;
-  readonly #options: { readonly importDirectory: string };
-
-  constructor(components: AddReleasesComponents, options: { readonly importDirectory: string }) {
-    this.#components = components;
-    this.#options = options;
-  }
-
-  /**
-   * Begins to download a release. Its hashes are known, and signed, when this resolves.
-   *
-   * @throws MeshError NOT_FOUND when there is no such release, UNAVAILABLE without internet, RESOURCE_EXHAUSTED
-   */
-  async download(
-    version: string,
-    architectures: readonly ReleaseArchitecture[],
-    author: ReleaseAuthor,
-  ): Promise<void> {
-    const { catalogue, transfers, website } = this.#components;
-    const wanted: { readonly fileName: string; readonly sha256: string; readonly signature: string }[] = [];
-    for (const architecture of new Set(architectures)) {
-      const hashes = await website.checksums(version, architecture, AbortSignal.timeout(CHECKSUMS_WITHIN_MS));
-      for (const fileName of fileNamesOf(architecture)) {
-        const sha256 = hashes.get(fileName);
-        if (sha256 === undefined) {
-          throw new MeshError("NOT_FOUND", `The release ${version} has no checksum for ${fileName}`);
-        }
-        wanted.push({
-          fileName,
-          sha256,
-          signature: await catalogue.sign({ version, fileName, sha256 }, author),
-        });
+/**
+ * Begins to download a release. Its hashes are known, and signed, when this resolves.
+ *
+ * @throws MeshError NOT_FOUND when there is no such release, UNAVAILABLE without internet, RESOURCE_EXHAUSTED
+ */
+export async function beginDownload(
+  components: AddReleasesComponents,
+  version: string,
+  architectures: readonly ReleaseArchitecture[],
+  author: ReleaseAuthor,
+): Promise<void> {
+  const { catalogue, files, transfers, website } = components;
+  const wanted: (HashedFile & { readonly signature: string })[] = [];
+  for (const architecture of new Set(architectures)) {
+    const hashes = await website.checksums(version, architecture, AbortSignal.timeout(CHECKSUMS_WITHIN_MS));
+    for (const fileName of fileNamesOf(architecture)) {
+      const sha256 = hashes.get(fileName);
+      if (sha256 === undefined) {
+        throw new MeshError("NOT_FOUND", `The release ${version} has no checksum for ${fileName}`);
       }
-    }
-    transfers.begin(
-      wanted.map(({ fileName, sha256, signature }) => ({
-        transfer: { version, fileName, source: "download", totalBytes: null },
-        work: async (running) => {
-          const file = await this.#downloadFile({ version, fileName, sha256 }, running);
-          await catalogue.put({ version, fileName, ...file, source: "download" }, author, signature);
-        },
-      })),
-    );
-  }
-
-  /** @throws MeshError INVALID_ARGUMENT for what is not the file that its name says; as `FileStore.add` */
-  async upload(
-    { version, fileName, sha256 }: Named & { readonly sha256: string | undefined },
-    { bytes, content }: UploadedFile,
-    author: ReleaseAuthor,
-  ): Promise<ReleaseFile> {
-    // A user who cannot sign hears so before they have sent it all.
-    await this.#components.catalogue.sign({ version, fileName, sha256: sha256 ?? "" }, author);
-    const transfer = { version, fileName, source: "upload", totalBytes: bytes ?? null } as const;
-    return this.#components.transfers.run(transfer, (running) =>
-      this.#take({ version, fileName, content, bytes, sha256 }, author, running),
-    );
-  }
-
-  /** Begins to take what somebody has copied to this node. @throws MeshError FAILED_PRECONDITION when there is nothing */
-  async import(version: string, author: ReleaseAuthor): Promise<void> {
-    const found = await findImportFiles(this.#options.importDirectory, version);
-    await this.#components.catalogue.sign({ version, fileName: "", sha256: "" }, author);
-    this.#components.transfers.begin(
-      found.map(({ bytes, fileName, path, sha256 }) => ({
-        transfer: { version, fileName, source: "import", totalBytes: bytes },
-        work: (running) =>
-          this.#take({ version, fileName, content: contentOf(path), bytes, sha256 }, author, running),
-      })),
-    );
-  }
-
-  async #downloadFile(
-    { version, fileName, sha256 }: Named & { readonly sha256: string },
-    transfer: RunningTransfer,
-  ): Promise<StoredFile> {
-    const { files, website } = this.#components;
-    const known = files.list().find((file) => file.sha256 === sha256);
-    if (known !== undefined) return known;
-    const { bytes, close, content } = await website.file(version, fileName, transfer.signal);
-    transfer.onSize(bytes);
-    try {
-      return await storeChecked(files, { fileName, content, bytes: bytes ?? undefined, sha256 }, transfer);
-    } finally {
-      close();
+      const file = { version, fileName, sha256 };
+      wanted.push({ ...file, signature: await catalogue.sign(file, author) });
     }
   }
+  transfers.begin(
+    wanted.map(({ fileName, sha256, signature }) => ({
+      transfer: { version, fileName, source: "download", totalBytes: null },
+      work: async (running) => {
+        const known = files.list().find((file) => file.sha256 === sha256);
+        const file = known ?? (await storeDownload(components, { version, fileName, sha256 }, running));
+        await catalogue.put({ version, fileName, ...file, source: "download" }, author, signature);
+      },
+    })),
+  );
+}
 
-  /** Stores a file as a user gave it, and enters it in the catalogue. */
-  async #take(
-    incoming: Named & IncomingFile,
-    author: ReleaseAuthor,
-    transfer: RunningTransfer,
-  ): Promise<ReleaseFile> {
-    const { catalogue, files } = this.#components;
-    const { version, fileName } = incoming;
-    const before = new Set(files.list().map(({ sha256 }) => sha256));
-    const file = await storeChecked(files, incoming, transfer);
-    try {
-      if (incoming.sha256 === undefined) {
-        await checkEnd(files.pathOf(file.sha256), file.bytes, fileName, transfer.signal);
-      }
-      const signature = await catalogue.sign({ version, fileName, sha256: file.sha256 }, author);
-      return await catalogue.put({ version, fileName, ...file, source: "upload" }, author, signature);
-    } catch (error) {
-      if (!before.has(file.sha256)) await files.remove(file.sha256);
-      throw error;
+/** @throws MeshError INVALID_ARGUMENT for what is not the file that its name says; as `FileStore.add` */
+export async function takeUpload(
+  components: AddReleasesComponents,
+  { version, fileName, sha256 }: Named & { readonly sha256?: string | undefined },
+  { bytes, content }: UploadedFile,
+  author: ReleaseAuthor,
+): Promise<ReleaseFile> {
+  // A user who cannot sign hears so before they have sent it all.
+  await components.catalogue.sign({ version, fileName, sha256: sha256 ?? "" }, author);
+  const transfer = { version, fileName, source: "upload", totalBytes: bytes ?? null } as const;
+  return components.transfers.run(transfer, (running) =>
+    take(components, { version, fileName, content, bytes, sha256 }, author, running),
+  );
+}
+
+/** Begins to take what somebody has copied to this node. @throws MeshError FAILED_PRECONDITION when there is nothing */
+export async function beginImport(
+  components: AddReleasesComponents,
+  version: string,
+  author: ReleaseAuthor,
+): Promise<void> {
+  const { catalogue, importDirectory, transfers } = components;
+  const found = await findImportFiles(importDirectory, version);
+  await catalogue.sign({ version, fileName: "", sha256: "" }, author);
+  transfers.begin(
+    found.map(({ bytes, fileName, path, sha256 }) => ({
+      transfer: { version, fileName, source: "import", totalBytes: bytes },
+      work: (running) =>
+        take(components, { version, fileName, content: contentOf(path), bytes, sha256 }, author, running),
+    })),
+  );
+}
+
+/** Stores a file as a user gave it, and enters it in the catalogue. */
+async function take(
+  { catalogue, files }: AddReleasesComponents,
+  incoming: Named & IncomingFile,
+  author: ReleaseAuthor,
+  transfer: RunningTransfer,
+): Promise<ReleaseFile> {
+  const { version, fileName } = incoming;
+  const before = new Set(files.list().map(({ sha256 }) => sha256));
+  const file = await storeChecked(files, incoming, transfer);
+  try {
+    if (incoming.sha256 === undefined) {
+      await checkEnd(files.pathOf(file.sha256), file.bytes, fileName, transfer.signal);
     }
+    const signature = await catalogue.sign({ version, fileName, sha256: file.sha256 }, author);
+    return await catalogue.put({ version, fileName, ...file, source: "upload" }, author, signature);
+  } catch (error) {
+    if (!before.has(file.sha256)) await files.remove(file.sha256);
+    throw error;
   }
 }
 
@@ -148,7 +124,7 @@ async function* contentOf(path: string): AsyncGenerator<Uint8Array> {
   yield* createReadStream(path) as AsyncIterable<Buffer>;
 }
 
-export interface ImportFile {
+interface ImportFile {
   readonly fileName: string;
   readonly path: string;
   readonly bytes: number;

@@ -1,5 +1,6 @@
 import { createReadStream } from "node:fs";
 import { Writable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createZstdDecompress } from "node:zlib";
 import type { FileStore, StoredFile, TransferOptions } from "@pi-controller/files";
@@ -79,12 +80,8 @@ export async function checkEnd(
   signal: AbortSignal,
 ): Promise<void> {
   if (describeFileName(fileName).kind === "program") return checkProgramEnd(path, bytes, fileName);
-  const unpack = fileName.endsWith(".zst")
-    ? createZstdDecompress()
-    : fileName.endsWith(".gz")
-      ? createGunzip()
-      : undefined;
-  if (unpack === undefined) return;
+  if (!fileName.endsWith(".zst") && !fileName.endsWith(".gz")) return;
+  const unpack = fileName.endsWith(".zst") ? createZstdDecompress() : createGunzip();
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   try {
     await pipeline(createReadStream(path), unpack, nowhere, { signal });
@@ -98,9 +95,7 @@ export async function checkEnd(
 
 /** The section headers are the last thing that a linker writes. */
 async function checkProgramEnd(path: string, bytes: number, fileName: string): Promise<void> {
-  const head: Buffer[] = [];
-  for await (const chunk of createReadStream(path, { end: HEADER_BYTES - 1 })) head.push(chunk as Buffer);
-  const header = Buffer.concat(head);
+  const header = await buffer(createReadStream(path, { end: HEADER_BYTES - 1 }));
   const endBytes = Number(header.readBigUInt64LE(40)) + header.readUInt16LE(58) * header.readUInt16LE(60);
   if (endBytes <= bytes) return;
   const message = `${fileName} is incomplete: it has ${bytes} bytes of at least ${endBytes}. Copy it again`;

@@ -1,32 +1,26 @@
-import {
-  type FileStore,
-  type StoredFile,
-  type TransferOptions,
-  throwIfCancelled,
-} from "@pi-controller/files";
+import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
+import { type StoredFile, type TransferOptions, throwIfCancelled } from "@pi-controller/files";
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
-import { decodeJson, encodeJson, type Network } from "@pi-controller/mesh";
-import { abortable, type Clock, rendezvousOrder, sleep, type Unsubscribe } from "@pi-controller/runtime";
+import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { abortable, rendezvousOrder, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { describeFileName, releaseFileNameSchema } from "../contract/k3s-release.ts";
 import { storeChecked } from "./check-content.ts";
-import { releaseKey } from "./release-catalogue.ts";
+import { type HashedFile, releaseKey } from "./release-catalogue.ts";
+import type { RunningTransfer } from "./release-transfers.ts";
 import type { ReleaseWebsite } from "./release-website.ts";
 
-export interface OfficialFilesComponents {
-  readonly clock: Clock;
-  readonly files: FileStore;
+export interface OfficialFilesComponents extends Pick<FeatureContext, "clock" | "files" | "network"> {
+  readonly nodes: Pick<KnownNodes, "all" | "isAlive">;
   readonly website: Pick<ReleaseWebsite, "checksums" | "file">;
-  readonly network: Pick<Network, "self" | "request" | "handle">;
-  /** This node included. */
-  readonly aliveMembers: () => readonly NodeId[];
 }
 
-export interface OfficialFile {
-  readonly version: string;
-  readonly fileName: string;
-  readonly sha256: string;
+export interface OfficialFiles {
+  /** May be called before the network starts. */
+  serve(): Unsubscribe;
+  /** @returns the path. @throws MeshError as `FileStore.fetch` */
+  fetch(file: HashedFile, options: TransferOptions): Promise<string>;
 }
 
 /** Asks a node to download a file, and how far it is. */
@@ -54,65 +48,57 @@ interface Download {
  * Files that nobody has put into the mesh, from the internet: all nodes that want one ask the same node for it, so that
  * it is downloaded once, and take it from there.
  */
-export class OfficialFiles {
-  readonly #components: OfficialFilesComponents;
-  readonly #downloads = new Map<string, Download>();
-  readonly #stopping = new AbortController();
+export function officialFiles(components: OfficialFilesComponents): OfficialFiles {
+  const { clock, files, network, nodes, website } = components;
+  const downloads = new Map<string, Download>();
+  const stopping = new AbortController();
+  return {
+    serve() {
+      const unsubscribe = network.handle(OBTAIN_METHOD, async ({ payload }) => {
+        const question =
+          payload.byteLength <= 1_024 ? questionSchema.safeParse(decodeJson(payload)) : undefined;
+        if (question?.success !== true)
+          throw new MeshError("INVALID_ARGUMENT", "This is not a file of a K3s release");
+        return encodeJson(await obtain(question.data));
+      });
+      return () => {
+        unsubscribe();
+        stopping.abort(new MeshError("CANCELLED", "The peer stops"));
+      };
+    },
 
-  constructor(components: OfficialFilesComponents) {
-    this.#components = components;
-  }
-
-  /** May be called before the network starts. */
-  serve(): Unsubscribe {
-    const unsubscribe = this.#components.network.handle(OBTAIN_METHOD, async ({ payload }) => {
-      const question =
-        payload.byteLength <= 1_024 ? questionSchema.safeParse(decodeJson(payload)) : undefined;
-      if (question?.success !== true)
-        throw new MeshError("INVALID_ARGUMENT", "This is not a file of a K3s release");
-      return encodeJson(await this.#obtain(question.data));
-    });
-    return () => {
-      unsubscribe();
-      this.#stopping.abort(new MeshError("CANCELLED", "The peer stops"));
-    };
-  }
-
-  /** @returns the path. @throws MeshError as `FileStore.fetch` */
-  async fetch(file: OfficialFile, options: TransferOptions): Promise<string> {
-    const { files, network } = this.#components;
-    const here = files.list().find(({ sha256 }) => sha256 === file.sha256);
-    if (here !== undefined) return files.fetch(here, options);
-    // The same order at every node, so that different files are different nodes' work.
-    const inTurn = rendezvousOrder(`${file.sha256} `, this.#components.aliveMembers());
-    for (const node of inTurn.slice(0, MAX_ASKED)) {
-      if (node === network.self) break;
-      const stored = await this.#askNode(node, file, options);
-      if (stored !== undefined) return files.fetch(stored, options);
-    }
-    // It goes on without this one: other nodes may wait for it, and the next try finds it here.
-    const { done } = this.#download(file, options);
-    const { sha256 } = await abortable(done, options.signal).catch((error: unknown) => {
-      throwIfCancelled(options.signal);
-      throw error;
-    });
-    return files.pathOf(sha256);
-  }
+    async fetch(file, options) {
+      const here = files.list().find(({ sha256 }) => sha256 === file.sha256);
+      if (here !== undefined) return files.fetch(here, options);
+      const alive = nodes.all().filter((node) => nodes.isAlive(node));
+      // The same order at every node, so that different files are different nodes' work.
+      const inTurn = rendezvousOrder(`${file.sha256} `, alive);
+      for (const node of inTurn.slice(0, MAX_ASKED)) {
+        if (node === network.self) break;
+        const stored = await askNode(node, file, options);
+        if (stored !== undefined) return files.fetch(stored, options);
+      }
+      // It goes on without this one: other nodes may wait for it, and the next try finds it here.
+      const { done } = beginDownload(file, options.onProgress);
+      const { sha256 } = await abortable(done, options.signal).catch((error: unknown) => {
+        throwIfCancelled(options.signal);
+        throw error;
+      });
+      return files.pathOf(sha256);
+    },
+  };
 
   /** @returns undefined when that node cannot get it */
-  async #askNode(
+  async function askNode(
     node: NodeId,
-    { version, fileName, sha256 }: OfficialFile,
+    { version, fileName, sha256 }: HashedFile,
     { onProgress, signal }: TransferOptions,
   ): Promise<StoredFile | undefined> {
-    const { clock, network } = this.#components;
     const question = encodeJson({ version, fileName });
+    const options = { timeoutMs: TIMEOUT_MS, signal };
     try {
       for (;;) {
-        const payload = await network.request(node, OBTAIN_METHOD, question, {
-          timeoutMs: TIMEOUT_MS,
-          signal,
-        });
+        const payload = await network.request(node, OBTAIN_METHOD, question, options);
         const answer = answerSchema.safeParse(decodeJson(payload));
         if (!answer.success) return undefined;
         const { bytes, doneBytes, isHere } = answer.data;
@@ -128,9 +114,8 @@ export class OfficialFiles {
   }
 
   /** For another node, which decides nothing but the name: the hash is what K3s publishes. */
-  async #obtain({ version, fileName }: Omit<OfficialFile, "sha256">): Promise<Progress> {
-    const { files, website } = this.#components;
-    const running = this.#downloads.get(releaseKey({ version, fileName }));
+  async function obtain({ version, fileName }: Omit<HashedFile, "sha256">): Promise<Progress> {
+    const running = downloads.get(releaseKey({ version, fileName }));
     if (running !== undefined) return { ...running.progress, isHere: false };
     const within = AbortSignal.timeout(CHECKSUMS_WITHIN_MS);
     const hashes = await website.checksums(version, describeFileName(fileName).architecture, within);
@@ -138,44 +123,44 @@ export class OfficialFiles {
     if (sha256 === undefined) throw new MeshError("NOT_FOUND", `${version} has no checksum for ${fileName}`);
     const here = files.list().find((file) => file.sha256 === sha256);
     if (here !== undefined) return { bytes: here.bytes, doneBytes: here.bytes, isHere: true };
-    const { progress } = this.#download({ version, fileName, sha256 }, { signal: this.#stopping.signal });
+    const { progress } = beginDownload({ version, fileName, sha256 });
     return { ...progress, isHere: false };
   }
 
-  #download(file: OfficialFile, { onProgress }: Partial<TransferOptions>): Download {
+  function beginDownload(file: HashedFile, onProgress?: TransferOptions["onProgress"]): Download {
     const key = releaseKey(file);
-    const running = this.#downloads.get(key);
+    const running = downloads.get(key);
     if (running !== undefined) return running;
-    const progress = { bytes: null as number | null, doneBytes: 0 };
-    const done = this.#store(file, progress, onProgress).finally(() => this.#downloads.delete(key));
-    done.catch(() => {
-      // Callers that wait for it get the error; other nodes ask again.
-    });
-    const download = { done, progress };
-    this.#downloads.set(key, download);
-    return download;
-  }
-
-  async #store(
-    { version, fileName, sha256 }: OfficialFile,
-    progress: Download["progress"],
-    onProgress: ((doneBytes: number) => void) | undefined,
-  ): Promise<StoredFile> {
-    const { files, website } = this.#components;
-    const { signal } = this.#stopping;
-    const { bytes, close, content } = await website.file(version, fileName, signal);
-    progress.bytes = bytes;
-    const options = {
-      signal,
-      onProgress(doneBytes: number) {
+    const progress: Download["progress"] = { bytes: null, doneBytes: 0 };
+    const done = storeDownload(components, file, {
+      signal: stopping.signal,
+      onSize(bytes) {
+        progress.bytes = bytes;
+      },
+      onProgress(doneBytes) {
         progress.doneBytes = doneBytes;
         onProgress?.(doneBytes);
       },
-    };
-    try {
-      return await storeChecked(files, { fileName, content, bytes: bytes ?? undefined, sha256 }, options);
-    } finally {
-      close();
-    }
+    }).finally(() => downloads.delete(key));
+    done.catch(() => {
+      // Callers that wait for it get the error; other nodes ask again.
+    });
+    downloads.set(key, { done, progress });
+    return { done, progress };
+  }
+}
+
+/** Stores a file from K3s' web site. @throws MeshError as `ReleaseWebsite.file` and `FileStore.add` */
+export async function storeDownload(
+  { files, website }: Pick<OfficialFilesComponents, "files" | "website">,
+  { version, fileName, sha256 }: HashedFile,
+  transfer: RunningTransfer,
+): Promise<StoredFile> {
+  const { bytes, close, content } = await website.file(version, fileName, transfer.signal);
+  transfer.onSize(bytes);
+  try {
+    return await storeChecked(files, { fileName, content, bytes: bytes ?? undefined, sha256 }, transfer);
+  } finally {
+    close();
   }
 }

@@ -1,6 +1,8 @@
-import { createHash } from "node:crypto";
-import { canonicalJson, type Documents, defineCollection } from "@pi-controller/document";
+import { hash } from "node:crypto";
+import { canonicalJson, defineCollection } from "@pi-controller/document";
+import type { FeatureContext, SignatureCheck, UserSignatures } from "@pi-controller/feature";
 import type { FileStore } from "@pi-controller/files";
+import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import {
@@ -24,26 +26,21 @@ export function releaseKey({ version, fileName }: Pick<ReleaseFile, "version" | 
   return `${version}/${fileName}`;
 }
 
-type SignedFile = Pick<ReleaseFile, "version" | "fileName" | "sha256">;
+/** A file of a release, with the hash that it has to have. */
+export type HashedFile = Pick<ReleaseFile, "version" | "fileName" | "sha256">;
 
 /** What a user signs who adds a file: that it is this one, and nothing else. @returns SHA-256, hexadecimal */
-function releaseDigest({ version, fileName, sha256 }: SignedFile): string {
-  const signed = canonicalJson({ kind: "k3s-release", version, fileName, sha256 });
-  return createHash("sha256").update(signed).digest("hex");
+function releaseDigest({ version, fileName, sha256 }: HashedFile): string {
+  return hash("sha256", canonicalJson({ kind: "k3s-release", version, fileName, sha256 }));
 }
 
 /** Who adds files, as far as the catalogue has to know them. */
-export interface ReleaseAuthor {
-  readonly requester: { readonly userName: string };
-  /** See `CallContext`. */
-  signIntent(digest: string, validForMs: number): Promise<string>;
+export interface ReleaseAuthor extends Pick<CallContext, "signIntent"> {
+  readonly requester: Pick<CallContext["requester"], "userName">;
 }
 
-export interface ReleaseCatalogueComponents {
-  readonly documents: Pick<Documents, "mesh">;
-  readonly now: () => number;
-  /** Whether a user made this signature who may add releases still. */
-  readonly isSigned: (signature: string, digest: string) => Promise<boolean>;
+export interface ReleaseCatalogueComponents extends Pick<FeatureContext, "clock" | "documents"> {
+  readonly signatures: Pick<UserSignatures, "current">;
 }
 
 /** For the record alone: what a signature is worth later is decided by `isSigned`. */
@@ -52,9 +49,12 @@ const SIGNED_FOR_MS = 1_000;
 /** Which files belong to which release, as users have signed it. */
 export class ReleaseCatalogue {
   readonly #components: ReleaseCatalogueComponents;
+  /** Whether a user made this signature who may add releases still. */
+  readonly #isSigned: SignatureCheck;
 
   constructor(components: ReleaseCatalogueComponents) {
     this.#components = components;
+    this.#isSigned = components.signatures.current({ verb: "create", resource: "k3s-releases" });
   }
 
   all(): readonly ReleaseRecord[] {
@@ -62,7 +62,7 @@ export class ReleaseCatalogue {
   }
 
   isConfirmed(record: ReleaseRecord): Promise<boolean> {
-    return this.#components.isSigned(record.signature, releaseDigest(record));
+    return this.#isSigned(record.signature, releaseDigest(record));
   }
 
   /** The file of a release that nodes are to install, if somebody stands behind one. */
@@ -80,7 +80,7 @@ export class ReleaseCatalogue {
   }
 
   /** @throws MeshError PERMISSION_DENIED for somebody who cannot sign, such as a login by OpenID */
-  sign(file: SignedFile, author: ReleaseAuthor): Promise<string> {
+  sign(file: HashedFile, author: ReleaseAuthor): Promise<string> {
     return author.signIntent(releaseDigest(file), SIGNED_FOR_MS);
   }
 
@@ -94,7 +94,7 @@ export class ReleaseCatalogue {
       ...file,
       ...describeFileName(file.fileName),
       addedBy: requester.userName,
-      addedAt: new Date(this.#components.now()).toISOString(),
+      addedAt: new Date(this.#components.clock.now()).toISOString(),
     };
     await this.#records.put(releaseKey(file), { ...added, signature });
     return added;
@@ -138,21 +138,19 @@ function isOf(fileName: string, architecture: ReleaseArchitecture, kind: Release
 /** Of what clusters have downloaded by themselves: about four versions of K3s. */
 const KEPT_BYTES = 1024 ** 3;
 
+export interface DropOldFilesComponents {
+  readonly catalogue: { all(): readonly { readonly sha256: string }[] };
+  readonly files: Pick<FileStore, "trim">;
+  /** Whether somebody else than clusters needs a file. */
+  readonly isNeeded?: (sha256: string) => boolean;
+}
+
 /**
  * Bounds what this node keeps for its next cluster. Files of listed releases stay: somebody has put them into the mesh, and
  * they may be had nowhere else.
  */
 export async function dropOldFiles(
-  {
-    catalogue,
-    files,
-    isNeeded = () => false,
-  }: {
-    readonly catalogue: { all(): readonly { readonly sha256: string }[] };
-    readonly files: Pick<FileStore, "trim">;
-    /** By others than clusters. */
-    readonly isNeeded?: ((sha256: string) => boolean) | undefined;
-  },
+  { catalogue, files, isNeeded = () => false }: DropOldFilesComponents,
   maxBytes = KEPT_BYTES,
 ): Promise<void> {
   const listed = new Set(catalogue.all().map(({ sha256 }) => sha256));

@@ -1,6 +1,7 @@
 import { Agent as HttpAgent, get as httpGet, type IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, get as httpsGet } from "node:https";
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
+import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ReleaseArchitecture } from "../contract/k3s-release.ts";
@@ -93,7 +94,7 @@ export class ReleaseWebsite {
         if (bytes === null || done === bytes) return;
       } catch (error) {
         if (signal.aborted) throw failure(url, error, signal);
-        reason = error instanceof Error ? error.message : reason;
+        reason = errorMessage(error);
       }
       if (bytes === null || resumes >= MAX_RESUMES) throw unavailable(url, reason);
       response = await this.#get(url, signal, { range: `bytes=${done}-` });
@@ -165,12 +166,7 @@ export class ReleaseWebsite {
 function failure(url: string, error: unknown, signal: AbortSignal): MeshError {
   if (error instanceof MeshError) return error;
   if (signal.aborted && signal.reason instanceof MeshError) return signal.reason;
-  const reason = signal.aborted
-    ? "no answer in time"
-    : error instanceof Error
-      ? error.message
-      : "the connection was interrupted";
-  return unavailable(url, reason, error);
+  return unavailable(url, signal.aborted ? "no answer in time" : errorMessage(error), error);
 }
 
 function unavailable(url: string, reason: string, cause?: unknown): MeshError {
@@ -191,12 +187,12 @@ export function parseChecksums(text: string): ReadonlyMap<string, string> {
   return hashes;
 }
 
-function checksumsNameOf(architecture: "arm64" | "x64"): string {
+function checksumsNameOf(architecture: ReleaseArchitecture): string {
   return architecture === "arm64" ? "sha256sum-arm64.txt" : "sha256sum-amd64.txt";
 }
 
 /** What K3s takes to start without the internet. */
-export function fileNamesOf(architecture: "arm64" | "x64"): readonly string[] {
+export function fileNamesOf(architecture: ReleaseArchitecture): readonly string[] {
   return architecture === "arm64"
     ? ["k3s-arm64", "k3s-airgap-images-arm64.tar.zst"]
     : ["k3s", "k3s-airgap-images-amd64.tar.zst"];

@@ -1,30 +1,9 @@
 import { connect } from "node:tls";
-import type { Documents } from "@pi-controller/document";
-import type { Host, HostFacts, K3sState } from "@pi-controller/hosts";
-import {
-  type Clock,
-  jitter,
-  type Logger,
-  type Random,
-  repeat,
-  SerialQueue,
-  type Service,
-  type Timer,
-  type Unsubscribe,
-} from "@pi-controller/runtime";
-import type { MeshNodesPort } from "../ports.ts";
-import { type KubeNodeRecord, kubeHealthCollection, kubeNodesCollection } from "../records.ts";
-import { OwnKubeNode } from "../steps/components.ts";
+import type { HostFacts, K3sState } from "@pi-controller/hosts";
+import { jitter, repeat, SerialQueue, type Timer, type Unsubscribe } from "@pi-controller/runtime";
+import { type KubeNodeRecord, kubeHealthCollection } from "../records.ts";
+import type { NodeComponents } from "../steps/run-k3s.ts";
 import { addressOf } from "../survey/find-obstacles.ts";
-
-export interface KubeNodeWatchComponents {
-  readonly host: Host;
-  readonly nodes: MeshNodesPort;
-  readonly documents: Pick<Documents, "own" | "mesh">;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-}
 
 /** A look starts a dozen small programs. */
 const EVERY_MS = 120_000;
@@ -32,56 +11,18 @@ const KUBELET_PORT = 10_250;
 const API_PORT = 6_443;
 
 /** Compares the machine of a kube node with what its cluster needs, and tells the mesh when that changes. */
-export class KubeNodeWatch implements Service {
-  readonly name = "kube node watch";
-  readonly #components: KubeNodeWatchComponents;
-  readonly #own: OwnKubeNode;
-  /** What was seen later has to be told later. */
-  readonly #looks = new SerialQueue();
-  #timer: Timer | undefined;
-  #unsubscribe: Unsubscribe | undefined;
-
-  constructor(components: KubeNodeWatchComponents) {
-    this.#components = components;
-    this.#own = new OwnKubeNode(components);
-  }
-
-  async start(): Promise<void> {
-    const { clock, documents, random } = this.#components;
-    const tell = () => this.tell();
-    this.#timer = repeat(
-      clock,
-      () => jitter(random, EVERY_MS, 0.2),
-      tell,
-      () => undefined,
-    );
-    // People look at a cluster as soon as it is there, and not in two minutes.
-    let wasMember = this.#own.get()?.state === "member";
-    this.#unsubscribe = documents.own.collection(kubeNodesCollection).observe(() => {
-      const isMember = this.#own.get()?.state === "member";
-      if (isMember && !wasMember) void this.tell();
-      wasMember = isMember;
+export function healthTeller(components: Omit<NodeComponents, "tellHealth">): NodeComponents["tellHealth"] {
+  const { documents, host, logger, nodes, own } = components;
+  // What was seen later has to be told later.
+  const looks = new SerialQueue();
+  return () =>
+    looks.run(look).catch((error: unknown) => {
+      logger.warn({ error }, "This node's Kubernetes could not be looked at");
     });
-  }
-
-  async stop(): Promise<void> {
-    this.#timer?.cancel();
-    this.#unsubscribe?.();
-  }
-
-  /** Looks now, and tells the mesh what it sees. Never throws. */
-  async tell(): Promise<void> {
-    try {
-      await this.#looks.run(() => this.#look());
-    } catch (error) {
-      this.#components.logger.warn({ error }, "This node's Kubernetes could not be looked at");
-    }
-  }
 
   /** Costs nothing on a node that is in no cluster. */
-  async #look(): Promise<void> {
-    const { documents, host, nodes } = this.#components;
-    const record = this.#own.get();
+  async function look(): Promise<void> {
+    const record = own.get();
     if (record?.state !== "member" || record.address === null) return;
     const facts = await host.facts();
     const ports = record.role === "server" ? [KUBELET_PORT, API_PORT] : [KUBELET_PORT];
@@ -89,7 +30,7 @@ export class KubeNodeWatch implements Service {
     const certificateEndMs = ends.filter((end) => end !== undefined).sort((a, b) => a - b)[0];
     const health = documents.own.collection(kubeHealthCollection);
     // It may have left its cluster meanwhile.
-    if (this.#own.get() === undefined) return;
+    if (own.get() === undefined) return;
     await health.put(nodes.self, {
       node: nodes.self,
       version: facts.k3s.version,
@@ -98,22 +39,36 @@ export class KubeNodeWatch implements Service {
         certificateEndMs === undefined
           ? (health.get(nodes.self)?.certificateExpiresAt ?? null)
           : new Date(certificateEndMs).toISOString(),
-      drift: findDrift(record, { facts, certificateEndMs }),
+      drift: findDrift(record, facts, certificateEndMs),
     });
   }
+}
+
+/** Has this node's health told every few minutes, and when it has become a member. */
+export function watchHealth(components: NodeComponents): readonly (Timer | Unsubscribe)[] {
+  const { clock, own, random, tellHealth } = components;
+  const intervalMs = () => jitter(random, EVERY_MS, 0.2);
+  let wasMember = own.get()?.state === "member";
+  return [
+    repeat(clock, intervalMs, tellHealth, () => undefined),
+    // People look at a cluster as soon as it is there, and not in two minutes.
+    own.observe(() => {
+      const isMember = own.get()?.state === "member";
+      if (isMember && !wasMember) void tellHealth();
+      wasMember = isMember;
+    }),
+  ];
 }
 
 const SOON_MS = 30 * 24 * 3_600_000;
 const LEAST_FREE_BYTES = 1024 ** 3;
 
-export interface OwnMachine {
-  readonly facts: HostFacts;
-  /** The first end of a certificate, ms since 1970. */
-  readonly certificateEndMs: number | undefined;
-}
-
-/** What on the machine of a kube node is not as its cluster needs it, for people. */
-function findDrift(record: KubeNodeRecord, { facts, certificateEndMs }: OwnMachine): string[] {
+/**
+ * What on the machine of a kube node is not as its cluster needs it, for people.
+ *
+ * @param certificateEndMs the first end of a certificate, ms since 1970
+ */
+function findDrift(record: KubeNodeRecord, facts: HostFacts, certificateEndMs: number | undefined): string[] {
   const address = addressOf(facts);
   const found = [
     k3sDrift(facts.k3s, record),

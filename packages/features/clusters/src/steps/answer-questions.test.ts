@@ -1,7 +1,7 @@
 import type { AskingNode, PlannedStep } from "@pi-controller/operations";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { AgentTokens, answerQuestions } from "./answer-questions.ts";
+import { agentTokens, answerQuestions } from "./answer-questions.ts";
 
 type Components = Parameters<typeof answerQuestions>[0];
 type Answer = Parameters<Components["operations"]["handle"]>[1];
@@ -16,8 +16,7 @@ function answers(): ReadonlyMap<string, Answer> {
     found.set(question, answer);
     return () => void found.delete(question);
   };
-  const documents = { own: { collection: () => ({ get: () => undefined }) } };
-  answerQuestions({ operations: { handle }, documents, nodes: { self: "server" } } as unknown as Components);
+  answerQuestions({ operations: { handle }, own: { get: () => undefined } } as unknown as Components);
   return found;
 }
 
@@ -71,15 +70,13 @@ it("gives agents that join together one token, and a new one to a later cluster,
     if (made === 4) throw new Error("K3s is busy");
     return `token ${made}`;
   };
-  const tokens = new AgentTokens({ clock, host: { createAgentToken } } as unknown as ConstructorParameters<
-    typeof AgentTokens
-  >[0]);
-  expect(await Promise.all([tokens.get(cluster), tokens.get(cluster)])).toEqual(["token 1", "token 1"]);
-  expect(await tokens.get(again)).toBe("token 2");
+  const tokenFor = agentTokens({ clock, host: { createAgentToken } } as unknown as Components);
+  expect(await Promise.all([tokenFor(cluster), tokenFor(cluster)])).toEqual(["token 1", "token 1"]);
+  expect(await tokenFor(again)).toBe("token 2");
   await clock.advance(59_000);
-  expect(await tokens.get(again)).toBe("token 2");
+  expect(await tokenFor(again)).toBe("token 2");
   await clock.advance(1_000);
-  expect(await tokens.get(again)).toBe("token 3");
-  await expect(tokens.get(cluster)).rejects.toThrow("K3s is busy");
-  expect(await tokens.get(cluster)).toBe("token 5");
+  expect(await tokenFor(again)).toBe("token 3");
+  await expect(tokenFor(cluster)).rejects.toThrow("K3s is busy");
+  expect(await tokenFor(cluster)).toBe("token 5");
 });

@@ -1,26 +1,23 @@
 import { withKube } from "@pi-controller/kube";
-import type { AskingNode, Operations } from "@pi-controller/operations";
+import type { AskingNode } from "@pi-controller/operations";
 import { sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
 import { deleteKubeNode, findKubeNode, isReady, isUp, leaveEtcd, serverProblem } from "../kube/kube-nodes.ts";
 import { type ClusterKey, type ClusterRecord, clustersCollection, type KubeNodeRecord } from "../records.ts";
 import { NODE_LABEL } from "../survey/node-labels.ts";
-import { OwnKubeNode, type StepComponents } from "./components.ts";
 import { PREPARE } from "./prepare-node.ts";
 import { type Question, questions } from "./questions.ts";
+import type { NodeComponents } from "./run-k3s.ts";
 
 /** Between two looks at a node that somebody waits for. */
 const LOOK_MS = 250;
 
 /** Answers what nodes ask whose steps run; `Operations.handle` lets in no others. */
-export function answerQuestions(
-  components: Omit<StepComponents, "tellHealth"> & { readonly operations: Operations },
-): Unsubscribe {
-  const { clock, documents, host, operations } = components;
-  const own = new OwnKubeNode(components);
-  const agentTokens = new AgentTokens(components);
-  const unsubscribes = [
+export function answerQuestions(components: NodeComponents): readonly Unsubscribe[] {
+  const { clock, documents, host, operations, own } = components;
+  const agentToken = agentTokens(components);
+  return [
     answer(questions.time, async () => ({ nowMs: clock.now() })),
     answer(questions.join, async (asked, from) => {
       demandPlanned(asked, from);
@@ -41,7 +38,7 @@ export function answerQuestions(
         // A node that joins anew has a new password, for which K3s would refuse it under its old name.
         await deleteKubeNode(kube, kubeName);
       });
-      const token = role === "server" ? await host.serverToken() : await agentTokens.get(cluster);
+      const token = role === "server" ? await host.serverToken() : await agentToken(cluster);
       return { url: `https://${address}:6443`, token, settings: { network, disable } };
     }),
     answer(questions.nodeState, async ({ cluster, kubeName, waitMs }) => {
@@ -79,9 +76,6 @@ export function answerQuestions(
       return { problem: await serverProblem(host, { kubeName, network: settingsOf(cluster).network }) };
     }),
   ];
-  return () => {
-    for (const unsubscribe of unsubscribes) unsubscribe();
-  };
 
   function ownServer(cluster: ClusterKey): KubeNodeRecord {
     const record = own.get(cluster);
@@ -130,27 +124,23 @@ const LIFETIME_MS = 15 * 60_000;
 /** So long the next ones get the same token. */
 const SHARED_MS = 60_000;
 
-/** Tokens with which agents join. K3s takes a second to make one, and many nodes ask at the same moment. */
-export class AgentTokens {
-  readonly #components: Pick<StepComponents, "clock" | "host">;
-  #latest: { readonly of: string; readonly madeMs: number; readonly token: Promise<string> } | undefined;
-
-  constructor(components: Pick<StepComponents, "clock" | "host">) {
-    this.#components = components;
-  }
-
-  /** @returns one that is good for most of its lifetime yet */
-  get({ uid }: ClusterKey): Promise<string> {
-    const { clock, host } = this.#components;
-    const nowMs = clock.monotonic();
-    const known = this.#latest;
-    if (known?.of === uid && nowMs - known.madeMs < SHARED_MS) return known.token;
-    const token = host.createAgentToken(LIFETIME_MS);
-    const latest = { of: uid, madeMs: nowMs, token };
-    this.#latest = latest;
+/**
+ * Tokens with which agents join. K3s takes a second to make one, and many nodes ask at the same moment.
+ *
+ * @returns what gives one that is good for most of its lifetime yet
+ */
+export function agentTokens(
+  components: Pick<NodeComponents, "clock" | "host">,
+): (cluster: ClusterKey) => Promise<string> {
+  let latest: { readonly of: string; readonly madeMs: number; readonly token: Promise<string> } | undefined;
+  return ({ uid }) => {
+    const nowMs = components.clock.monotonic();
+    if (latest?.of === uid && nowMs - latest.madeMs < SHARED_MS) return latest.token;
+    const token = components.host.createAgentToken(LIFETIME_MS);
+    latest = { of: uid, madeMs: nowMs, token };
     token.catch(() => {
-      if (this.#latest === latest) this.#latest = undefined;
+      if (latest?.token === token) latest = undefined;
     });
     return token;
-  }
+  };
 }

@@ -4,7 +4,7 @@ import { StepFailure, stepAction } from "@pi-controller/operations";
 import { ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type ClusterKey, clusterKeySchema, clusterRecordSchema, clustersCollection } from "../records.ts";
-import type { StepComponents } from "./components.ts";
+import type { StepComponents } from "./run-k3s.ts";
 
 export const ENTER = "clusters.enter";
 export const enteringSchema = z.object({

@@ -4,8 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { identityOf } from "../kube/kube-nodes.ts";
 import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
-import type { StepComponents } from "./components.ts";
-import { K3sOfNode } from "./run-k3s.ts";
+import type { StepComponents } from "./run-k3s.ts";
 import { withSteadyKube } from "./waiting.ts";
 
 /** Saves the data of a cluster, at one of its servers, before something that cannot be taken back. */
@@ -32,8 +31,7 @@ const moveInput = z.object({
 
 /** Has the one server of a cluster move its data from SQLite to etcd, so that others can join. K3s knows no way back. */
 export function moveToEtcd(components: StepComponents) {
-  const { host } = components;
-  const k3s = new K3sOfNode(components);
+  const { host, k3s } = components;
   return stepAction({
     name: "clusters.move-to-etcd",
     input: moveInput,

@@ -7,8 +7,7 @@ import { clusterIdSchema } from "../contract/index.ts";
 import { takeOverNodes } from "../kube/kube-nodes.ts";
 import type { OpenedCluster } from "../ports.ts";
 import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
-import type { StepComponents } from "./components.ts";
-import { K3sOfNode } from "./run-k3s.ts";
+import type { StepComponents } from "./run-k3s.ts";
 
 const firstServerSchema = z.object({
   cluster: clusterKeySchema,
@@ -19,9 +18,7 @@ const firstServerSchema = z.object({
 });
 
 /** Starts the first server of a cluster, and waits until it is one. */
-export function startCluster(components: StepComponents) {
-  const { host } = components;
-  const k3s = new K3sOfNode(components);
+export function startCluster({ host, k3s, own }: StepComponents) {
   return stepAction({
     name: "clusters.start",
     input: firstServerSchema,
@@ -37,7 +34,7 @@ export function startCluster(components: StepComponents) {
       await k3s.becomeMember(cluster, context);
     },
     async undo({ cluster }) {
-      if (k3s.own.get(cluster) !== undefined) await host.removeK3s();
+      if (own.get(cluster) !== undefined) await host.removeK3s();
     },
   });
 }
@@ -57,9 +54,7 @@ export function checkBackup({ backups }: StepComponents) {
 }
 
 /** Starts the first server of a cluster with what a backup has. */
-export function restoreCluster(components: StepComponents) {
-  const { backups, clock, host } = components;
-  const k3s = new K3sOfNode(components);
+export function restoreCluster({ backups, clock, host, k3s, own }: StepComponents) {
   return stepAction({
     name: "clusters.restore",
     input: firstServerSchema.extend({ backup: ulidSchema }),
@@ -87,7 +82,7 @@ export function restoreCluster(components: StepComponents) {
       await backups().forget(backup);
     },
     async undo({ cluster }) {
-      if (k3s.own.get(cluster) !== undefined) await host.removeK3s();
+      if (own.get(cluster) !== undefined) await host.removeK3s();
     },
   });
 

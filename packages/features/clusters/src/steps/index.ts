@@ -1,14 +1,15 @@
 import type { StepAction } from "@pi-controller/operations";
 import { enterCluster, forgetCluster, noteChange } from "./change-record.ts";
-import type { StepComponents } from "./components.ts";
 import { moveToEtcd, saveSnapshot } from "./datastore.ts";
 import { checkBackup, restoreCluster, startCluster } from "./first-server.ts";
 import { joinCluster } from "./join-cluster.ts";
 import { drainNode, forgetNode, removeNode, undrainNode } from "./leave-cluster.ts";
 import { fetchFiles, prepareNode } from "./prepare-node.ts";
+import { K3sOfNode, type NodeComponents } from "./run-k3s.ts";
 import { upgradeNode } from "./upgrade-node.ts";
 
-export function clusterSteps(components: StepComponents): readonly StepAction[] {
+export function clusterSteps(components: NodeComponents): readonly StepAction[] {
+  const k3s = new K3sOfNode(components);
   return [
     enterCluster,
     prepareNode,
@@ -26,5 +27,5 @@ export function clusterSteps(components: StepComponents): readonly StepAction[] 
     forgetNode,
     removeNode,
     forgetCluster,
-  ].map((make) => make(components));
+  ].map((make) => make({ ...components, k3s }));
 }

@@ -3,9 +3,8 @@ import { type StepContext, StepFailure, stepAction } from "@pi-controller/operat
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterKeySchema, type KubeNodeRecord } from "../records.ts";
-import type { StepComponents } from "./components.ts";
 import { askFirst, questions } from "./questions.ts";
-import { K3sOfNode } from "./run-k3s.ts";
+import type { StepComponents } from "./run-k3s.ts";
 import { waitUntil } from "./waiting.ts";
 
 const inputSchema = z.object({
@@ -20,9 +19,7 @@ const inputSchema = z.object({
 const FORGET_WITHIN_MS = 60_000;
 
 /** Has this node join a cluster as what it was prepared for. Its token comes from a server, for this alone. */
-export function joinCluster(components: StepComponents) {
-  const { clock, host } = components;
-  const k3s = new K3sOfNode(components);
+export function joinCluster({ clock, host, k3s, own }: StepComponents) {
   return stepAction({
     name: "clusters.join",
     input: inputSchema,
@@ -48,7 +45,7 @@ export function joinCluster(components: StepComponents) {
       await k3s.becomeMember(cluster, context);
     },
     async undo({ cluster, servers, clusterStays }, context) {
-      const record = k3s.own.get(cluster);
+      const record = own.get(cluster);
       if (record === undefined) return;
       // A server that goes without a word still counts for etcd's quorum.
       if (clusterStays && record.address !== null) await haveForgotten(record, servers, context);

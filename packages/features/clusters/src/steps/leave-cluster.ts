@@ -6,7 +6,7 @@ import { clusterRoleSchema } from "../contract/index.ts";
 import { evictPods } from "../kube/evict-pods.ts";
 import { cordon, deleteKubeNode, findKubeNode, leaveEtcd, uncordon } from "../kube/kube-nodes.ts";
 import { clusterKeySchema, kubeHealthCollection } from "../records.ts";
-import { OwnKubeNode, type StepComponents } from "./components.ts";
+import type { StepComponents } from "./run-k3s.ts";
 import { waitUntil, withSteadyKube } from "./waiting.ts";
 
 const nodeInput = z.object({ kubeName: nodeNameSchema });
@@ -91,9 +91,7 @@ export function forgetNode(components: StepComponents) {
 }
 
 /** Removes K3s with all its data from this machine, which then belongs to no cluster. */
-export function removeNode(components: StepComponents) {
-  const { documents, host, nodes } = components;
-  const own = new OwnKubeNode(components);
+export function removeNode({ documents, host, nodes, own }: StepComponents) {
   return stepAction({
     name: "clusters.remove",
     input: z.object({ cluster: clusterKeySchema }),

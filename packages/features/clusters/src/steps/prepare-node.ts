@@ -4,11 +4,10 @@ import { sleep } from "@pi-controller/runtime";
 import { nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterRoleSchema, type NodeFinding } from "../contract/index.ts";
-import { clusterKeySchema, clustersCollection } from "../records.ts";
+import { type ClusterKey, clusterKeySchema, clustersCollection } from "../records.ts";
 import { CLOCK_TOLERANCE_MS, findObstacles, K3S_PORTS } from "../survey/find-obstacles.ts";
-import { OwnKubeNode, type StepComponents } from "./components.ts";
 import { askFirst, questions } from "./questions.ts";
-import { bringFiles, K3sOfNode } from "./run-k3s.ts";
+import { bringFiles, type StepComponents } from "./run-k3s.ts";
 
 /** A Pi is back within a minute; the disk check of a large one takes longer. */
 const REBOOT_WITHIN_MS = 600_000;
@@ -28,9 +27,7 @@ const inputSchema = z.object({
 });
 
 /** Takes the node into the cluster's list, and mends what would keep K3s from running. */
-export function prepareNode(components: StepComponents) {
-  const { clock, host, nodes } = components;
-  const own = new OwnKubeNode(components);
+export function prepareNode({ clock, documents, host, nodes, own }: StepComponents) {
   return stepAction({
     name: PREPARE,
     input: inputSchema,
@@ -44,9 +41,9 @@ export function prepareNode(components: StepComponents) {
           advice: "Remove it from that cluster first.",
         });
       }
-      const nowMs = await readTime();
-      const { simulated, ...facts } = await host.facts(K3S_PORTS);
-      refuse(findObstacles({ ...facts, simulated }, { ...member, nowMs }));
+      const nowMs = (await askFirst(context, timeFrom, questions.time, {}))?.nowMs ?? clock.now();
+      const facts = await host.facts(K3S_PORTS);
+      refuse(findObstacles(facts, { ...member, nowMs }));
       if (facts.k3s.state !== "removed") {
         context.report("Removing leftovers of an earlier cluster");
         await host.removeK3s();
@@ -56,17 +53,12 @@ export function prepareNode(components: StepComponents) {
         cluster,
         address: null,
         state: "joining",
-        simulated,
+        simulated: facts.simulated,
         tlsNames: [],
         dataIdentity: null,
       });
       if (nowMs - facts.nowMs > CLOCK_TOLERANCE_MS) await host.setClock(nowMs);
       if (facts.memoryCgroup === "off") await turnOnMemoryCgroup();
-
-      async function readTime(): Promise<number> {
-        const answer = await askFirst(context, timeFrom, questions.time, {});
-        return answer?.nowMs ?? clock.now();
-      }
 
       async function turnOnMemoryCgroup(): Promise<void> {
         const { rebootNeeded } = await host.enableMemoryCgroup();
@@ -78,12 +70,10 @@ export function prepareNode(components: StepComponents) {
           if ((await host.facts()).memoryCgroup === "on") return;
           await sleep(clock, 1_000, context.signal);
         }
-        throw new StepFailure(
-          "The memory cgroup is still off after it was turned on and the node restarted",
-          {
-            advice: "Check that the single line of /boot/firmware/cmdline.txt contains cgroup_enable=memory.",
-          },
-        );
+        const advice =
+          "Check that the single line of /boot/firmware/cmdline.txt contains cgroup_enable=memory.";
+        const message = "The memory cgroup is still off after it was turned on and the node restarted";
+        throw new StepFailure(message, { advice });
       }
     },
     async undo({ cluster }) {
@@ -94,8 +84,8 @@ export function prepareNode(components: StepComponents) {
   });
 
   /** One that was deleted while this node was away counts no more. */
-  function isKnown({ id, uid }: { readonly id: string; readonly uid: string }): boolean {
-    return components.documents.mesh.collection(clustersCollection).get(id)?.uid === uid;
+  function isKnown({ id, uid }: ClusterKey): boolean {
+    return documents.mesh.collection(clustersCollection).get(id)?.uid === uid;
   }
 }
 
@@ -108,9 +98,7 @@ function refuse(findings: readonly NodeFinding[]): void {
 }
 
 /** Has K3s' files on this node before they are needed: from another node that has them, or from the internet. */
-export function fetchFiles(components: StepComponents) {
-  const { host, releases } = components;
-  const k3s = new K3sOfNode(components);
+export function fetchFiles({ host, k3s, releases }: StepComponents) {
   return stepAction({
     name: "clusters.fetch",
     input: z.object({

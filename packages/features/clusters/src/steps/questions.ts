@@ -10,48 +10,36 @@ export interface Question<Payload extends z.ZodType = z.ZodType, Answer extends 
   readonly answer: Answer;
 }
 
-function question<Payload extends z.ZodType, Answer extends z.ZodType>(
-  name: string,
-  payload: Payload,
-  answer: Answer,
-): Question<Payload, Answer> {
-  return { name, payload, answer };
-}
-
 const aboutNode = z.object({ cluster: clusterKeySchema, kubeName: nodeNameSchema });
 
 /** What a node of a running step asks of others; nothing of it is stored. */
 export const questions = {
-  time: question("clusters.time", z.object({}), z.object({ nowMs: z.number() })),
+  time: { name: "clusters.time", payload: z.object({}), answer: z.object({ nowMs: z.number() }) },
   /** Answered by a server. The token is a secret. */
-  join: question(
-    "clusters.join",
-    aboutNode.extend({ role: clusterRoleSchema }),
-    z.object({
-      url: z.url(),
-      token: z.string(),
-      settings: clusterSettingsSchema,
-    }),
-  ),
+  join: {
+    name: "clusters.join",
+    payload: aboutNode.extend({ role: clusterRoleSchema }),
+    answer: z.object({ url: z.url(), token: z.string(), settings: clusterSettingsSchema }),
+  },
   /** Answered by a server, as soon as the node is ready or `waitMs` are over; null when Kubernetes does not know it. */
-  nodeState: question(
-    "clusters.node-state",
-    aboutNode.extend({ waitMs: z.int().min(0).max(10_000).default(0) }),
-    z.object({ isReady: z.boolean(), version: z.string().nullable() }).nullable(),
-  ),
+  nodeState: {
+    name: "clusters.node-state",
+    payload: aboutNode.extend({ waitMs: z.int().min(0).max(10_000).default(0) }),
+    answer: z.object({ isReady: z.boolean(), version: z.string().nullable() }).nullable(),
+  },
   /** Has Kubernetes forget a node that is to join no more. Answers whether it has; otherwise, ask again. */
-  forgetNode: question(
-    "clusters.forget-node",
-    aboutNode.extend({ role: clusterRoleSchema }),
-    z.object({ isGone: z.boolean() }),
-  ),
+  forgetNode: {
+    name: "clusters.forget-node",
+    payload: aboutNode.extend({ role: clusterRoleSchema }),
+    answer: z.object({ isGone: z.boolean() }),
+  },
   /** What is wrong with a server, as it sees itself; null when all is well. */
-  serverHealth: question(
-    "clusters.server-health",
-    z.object({ cluster: clusterKeySchema }),
-    z.object({ problem: z.string().nullable() }),
-  ),
-} as const;
+  serverHealth: {
+    name: "clusters.server-health",
+    payload: z.object({ cluster: clusterKeySchema }),
+    answer: z.object({ problem: z.string().nullable() }),
+  },
+} satisfies Record<string, Question>;
 
 /** @throws MeshError as `StepContext.ask`, and UNAVAILABLE for an answer that is none */
 export async function ask<Payload extends z.ZodType, Answer extends z.ZodType>(

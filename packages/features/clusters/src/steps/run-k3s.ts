@@ -2,15 +2,26 @@ import type { HostFacts } from "@pi-controller/hosts";
 import { type StepContext, StepFailure } from "@pi-controller/operations";
 import { type ErrorCode, MeshError, type NodeId } from "@pi-controller/schema";
 import { identityOf, serverProblem } from "../kube/kube-nodes.ts";
+import type { OwnKubeNode } from "../own-kube-node.ts";
+import type { ClustersComponents } from "../ports.ts";
 import { type ClusterKey, type ClusterRecord, clustersCollection, type KubeNodeRecord } from "../records.ts";
 import { addressOf } from "../survey/find-obstacles.ts";
 import { nodeLabels } from "../survey/node-labels.ts";
-import { OwnKubeNode, type StepComponents } from "./components.ts";
 import { askFirst, questions } from "./questions.ts";
 import { waitUntil, withSteadyKube } from "./waiting.ts";
 
+export interface NodeComponents extends ClustersComponents {
+  readonly own: OwnKubeNode;
+  /** Tells the mesh how this node's Kubernetes is now; never throws. */
+  readonly tellHealth: () => Promise<void>;
+}
+
+export interface StepComponents extends NodeComponents {
+  readonly k3s: K3sOfNode;
+}
+
 /** Loading images from a slow card takes minutes. */
-export const READY_WITHIN_MS = 15 * 60_000;
+const READY_WITHIN_MS = 15 * 60_000;
 /** A joining K3s ends and is started again by systemd while its server is busy; this long it is no failure. */
 const FAILING_FOR_MS = 45_000;
 /** A server that looks for this node costs less than each question. */
@@ -28,17 +39,15 @@ interface Configuring {
 
 /** Has K3s on this machine as the cluster needs it. What is there already stays. */
 export class K3sOfNode {
-  readonly #components: StepComponents;
-  readonly own: OwnKubeNode;
+  readonly #components: NodeComponents;
 
-  constructor(components: StepComponents) {
+  constructor(components: NodeComponents) {
     this.#components = components;
-    this.own = new OwnKubeNode(components);
   }
 
   /** @throws StepFailure when the node was not prepared for this cluster, or has left it since */
   recordOf(cluster: ClusterKey): KubeNodeRecord {
-    const record = this.own.get(cluster);
+    const record = this.#components.own.get(cluster);
     if (record !== undefined) return record;
     throw new StepFailure(`This node is no longer part of cluster ${cluster.id}`);
   }
@@ -51,7 +60,7 @@ export class K3sOfNode {
 
   /** Whether all is done that makes this node a member with this version. */
   async isMember(cluster: ClusterKey, version: string): Promise<boolean> {
-    return this.own.get(cluster)?.state === "member" && (await this.isStarted(version));
+    return this.#components.own.get(cluster)?.state === "member" && (await this.isStarted(version));
   }
 
   async install(version: string, context: StepContext): Promise<void> {
@@ -66,7 +75,7 @@ export class K3sOfNode {
 
   /** Writes K3s' configuration, and what others need to know of it. */
   async configure(cluster: ClusterKey, configuring: Configuring): Promise<void> {
-    const { host, nodes } = this.#components;
+    const { boardOf, host, nodes, own } = this.#components;
     const { clusterInit, joining, settings, token } = configuring;
     const { network, disable } = settings;
     const record = this.recordOf(cluster);
@@ -82,7 +91,7 @@ export class K3sOfNode {
       role: record.role,
       nodeName: record.kubeName,
       nodeIp: address,
-      nodeLabels: nodeLabels(nodes.self, nodes.boardOf(nodes.self)),
+      nodeLabels: nodeLabels(nodes.self, boardOf(nodes.self)),
       joinUrl: joining?.url ?? null,
       token: joining?.token ?? token ?? null,
       clusterInit,
@@ -92,13 +101,13 @@ export class K3sOfNode {
       flannelBackend: network.flannelBackend,
       disable: [...disable],
     });
-    await this.own.put({ ...record, address, tlsNames });
+    await own.put({ ...record, address, tlsNames });
   }
 
   /** All names and addresses by which people may want to reach the API: its certificate has to have them. */
   #tlsNames({ addresses, hostname }: HostFacts): string[] {
     const names = [
-      ...this.#components.nodes.ownHostNames(),
+      ...this.#components.hostNames(),
       hostname,
       `${hostname}.local`,
       // A link-local one has a zone that no certificate can name.
@@ -167,7 +176,7 @@ export class K3sOfNode {
     const record = this.recordOf(cluster);
     const dataIdentity =
       record.role === "server" ? await withSteadyKube(this.#components, context, identityOf) : null;
-    await this.own.put({ ...record, state: "member", dataIdentity });
+    await this.#components.own.put({ ...record, state: "member", dataIdentity });
   }
 }
 

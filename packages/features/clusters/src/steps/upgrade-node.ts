@@ -3,9 +3,8 @@ import { type StepContext, StepFailure, stepAction } from "@pi-controller/operat
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type ClusterKey, clusterKeySchema } from "../records.ts";
-import type { StepComponents } from "./components.ts";
 import { ask, questions } from "./questions.ts";
-import { K3sOfNode } from "./run-k3s.ts";
+import type { StepComponents } from "./run-k3s.ts";
 import { waitUntil } from "./waiting.ts";
 
 const inputSchema = z.object({
@@ -21,9 +20,7 @@ const inputSchema = z.object({
 const GATE_WITHIN_MS = 5 * 60_000;
 
 /** Puts another version of K3s on this node. Its pods run on meanwhile. */
-export function upgradeNode(components: StepComponents) {
-  const { clock, host, nodes } = components;
-  const k3s = new K3sOfNode(components);
+export function upgradeNode({ clock, host, k3s, nodes }: StepComponents) {
   return stepAction({
     name: "clusters.upgrade",
     input: inputSchema,
@@ -62,7 +59,7 @@ export function upgradeNode(components: StepComponents) {
           (health) => health.problem,
           () => "it does not answer",
         );
-        if (problem !== null) return `The server ${nodes.nameOf(node) ?? node} has a problem: ${problem}`;
+        if (problem !== null) return `The server ${nodes.nameOf(node)} has a problem: ${problem}`;
       }
       return undefined;
     };

@@ -2,7 +2,7 @@ import { type KubeClient, KubeError, withKube } from "@pi-controller/kube";
 import { type StepContext, StepFailure } from "@pi-controller/operations";
 import { type Clock, pollPauseMs, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { StepComponents } from "./components.ts";
+import type { ClustersComponents } from "../ports.ts";
 
 export interface WaitOptions {
   readonly clock: Clock;
@@ -19,7 +19,7 @@ export interface WaitOptions {
 export async function waitUntil(
   look: () => Promise<string | undefined>,
   { clock, signal, timeoutMs }: WaitOptions,
-  advice?: string,
+  advice: string,
 ): Promise<void> {
   const startedMs = clock.monotonic();
   for (;;) {
@@ -30,7 +30,7 @@ export async function waitUntil(
     if (waitedMs >= timeoutMs) {
       const minutes = Math.round(timeoutMs / 60_000);
       const time = minutes < 2 ? `${Math.round(timeoutMs / 1_000)} seconds` : `${minutes} minutes`;
-      throw new StepFailure(`${missing}, after ${time}`, advice === undefined ? {} : { advice });
+      throw new StepFailure(`${missing}, after ${time}`, { advice });
     }
     await sleep(clock, Math.min(pollPauseMs(waitedMs), timeoutMs - waitedMs), signal);
   }
@@ -46,7 +46,7 @@ const AWAY_FOR_MS = 5 * 60_000;
  * @throws StepFailure when the API refuses, or stays away
  */
 export async function withSteadyKube<T>(
-  { clock, host }: Pick<StepComponents, "clock" | "host">,
+  { clock, host }: Pick<ClustersComponents, "clock" | "host">,
   { signal }: Pick<StepContext, "signal">,
   work: (kube: KubeClient) => Promise<T>,
 ): Promise<T> {

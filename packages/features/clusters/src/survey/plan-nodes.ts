@@ -1,13 +1,9 @@
 import { type NodeId, toNodeName } from "@pi-controller/schema";
 import type { PlannedNode } from "../contract/index.ts";
 import type { Candidate, ChosenRole } from "./choose-roles.ts";
-import { findObstacles } from "./find-obstacles.ts";
+import { findObstacles, type Intention } from "./find-obstacles.ts";
 
-export interface PlanNodesOptions {
-  readonly version: string;
-  /** See `Intention`. */
-  readonly nowMs: number;
-  readonly datastore: "sqlite" | "etcd";
+export interface PlanNodesOptions extends Required<Omit<Intention, "role">> {
   /** Of kube nodes that the cluster has already. */
   readonly takenKubeNames?: ReadonlySet<string>;
 }

@@ -7,8 +7,15 @@ import { join } from "node:path";
 import { zstdCompressSync } from "node:zlib";
 import { Documents, levelStore } from "@pi-controller/document";
 import { FilesMesh, type FilesNode } from "@pi-controller/files/testing";
-import { seededRandom, silentLogger, systemClock, unsyncedPageFile } from "@pi-controller/runtime";
-import { createReleases, type Releases } from "../releases/create-releases.ts";
+import {
+  seededRandom,
+  silentLogger,
+  startAll,
+  stopAll,
+  systemClock,
+  unsyncedPageFile,
+} from "@pi-controller/runtime";
+import { type Releases, releasesFeature } from "../releases/feature.ts";
 import type { ReleaseAuthor } from "../releases/release-catalogue.ts";
 
 export const VERSION = "v1.37.2+k3s1";
@@ -134,19 +141,22 @@ export class ReleaseMesh {
       reachablePeers: () => network.status().connections.map(({ peer }) => peer),
     });
     await documents.start(new AbortController().signal);
-    const releases = createReleases(
+    const releases = releasesFeature(
       {
         clock,
         logger: silentLogger,
         files: node.store,
         documents,
         network,
-        aliveMembers: () => this.#nodes.map(({ id }) => id),
-        isSigned: async (signature, digest) => {
-          const [name = "", signed] = signature.split("/");
-          return signed === digest && this.trusted.has(name);
+        nodes: { all: () => this.#nodes.map(({ id }) => id), isAlive: () => true },
+        signatures: {
+          current: () => async (signature, digest) => {
+            const [name = "", signed] = signature.split("/");
+            return signed === digest && this.trusted.has(name);
+          },
         },
       },
+      {},
       {
         importDirectory,
         downloadUrl: `${this.website.url}/download`,
@@ -154,9 +164,9 @@ export class ReleaseMesh {
         env: {},
       },
     );
-    await releases.service.start(new AbortController().signal);
+    await startAll(releases.services, new AbortController().signal);
     this.#closing.push(async () => {
-      await releases.service.stop();
+      await stopAll(releases.services);
       await documents.stop();
       await rm(directory, { recursive: true, force: true });
     });

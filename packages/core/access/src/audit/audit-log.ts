@@ -13,6 +13,7 @@ import {
   LogLimiter,
   repeat,
   type Service,
+  SingleTimer,
   type Timer,
 } from "@pi-controller/runtime";
 import { type AuditPage, type AuditQuery, MeshError, type NodeId } from "@pi-controller/schema";
@@ -74,7 +75,7 @@ export class AuditLog implements Service {
   readonly #watch: ChainWatch;
   #store: AuditStore | undefined;
   #waiting: Waiting[] = [];
-  #writeTimer: Timer | undefined;
+  readonly #writeTimer: SingleTimer;
   #retentionTimer: Timer | undefined;
   #counters: AuditCounters = { written: 0, lost: 0 };
   /** Not yet told of in the log itself. */
@@ -86,6 +87,7 @@ export class AuditLog implements Service {
     this.#file = { path: options.file, name: "audit log" };
     this.#retention = { ...defaultAuditRetention, ...options.retention };
     this.#limiter = new LogLimiter(components.clock, LOG_PERIOD_MS);
+    this.#writeTimer = new SingleTimer(components.clock, () => this.#flush());
     this.#watch = new ChainWatch({
       clock: components.clock,
       store: () => this.#opened(),
@@ -115,8 +117,7 @@ export class AuditLog implements Service {
     this.#retentionTimer?.cancel();
     await this.#watch.stop();
     this.#flush();
-    this.#writeTimer?.cancel();
-    this.#writeTimer = undefined;
+    this.#writeTimer.cancel();
     if (this.#store !== undefined && this.#waiting.length > 0) {
       this.#lose(this.#waiting.length, new MeshError("UNAVAILABLE", "The peer stops"));
       this.#waiting = [];
@@ -137,7 +138,7 @@ export class AuditLog implements Service {
     }
     const at = new Date(this.#components.now()).toISOString();
     this.#waiting.push({ at, node: this.#options.node, ...bounded(entry) });
-    this.#writeSoon(WRITE_DELAY_MS);
+    this.#writeTimer.ensure(WRITE_DELAY_MS);
   }
 
   /**
@@ -173,13 +174,6 @@ export class AuditLog implements Service {
     this.record({ ...own, action, target: "audit log", outcome: "failed", detail });
   }
 
-  #writeSoon(delayMs: number): void {
-    this.#writeTimer ??= this.#components.clock.setTimer(() => {
-      this.#writeTimer = undefined;
-      this.#flush();
-    }, delayMs);
-  }
-
   /** Writes all that waits, some at a time. What the disk refuses waits on, within bounds. */
   #flush(): void {
     if (this.#store === undefined) return;
@@ -192,7 +186,7 @@ export class AuditLog implements Service {
       }
     } catch (error) {
       this.#refused(error, "The audit log refused records; they wait");
-      this.#writeSoon(RETRY_MS);
+      this.#writeTimer.ensure(RETRY_MS);
       return;
     }
     if (this.#untoldLoss === 0) return;

@@ -1,5 +1,5 @@
 import { hash, randomBytes } from "node:crypto";
-import { type Clock, type Logger, limitedLogger, type Service, type Timer } from "@pi-controller/runtime";
+import { type Clock, type Logger, limitedLogger, type Service, SingleTimer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { deriveKey, seal, unseal, utf8 } from "@pi-controller/trust";
 import {
@@ -62,12 +62,13 @@ export class SessionStore implements Service {
   readonly #unwritten = new Set<string>();
   #rewriteAll = false;
   #database: SessionDatabase | undefined;
-  #timer: Timer | undefined;
+  readonly #writeTimer: SingleTimer;
 
   constructor(components: SessionStoreComponents, options: SessionStoreOptions) {
     this.#components = components;
     this.#options = options;
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
+    this.#writeTimer = new SingleTimer(components.clock, () => this.#write());
   }
 
   /** @throws MeshError when the file cannot be used */
@@ -89,8 +90,7 @@ export class SessionStore implements Service {
   }
 
   async stop(): Promise<void> {
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    this.#writeTimer.cancel();
     // All of them: the wall clock may have been set since some were written.
     this.#rewriteAll = true;
     this.#write();
@@ -233,14 +233,7 @@ export class SessionStore implements Service {
   /** Notes what has to be written, and sees to it that it is within a minute. */
   #changed(id: string): void {
     this.#unwritten.add(id);
-    this.#writeLater();
-  }
-
-  #writeLater(): void {
-    this.#timer ??= this.#components.clock.setTimer(() => {
-      this.#timer = undefined;
-      this.#write();
-    }, WRITE_USE_AFTER_MS);
+    this.#writeTimer.ensure(WRITE_USE_AFTER_MS);
   }
 
   #write(): void {
@@ -264,7 +257,7 @@ export class SessionStore implements Service {
         this.#unwritten.clear();
         this.#rewriteAll = true;
       }
-      this.#writeLater();
+      this.#writeTimer.ensure(WRITE_USE_AFTER_MS);
     }
   }
 }

@@ -7,7 +7,8 @@ import {
   repeat,
   SerialQueue,
   type Service,
-  type Timer,
+  SingleTimer,
+  Subscriptions,
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MESH_HOST_NAME, MeshError, type NodeId } from "@pi-controller/schema";
@@ -90,9 +91,8 @@ export class NodeCertificates implements Service {
     | { readonly statement: StatementOf<"certificate">; readonly authority: CertificateFacts | string }
     | undefined;
   #names: { readonly value: CertificateNames; readonly sinceMs: number } | undefined;
-  #checks: Timer | undefined;
-  #soon: Timer | undefined;
-  #subscriptions: Unsubscribe[] = [];
+  readonly #soon: SingleTimer;
+  readonly #subscriptions = new Subscriptions();
   readonly #queue = new SerialQueue();
   #checkWaits = false;
 
@@ -101,6 +101,7 @@ export class NodeCertificates implements Service {
     this.#options = options;
     this.#files = new CertificateFiles(options.directory, options.keys);
     this.#limiter = new LogLimiter(components.clock, LOG_PERIOD_MS);
+    this.#soon = new SingleTimer(components.clock, () => this.#check());
     this.#keeper = new LeafKeeper({
       files: this.#files,
       logger: components.logger,
@@ -114,24 +115,22 @@ export class NodeCertificates implements Service {
     this.#authorityKey = await this.#files.authorityKey();
     await this.#keeper.load();
     await this.#keeper.update(this.#situation());
-    this.#subscriptions = [
-      names.observe(() => this.#checkSoon()),
-      ...(membership === undefined ? [] : [membership.trust.observe(() => this.#check())]),
-    ];
+    this.#subscriptions.add(names.observe(() => this.#soon.set(NAMES_DELAY_MS)));
+    if (membership !== undefined) this.#subscriptions.add(membership.trust.observe(() => this.#check()));
     const intervalMs = this.#options.checkIntervalMs ?? CHECK_INTERVAL_MS;
-    this.#checks = repeat(
+    const checks = repeat(
       clock,
       () => intervalMs,
       () => this.#check(),
       () => undefined,
     );
+    this.#subscriptions.add(checks);
     this.#check();
   }
 
   async stop(): Promise<void> {
-    for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
-    this.#checks?.cancel();
-    this.#soon?.cancel();
+    this.#subscriptions.end();
+    this.#soon.cancel();
     await this.#queue.drained();
   }
 
@@ -199,11 +198,6 @@ export class NodeCertificates implements Service {
       dnsNames: [...dnsNames],
       ipAddresses: [...ipAddresses],
     };
-  }
-
-  #checkSoon(): void {
-    this.#soon?.cancel();
-    this.#soon = this.#components.clock.setTimer(() => this.#check(), NAMES_DELAY_MS);
   }
 
   #check(): void {

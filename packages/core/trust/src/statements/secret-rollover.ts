@@ -4,8 +4,8 @@ import {
   type Logger,
   limitedLogger,
   type Service,
-  type Timer,
-  type Unsubscribe,
+  SingleTimer,
+  Subscriptions,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -56,21 +56,22 @@ export class SecretRollover implements Service {
   readonly name = "mesh secret rollover";
   readonly #components: SecretRolloverComponents;
   readonly #limitedLogger: Logger;
-  readonly #subscriptions: Unsubscribe[] = [];
+  readonly #subscriptions = new Subscriptions();
   readonly #verified = new Map<NodeId, Acknowledgement>();
   #said: (SecretName & { readonly atMs: number }) | undefined;
   #working: Promise<void> = Promise.resolve();
   /** Says again later what somebody set back so soon that it was not answered at once. */
-  #repeating: Timer | undefined;
+  readonly #repeating: SingleTimer;
 
   constructor(components: SecretRolloverComponents) {
     this.#components = components;
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
+    this.#repeating = new SingleTimer(components.clock, () => this.#update());
   }
 
   async start(): Promise<void> {
     const { document, trust, secrets } = this.#components;
-    this.#subscriptions.push(
+    this.#subscriptions.add(
       document.collection(acknowledgementsCollection).observe((changes) => {
         this.#update(changes.map(({ id }) => id));
       }),
@@ -81,9 +82,9 @@ export class SecretRollover implements Service {
   }
 
   async stop(): Promise<void> {
-    for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
+    this.#subscriptions.end();
     await this.#working;
-    this.#repeating?.cancel();
+    this.#repeating.cancel();
   }
 
   /** @param changed whose acknowledgements may be others than before; all when left out */
@@ -128,8 +129,7 @@ export class SecretRollover implements Service {
     const before = this.#said;
     if (before !== undefined && isSame(before, newest) && nowMs - before.atMs < REPEAT_MS) {
       // Perhaps nothing else happens that would bring it up again.
-      this.#repeating?.cancel();
-      this.#repeating = clock.setTimer(() => this.#update(), before.atMs + REPEAT_MS - nowMs);
+      this.#repeating.set(before.atMs + REPEAT_MS - nowMs);
       return;
     }
     this.#said = { epoch: newest.epoch, tag: newest.tag, atMs: nowMs };

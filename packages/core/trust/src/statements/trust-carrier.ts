@@ -7,9 +7,9 @@ import {
   type Random,
   repeat,
   type Service,
+  SingleTimer,
+  Subscriptions,
   sleep,
-  type Timer,
-  type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { isOutdated, isOver } from "./retention.ts";
@@ -65,29 +65,30 @@ export class TrustCarrier implements Service {
   readonly name = "trust carrier";
   readonly #components: TrustCarrierComponents;
   readonly #limitedLogger: Logger;
-  readonly #subscriptions: Unsubscribe[] = [];
+  readonly #subscriptions = new Subscriptions();
   readonly #readRecords = new WeakMap<Envelope, SignedStatement | null>();
   /** Ids of records that have changed since they were last read. */
   readonly #changed = new Set<string>();
   /** How many records are still to be read again, and from which one on: not always the same ones come first. */
   #toReread = 0;
   #place = 0;
-  #takeTimer: Timer | undefined;
+  readonly #takeTimer: SingleTimer;
   #taking: Promise<void> = Promise.resolve();
   #stopped = false;
-  #housekeeping: Timer | undefined;
-  #putBackTimer: Timer | undefined;
+  readonly #putBackTimer: SingleTimer;
   #rounds = 0;
   #lastWriteMs = Number.NEGATIVE_INFINITY;
 
   constructor(components: TrustCarrierComponents) {
     this.#components = components;
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
+    this.#takeTimer = new SingleTimer(components.clock, () => void this.#takeNext());
+    this.#putBackTimer = new SingleTimer(components.clock, () => void this.#putBack());
   }
 
   async start(): Promise<void> {
     const { trust, clock, logger } = this.#components;
-    this.#subscriptions.push(
+    this.#subscriptions.add(
       this.#records().observe((changes) => {
         for (const { id } of changes) this.#changed.add(id);
         this.#scheduleTake();
@@ -100,12 +101,12 @@ export class TrustCarrier implements Service {
         this.#schedulePutBack();
       }),
       trust.onPublish((keys) => this.#carry(keys)),
-    );
-    this.#housekeeping = repeat(
-      clock,
-      () => HOUR_MS,
-      () => this.#keepHouse(),
-      (error) => logger.error({ error }, "Statements that are over could not be cleared away"),
+      repeat(
+        clock,
+        () => HOUR_MS,
+        () => this.#keepHouse(),
+        (error) => logger.error({ error }, "Statements that are over could not be cleared away"),
+      ),
     );
     this.#rereadAll();
     await this.#take();
@@ -114,8 +115,9 @@ export class TrustCarrier implements Service {
 
   async stop(): Promise<void> {
     this.#stopped = true;
-    for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
-    for (const timer of [this.#housekeeping, this.#takeTimer, this.#putBackTimer]) timer?.cancel();
+    this.#subscriptions.end();
+    this.#takeTimer.cancel();
+    this.#putBackTimer.cancel();
     await this.#taking;
   }
 
@@ -139,11 +141,12 @@ export class TrustCarrier implements Service {
 
   /** What comes in a bunch is verified in a bunch: each time costs some milliseconds in a large mesh. */
   #scheduleTake(withinMs = TAKE_WITHIN_MS): void {
-    if (this.#takeTimer !== undefined || this.#stopped) return;
-    this.#takeTimer = this.#components.clock.setTimer(() => {
-      this.#takeTimer = undefined;
-      this.#taking = this.#taking.then(() => this.#take());
-    }, withinMs);
+    if (!this.#stopped) this.#takeTimer.ensure(withinMs);
+  }
+
+  #takeNext(): Promise<void> {
+    this.#taking = this.#taking.then(() => this.#take());
+    return this.#taking;
   }
 
   /** Never rejects. */
@@ -200,18 +203,13 @@ export class TrustCarrier implements Service {
 
   #schedulePutBack(): void {
     const { clock, random } = this.#components;
-    if (this.#putBackTimer !== undefined || this.#stopped) return;
+    if (this.#putBackTimer.isSet || this.#stopped) return;
     if (clock.monotonic() - this.#lastWriteMs > QUIET_MS) this.#rounds = 0;
-    this.#putBackTimer = clock.setTimer(
-      () => void this.#putBack(),
-      backoffMs(this.#rounds + 1, PUT_BACK, random),
-    );
+    this.#putBackTimer.set(backoffMs(this.#rounds + 1, PUT_BACK, random));
   }
 
   async #putBack(): Promise<void> {
-    this.#putBackTimer = undefined;
-    this.#taking = this.#taking.then(() => this.#take());
-    await this.#taking;
+    await this.#takeNext();
     if (this.#stopped) return;
     const { trust } = this.#components;
     const different = this.#missing(trust.statements()).slice(0, BATCH);

@@ -1,5 +1,5 @@
 import { decodeJson, encodeJson, type Network } from "@pi-controller/mesh";
-import type { Service, Unsubscribe } from "@pi-controller/runtime";
+import { type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { claimedKey } from "./signed-statement.ts";
@@ -29,7 +29,7 @@ export class TrustNews implements Service {
   readonly name = "trust news";
   readonly #components: TrustNewsComponents;
   #published: readonly string[] = [];
-  #subscriptions: readonly Unsubscribe[] = [];
+  readonly #subscriptions = new Subscriptions();
 
   constructor(components: TrustNewsComponents) {
     this.#components = components;
@@ -37,7 +37,7 @@ export class TrustNews implements Service {
 
   async start(): Promise<void> {
     const { network, trust } = this.#components;
-    this.#subscriptions = [
+    this.#subscriptions.add(
       network.handle(METHOD, async ({ from, payload }) => {
         const { envelopes } = parseInput(newsSchema, decodeJson(payload), "news of the trust");
         const { accepted } = await trust.merge(envelopes);
@@ -52,12 +52,11 @@ export class TrustNews implements Service {
         // Where links are new or broken the document may take seconds, which a thief would use.
         if (keys.some(isRevocation)) await this.spread();
       }),
-    ];
+    );
   }
 
   async stop(): Promise<void> {
-    for (const unsubscribe of this.#subscriptions) unsubscribe();
-    this.#subscriptions = [];
+    this.#subscriptions.end();
   }
 
   /** Tells one peer of statements, if it is connected. Resolves soon, whether it has them or not. */

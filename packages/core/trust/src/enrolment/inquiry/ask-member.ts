@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import type { IncomingMessage, RequestOptions } from "node:http";
 import { connect } from "node:net";
+import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, type RevocationQuestion } from "@pi-controller/schema";
 
 const PATH = "/api/v1/enrolment/revocation";
@@ -42,8 +43,9 @@ export async function askUnverified(
     if (response.statusCode !== 200) throw new Error(`it answered ${response.statusCode}`);
     return JSON.parse(body) as unknown;
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new MeshError("UNAVAILABLE", `No member answers at ${origin}: ${reason}`, { cause: error });
+    throw new MeshError("UNAVAILABLE", `No member answers at ${origin}: ${errorMessage(error)}`, {
+      cause: error,
+    });
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Network, PendingDiscovery } from "@pi-controller/mesh";
-import type { Clock, Logger, Random, Service, Unsubscribe } from "@pi-controller/runtime";
+import { type Clock, type Logger, type Random, type Service, Subscriptions } from "@pi-controller/runtime";
 import type {
   Approval,
   Confirmation,
@@ -88,7 +88,7 @@ export class Enrolment implements Service {
   readonly #revocations: Revocations;
   readonly #revocationAnswers: RevocationAnswers;
   readonly #departure: Departure;
-  readonly #unsubscribe: Unsubscribe[] = [];
+  readonly #subscriptions = new Subscriptions();
   /** How often each token had been used when it was last told that this is too often. */
   readonly #overused = new Map<string, number>();
 
@@ -106,7 +106,7 @@ export class Enrolment implements Service {
 
   async start(): Promise<void> {
     const { discovery, pending, trust } = this.#components;
-    this.#unsubscribe.push(
+    this.#subscriptions.add(
       pending.follow(),
       trust.observe((view) => this.#tellOveruse(view)),
     );
@@ -119,11 +119,11 @@ export class Enrolment implements Service {
       if (kind === "found") this.#tokenAdmission.consider({ id: peer.peer, joinToken });
       else this.#tokenAdmission.forget(peer.peer);
     });
-    this.#unsubscribe.push(stop);
+    this.#subscriptions.add(stop);
   }
 
   async stop(): Promise<void> {
-    for (const unsubscribe of this.#unsubscribe.splice(0)) unsubscribe();
+    this.#subscriptions.end();
     this.#tokenAdmission.stop();
     this.#departure.stop();
   }

@@ -5,7 +5,7 @@ import {
   type PendingDiscovery,
   parseJoinTarget,
 } from "@pi-controller/mesh";
-import { type Clock, RecentMap, type Unsubscribe } from "@pi-controller/runtime";
+import { type Clock, errorMessage, RecentMap, type Unsubscribe } from "@pi-controller/runtime";
 import { type EnrolmentKnock, MeshError, type NodeId, type PendingNode } from "@pi-controller/schema";
 import { fingerprintOf, fromBase64Url, verifyEncodedSignature } from "../../crypto/index.ts";
 import { requestLimit } from "../../limits/attempts.ts";
@@ -144,7 +144,7 @@ async function resolve(address: string): Promise<readonly string[]> {
     const addresses = addressesOf(target, target.kind === "host" ? await lookUpHost(target.host) : []);
     if (addresses.length > 0) return addresses;
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     throw new MeshError("NOT_FOUND", `The host name in ${address} was not found: ${why}`, { cause: error });
   }
   throw new MeshError("NOT_FOUND", `The host name in ${address} has no address`);

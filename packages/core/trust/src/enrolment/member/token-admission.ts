@@ -1,5 +1,5 @@
 import { canonicalJson } from "@pi-controller/document";
-import { backoffMs, rendezvousOrder, type Timer, type Unsubscribe } from "@pi-controller/runtime";
+import { backoffMs, rendezvousOrder, SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId, type PendingNode, parseJson } from "@pi-controller/schema";
 import { coSign } from "../../statements/signed-statement.ts";
 import type { StatementOf } from "../../statements/statements.ts";
@@ -14,7 +14,7 @@ const AGAIN = { initialMs: 15_000, maximumMs: 5 * 60_000, jitterFraction: 0.2 };
 const MAX_WAITING = 320;
 
 interface Waiting {
-  timer: Timer;
+  readonly timer: SingleTimer;
   failures: number;
   /** Whether it was its token that did not do, and not that it could not be reached. */
   isTokenBad: boolean;
@@ -59,7 +59,9 @@ export class TokenAdmission {
   ): void {
     if (this.#stopped || joinToken === null || this.#waiting.has(id)) return;
     if (this.#waiting.size >= MAX_WAITING) return;
-    this.#waiting.set(id, { timer: this.#timer(id, delayMs), failures: 0, isTokenBad: false });
+    const timer = new SingleTimer(this.#components.clock, () => void this.#attempt(id));
+    timer.set(delayMs);
+    this.#waiting.set(id, { timer, failures: 0, isTokenBad: false });
   }
 
   /** It is there no longer. */
@@ -73,18 +75,13 @@ export class TokenAdmission {
     return sponsorDelayMs(nodeKey.node, aliveMembers(), id);
   }
 
-  #timer(id: NodeId, delayMs: number): Timer {
-    return this.#components.clock.setTimer(() => void this.#attempt(id), delayMs);
-  }
-
   #reconsiderAll(): void {
     const { pending } = this.#components;
     for (const node of pending.all()) {
       const waiting = this.#waiting.get(node.id);
       if (waiting === undefined || !waiting.isTokenBad || this.#problemOf(node) !== null) continue;
       waiting.isTokenBad = false;
-      waiting.timer.cancel();
-      waiting.timer = this.#timer(node.id, this.#turnMs(node.id));
+      waiting.timer.set(this.#turnMs(node.id));
     }
   }
 
@@ -115,8 +112,7 @@ export class TokenAdmission {
     pending.note(id, problem);
     waiting.failures++;
     if (this.#waiting.get(id) !== waiting) return;
-    waiting.timer.cancel();
-    waiting.timer = this.#timer(id, this.#turnMs(id) + backoffMs(waiting.failures, AGAIN, random));
+    waiting.timer.set(this.#turnMs(id) + backoffMs(waiting.failures, AGAIN, random));
   }
 
   /** Why its token does not do; null when it does. An entry that was made before needs no token any more. */

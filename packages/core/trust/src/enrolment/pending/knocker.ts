@@ -1,7 +1,7 @@
 import { request } from "node:https";
 import { isIPv6 } from "node:net";
 import { type LookUpHost, lookUpHost } from "@pi-controller/mesh";
-import { backoffMs, type Clock, type Logger, type Random, sleep } from "@pi-controller/runtime";
+import { backoffMs, type Clock, errorMessage, type Logger, type Random, sleep } from "@pi-controller/runtime";
 import { type EnrolmentKnock, MeshError, type NodeId } from "@pi-controller/schema";
 import { type JoinTokenSecret, joinTokenSigningKey, toBase64Url } from "../../crypto/index.ts";
 import { knockBytes } from "../protocol/transcript.ts";
@@ -99,7 +99,7 @@ export async function httpsKnock(
       reasons.push(`${url.host}: ${refusal}`);
     }
   } catch (error) {
-    reasons.push(error instanceof Error ? error.message : String(error));
+    reasons.push(errorMessage(error));
   }
   throw new MeshError("UNAVAILABLE", `No member takes the knock at ${origin}: ${reasons.join("; ")}`);
 }

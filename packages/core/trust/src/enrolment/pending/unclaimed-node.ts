@@ -5,9 +5,9 @@ import {
   type Logger,
   type Random,
   type Service,
+  Subscriptions,
   systemRandom,
   type Timer,
-  type Unsubscribe,
 } from "@pi-controller/runtime";
 import type { NodeId, SessionStatus, SetupRequest, SetupResult } from "@pi-controller/schema";
 import { fingerprintOf, type NodeKey, type PasswordCost, toBase64Url } from "../../crypto/index.ts";
@@ -84,7 +84,7 @@ export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
   readonly #limits: AttemptLimits;
   readonly #setup: Setup;
   readonly #answerer: EnrolmentAnswerer;
-  readonly #unsubscribe: Unsubscribe[] = [];
+  readonly #subscriptions = new Subscriptions();
   #stopping = new AbortController();
   #knocking: Promise<void> | undefined;
   #timer: Timer | undefined;
@@ -148,7 +148,7 @@ export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
   async start(): Promise<void> {
     const { announcer, network } = this.#components;
     await this.#limits.load();
-    this.#unsubscribe.push(
+    this.#subscriptions.add(
       this.#answerer.listen(),
       network.observe((event) => {
         if (event.kind === "addresses-changed") announcer?.announce(event.addresses);
@@ -162,7 +162,7 @@ export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
 
   async stop(): Promise<void> {
     this.#timer?.cancel();
-    for (const unsubscribe of this.#unsubscribe.splice(0)) unsubscribe();
+    this.#subscriptions.end();
     this.#stopping.abort();
     await this.#knocking;
     await this.#limits.saved();

@@ -49,7 +49,7 @@ export { MeshSecrets } from "./statements/mesh-secrets.ts";
 export { SecretRollover } from "./statements/secret-rollover.ts";
 export { coSign, signStatement } from "./statements/signed-statement.ts";
 export * from "./statements/statements.ts";
-export { type ClockStatus, type MergeResult, Trust } from "./statements/trust.ts";
+export { Trust } from "./statements/trust.ts";
 export { TrustCarrier, trustCollection } from "./statements/trust-carrier.ts";
 export { TrustNews } from "./statements/trust-news.ts";
 export { TrustStore } from "./statements/trust-store.ts";

@@ -91,7 +91,13 @@ export class AuditLog implements Service {
     this.#watch = new ChainWatch({
       clock: components.clock,
       store: () => this.#opened(),
-      onProblem: (problem) => this.#tellProblem(problem),
+      onProblem: (problem) => {
+        components.logger.error(
+          { file: options.file, problem },
+          "The audit log was tampered with or damaged",
+        );
+        this.#recordOwn("audit check", problem);
+      },
       onFailure: (error) => this.#refused(error, "The audit log could not be checked"),
     });
   }
@@ -161,12 +167,6 @@ export class AuditLog implements Service {
   /** Whether the chain is whole: checked at the start, and again when that was long ago. */
   chain(): Promise<ChainState> {
     return this.#watch.state();
-  }
-
-  #tellProblem(problem: string): void {
-    const { file } = this.#options;
-    this.#components.logger.error({ file, problem }, "The audit log was tampered with or damaged");
-    this.#recordOwn("audit check", problem);
   }
 
   #recordOwn(action: string, detail: string): void {

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { type Clock, RecentMap } from "@pi-controller/runtime";
-import { MeshError, type NodeId, requireNoWait } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
   AddressLimit,
   parseApiToken,
@@ -28,6 +28,7 @@ export interface AuthenticatorComponents {
 const MAX_KEPT = 1_024;
 /** A principal of a session says when that ends; so old may that be. */
 const KEEP_SESSION_MS = 30_000;
+const TOO_MANY = "Too many invalid credentials from this address";
 
 interface KeptSession {
   readonly principal: Principal;
@@ -103,7 +104,7 @@ export class CredentialAuthenticator {
     // A guesser knows no token's id, so clients that have one are heard even from a guesser's address.
     const id = parseApiToken(text)?.id;
     const isKnown = id !== undefined && view.apiTokens.has(id);
-    const found = await (isKnown ? find() : this.#limited(address, find));
+    const found = await (isKnown ? find() : this.#limit.guard(address, TOO_MANY, find));
     const { principal } = found;
     this.#bearerOf.set(principal, found);
     // What was verified with a view that has passed meanwhile is good for this request alone.
@@ -119,18 +120,7 @@ export class CredentialAuthenticator {
       throw new MeshError("UNAUTHENTICATED", "The client certificate is unknown, expired or revoked");
     };
     // TLS has shown that the client has its key: a known certificate is always looked at, as with tokens.
-    return view.clientCertificates.has(fingerprint) ? find() : this.#limited(address, find);
-  }
-
-  /** Looks at nothing new from an address that has presented too much that was wrong. */
-  async #limited<Found>(address: string, find: () => Promise<Found>): Promise<Found> {
-    requireNoWait(this.#limit.retryAfterMs(address), "Too many invalid credentials from this address");
-    try {
-      return await find();
-    } catch (error) {
-      this.#limit.failed(address);
-      throw error;
-    }
+    return view.clientCertificates.has(fingerprint) ? find() : this.#limit.guard(address, TOO_MANY, find);
   }
 
   /** Who a principal would be if they showed the same credential now. */

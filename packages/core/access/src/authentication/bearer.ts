@@ -6,8 +6,8 @@ import {
   publicKeyOfSeed,
   type TrustView,
 } from "@pi-controller/trust";
-import { isStopPass, stopPassScope, verifyJwt, verifyStopPass } from "../tokens/access-jwt.ts";
-import type { VerifiedJwt } from "../tokens/user-jwt.ts";
+import { accessJwt, isStopPass, stopPass, stopPassScope } from "../tokens/access-jwt.ts";
+import { type VerifiedJwt, verifyUserJwt } from "../tokens/user-jwt.ts";
 import type { Principal } from "../use-cases.ts";
 import { type ApiToken, credentialState, principalOf } from "./principal.ts";
 
@@ -31,7 +31,7 @@ export async function findBearer(text: string, view: TrustView, nowMs: number): 
     return { principal: renewed(view, nowMs) ?? refuse(), renewed };
   }
   const isPass = isStopPass(text);
-  const jwt = await (isPass ? verifyStopPass(text, view, nowMs) : verifyJwt(text, view, nowMs));
+  const jwt = await verifyUserJwt(isPass ? stopPass : accessJwt, text, view, nowMs);
   // Only sessions get one: an API token has a scope of its own.
   if (isPass && jwt.apiToken !== undefined) refuse();
   const renewed = (later: TrustView, laterMs: number) => {

@@ -3,8 +3,7 @@ import { MeshError, type NodeId, requireNoWait } from "@pi-controller/schema";
 import type { RequestOrigin, StatementOf, Trust } from "@pi-controller/trust";
 import * as z from "zod";
 import type { SessionStore } from "../sessions/session-store.ts";
-import { beginSession } from "../sessions/sessions.ts";
-import type { Principal } from "../use-cases.ts";
+import { type BegunSession, beginSession } from "../sessions/sessions.ts";
 import { type IdentityClaims, type OidcOptions, OidcProvider } from "./provider.ts";
 
 export interface OidcLoginsComponents {
@@ -61,7 +60,7 @@ export class OidcLogins {
   async complete(
     { url, state }: { readonly url: string; readonly state: string },
     origin: RequestOrigin,
-  ): Promise<{ readonly secret: string; readonly principal: Principal }> {
+  ): Promise<BegunSession> {
     const provider = this.#require();
     const login = this.#pending.take(state);
     if (login === undefined) {
@@ -74,19 +73,10 @@ export class OidcLogins {
     const { search } = new URL(url, login.callbackUrl);
     const claims = await provider.complete(search, state, login);
     const user = this.#userOf(claims.sub);
-    return beginSession(
-      this.#components,
-      {
-        userId: user.id,
-        userVersion: user.version,
-        credentialVersion: this.#components.trust.view.credentials.get(user.id)?.version ?? 0,
-        via: "oidc",
-        roles: this.#rolesOf(user, claims),
-        delegation: null,
-      },
-      origin,
-      this.#options.node,
-    );
+    const credentialVersion = this.#components.trust.view.credentials.get(user.id)?.version ?? 0;
+    const who = { node: this.#options.node, userId: user.id, userVersion: user.version, credentialVersion };
+    const roles = this.#rolesOf(user, claims);
+    return beginSession(this.#components, { ...who, roles, via: "oidc", delegation: null }, origin);
   }
 
   #userOf(subject: string): StatementOf<"user"> {

@@ -2,15 +2,7 @@ import { hash, randomBytes } from "node:crypto";
 import { type Clock, type Logger, limitedLogger, type Service, SingleTimer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { deriveKey, seal, unseal, utf8 } from "@pi-controller/trust";
-import {
-  fromStored,
-  hasEnded,
-  type Now,
-  nowOf,
-  type Session,
-  type SessionLimits,
-  toStored,
-} from "./session.ts";
+import { fromStored, hasEnded, nowOf, type Session, type SessionLimits, toStored } from "./session.ts";
 import { SessionDatabase, type StoredSession } from "./session-database.ts";
 
 export interface SessionStoreComponents {
@@ -42,6 +34,8 @@ const LOG_PERIOD_MS = 60_000;
 const SECRET_BYTES = 32;
 const MAX_USER_AGENT = 200;
 const MAX_ADDRESS = 64;
+/** What a delegation is sealed as, followed by the id of its session. */
+const SUBJECT = "session delegation ";
 
 export type NewSession = Omit<Session, "id" | "secretHash" | "sealedDelegation" | "times">;
 
@@ -134,7 +128,11 @@ export class SessionStore implements Service {
       this.end([session.id]);
       return undefined;
     }
-    return use ? this.#use(session, now) : session;
+    if (!use) return session;
+    const used = { ...session, times: { ...session.times, usedMs: now.monotonicMs } };
+    this.#remember(used);
+    this.#changed(session.id);
+    return used;
   }
 
   get(id: string): Session | undefined {
@@ -200,13 +198,6 @@ export class SessionStore implements Service {
     }
   }
 
-  #use(session: Session, now: Now): Session {
-    const used = { ...session, times: { ...session.times, usedMs: now.monotonicMs } };
-    this.#remember(used);
-    this.#changed(session.id);
-    return used;
-  }
-
   #remember(session: Session): void {
     this.#bySecret.set(session.secretHash, session);
     this.#byId.set(session.id, session);
@@ -216,11 +207,9 @@ export class SessionStore implements Service {
   #makeRoom(userId: string): void {
     const { maxPerUser, maxSessions } = this.#options;
     const now = nowOf(this.#components);
-    const over = new Set<Session>();
-    for (const session of this.#byId.values()) {
-      if (hasEnded(session.times, this.#options, now)) over.add(session);
-    }
-    const byUse = [...this.#byId.values()]
+    const all = [...this.#byId.values()];
+    const over = new Set(all.filter(({ times }) => hasEnded(times, this.#options, now)));
+    const byUse = all
       .filter((session) => !over.has(session))
       .toSorted((one, other) => one.times.usedMs - other.times.usedMs);
     const own = byUse.filter((session) => session.userId === userId);
@@ -276,14 +265,10 @@ function delegationKey(secret: string): Uint8Array {
 
 /** @param session its id: a delegation opens as that of its own session alone */
 function sealDelegation(key: Uint8Array, session: string, delegation: string | null): string | null {
-  return delegation === null ? null : seal(key, utf8(delegation), subject(session));
+  return delegation === null ? null : seal(key, utf8(delegation), SUBJECT + session);
 }
 
 /** @throws MeshError DATA_LOSS when it was not sealed for this session with this key */
 function openDelegation(key: Uint8Array, session: string, sealed: string | null): string | null {
-  return sealed === null ? null : new TextDecoder().decode(unseal(key, sealed, subject(session)));
-}
-
-function subject(session: string): string {
-  return `session delegation ${session}`;
+  return sealed === null ? null : new TextDecoder().decode(unseal(key, sealed, SUBJECT + session));
 }

@@ -3,7 +3,6 @@ import {
   type Jwt,
   type LoginRequest,
   MeshError,
-  type NodeId,
   type PasswordChange,
   type SessionView,
 } from "@pi-controller/schema";
@@ -23,8 +22,9 @@ import {
   userByName,
 } from "@pi-controller/trust";
 import { timestamp } from "../authentication/principal.ts";
-import { makeJwt, makeStopPass } from "../tokens/access-jwt.ts";
+import { makeJwt, stopPass } from "../tokens/access-jwt.ts";
 import { signDelegation } from "../tokens/jws.ts";
+import { makeUserJwt } from "../tokens/user-jwt.ts";
 import type { Acting, PresentedCredentials, Principal } from "../use-cases.ts";
 import { jwtSource } from "./jwt-source.ts";
 import {
@@ -85,21 +85,26 @@ export class Sessions implements Service {
     await Promise.all(this.#unlocked);
   }
 
-  /** @returns the secret for the cookie. @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED (locked out, with `retryAfterMs`) */
-  async login(
-    { userName, password }: LoginRequest,
-    origin: RequestOrigin,
-  ): Promise<{ readonly secret: string; readonly principal: Principal }> {
+  /** @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED (locked out, with `retryAfterMs`) */
+  async login({ userName, password }: LoginRequest, origin: RequestOrigin): Promise<BegunSession> {
+    const { nodeKey, trust } = this.#components;
     // As of now: a password that is changed while this one is worked out makes this login void.
-    const { view } = this.#components.trust;
+    const { view } = trust;
     const name = userName.trim().toLowerCase();
     const key = await this.#unlock({ userName: name }, name, password, origin.address);
     const { id: userId, version: userVersion } = key.user;
     const credentialVersion = view.credentials.get(userId)?.version ?? 0;
     const delegation = this.#delegate(key, credentialVersion);
     const versions = { userVersion, credentialVersion };
-    const login = { userId, ...versions, via: "password", roles: null, delegation } as const;
-    const begun = beginSession(this.#components, login, origin, this.#components.nodeKey.node);
+    const login = {
+      node: nodeKey.node,
+      userId,
+      ...versions,
+      via: "password",
+      roles: null,
+      delegation,
+    } as const;
+    const begun = beginSession(this.#components, login, origin);
     this.#useAuthority(key);
     return begun;
   }
@@ -162,7 +167,7 @@ export class Sessions implements Service {
         "An API token already works on all nodes: it does not need a stop pass",
       );
     }
-    return makeStopPass(source, facts);
+    return makeUserJwt(stopPass, source, facts);
   }
 
   /** @throws MeshError UNAUTHENTICATED */
@@ -288,25 +293,21 @@ function sessionView(
   };
 }
 
-/**
- * Begins a session.
- *
- * @param node this one
- * @returns the secret for the cookie
- * @throws MeshError UNAUTHENTICATED when the user was disabled or reset in this very moment
- */
+export interface BegunSession {
+  /** For the cookie. */
+  readonly secret: string;
+  readonly principal: Principal;
+}
+
+/** Begins a session. @throws MeshError UNAUTHENTICATED when the user was disabled or reset in this very moment */
 export function beginSession(
-  {
-    clock,
-    trust,
-    store,
-  }: Pick<SessionsComponents, "clock" | "store"> & { readonly trust: Pick<Trust, "view" | "now"> },
-  login: Omit<NewSession, "node" | "address" | "userAgent">,
+  components: Pick<SessionsComponents, "clock" | "store"> & { readonly trust: Pick<Trust, "view" | "now"> },
+  login: Omit<NewSession, "address" | "userAgent">,
   { address, userAgent }: RequestOrigin,
-  node: NodeId,
-): { readonly secret: string; readonly principal: Principal } {
-  const { secret, session } = store.create({ ...login, node, address, userAgent });
-  const principal = principalOfSession(session, trust.view, store.limits, nowOf({ clock, trust }));
+): BegunSession {
+  const { store, trust } = components;
+  const { secret, session } = store.create({ ...login, address, userAgent });
+  const principal = principalOfSession(session, trust.view, store.limits, nowOf(components));
   if (principal !== undefined) return { secret, principal };
   store.end([session.id]);
   throw new MeshError("UNAUTHENTICATED", "The user was changed in the meantime: log in again");

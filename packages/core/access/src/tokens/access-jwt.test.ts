@@ -18,8 +18,9 @@ import {
 import { SignJWT } from "jose";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { acting, addAdmin, origin, type TestLogins, testLogins } from "../testing/logins.ts";
-import { makeJwt, verifyJwt } from "./access-jwt.ts";
+import { accessJwt, makeJwt } from "./access-jwt.ts";
 import { ACCESS_TYPE, DELEGATION_TYPE, signCompact, signDelegation } from "./jws.ts";
+import { verifyUserJwt } from "./user-jwt.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -44,7 +45,7 @@ async function reason(run: Promise<unknown>): Promise<string> {
   );
 }
 
-const verify = (token: string) => verifyJwt(token, here.trust.view, here.trust.now());
+const verify = (token: string) => verifyUserJwt(accessJwt, token, here.trust.view, here.trust.now());
 
 async function sessionJwt(): Promise<string> {
   const { secret, principal } = await here.sessions.login(
@@ -245,7 +246,7 @@ describe("a JWT of a session", () => {
   });
 });
 
-describe("verifyJwt", () => {
+describe("verifyUserJwt", () => {
   it("takes what jose makes, and nothing else than EdDSA", async () => {
     const token = await sessionJwt();
     const claims = JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString());

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { type Clock, RecentMap } from "@pi-controller/runtime";
-import { MeshError, type NodeId, requireNoWait } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { AddressLimit, type AttemptPolicy, type Trust, type TrustView } from "@pi-controller/trust";
 import type { CredentialAuthenticator } from "../authentication/authenticator.ts";
 import { principalOfJwt } from "../authentication/bearer.ts";
@@ -26,6 +26,7 @@ const MAX_KEPT = 1_024;
  * and may in good faith show outdated evidence for a user whose change it has not heard of yet.
  */
 const LIMIT: AttemptPolicy = { free: 100, initialMs: 100, maximumMs: 1_000, forgetAfterMs: 5_000 };
+const TOO_MANY = "Too much evidence that is not valid came from this node";
 
 interface Kept<Value> {
   readonly value: Value;
@@ -90,17 +91,13 @@ export class Evidence {
     const key = hash("sha256", `${from} ${text}`, "base64url");
     const kept = this.#verified.get(key);
     if (kept !== undefined && nowMs < kept.untilMs) return kept.value;
-    requireNoWait(this.#limit.retryAfterMs(from), "Too much evidence that is not valid came from this node");
-    try {
-      const principal = await this.#principalOf(text, from, view, nowMs);
-      // What was verified with a view that has passed meanwhile is good for this request alone.
-      const untilMs = principal.expiresAt === null ? nowMs : Date.parse(principal.expiresAt);
-      if (view === this.#view) this.#verified.set(key, { value: principal, untilMs });
-      return principal;
-    } catch (error) {
-      this.#limit.failed(from);
-      throw error;
-    }
+    const principal = await this.#limit.guard(from, TOO_MANY, () =>
+      this.#principalOf(text, from, view, nowMs),
+    );
+    // What was verified with a view that has passed meanwhile is good for this request alone.
+    const untilMs = principal.expiresAt === null ? nowMs : Date.parse(principal.expiresAt);
+    if (view === this.#view) this.#verified.set(key, { value: principal, untilMs });
+    return principal;
   }
 
   async #principalOf(text: string, from: NodeId, view: TrustView, nowMs: number): Promise<Principal> {

@@ -66,12 +66,9 @@ export function waitingRequests(view: TrustView): readonly StatementOf<"certific
 /** Certifies the authorities of nodes, whenever the mesh's own is unsealed. */
 export class CertificateAuthority {
   readonly #components: AuthorityComponents;
-  readonly #policy: ReviewPolicy;
 
-  /** @throws MeshError INVALID_ARGUMENT when a network is none */
-  constructor(components: AuthorityComponents, options: AuthorityOptions = {}) {
+  constructor(components: AuthorityComponents) {
     this.#components = components;
-    this.#policy = policyOf(options);
   }
 
   /**
@@ -81,16 +78,12 @@ export class CertificateAuthority {
    * @throws MeshError as `Trust.publish`
    */
   async publishWaiting(authority: AuthorityKey): Promise<void> {
-    const { trust, logger, sharedAddresses = () => [] } = this.#components;
+    const { trust, logger, sharedAddresses } = this.#components;
     const { view } = trust;
     const waiting = waitingRequests(view);
     if (waiting.length === 0) return;
     const claims = this.#claims(view);
-    const certifier = {
-      root: rootIssuer(view, authority),
-      policy: { ...this.#policy, shared: sharedAddresses() },
-      logger,
-    };
+    const certifier = { root: rootIssuer(view, authority), policy: ownPolicy(sharedAddresses?.()), logger };
     const envelopes: Envelope[] = [];
     for (const request of waiting) {
       const claim = claims.get(request.node);
@@ -142,7 +135,6 @@ export interface FirstCertificateComponents {
 export async function firstCertificate(
   components: FirstCertificateComponents,
   mesh: Pick<FoundedMesh, "authority" | "envelopes">,
-  options: AuthorityOptions = {},
 ): Promise<readonly Envelope[]> {
   const { certificates, logger, nodeKey, nodeName, now } = components;
   const { node } = nodeKey;
@@ -155,7 +147,7 @@ export async function firstCertificate(
     throw new MeshError("INTERNAL", "A mesh is founded without a genesis");
   }
   const claim = { node, name: nodeName, requested: normalNames(request), certified: NO_NAMES };
-  const certifier = { root: rootIssuer(genesis, mesh.authority), policy: policyOf(options), logger };
+  const certifier = { root: rootIssuer(genesis, mesh.authority), policy: ownPolicy(), logger };
   const certificate = await certifyRequest(request, claim, [], certifier);
   if (certificate === undefined) return [envelope];
   const statement = {
@@ -169,22 +161,15 @@ export async function firstCertificate(
   return [envelope, signStatement(statement, [mesh.authority])];
 }
 
-export interface AuthorityOptions {
-  /** Domains that nodes may have names in besides their own, as `example.com`. */
-  readonly domains?: readonly string[];
-  /** Networks that nodes may have addresses in besides private ones, as `2001:db8::/32`. */
-  readonly networks?: readonly string[];
-}
-
 export interface Certifier {
   readonly root: Issuer & { readonly notAfterMs: number };
   readonly policy: ReviewPolicy;
   readonly logger: Logger;
 }
 
-/** @throws MeshError INVALID_ARGUMENT when a network is none */
-function policyOf({ domains = [], networks = [] }: AuthorityOptions): ReviewPolicy {
-  return { domains, allowsAddress: addressFilter([...privateNetworks, ...networks]) };
+/** Nodes get their own names and private addresses, and no others. */
+function ownPolicy(shared: readonly string[] = []): ReviewPolicy {
+  return { domains: [], allowsAddress: addressFilter(privateNetworks), shared };
 }
 
 /**

@@ -102,10 +102,7 @@ export function buildCertificate(template: CertificateTemplate, issuer: Issuer):
  *
  * @returns PEM
  */
-export function buildRequest(
-  commonName: string,
-  keys: { readonly privateKey: KeyObject; readonly publicKey: KeyObject },
-): string {
+export function buildRequest(commonName: string, keys: Omit<Issuer, "commonName">): string {
   const certificationRequestInfo = new CertificationRequestInfo({
     version: 0,
     subject: nameOf(commonName),
@@ -152,27 +149,17 @@ function extensionsOf(template: CertificateTemplate, issuer: Issuer): Extension[
     ? new BasicConstraints({ cA: true, pathLenConstraint: authority.pathLength })
     : new BasicConstraints({ cA: false });
   const purpose = usage === "client" ? id_kp_clientAuth : id_kp_serverAuth;
+  const subjectKey = new SubjectKeyIdentifier(keyIdentifier(template.subjectKey));
+  const issuerKey = new KeyIdentifier(keyIdentifier(issuer.publicKey));
   return [
     extension(id_ce_basicConstraints, basic, true),
     extension(id_ce_keyUsage, new KeyUsage(flags), true),
-    ...(usage === undefined ? [] : [extension(id_ce_extKeyUsage, new ExtendedKeyUsage([purpose]), false)]),
-    extension(
-      id_ce_subjectKeyIdentifier,
-      new SubjectKeyIdentifier(keyIdentifier(template.subjectKey)),
-      false,
-    ),
-    extension(
-      id_ce_authorityKeyIdentifier,
-      new AuthorityKeyIdentifier({ keyIdentifier: new KeyIdentifier(keyIdentifier(issuer.publicKey)) }),
-      false,
-    ),
-    ...(authority?.permitted === undefined
-      ? []
-      : [extension(id_ce_nameConstraints, nameConstraints(authority.permitted), true)]),
-    ...(names === undefined
-      ? []
-      : [extension(id_ce_subjectAltName, new SubjectAlternativeName(generalNames(names)), false)]),
-  ];
+    usage && extension(id_ce_extKeyUsage, new ExtendedKeyUsage([purpose]), false),
+    extension(id_ce_subjectKeyIdentifier, subjectKey, false),
+    extension(id_ce_authorityKeyIdentifier, new AuthorityKeyIdentifier({ keyIdentifier: issuerKey }), false),
+    authority?.permitted && extension(id_ce_nameConstraints, nameConstraints(authority.permitted), true),
+    names && extension(id_ce_subjectAltName, new SubjectAlternativeName(generalNames(names)), false),
+  ].filter((each) => each !== undefined);
 }
 
 function extension(extnID: string, value: object, critical: boolean): Extension {
@@ -181,12 +168,9 @@ function extension(extnID: string, value: object, critical: boolean): Extension 
 
 /** These names and what is below them, and exactly these addresses. */
 function nameConstraints({ dnsNames, ipAddresses }: CertificateNames): NameConstraints {
-  const subtrees = [
-    ...dnsNames.map((dNSName) => new GeneralName({ dNSName })),
-    ...ipAddresses.map(
-      (address) => new GeneralName({ iPAddress: `${address}/${address.includes(":") ? 128 : 32}` }),
-    ),
-  ].map((base) => new GeneralSubtree({ base, minimum: 0 }));
+  const networks = ipAddresses.map((address) => `${address}/${address.includes(":") ? 128 : 32}`);
+  const bases = generalNames({ dnsNames, ipAddresses: networks });
+  const subtrees = bases.map((base) => new GeneralSubtree({ base, minimum: 0 }));
   return new NameConstraints({ permittedSubtrees: new GeneralSubtrees(subtrees) });
 }
 

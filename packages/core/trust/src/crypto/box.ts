@@ -79,13 +79,9 @@ function doesNotOpen(cause?: unknown): MeshError {
   return new MeshError("DATA_LOSS", "A sealed box cannot be opened with this key", { cause });
 }
 
-let loadedSuite: ReturnType<typeof importSuite> | undefined;
-
 /** Loaded when first needed: 20 ms and some 9 MB. */
-function loadSuite(): ReturnType<typeof importSuite> {
-  loadedSuite ??= importSuite();
-  return loadedSuite;
-}
+let loading: ReturnType<typeof importSuite> | undefined;
+const loadSuite = () => (loading ??= importSuite());
 
 async function importSuite() {
   const { Aes256Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256 } = await import("@hpke/core");

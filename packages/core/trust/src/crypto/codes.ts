@@ -4,6 +4,7 @@ import type { NodeId } from "@pi-controller/schema";
 
 /** Douglas Crockford's base 32: no I, L, O, U, so that nothing is read as something else. */
 const DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+const CROCKFORD = /^[0-9A-HJKMNP-TV-Z]+$/;
 const BITS_PER_DIGIT = 5;
 const ID_DIGITS = 16;
 const FINGERPRINT_DIGITS = 16;
@@ -39,11 +40,6 @@ export function normaliseCrockford(text: string): string {
     .replaceAll(/[\s\-\u2010-\u2015]/g, "")
     .replaceAll(/[IL]/g, "1")
     .replaceAll("O", "0");
-}
-
-/** True for digits alone, as `normaliseCrockford` leaves them. */
-function isCrockford(text: string): boolean {
-  return /^[0-9A-HJKMNP-TV-Z]+$/.test(text);
 }
 
 /** An id for a user: 80 random bits. */
@@ -83,5 +79,5 @@ export function newSetupCode(): string {
  */
 export function parseSetupCode(text: string): string | undefined {
   const code = normaliseCrockford(IN_LINK.exec(text)?.[1] ?? typedValue(text));
-  return code.length === CODE_DIGITS && isCrockford(code) ? grouped(code, GROUP) : undefined;
+  return code.length === CODE_DIGITS && CROCKFORD.test(code) ? grouped(code, GROUP) : undefined;
 }

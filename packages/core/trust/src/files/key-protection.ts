@@ -5,7 +5,7 @@ import { type KeyCipher, type Logger, plainKeys } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { seal, unseal } from "../crypto/index.ts";
 import { readPrivateFile, writePrivateFile } from "./secret-files.ts";
-import { hasTpm, openInTpm, sealInTpm, type TpmSealed, tpmSealedSchema } from "./tpm.ts";
+import { type Environment, hasTpm, openInTpm, sealInTpm, tpmSealedSchema } from "./tpm.ts";
 
 /** In the data directory: what the key files are encrypted with, as only the TPM opens it. */
 export const TPM_KEY = "tpm-key.json";
@@ -19,7 +19,7 @@ export interface KeyProtectionOptions {
   readonly files: readonly string[];
   /** Whether people want the keys in the TPM. */
   readonly isWanted: boolean;
-  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly env: Environment;
 }
 
 /**
@@ -50,11 +50,7 @@ export async function protectKeys(options: KeyProtectionOptions, logger: Logger)
 }
 
 /** @returns undefined where there is no TPM that works: pins need their node, so that it starts nevertheless */
-async function newCipher(
-  path: string,
-  env: KeyProtectionOptions["env"],
-  logger: Logger,
-): Promise<KeyCipher | undefined> {
+async function newCipher(path: string, env: Environment, logger: Logger): Promise<KeyCipher | undefined> {
   try {
     if (!hasTpm(env)) throw new MeshError("FAILED_PRECONDITION", "This machine has no TPM 2.0");
     const key = randomBytes(KEY_BYTES);
@@ -71,11 +67,10 @@ async function newCipher(
   }
 }
 
-async function cipherOf(stored: string, env: KeyProtectionOptions["env"]): Promise<KeyCipher> {
+async function cipherOf(stored: string, env: Environment): Promise<KeyCipher> {
   try {
     if (!hasTpm(env)) throw new MeshError("UNAVAILABLE", "it has none");
-    const sealed: TpmSealed = tpmSealedSchema.parse(JSON.parse(stored));
-    return cipherWith(await openInTpm(sealed, env));
+    return cipherWith(await openInTpm(tpmSealedSchema.parse(JSON.parse(stored)), env));
   } catch (error) {
     if (error instanceof MeshError && error.code === "FAILED_PRECONDITION") throw error;
     const reason = error instanceof MeshError ? error.message : "the file is damaged";

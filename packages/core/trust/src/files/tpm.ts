@@ -23,7 +23,7 @@ const ATTRIBUTES = "fixedtpm|fixedparent|noda|userwithauth";
 export const tpmSealedSchema = z.object({ public: z.string(), private: z.string() });
 export type TpmSealed = z.infer<typeof tpmSealedSchema>;
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Whether this machine has a TPM 2.0. `TPM2TOOLS_TCTI` names another way to one, as tpm2-tools have it. */
 export function hasTpm({ TPM2TOOLS_TCTI: way }: Environment): boolean {
@@ -38,23 +38,20 @@ export function sealInTpm(secret: Uint8Array, env: Environment): Promise<TpmSeal
     // By standard input: everybody sees arguments.
     const object = ["--hash-algorithm=sha256", `--attributes=${ATTRIBUTES}`, "--sealing-input=-"];
     await tpm("tpm2_create", [...object, ...parts], secret);
-    const [first, second] = await Promise.all(
-      [publicPart, privatePart].map((path) => readFile(path, "base64")),
-    );
-    return { public: first ?? "", private: second ?? "" };
+    return { public: await readFile(publicPart, "base64"), private: await readFile(privatePart, "base64") };
   });
 }
 
 /** @throws MeshError as `sealInTpm`: also when another chip has sealed it, or this one was cleared since */
 export function openInTpm(sealed: TpmSealed, env: Environment): Promise<Uint8Array> {
   return withPrimary(env, async (directory, tpm) => {
-    const paths = { public: join(directory, "public"), private: join(directory, "private") };
-    await writeFile(paths.public, sealed.public, "base64");
-    await writeFile(paths.private, sealed.private, "base64");
+    const [publicPart, privatePart] = [join(directory, "public"), join(directory, "private")];
+    await writeFile(publicPart, sealed.public, "base64");
+    await writeFile(privatePart, sealed.private, "base64");
     const context = join(directory, "sealed");
     await tpm("tpm2_load", [
-      `--public=${paths.public}`,
-      `--private=${paths.private}`,
+      `--public=${publicPart}`,
+      `--private=${privatePart}`,
       `--key-context=${context}`,
     ]);
     return run("tpm2_unseal", [`--object-context=${context}`], env);

@@ -82,6 +82,17 @@ export class AddressLimit {
     this.#senders.set(sender, attempts);
   }
 
+  /** Looks at nothing from a sender that has to wait. @throws MeshError RESOURCE_EXHAUSTED, and what `look` throws */
+  async guard<Found>(address: string, refusal: string, look: () => Promise<Found>): Promise<Found> {
+    requireNoWait(this.retryAfterMs(address), refusal);
+    try {
+      return await look();
+    } catch (error) {
+      this.failed(address);
+      throw error;
+    }
+  }
+
   get size(): number {
     return this.#senders.size;
   }

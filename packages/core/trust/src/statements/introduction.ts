@@ -79,7 +79,7 @@ export class TrustIntroduction implements Introduction {
   /** @throws MeshError PERMISSION_DENIED when the peer is of another mesh; INVALID_ARGUMENT for nonsense */
   async answer(_peer: NodeId, payload: Uint8Array): Promise<Uint8Array> {
     const request = parseInput(requestSchema, readJson(payload, "INVALID_ARGUMENT"), "introduction");
-    return write(request.kind === "hello" ? this.#greet(request) : this.#page(request.keys));
+    return encodeJson(request.kind === "hello" ? this.#greet(request) : this.#page(request.keys));
   }
 
   #greet({ meshId, hash }: Extract<Request, { kind: "hello" }>): Answer {
@@ -110,13 +110,9 @@ async function exchange(
   ask: (payload: Uint8Array) => Promise<Uint8Array>,
   request: Request,
 ): Promise<Answer> {
-  const result = answerSchema.safeParse(readJson(await ask(write(request)), "DATA_LOSS"));
+  const result = answerSchema.safeParse(readJson(await ask(encodeJson(request)), "DATA_LOSS"));
   if (!result.success) throw nonsense(result.error);
   return result.data;
-}
-
-function write(message: Request | Answer): Uint8Array {
-  return encodeJson(message);
 }
 
 function readJson(payload: Uint8Array, code: "INVALID_ARGUMENT" | "DATA_LOSS"): unknown {

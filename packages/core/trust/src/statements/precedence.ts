@@ -15,11 +15,9 @@ export function compareStatements(one: SignedStatement, other: SignedStatement):
     const difference = value - (second[index] ?? 0);
     if (difference !== 0) return difference;
   }
-  return compareTexts(one.envelope.statement, other.envelope.statement) || compareSignatures(one, other);
-}
-
-/** The holder of a key can sign one text in more than one way; peers agree on one of them, too. */
-function compareSignatures(one: SignedStatement, other: SignedStatement): number {
+  const byText = compareTexts(one.envelope.statement, other.envelope.statement);
+  if (byText !== 0) return byText;
+  // The holder of a key can sign one text in more than one way; peers agree on one of them, too.
   return compareTexts(JSON.stringify(one.envelope.signatures), JSON.stringify(other.envelope.signatures));
 }
 

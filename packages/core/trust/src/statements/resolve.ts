@@ -80,9 +80,8 @@ export function resolve(statements: Iterable<SignedStatement>, meshId: string): 
     const byAuthority = signed.isSignedByKey({ kind: "authority" }, foundation.authority);
     if (byAuthority) foundation.epoch = signed.statement.epoch;
   }
-  const [datings, others] = [rest.filter(isDating), rest.filter((signed) => !isDating(signed))];
-  for (const signed of others) settle(signed);
-  for (const signed of datings) {
+  for (const signed of rest) if (!isKind(signed, "dating")) settle(signed);
+  for (const signed of rest.filter((each) => isKind(each, "dating"))) {
     const reason = whyDatesNothing(signed.statement, (key) => standing.get(key));
     if (reason === undefined) settle(signed);
     else rejected.push({ signed, reason });
@@ -93,10 +92,6 @@ export function resolve(statements: Iterable<SignedStatement>, meshId: string): 
 function isGenesis(signed: Signed<"genesis">, meshId: string): boolean {
   const { authority } = signed.statement;
   return meshIdOf(signed.envelope) === meshId && signed.isSignedByKey({ kind: "authority" }, authority);
-}
-
-function isDating(signed: SignedStatement): signed is Signed<"dating"> {
-  return isKind(signed, "dating");
 }
 
 function isAuthorityRevocation(signed: SignedStatement): boolean {

@@ -215,10 +215,7 @@ export class TrustCarrier implements Service {
     const different = this.#missing(trust.statements()).slice(0, BATCH);
     // What is there in their place may not have had its turn yet, and be newer.
     await this.#takeIn(different.flatMap(({ seen }) => seen ?? []));
-    const statements = different
-      .map(({ key }) => trust.statement(key))
-      .filter((signed) => signed !== undefined);
-    const missing = this.#missing(statements);
+    const missing = this.#missingOf(different.map(({ key }) => key));
     if (missing.length === 0) return;
     this.#rounds++;
     this.#lastWriteMs = this.#components.clock.monotonic();
@@ -238,12 +235,13 @@ export class TrustCarrier implements Service {
     });
   }
 
+  #missingOf(keys: readonly string[]): Missing[] {
+    return this.#missing(keys.flatMap((key) => this.#components.trust.statement(key) ?? []));
+  }
+
   /** What was made here goes out at once. It is on this disk: when it cannot be written there now, it will be later. */
   async #carry(keys: readonly string[]): Promise<void> {
-    const { trust } = this.#components;
-    const statements = keys.map((key) => trust.statement(key)).filter((signed) => signed !== undefined);
-    const missing = this.#missing(statements);
-    const writing = this.#writeAll(missing);
+    const writing = this.#writeAll(this.#missingOf(keys));
     await Promise.race([writing, sleep(this.#components.clock, PUBLISH_WITHIN_MS)]);
   }
 

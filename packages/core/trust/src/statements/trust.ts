@@ -37,11 +37,6 @@ export interface MergeResult {
   readonly rejected: readonly { readonly key: string | undefined; readonly reason: string }[];
 }
 
-export interface ClockStatus {
-  /** Negative when it is ahead. */
-  readonly behindByMs: number;
-}
-
 type Rejected = MergeResult["rejected"][number];
 
 export interface TrustComponents {
@@ -215,8 +210,8 @@ export class Trust {
     return this.clock.now();
   }
 
-  /** Set while this machine's own clock is wrong. */
-  clockStatus(): ClockStatus | null {
+  /** Set while this machine's own clock is wrong; negative when it is ahead. */
+  clockStatus(): { readonly behindByMs: number } | null {
     const { behindByMs } = this.clock.status();
     return behindByMs === 0 ? null : { behindByMs };
   }

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import type { IncomingMessage, RequestOptions } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, type RevocationQuestion } from "@pi-controller/schema";
@@ -54,11 +54,7 @@ async function get(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
   // TLS takes megabytes, and most of those who are out of reach are switched off.
   if (isSecure) await listens(url, signal);
   const { request } = isSecure ? await import("node:https") : await import("node:http");
-  const options: RequestOptions & { rejectUnauthorized: boolean } = {
-    agent: false,
-    rejectUnauthorized: false,
-    signal,
-  };
+  const options = { agent: false, rejectUnauthorized: false, signal };
   return new Promise((resolve, reject) => request(url, options, resolve).on("error", reject).end());
 }
 

@@ -1,6 +1,7 @@
 import { type Approval, type Labels, MeshError, type NodeId, type PendingNode } from "@pi-controller/schema";
 import { fingerprintOf, parseSetupCode } from "../../crypto/index.ts";
 import { type AuthorityKey, withAuthority } from "../../keys.ts";
+import { codeError, SETUP_CODE_FORM } from "../protocol/messages.ts";
 import type { ActingUser } from "../use-cases.ts";
 import type { AdmitterComponents } from "./admission.ts";
 import type { Contact } from "./contacts.ts";
@@ -28,7 +29,7 @@ export async function approve(
 ): Promise<PendingNode> {
   const { admission, clock, contacts, enterNode, events, keyring, pending, trust } = components;
   const code = parseSetupCode(typed);
-  if (code === undefined) throw noCode();
+  if (code === undefined) throw codeError("This is not a set-up code", SETUP_CODE_FORM);
   const found = pending.get(node) ?? interrupted(components, node);
   const { addresses } = found;
 
@@ -58,7 +59,7 @@ export async function approve(
         throw error;
       }
     }
-    pending.admitted(node);
+    pending.forget(node);
     return { ...found, problem: null };
   });
 }
@@ -78,11 +79,4 @@ function interrupted({ nameOf, trust }: AdmitterComponents, node: NodeId): Pendi
 function isDone({ aliveMembers, trust }: AdmitterComponents, node: NodeId, error: unknown): boolean {
   if (!(error instanceof MeshError) || !trust.view.members.has(node)) return false;
   return error.code === "ALREADY_EXISTS" || (error.code === "UNAVAILABLE" && aliveMembers().includes(node));
-}
-
-function noCode(): MeshError {
-  const message = "must be 20 letters and digits, as in XXXXX-XXXXX-XXXXX-XXXXX";
-  return new MeshError("INVALID_ARGUMENT", "This is not a set-up code", {
-    fields: [{ field: "code", message }],
-  });
 }

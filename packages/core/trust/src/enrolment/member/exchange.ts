@@ -15,6 +15,7 @@ import {
   type Application,
   admitAnswerSchema,
   applicationBytes,
+  codeError,
   decodeMessage,
   encodeMessage,
   HELLO_METHOD,
@@ -62,12 +63,7 @@ export async function greet(
   joinToken?: Hello["joinToken"],
 ): Promise<Greeted> {
   const memberNonce = randomBytes(NONCE_BYTES);
-  const hello: Hello = {
-    version: ENROLMENT_VERSION,
-    meshId,
-    nonce: toBase64Url(memberNonce),
-    ...(joinToken === undefined ? {} : { joinToken }),
-  };
+  const hello: Hello = { version: ENROLMENT_VERSION, meshId, nonce: toBase64Url(memberNonce), joinToken };
   const answer = await patiently(clock, () => ask(contact, HELLO_METHOD, hello, helloAnswerSchema));
   const { network, pending } = contact;
   const pendingNonce = Buffer.from(answer.nonce, "base64url");
@@ -184,10 +180,7 @@ function boundedWaitMs(waitMs: number | undefined): number {
 }
 
 function wrongCode(): MeshError {
-  const message = "wrong set-up code for this node";
-  return new MeshError("INVALID_ARGUMENT", "Wrong set-up code for this node", {
-    fields: [{ field: "code", message }],
-  });
+  return codeError("Wrong set-up code for this node", "wrong set-up code for this node");
 }
 
 function notCarried(): MeshError {

@@ -95,16 +95,8 @@ function viewOf(token: StatementOf<"join-token">, view: TrustView, nowMs: number
   const { id, label, createdAt, expiresAt, uses } = token;
   const createdBy = view.users.get(token.createdBy)?.name ?? token.createdBy;
   const used = view.usesOf(id);
-  return {
-    id,
-    label,
-    createdAt,
-    createdBy,
-    expiresAt,
-    uses,
-    used,
-    state: joinTokenState(token, used, nowMs),
-  };
+  const state = joinTokenState(token, used, nowMs);
+  return { id, label, createdAt, createdBy, expiresAt, uses, used, state };
 }
 
 /**
@@ -123,18 +115,11 @@ export function joinTokenState(
   return used >= token.uses ? "used-up" : "valid";
 }
 
-/** Why a node with this token is not admitted, for people; null when nothing speaks against it. */
-export function joinTokenProblem(state: JoinTokenView["state"] | undefined): string | null {
-  switch (state) {
-    case undefined:
-      return "Its join token is unknown in this mesh";
-    case "revoked":
-      return "Its join token was revoked";
-    case "expired":
-      return "Its join token has expired";
-    case "used-up":
-      return "Its join token has already admitted its maximum number of nodes";
-    case "valid":
-      return null;
-  }
-}
+/** Why a node with a token in this state is not admitted, for people; null when nothing speaks against it. */
+export const joinTokenProblems = {
+  unknown: "Its join token is unknown in this mesh",
+  revoked: "Its join token was revoked",
+  expired: "Its join token has expired",
+  "used-up": "Its join token has already admitted its maximum number of nodes",
+  valid: null,
+} as const;

@@ -75,7 +75,7 @@ export class PendingList {
     const expiresMs = this.#components.clock.monotonic() + LOOKED_UP_FOR_MS;
     this.#lookedUp.set(report.id, { report, expiresMs });
     const [oldest] = this.#lookedUp.keys();
-    if (oldest !== undefined && this.#lookedUp.size > MAX_LOOKED_UP) this.#forget(oldest);
+    if (oldest !== undefined && this.#lookedUp.size > MAX_LOOKED_UP) this.forget(oldest);
     return this.get(report.id) ?? this.#shown(report);
   }
 
@@ -86,8 +86,9 @@ export class PendingList {
   }
 
   /** It waits no longer. One that still announces itself is shown again. */
-  admitted(id: NodeId): void {
-    this.#forget(id);
+  forget(id: NodeId): void {
+    this.#lookedUp.delete(id);
+    this.#notes.delete(id);
   }
 
   #shown(report: PendingNodeReport): PendingNode {
@@ -105,13 +106,8 @@ export class PendingList {
   #dropExpired(): void {
     const nowMs = this.#components.clock.monotonic();
     for (const [id, { expiresMs }] of this.#lookedUp) {
-      if (nowMs >= expiresMs) this.#forget(id);
+      if (nowMs >= expiresMs) this.forget(id);
     }
-  }
-
-  #forget(id: NodeId): void {
-    this.#lookedUp.delete(id);
-    this.#notes.delete(id);
   }
 }
 

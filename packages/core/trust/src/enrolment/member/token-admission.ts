@@ -6,7 +6,7 @@ import type { StatementOf } from "../../statements/statements.ts";
 import type { AdmitterComponents } from "./admission.ts";
 import type { Contact } from "./contacts.ts";
 import { greet, presentedBy } from "./exchange.ts";
-import { joinTokenProblem, joinTokenState } from "./join-tokens.ts";
+import { joinTokenProblems, joinTokenState } from "./join-tokens.ts";
 
 /** After an attempt that came to nothing: the others have had their turn by then. */
 const AGAIN = { initialMs: 15_000, maximumMs: 5 * 60_000, jitterFraction: 0.2 };
@@ -105,7 +105,7 @@ export class TokenAdmission {
       logger.warn({ node: id, error }, "A node with a join token could not be admitted");
     }
     if (problem === null) {
-      pending.admitted(id);
+      pending.forget(id);
       this.#waiting.delete(id);
       return;
     }
@@ -120,8 +120,9 @@ export class TokenAdmission {
     const { trust } = this.#components;
     const by = trust.view.members.get(id)?.admittedBy;
     const token = joinToken === null ? undefined : trust.view.joinTokens.get(joinToken);
-    if (token !== undefined && by?.kind === "join-token" && by.token === token.id) return null;
-    return joinTokenProblem(token && joinTokenState(token, trust.view.usesOf(token.id), trust.now()));
+    if (token === undefined) return joinTokenProblems.unknown;
+    if (by?.kind === "join-token" && by.token === token.id) return null;
+    return joinTokenProblems[joinTokenState(token, trust.view.usesOf(token.id), trust.now())];
   }
 
   /**
@@ -150,7 +151,7 @@ export class TokenAdmission {
   async #meet(contact: Contact, node: PendingNode): Promise<void> {
     const { admission, clock, enterNode, events, nodeKey, trust } = this.#components;
     const token = trust.view.joinTokens.get(node.joinToken ?? "");
-    if (token === undefined) throw refused(joinTokenProblem(undefined));
+    if (token === undefined) throw refused(joinTokenProblems.unknown);
     const wanted = {
       id: token.id,
       sponsor: nodeKey.node,
@@ -191,8 +192,8 @@ export class TokenAdmission {
   }
 }
 
-function refused(problem: string | null): MeshError {
-  return new MeshError("FAILED_PRECONDITION", problem ?? "It is not admitted");
+function refused(problem: string): MeshError {
+  return new MeshError("FAILED_PRECONDITION", problem);
 }
 
 /** How long each sponsor leaves to the one before it, the dial and two messages being a matter of a second. */

@@ -87,10 +87,8 @@ async function loadJoinToken(
     throw new MeshError("FAILED_PRECONDITION", "Invalid join token: it must start with picjoin_");
   }
   const expected = "a join token: one line that starts with picjoin_";
-  return readFirst([joinTokenFile, join(dataDirectory, JOIN_TOKEN_FILE)], parseJoinToken, {
-    expected,
-    logger,
-  });
+  const paths = [joinTokenFile, join(dataDirectory, JOIN_TOKEN_FILE)];
+  return readFirst(paths, parseJoinToken, { expected, logger });
 }
 
 /** What the first file holds that holds anything of use. */

@@ -107,22 +107,15 @@ export async function httpsKnock(
 /** @returns why it was not taken; undefined when it was */
 function knockAt(url: URL, body: string, signal: AbortSignal): Promise<string | undefined> {
   const headers = { "content-type": "application/json", "content-length": Buffer.byteLength(body) };
+  const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  const options = { method: "POST", headers, rejectUnauthorized: false, signal: limited };
   return new Promise((resolve) => {
-    const sending = request(
-      url,
-      {
-        method: "POST",
-        headers,
-        rejectUnauthorized: false,
-        signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
-      },
-      (response) => {
-        const status = response.statusCode ?? 0;
-        // What it says beyond the status is of no use.
-        response.destroy();
-        resolve(status >= 200 && status < 300 ? undefined : `it answered ${status}`);
-      },
-    );
+    const sending = request(url, options, (response) => {
+      const status = response.statusCode ?? 0;
+      // What it says beyond the status is of no use.
+      response.destroy();
+      resolve(status >= 200 && status < 300 ? undefined : `it answered ${status}`);
+    });
     sending.on("error", (error) => resolve(error.message));
     sending.end(body);
   });

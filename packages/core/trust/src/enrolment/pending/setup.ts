@@ -1,5 +1,5 @@
 import type { Clock, Logger } from "@pi-controller/runtime";
-import { MeshError, type SessionStatus, type SetupRequest, type SetupResult } from "@pi-controller/schema";
+import type { SessionStatus, SetupRequest, SetupResult } from "@pi-controller/schema";
 import {
   equalBytes,
   fingerprintOf,
@@ -11,6 +11,7 @@ import {
 } from "../../crypto/index.ts";
 import { type FoundedMesh, newMesh } from "../../statements/building/mesh.ts";
 import type { Envelope } from "../../statements/statements.ts";
+import { codeError, SETUP_CODE_FORM } from "../protocol/messages.ts";
 import type { RequestOrigin, SetupUseCases } from "../use-cases.ts";
 import type { AttemptLimits } from "./attempt-limits.ts";
 import { alreadyMember, type MeshBinding } from "./mesh-binding.ts";
@@ -53,6 +54,7 @@ export interface Founding {
 
 /** A clock that runs a little slow is no cause for alarm. */
 const BEHIND_TOLERANCE_MS = 60_000;
+const WRONG_CODE = "Wrong set-up code";
 
 /** The set-up page of a node that belongs to no mesh: makes one with the node in it. */
 export class Setup implements Omit<SetupUseCases, "restore"> {
@@ -107,11 +109,11 @@ export class Setup implements Omit<SetupUseCases, "restore"> {
     if (binding.meshId !== undefined) throw alreadyMember();
     const code = parseSetupCode(typed);
     // What cannot be a code is a typing error and does not count as a guess.
-    if (code === undefined) throw wrongCode("must be 20 letters and digits, as in XXXXX-XXXXX-XXXXX-XXXXX");
+    if (code === undefined) throw codeError(WRONG_CODE, SETUP_CODE_FORM);
     limits.tryCode(origin.address);
     if (!equalBytes(utf8(code), utf8(this.#options.setupCode))) {
       limits.failed(origin.address);
-      throw wrongCode("wrong set-up code: this node shows it on its console and in its log");
+      throw codeError(WRONG_CODE, "wrong set-up code: this node shows it on its console and in its log");
     }
   }
 
@@ -143,10 +145,4 @@ export class Setup implements Omit<SetupUseCases, "restore"> {
       root.privateKeyPkcs8.fill(0);
     }
   }
-}
-
-function wrongCode(message: string): MeshError {
-  return new MeshError("INVALID_ARGUMENT", "Wrong set-up code", {
-    fields: [{ field: "code", message }],
-  });
 }

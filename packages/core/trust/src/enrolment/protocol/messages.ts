@@ -145,3 +145,10 @@ export function decodeMessage<Schema extends z.ZodType>(
 function malformed(what: string, why: string): MeshError {
   return new MeshError("INVALID_ARGUMENT", `Invalid ${what}: ${why}`);
 }
+
+export const SETUP_CODE_FORM = "must be 20 letters and digits, as in XXXXX-XXXXX-XXXXX-XXXXX";
+
+/** What people are told who have entered a set-up code. @param message what is shown at the field */
+export function codeError(summary: string, message: string): MeshError {
+  return new MeshError("INVALID_ARGUMENT", summary, { fields: [{ field: "code", message }] });
+}

@@ -1,6 +1,6 @@
 import { multiaddr } from "@multiformats/multiaddr";
 import { type Inventory, MeshError } from "@pi-controller/schema";
-import { TrustIntroduction } from "@pi-controller/trust";
+import { trustIntroduction } from "@pi-controller/trust";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { addUser, bearerOf, logIn, nodeOf, type Person } from "../support/acts.ts";
@@ -206,7 +206,7 @@ describe("the peer protocols of a member", () => {
     expect(await codesOf({ meshSecret })).toEqual(refused);
     expect(await codesOf({ privateKey })).toEqual(refused);
     // With both, and with what is exchanged first, every one of them is reached.
-    const introduction = new TrustIntroduction({ trust });
+    const introduction = trustIntroduction({ trust });
     const reached = await codesOf({ meshSecret, privateKey, introduction });
     expect(Object.values(reached)).not.toContain("UNAVAILABLE");
     expect(Object.values(reached)).not.toContain("UNIMPLEMENTED");
@@ -217,7 +217,7 @@ describe("the peer protocols of a member", () => {
   it("gossip with members alone", async () => {
     const { meshSecret, privateKey, trust } = card;
     expect(names("gossip").length).toBeGreaterThan(2);
-    const introduction = new TrustIntroduction({ trust });
+    const introduction = trustIntroduction({ trust });
     expect(await hears({ meshSecret, privateKey, introduction }, 15_000)).toBe(true);
     expect(await hears({}, 2_000)).toBe(false);
     expect(await hears({ meshSecret }, 2_000)).toBe(false);

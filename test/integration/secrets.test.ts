@@ -5,9 +5,9 @@ import { silentLogger, systemClock } from "@pi-controller/runtime";
 import type { Inventory, Jwt, NewClientCertificate } from "@pi-controller/schema";
 import {
   PasswordHasher,
-  PasswordKeyring,
   parseApiToken,
   parseJoinToken,
+  passwordKeyring,
   Trust,
   TrustStore,
   toBase64Url,
@@ -221,7 +221,7 @@ it("no secret of a whole run is in any log, event, document, file, metric or ans
   const card = await readCard(cleanup, copyCard(cleanup, first));
   keep("mesh secret", toBase64Url(card.meshSecret));
   keep("identity of the first", toBase64Url(card.privateKey.raw.subarray(0, 32)), ["pi-a: /identity.key"]);
-  const keyring = new PasswordKeyring({
+  const keyring = passwordKeyring({
     trust: card.trust,
     hasher: new PasswordHasher({ clock: systemClock() }),
   });

@@ -14,9 +14,9 @@ import {
   formatApiToken,
   newSeed,
   PasswordHasher,
-  PasswordKeyring,
   parseApiToken,
   parseJoinToken,
+  passwordKeyring,
   publicKeyOfSeed,
   type Statement,
   type StatementDraft,
@@ -377,7 +377,7 @@ describe("a thief with the card of a node cannot", () => {
   claim("read a join token, an API token, a password or the authority's key from the disk", async () => {
     const { trust, nodeKey } = card;
     const hasher = new PasswordHasher({ clock: systemClock() });
-    const keyring = new PasswordKeyring({ trust, hasher });
+    const keyring = passwordKeyring({ trust, hasher });
     const authority = await keyring.unlockAuthority(adminId, first.access.password);
     secrets.set("the authority's key", toBase64Url(authority.seed));
     secrets.set("the root's key", toBase64Url(authority.rootKey));

@@ -20,9 +20,9 @@ import {
   signStatement,
   statementSchema,
   Trust,
-  TrustIntroduction,
   TrustStore,
   trustCollection,
+  trustIntroduction,
   type UserId,
 } from "@pi-controller/trust";
 import type { Cleanup, PeerProcess } from "./peer-process.ts";
@@ -80,7 +80,7 @@ export class Rogue {
     victims: readonly { readonly node: NodeId; readonly address: string }[],
   ): Promise<Rogue> {
     const { meshSecret, privateKey, trust } = card;
-    const introduction = new TrustIntroduction({ trust });
+    const introduction = trustIntroduction({ trust });
     const stranger = await startStranger(cleanup, { meshSecret, privateKey, introduction });
     const { network, gossip } = stranger;
     const documents = new Documents({

@@ -38,7 +38,7 @@ import { type EventLog, Events, MetricsExchange } from "@pi-controller/telemetry
 import {
   type MeshSecrets,
   type NodeKey,
-  SecretRollover,
+  secretRollover,
   type Trust,
   TrustCarrier,
   TrustNews,
@@ -167,7 +167,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
   );
   const carrier = new TrustCarrier({ ...component("trust"), trust, document: documents.mesh });
   const news = new TrustNews({ trust, network });
-  const rollover = new SecretRollover({
+  const rollover = secretRollover({
     ...component("trust"),
     trust,
     secrets,

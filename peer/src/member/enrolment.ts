@@ -1,7 +1,12 @@
 import type { AddressBook, Membership } from "@pi-controller/mesh";
 import type { NodeUseCases, Roster } from "@pi-controller/nodes";
 import type { Events } from "@pi-controller/telemetry";
-import { Enrolment, type EnrolmentComponents, type TrustNews } from "@pi-controller/trust";
+import {
+  createEnrolment,
+  type Enrolment,
+  type EnrolmentComponents,
+  type TrustNews,
+} from "@pi-controller/trust";
 
 /** What enrolment needs of the other parts of a member; the rest is its own. */
 export interface MemberEnrolmentComponents
@@ -31,7 +36,7 @@ export interface MemberEnrolmentComponents
 /** Who comes into the mesh and who goes, connected with the other parts of a member. */
 export function createMemberEnrolment(components: MemberEnrolmentComponents): Enrolment {
   const { addressBook, events, membership, news, nodeKey, nodes, roster, trust } = components;
-  return new Enrolment({
+  return createEnrolment({
     ...components,
     trust,
     events: { emit: (type, event) => void events.emit(type, event) },

@@ -30,16 +30,16 @@ import {
   type AuthorityKey,
   CertificateAuthority,
   type Enrolment,
-  LimitedKeyring,
   LoginLimit,
+  limitedKeyring,
   type MeshSecrets,
   NodeCertificates,
   type NodeKey,
   type NodeNames,
   overdueStatements,
   PasswordHasher,
-  PasswordKeyring,
-  RevocationInquiry,
+  passwordKeyring,
+  revocationInquiry,
   type Trust,
   type TrustNews,
   unlockUser,
@@ -99,8 +99,8 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
   const { component } = components.context;
   const { node } = nodeKey;
   const hasher = new PasswordHasher(component("users"));
-  const passwords = new PasswordKeyring({ trust, hasher });
-  const keyring = new LimitedKeyring({ ...component("users"), keyring: passwords });
+  const passwords = passwordKeyring({ trust, hasher });
+  const keyring = limitedKeyring({ ...component("users"), keyring: passwords });
   const authority = new CertificateAuthority({
     ...component("certificates"),
     trust,
@@ -169,7 +169,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     discovery: components.pendingDiscovery,
     signCertificates,
   });
-  const inquiry = new RevocationInquiry({
+  const inquiry = revocationInquiry({
     ...component("enrolment"),
     trust,
     nodeKey,

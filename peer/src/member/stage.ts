@@ -33,8 +33,8 @@ import {
   nodeKeyOf,
   selfReportSigner,
   Trust,
-  TrustIntroduction,
   type TrustStore,
+  trustIntroduction,
   wipeEnrolmentSecrets,
 } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
@@ -133,7 +133,7 @@ export async function createMemberStage(
     {
       ...component("enrolment"),
       signer,
-      introduction: new TrustIntroduction({ trust }),
+      introduction: trustIntroduction({ trust }),
       trust,
       apiUrls: expectedApiUrls,
       core: () => core,

@@ -142,10 +142,9 @@ export async function createUnclaimedStage(config: Config, context: StageContext
     });
   };
   const setup: SetupUseCases = {
-    status: (origin) => node.status(origin),
-    setUp: (request, origin) => node.setUp(request, origin),
-    checkCode: (code, origin) => node.checkCode(code, origin),
-    restore: (request, origin) => node.found({ code: request.code, create: () => restore(request) }, origin),
+    ...node.setup,
+    restore: (request, origin) =>
+      node.setup.found({ code: request.code, create: () => restore(request) }, origin),
   };
   const api = createSetupApi(
     { ...component("api"), setup, tls: certificates },

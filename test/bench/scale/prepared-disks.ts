@@ -4,7 +4,7 @@ import { simulatedMachine } from "@pi-controller/hardware";
 import { AddressBook, discoveryTag } from "@pi-controller/mesh";
 import { selfRegistration } from "@pi-controller/nodes";
 import { silentLogger } from "@pi-controller/runtime";
-import { MeshSecrets, SecretRollover, Trust, TrustCarrier } from "@pi-controller/trust";
+import { MeshSecrets, secretRollover, Trust, TrustCarrier } from "@pi-controller/trust";
 import { mergeUpdates } from "yjs";
 import type { SimulatedMachine } from "../../simulation/world/simulated-machine.ts";
 import type { World } from "../../simulation/world/world.ts";
@@ -108,12 +108,12 @@ async function register(world: World, machine: SimulatedMachine, { secrets, trus
     },
   );
   const trusted = { ...common, trust, document: documents.mesh };
-  const rollover = new SecretRollover({ ...trusted, secrets, node: machine.node.key });
+  const rollover = secretRollover({ ...trusted, secrets, node: machine.node.key });
   const carrier = new TrustCarrier(trusted);
   const { signal } = new AbortController();
   for (const service of [documents, network, registration]) await service.start(signal);
   await done.promise;
-  await rollover.start();
+  await rollover.start(new AbortController().signal);
   // It enters all that is missing, though it waits a little before it does.
   if (machine.index === 0) await carrier.start();
   if (machine.index === 0) await clock.advance(60_000);

@@ -22,9 +22,9 @@ import {
   type Keyring,
   MeshSecrets,
   memberGater,
-  RevocationInquiry,
+  revocationInquiry,
   Trust,
-  TrustIntroduction,
+  trustIntroduction,
 } from "@pi-controller/trust";
 import { createMemberCore, type FeatureParts } from "../../../peer/src/member/core.ts";
 import { createMemberEnrolment } from "../../../peer/src/member/enrolment.ts";
@@ -75,7 +75,7 @@ export function composePeer(machine: SimulatedMachine, context: SimulatedPeerCon
     addressBook,
     logger,
     gater,
-    introduction: new TrustIntroduction({ trust }),
+    introduction: trustIntroduction({ trust }),
     networkKeys: secrets,
     clock: machine.clock,
   });
@@ -130,7 +130,7 @@ export function composePeer(machine: SimulatedMachine, context: SimulatedPeerCon
           wipe: async () => machine.wipe(),
           onGone: (reason) => machine.onGone(reason),
         });
-        const inquiry = new RevocationInquiry({
+        const inquiry = revocationInquiry({
           ...common,
           trust,
           nodeKey: node.key,

@@ -16,8 +16,12 @@ export {
 } from "./certificates/read-certificate.ts";
 export * from "./crypto/index.ts";
 export { askUnverified } from "./enrolment/inquiry/ask-member.ts";
-export { RevocationInquiry, type Witness } from "./enrolment/inquiry/revocation-inquiry.ts";
-export { Enrolment, type EnrolmentComponents } from "./enrolment/member/enrolment.ts";
+export {
+  type RevocationInquiry,
+  revocationInquiry,
+  type Witness,
+} from "./enrolment/inquiry/revocation-inquiry.ts";
+export { createEnrolment, type Enrolment, type EnrolmentComponents } from "./enrolment/member/enrolment.ts";
 export {
   type EnrolmentSecretsOptions,
   loadEnrolmentSecrets,
@@ -30,7 +34,7 @@ export { wipePaths } from "./files/secret-files.ts";
 export { type AuthorityKey, type Keyring, type UserKey, unlockUser, withAuthority } from "./keys.ts";
 export { addressFilter } from "./limits/address.ts";
 export { AddressLimit, type AttemptPolicy } from "./limits/attempts.ts";
-export { LimitedKeyring, LoginLimit } from "./limits/password-limits.ts";
+export { LoginLimit, limitedKeyring } from "./limits/password-limits.ts";
 export {
   authorityContext,
   authorityStatement,
@@ -42,11 +46,11 @@ export { type MeshSecret, meshSecretStatements } from "./statements/building/mes
 export { refoundMesh, savedStatements, verifySaved } from "./statements/building/refounding.ts";
 export { credentialOf, newUser, resetUser } from "./statements/building/users.ts";
 export { datedBy, Redating } from "./statements/dating.ts";
-export { TrustIntroduction } from "./statements/introduction.ts";
-export { openAuthority, PasswordKeyring, userByName } from "./statements/keyring.ts";
+export { trustIntroduction } from "./statements/introduction.ts";
+export { openAuthority, passwordKeyring, userByName } from "./statements/keyring.ts";
 export { memberGater } from "./statements/member-gater.ts";
 export { MeshSecrets } from "./statements/mesh-secrets.ts";
-export { SecretRollover } from "./statements/secret-rollover.ts";
+export { secretRollover } from "./statements/secret-rollover.ts";
 export { coSign, signStatement } from "./statements/signed-statement.ts";
 export * from "./statements/statements.ts";
 export { Trust } from "./statements/trust.ts";

@@ -2,12 +2,13 @@ import { type Clock, silentLogger } from "@pi-controller/runtime";
 import {
   AddressLimit,
   type AuthorityKey,
-  LimitedKeyring,
+  type Keyring,
   LoginLimit,
+  limitedKeyring,
   type NodeKey,
   newUser,
   PasswordHasher,
-  PasswordKeyring,
+  passwordKeyring,
   type RequestOrigin,
   type Trust,
 } from "@pi-controller/trust";
@@ -20,7 +21,7 @@ import type { Acting, Principal } from "../use-cases.ts";
 
 export interface TestLogins {
   readonly trust: Trust;
-  readonly keyring: LimitedKeyring;
+  readonly keyring: Keyring;
   readonly hasher: PasswordHasher;
   readonly store: SessionStore;
   readonly sessions: Sessions;
@@ -37,7 +38,7 @@ export interface TestLogins {
 /** All that logins on one node need, put together as a peer does it; with cheap passwords. */
 export async function testLogins(trust: Trust, clock: Clock, nodeKey: NodeKey): Promise<TestLogins> {
   const hasher = new PasswordHasher({ clock });
-  const keyring = new LimitedKeyring({ clock, keyring: new PasswordKeyring({ trust, hasher }) });
+  const keyring = limitedKeyring({ clock, keyring: passwordKeyring({ trust, hasher }) });
   const logger = silentLogger;
   const store = new SessionStore({ clock, trust, logger }, { ...defaultSessionOptions, file: ":memory:" });
   const limit = new AddressLimit({ clock });
@@ -48,7 +49,7 @@ export async function testLogins(trust: Trust, clock: Clock, nodeKey: NodeKey): 
       clock,
       logger,
       trust,
-      keyring: new PasswordKeyring({ trust, hasher }),
+      keyring: passwordKeyring({ trust, hasher }),
       hasher,
       store,
       limit: new LoginLimit({ clock }),

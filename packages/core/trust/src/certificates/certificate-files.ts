@@ -25,43 +25,45 @@ export function pemOf(privateKey: KeyObject): string {
   return String(privateKey.export({ type: "pkcs8", format: "pem" }));
 }
 
-/** The keys and certificates of a node in its data directory. */
-export class CertificateFiles {
-  readonly #authorityKey: string;
-  readonly #leaf: string;
-  readonly #keys: KeyCipher;
+/** Where a node keeps its keys and certificates. */
+export interface CertificateFiles {
+  /** The peer's data directory; exists. */
+  readonly directory: string;
+  /** How the keys stand in their files; as they are when left out. */
+  readonly keys?: KeyCipher;
+}
 
-  /** @param directory exists. @param keys how they stand in the files */
-  constructor(directory: string, keys: KeyCipher = plainKeys) {
-    this.#keys = keys;
-    this.#authorityKey = join(directory, AUTHORITY_KEY);
-    this.#leaf = join(directory, LEAF);
-  }
+/**
+ * Private key of the node's own authority, made when there is none.
+ *
+ * @throws MeshError FAILED_PRECONDITION when others can read it or it cannot be read or written; DATA_LOSS when it
+ *   holds no key: it is never replaced by itself, since the mesh has certified it
+ */
+export async function loadAuthorityKey({
+  directory,
+  keys = plainKeys,
+}: CertificateFiles): Promise<KeyObject> {
+  const path = join(directory, AUTHORITY_KEY);
+  const text = await readPrivateFile(path);
+  if (text !== undefined) return parseKey(text, path, keys);
+  const { privateKey } = newKeyPair();
+  await writePrivateFile(path, keys.seal(pemOf(privateKey)));
+  return privateKey;
+}
 
-  /**
-   * Private key of the node's own authority, made when there is none.
-   *
-   * @throws MeshError FAILED_PRECONDITION when others can read it or it cannot be read or written; DATA_LOSS when it
-   *   holds no key: it is never replaced by itself, since the mesh has certified it
-   */
-  async authorityKey(): Promise<KeyObject> {
-    const text = await readPrivateFile(this.#authorityKey);
-    if (text !== undefined) return parseKey(text, this.#authorityKey, this.#keys);
-    const { privateKey } = newKeyPair();
-    await writePrivateFile(this.#authorityKey, this.#keys.seal(pemOf(privateKey)));
-    return privateKey;
-  }
+/** @returns undefined when there is none, or none that can be served: a new one costs nothing */
+export async function loadLeaf({
+  directory,
+  keys = plainKeys,
+}: CertificateFiles): Promise<ServedLeaf | undefined> {
+  const text = await readPrivateFile(join(directory, LEAF));
+  return text === undefined ? undefined : parseLeaf(keys.open(text));
+}
 
-  /** @returns undefined when there is none, or none that can be served: a new one costs nothing */
-  async leaf(): Promise<ServedLeaf | undefined> {
-    const text = await readPrivateFile(this.#leaf);
-    return text === undefined ? undefined : parseLeaf(this.#keys.open(text));
-  }
-
-  /** @throws MeshError FAILED_PRECONDITION when it cannot be written */
-  async keepLeaf({ key, leaf, authority }: ServedLeaf): Promise<void> {
-    await writePrivateFile(this.#leaf, this.#keys.seal([key, leaf.pem, authority?.pem ?? ""].join("")));
-  }
+/** @throws MeshError FAILED_PRECONDITION when it cannot be written */
+export async function keepLeaf(files: CertificateFiles, { key, leaf, authority }: ServedLeaf): Promise<void> {
+  const { directory, keys = plainKeys } = files;
+  await writePrivateFile(join(directory, LEAF), keys.seal([key, leaf.pem, authority?.pem ?? ""].join("")));
 }
 
 function parseKey(stored: string, path: string, keys: KeyCipher): KeyObject {

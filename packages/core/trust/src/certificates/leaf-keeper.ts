@@ -1,6 +1,13 @@
 import { createPublicKey, type KeyObject } from "node:crypto";
 import { Emitter, type Logger, type Unsubscribe } from "@pi-controller/runtime";
-import { type CertificateFiles, newKeyPair, pemOf, type ServedLeaf } from "./certificate-files.ts";
+import {
+  type CertificateFiles,
+  keepLeaf,
+  loadLeaf,
+  newKeyPair,
+  pemOf,
+  type ServedLeaf,
+} from "./certificate-files.ts";
 import {
   type CertificateNames,
   isEmpty,
@@ -49,9 +56,9 @@ export class LeafKeeper {
     return this.#changes.on(listener);
   }
 
-  /** Takes the one from the disk, when there is one. @throws MeshError as `CertificateFiles.leaf` */
+  /** Takes the one from the disk, when there is one. @throws MeshError as `readPrivateFile` */
   async load(): Promise<void> {
-    this.#served = await this.#components.files.leaf();
+    this.#served = await loadLeaf(this.#components.files);
   }
 
   /** Makes a new one if one is due. @throws MeshError FAILED_PRECONDITION when it cannot be kept; it is served even so */
@@ -74,7 +81,7 @@ export class LeafKeeper {
     this.#served = served;
     this.#changes.emit();
     if (!isFirst) onRenewed(served.leaf);
-    await files.keepLeaf(served);
+    await keepLeaf(files, served);
   }
 }
 

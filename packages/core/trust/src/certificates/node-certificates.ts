@@ -1,7 +1,6 @@
 import { createPublicKey, type KeyObject } from "node:crypto";
 import {
   type Clock,
-  type KeyCipher,
   type Logger,
   LogLimiter,
   repeat,
@@ -15,7 +14,7 @@ import { MESH_HOST_NAME, MeshError, type NodeId } from "@pi-controller/schema";
 import { signStatement } from "../statements/signed-statement.ts";
 import type { Envelope, SigningKey, StatementOf } from "../statements/statements.ts";
 import type { Trust } from "../statements/trust.ts";
-import { CertificateFiles } from "./certificate-files.ts";
+import { type CertificateFiles, loadAuthorityKey } from "./certificate-files.ts";
 import { type CertificateNames, isEmpty, isSameNames, normalNames } from "./certificate-names.ts";
 import { LeafKeeper, type LeafSituation, renewalTimeMs } from "./leaf-keeper.ts";
 import { type CertificateFacts, readCertificate } from "./read-certificate.ts";
@@ -48,11 +47,7 @@ export interface NodeCertificatesComponents {
   readonly onRenewed?: (expiresAt: string) => void;
 }
 
-export interface NodeCertificatesOptions {
-  /** The peer's data directory; exists. */
-  readonly directory: string;
-  /** How the keys stand in their files; as they are when left out. */
-  readonly keys?: KeyCipher;
+export interface NodeCertificatesOptions extends CertificateFiles {
   /** How often it is looked whether something is due: the wall clock may be set at any time. */
   readonly checkIntervalMs?: number;
 }
@@ -82,7 +77,6 @@ export class NodeCertificates implements Service {
   readonly name = "node-certificates";
   readonly #components: NodeCertificatesComponents;
   readonly #options: NodeCertificatesOptions;
-  readonly #files: CertificateFiles;
   readonly #keeper: LeafKeeper;
   readonly #limiter: LogLimiter;
   #authorityKey: KeyObject | undefined;
@@ -99,11 +93,10 @@ export class NodeCertificates implements Service {
   constructor(components: NodeCertificatesComponents, options: NodeCertificatesOptions) {
     this.#components = components;
     this.#options = options;
-    this.#files = new CertificateFiles(options.directory, options.keys);
     this.#limiter = new LogLimiter(components.clock, LOG_PERIOD_MS);
     this.#soon = new SingleTimer(components.clock, () => this.#check());
     this.#keeper = new LeafKeeper({
-      files: this.#files,
+      files: options,
       logger: components.logger,
       onRenewed: ({ notAfterMs }) => components.onRenewed?.(new Date(notAfterMs).toISOString()),
     });
@@ -112,7 +105,7 @@ export class NodeCertificates implements Service {
   /** @throws MeshError FAILED_PRECONDITION when files cannot be read or written, DATA_LOSS when the key is damaged */
   async start(): Promise<void> {
     const { clock, names, membership } = this.#components;
-    this.#authorityKey = await this.#files.authorityKey();
+    this.#authorityKey = await loadAuthorityKey(this.#options);
     await this.#keeper.load();
     await this.#keeper.update(this.#situation());
     this.#subscriptions.add(names.observe(() => this.#soon.set(NAMES_DELAY_MS)));

@@ -13,12 +13,12 @@ import {
   PasswordHasher,
   parseJoinToken,
 } from "../crypto/index.ts";
-import { PasswordKeyring } from "../statements/keyring.ts";
+import { passwordKeyring } from "../statements/keyring.ts";
 import { Trust } from "../statements/trust.ts";
 import { TrustStore } from "../statements/trust-store.ts";
 import { actingAs, knownSecrets, ORIGIN, TestDiscovery, withoutEffect } from "../testing/enrolment.ts";
 import { TEST_BUILD_MS, TEST_PASSWORD, temporaryDirectory, testCost } from "../testing/mesh.ts";
-import { Enrolment } from "./member/enrolment.ts";
+import { createEnrolment, type Enrolment } from "./member/enrolment.ts";
 import { UnclaimedNode } from "./pending/unclaimed-node.ts";
 
 const clock = systemClock();
@@ -79,10 +79,10 @@ async function unclaimedMachine(name: string, joinToken?: JoinTokenSecret): Prom
 }
 
 async function serveEnrolment({ key }: Machine, trust: Trust, discovery: TestDiscovery): Promise<Enrolment> {
-  const enrolment = new Enrolment({
+  const enrolment = createEnrolment({
     ...withoutEffect,
     trust,
-    keyring: new PasswordKeyring({ trust, hasher: new PasswordHasher({ clock }) }),
+    keyring: passwordKeyring({ trust, hasher: new PasswordHasher({ clock }) }),
     nodeKey: key,
     secrets: await knownSecrets(trust, key),
     clock,
@@ -92,7 +92,7 @@ async function serveEnrolment({ key }: Machine, trust: Trust, discovery: TestDis
     openPendingNetwork: async () => (await openNetwork([])).network,
     aliveMembers: () => [key.node],
   });
-  await enrolment.start();
+  await enrolment.start(new AbortController().signal);
   closing.push(() => enrolment.stop());
   return enrolment;
 }
@@ -106,7 +106,7 @@ it("makes a mesh on one node and takes in a second by its code, and a third by a
     userName: "ada",
     password: TEST_PASSWORD,
   };
-  const { meshId } = await first.unclaimed.setUp(request, ORIGIN);
+  const { meshId } = await first.unclaimed.setup.setUp(request, ORIGIN);
   expect(await first.unclaimed.enrolled).toEqual({ meshId, by: "set-up", nodeName: "kitchen" });
   const trust = first.trust();
   const discovery = new TestDiscovery();

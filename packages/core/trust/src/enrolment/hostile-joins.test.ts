@@ -19,14 +19,14 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { newSeed, newSetupCode, newTokenId, toBase64Url } from "../crypto/index.ts";
 import { meshSecretStatements } from "../statements/building/mesh-secrets.ts";
-import { PasswordKeyring } from "../statements/keyring.ts";
+import { passwordKeyring } from "../statements/keyring.ts";
 import type { StatementOf } from "../statements/statements.ts";
 import { DirectNetwork } from "../testing/direct-network.ts";
 import { actingAs, knownSecrets, password, TestDiscovery, withoutEffect } from "../testing/enrolment.ts";
 import { type Ask, type HostileAttempt, hostileAttempts, type Loot } from "../testing/hostile-attempts.ts";
 import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testMesh } from "../testing/mesh.ts";
 import { type TestNode, testNode, testSeed } from "../testing/nodes.ts";
-import { Enrolment } from "./member/enrolment.ts";
+import { createEnrolment } from "./member/enrolment.ts";
 import { UnclaimedNode } from "./pending/unclaimed-node.ts";
 
 const SEED = 3;
@@ -109,10 +109,10 @@ type Token = { readonly id: string; readonly seed: Uint8Array; readonly meshId: 
 /** A member's side that reaches the victim through networks that `open` gives. */
 async function memberOf(clock: Clock, discovery: TestDiscovery, open: () => Promise<Network>) {
   const { trust, hasher, node } = mesh;
-  return new Enrolment({
+  return createEnrolment({
     ...withoutEffect,
     trust,
-    keyring: new PasswordKeyring({ trust, hasher }),
+    keyring: passwordKeyring({ trust, hasher }),
     nodeKey: node.key,
     secrets: await knownSecrets(trust, node.key),
     clock,

@@ -3,7 +3,7 @@ import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import type { AuthorityKey, Keyring, UserKey } from "../keys.ts";
 import { AddressLimit } from "./attempts.ts";
-import { LimitedKeyring, LoginLimit } from "./password-limits.ts";
+import { LoginLimit, limitedKeyring } from "./password-limits.ts";
 
 async function make() {
   const clock = new VirtualClock();
@@ -158,7 +158,7 @@ function makeKeyring(code: "UNAUTHENTICATED" | "RESOURCE_EXHAUSTED" = "UNAUTHENT
       return {} as AuthorityKey;
     },
   };
-  const limited = new LimitedKeyring({ clock, keyring });
+  const limited = limitedKeyring({ clock, keyring });
   const tryOnce = (password: string, name: { id: string } | { userName: string } = ADA) =>
     limited.unlockUser(name, password).then(
       () => "opened",
@@ -167,7 +167,7 @@ function makeKeyring(code: "UNAUTHENTICATED" | "RESOURCE_EXHAUSTED" = "UNAUTHENT
   return { clock, limited, tryOnce, asked: () => asked };
 }
 
-describe("LimitedKeyring", () => {
+describe("limitedKeyring", () => {
   it("asks for a user's password five times, then makes them wait, for the authority as well", async () => {
     const { clock, limited, tryOnce, asked } = makeKeyring();
     for (let count = 0; count < 5; count++) expect(await tryOnce("wrong")).toBe("UNAUTHENTICATED");

@@ -1,6 +1,6 @@
 import { type Clock, plainAddress, RecentMap, senderOf } from "@pi-controller/runtime";
 import { MeshError, requireNoWait } from "@pi-controller/schema";
-import type { AuthorityKey, Keyring, UserKey, UserReference } from "../keys.ts";
+import type { Keyring } from "../keys.ts";
 import type { UserId } from "../statements/statements.ts";
 import {
   type AttemptPolicy,
@@ -112,35 +112,29 @@ export interface LimitedKeyringComponents {
  * Limits how often a known user's password may be tried where it is asked for again: the holder of somebody's session
  * or token must not find out the password behind it. A login, by name, is limited where it is made: `LoginLimit`.
  */
-export class LimitedKeyring implements Keyring {
-  readonly #components: LimitedKeyringComponents;
-  readonly #users = new RecentMap<UserId, Attempts>(MAX_USERS);
+export function limitedKeyring({ clock, keyring }: LimitedKeyringComponents): Keyring {
+  const users = new RecentMap<UserId, Attempts>(MAX_USERS);
 
-  constructor(components: LimitedKeyringComponents) {
-    this.#components = components;
-  }
+  return {
+    unlockUser(name, password) {
+      const unlock = () => keyring.unlockUser(name, password);
+      return "id" in name ? limited(name.id, unlock) : unlock();
+    },
+    unlockAuthority: (user, password) => limited(user, () => keyring.unlockAuthority(user, password)),
+  };
 
-  unlockUser(name: UserReference, password: string): Promise<UserKey> {
-    const unlock = () => this.#components.keyring.unlockUser(name, password);
-    return "id" in name ? this.#limited(name.id, unlock) : unlock();
-  }
-
-  unlockAuthority(user: UserId, password: string): Promise<AuthorityKey> {
-    return this.#limited(user, () => this.#components.keyring.unlockAuthority(user, password));
-  }
-
-  async #limited<Key>(user: UserId, unlock: () => Promise<Key>): Promise<Key> {
-    const nowMs = this.#components.clock.monotonic();
-    const attempts = this.#users.get(user);
+  async function limited<Key>(user: UserId, unlock: () => Promise<Key>): Promise<Key> {
+    const nowMs = clock.monotonic();
+    const attempts = users.get(user);
     requireNoWait(retryAfterMs(attempts, keyringPolicy, nowMs), "Too many wrong passwords: wait a moment");
     // Counts as wrong until it was found right, so that many at once count.
-    this.#users.set(user, afterFailure(attempts, keyringPolicy, nowMs));
+    users.set(user, afterFailure(attempts, keyringPolicy, nowMs));
     try {
       const key = await unlock();
-      this.#users.delete(user);
+      users.delete(user);
       return key;
     } catch (error) {
-      if (!(error instanceof MeshError) || error.code !== "UNAUTHENTICATED") takeBack(this.#users, user);
+      if (!(error instanceof MeshError) || error.code !== "UNAUTHENTICATED") takeBack(users, user);
       throw error;
     }
   }

@@ -5,7 +5,7 @@ import { toBase64Url } from "../crypto/encoding.ts";
 import { signingKey } from "../crypto/signing-keys.ts";
 import { type TestMesh, testMesh } from "../testing/mesh.ts";
 import { testNode, testSeed } from "../testing/nodes.ts";
-import { TrustIntroduction } from "./introduction.ts";
+import { trustIntroduction } from "./introduction.ts";
 import type { Trust } from "./trust.ts";
 
 const meshes: TestMesh[] = [];
@@ -31,16 +31,16 @@ async function admit({ trust, authority }: TestMesh, count: number, to: Trust = 
 
 /** Has `one` ask `other`; counts the requests. */
 async function introduce(one: Trust, other: Trust): Promise<number> {
-  const answerer = new TrustIntroduction({ trust: other });
+  const answerer = trustIntroduction({ trust: other });
   let requests = 0;
-  await new TrustIntroduction({ trust: one }).introduce("other", (payload) => {
+  await trustIntroduction({ trust: one }).introduce("other", (payload) => {
     requests++;
     return answerer.answer("one", payload);
   });
   return requests;
 }
 
-describe("TrustIntroduction", () => {
+describe("trustIntroduction", () => {
   it("ends with one question when both hold the same", async () => {
     const mesh = await newMesh();
     expect(await introduce(mesh.trust, mesh.another())).toBe(1);
@@ -72,7 +72,7 @@ describe("TrustIntroduction", () => {
 
   it("answers nonsense with an error, and takes none", async () => {
     const { trust } = await newMesh();
-    const introduction = new TrustIntroduction({ trust });
+    const introduction = trustIntroduction({ trust });
     const hash = trust.hash;
     const genuine = Buffer.from(JSON.stringify({ kind: "hello", meshId: trust.meshId, hash: "other" }));
     const answer = Buffer.from(await introduction.answer("one", genuine));
@@ -100,7 +100,7 @@ describe("TrustIntroduction", () => {
 
   it("gives up on a peer that sends more than it was asked for", async () => {
     const { trust } = await newMesh();
-    const introduction = new TrustIntroduction({ trust });
+    const introduction = trustIntroduction({ trust });
     for (const page of [
       { kind: "envelopes", answered: 1, envelopes: Array(2_000).fill(0) },
       { kind: "envelopes", answered: 4, envelopes: [] },
@@ -139,7 +139,7 @@ describe("TrustIntroduction", () => {
 
   it("gives up on a peer that promises statements and sends none", async () => {
     const { trust } = await newMesh();
-    const introduction = new TrustIntroduction({ trust });
+    const introduction = trustIntroduction({ trust });
     let requests = 0;
     const asked = introduction.introduce("one", async () => {
       const answers = [

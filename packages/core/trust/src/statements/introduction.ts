@@ -1,5 +1,5 @@
 import { decodeJson, encodeJson, type Introduction } from "@pi-controller/mesh";
-import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
+import { MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { type Envelope, meshIdSchema } from "./statements.ts";
 import type { Trust } from "./trust.ts";
@@ -45,60 +45,55 @@ export interface TrustIntroductionComponents {
  * What two members tell each other before anything else: all statements that one of them lacks. Each side asks for
  * what it lacks itself.
  */
-export class TrustIntroduction implements Introduction {
-  readonly #trust: TrustIntroductionComponents["trust"];
+export function trustIntroduction({ trust }: TrustIntroductionComponents): Introduction {
+  return {
+    /** @throws MeshError PERMISSION_DENIED when the peer is of another mesh; DATA_LOSS when it answers nonsense */
+    async introduce(_peer, ask) {
+      const { meshId, hash } = trust;
+      const index = await exchange(ask, { kind: "hello", meshId, hash });
+      if (index.kind === "same") return;
+      if (index.kind !== "index") throw nonsense();
+      const unknown = index.entries.filter(([key, digest]) => trust.statement(key)?.digest !== digest);
+      let wanted = [...new Set(unknown.map(([key]) => key))];
+      const envelopes: unknown[] = [];
+      let characters = 0;
+      while (wanted.length > 0 && characters < MAX_CHARACTERS) {
+        const keys = wanted.slice(0, MAX_KEYS);
+        const page = await exchange(ask, { kind: "fetch", keys });
+        if (page.kind !== "envelopes" || page.answered > keys.length) throw nonsense();
+        // One for each key at most: what comes in all is bounded by the index.
+        if (page.envelopes.length > page.answered) throw nonsense();
+        wanted = wanted.slice(page.answered);
+        envelopes.push(...page.envelopes);
+        characters += lengthOf(page.envelopes);
+      }
+      // All at once: some can be verified only with others.
+      if (envelopes.length > 0) await trust.merge(envelopes as Envelope[]);
+    },
+    /** @throws MeshError PERMISSION_DENIED when the peer is of another mesh; INVALID_ARGUMENT for nonsense */
+    async answer(_peer, payload) {
+      const request = parseInput(requestSchema, readJson(payload, "INVALID_ARGUMENT"), "introduction");
+      return encodeJson(request.kind === "hello" ? greet(request) : pageOf(request.keys));
+    },
+  };
 
-  constructor({ trust }: TrustIntroductionComponents) {
-    this.#trust = trust;
-  }
-
-  /** @throws MeshError PERMISSION_DENIED when the peer is of another mesh; DATA_LOSS when it answers nonsense */
-  async introduce(_peer: NodeId, ask: (payload: Uint8Array) => Promise<Uint8Array>): Promise<void> {
-    const { meshId, hash } = this.#trust;
-    const index = await exchange(ask, { kind: "hello", meshId, hash });
-    if (index.kind === "same") return;
-    if (index.kind !== "index") throw nonsense();
-    const unknown = index.entries.filter(([key, digest]) => this.#trust.statement(key)?.digest !== digest);
-    let wanted = [...new Set(unknown.map(([key]) => key))];
-    const envelopes: unknown[] = [];
-    let characters = 0;
-    while (wanted.length > 0 && characters < MAX_CHARACTERS) {
-      const keys = wanted.slice(0, MAX_KEYS);
-      const page = await exchange(ask, { kind: "fetch", keys });
-      if (page.kind !== "envelopes" || page.answered > keys.length) throw nonsense();
-      // One for each key at most: what comes in all is bounded by the index.
-      if (page.envelopes.length > page.answered) throw nonsense();
-      wanted = wanted.slice(page.answered);
-      envelopes.push(...page.envelopes);
-      characters += lengthOf(page.envelopes);
-    }
-    // All at once: some can be verified only with others.
-    if (envelopes.length > 0) await this.#trust.merge(envelopes as Envelope[]);
-  }
-
-  /** @throws MeshError PERMISSION_DENIED when the peer is of another mesh; INVALID_ARGUMENT for nonsense */
-  async answer(_peer: NodeId, payload: Uint8Array): Promise<Uint8Array> {
-    const request = parseInput(requestSchema, readJson(payload, "INVALID_ARGUMENT"), "introduction");
-    return encodeJson(request.kind === "hello" ? this.#greet(request) : this.#page(request.keys));
-  }
-
-  #greet({ meshId, hash }: Extract<Request, { kind: "hello" }>): Answer {
-    if (meshId !== this.#trust.meshId) {
+  function greet({ meshId, hash }: Extract<Request, { kind: "hello" }>): Answer {
+    if (meshId !== trust.meshId) {
       throw new MeshError("PERMISSION_DENIED", "This peer belongs to another mesh");
     }
-    if (hash === this.#trust.hash) return { kind: "same" };
-    const entries = [...this.#trust.statements()].map(({ key, digest }): [string, string] => [key, digest]);
+    if (hash === trust.hash) return { kind: "same" };
+    const entries = [...trust.statements()].map(({ key, digest }): [string, string] => [key, digest]);
     return { kind: "index", entries };
   }
 
-  #page(keys: readonly string[]): Answer {
+  function pageOf(keys: readonly string[]): Answer {
     const envelopes: Envelope[] = [];
     let characters = 0;
     let answered = 0;
     for (const key of keys) {
       if (characters > PAGE_CHARACTERS) break;
       answered++;
-      const found = this.#trust.envelopes([key]);
+      const found = trust.envelopes([key]);
       envelopes.push(...found);
       characters += lengthOf(found);
     }

@@ -5,7 +5,7 @@ import { deriveKey } from "../crypto/symmetric.ts";
 import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testCost, testMesh } from "../testing/mesh.ts";
 import { authorityStatement, keepersOf, overdueStatements } from "./building/authority.ts";
 import { type BuiltUser, credentialOf, newUser, resetUser } from "./building/users.ts";
-import { PasswordKeyring } from "./keyring.ts";
+import { passwordKeyring } from "./keyring.ts";
 import type { StatementOf } from "./statements.ts";
 
 let mesh: TestMesh;
@@ -28,14 +28,14 @@ async function share(changed: readonly StatementOf<"user">[] = []): Promise<void
   await trust.publish([await authorityStatement(trust, keepersOf(trust.view, changed), authority)]);
 }
 
-describe("PasswordKeyring", () => {
+describe("passwordKeyring", () => {
   it("says nothing of why a login is refused, and takes the same work for all of them", async () => {
     mesh = await testMesh();
     const { trust, hasher, authority } = mesh;
     const { key } = await addUser("bob", []);
     await trust.publish([trust.sign({ ...key.user, disabled: true, version: 2 }, [authority])]);
     const costs: PasswordCost[] = [];
-    const keyring = new PasswordKeyring({
+    const keyring = passwordKeyring({
       trust,
       hasher: {
         derive(password, salt, cost) {
@@ -79,7 +79,7 @@ describe("PasswordKeyring", () => {
         costs.push(cost);
         return Promise.resolve({ verifier: new Uint8Array(32), wrapKey: new Uint8Array(32) });
       };
-      const keyring = new PasswordKeyring({ trust: { view }, hasher: { derive } });
+      const keyring = passwordKeyring({ trust: { view }, hasher: { derive } });
       await keyring.unlockUser({ userName: "nobody" }, TEST_PASSWORD).catch(() => undefined);
     }
     expect(costs).toEqual([testCost, testCost, testCost]);

@@ -19,7 +19,7 @@ import {
 } from "../keys.ts";
 import { authorityContext } from "./building/authority.ts";
 import { seedSubject } from "./building/users.ts";
-import type { StatementOf, UserId } from "./statements.ts";
+import type { StatementOf } from "./statements.ts";
 import type { Trust } from "./trust.ts";
 import type { TrustView } from "./view.ts";
 
@@ -31,15 +31,18 @@ export interface KeyringComponents {
 }
 
 /** Unseals with passwords what the statements of the mesh hold sealed. Keeps nothing. */
-export class PasswordKeyring implements Keyring {
-  readonly #components: KeyringComponents;
+export function passwordKeyring({ hasher, trust }: KeyringComponents): Keyring {
+  return {
+    unlockUser,
+    async unlockAuthority(id, password) {
+      const key = await unlockUser({ id }, password);
+      const authority = await openAuthority(key, trust.view);
+      if (authority !== undefined) return authority;
+      throw new MeshError("PERMISSION_DENIED", "This user is not an admin of the mesh");
+    },
+  };
 
-  constructor(components: KeyringComponents) {
-    this.#components = components;
-  }
-
-  async unlockUser(name: UserReference, password: string): Promise<UserKey> {
-    const { hasher, trust } = this.#components;
+  async function unlockUser(name: UserReference, password: string): Promise<UserKey> {
     const { view } = trust;
     const user = "id" in name ? view.users.get(name.id) : userByName(view, name.userName);
     const credential = user === undefined ? undefined : view.credentials.get(user.id);
@@ -50,13 +53,6 @@ export class PasswordKeyring implements Keyring {
     const right = equalBytes(keys.verifier, verifier ?? new Uint8Array(keys.verifier.byteLength));
     if (!right || user === undefined || credential === undefined || user.disabled) throw wrong();
     return unsealedUser(user, unseal(keys.wrapKey, credential.sealedSeed, seedSubject(user.id)));
-  }
-
-  async unlockAuthority(id: UserId, password: string): Promise<AuthorityKey> {
-    const key = await this.unlockUser({ id }, password);
-    const authority = await openAuthority(key, this.#components.trust.view);
-    if (authority !== undefined) return authority;
-    throw new MeshError("PERMISSION_DENIED", "This user is not an admin of the mesh");
   }
 }
 

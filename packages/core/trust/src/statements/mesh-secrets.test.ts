@@ -1,4 +1,4 @@
-import { silentLogger } from "@pi-controller/runtime";
+import { type Service, silentLogger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { publicKeyOfSeed } from "../crypto/ed25519.ts";
@@ -9,13 +9,13 @@ import { type FixturePeer, TrustFixture } from "../testing/peers.ts";
 import { overdueStatements } from "./building/authority.ts";
 import { meshSecretStatements, nextMeshSecret } from "./building/mesh-secrets.ts";
 import { MeshSecrets } from "./mesh-secrets.ts";
-import { acknowledgementsCollection, SecretRollover } from "./secret-rollover.ts";
+import { acknowledgementsCollection, secretRollover } from "./secret-rollover.ts";
 import type { StoredSecret } from "./trust-store.ts";
 
 interface SecretPeer {
   readonly peer: FixturePeer;
   readonly secrets: MeshSecrets;
-  readonly rollover: SecretRollover;
+  readonly rollover: Service;
   readonly kept: { stored: readonly StoredSecret[]; isFull: boolean };
 }
 
@@ -44,8 +44,8 @@ async function withSecrets(peer: FixturePeer, document = peer.documents.mesh): P
   await secrets.start();
   const { clock } = fixture.mesh;
   const components = { trust, secrets, node: node.key, document, clock };
-  const rollover = new SecretRollover({ ...components, logger: silentLogger });
-  await rollover.start();
+  const rollover = secretRollover({ ...components, logger: silentLogger });
+  await rollover.start(new AbortController().signal);
   const made = { peer, secrets, rollover, kept };
   started.push(made);
   return made;

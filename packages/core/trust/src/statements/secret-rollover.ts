@@ -52,94 +52,85 @@ export interface SecretRolloverComponents {
  * Brings all members to the newest mesh secret: says which one this node has, learns which one others have, and
  * hands a newer one on to those that this node sponsored and that the authority did not know of when it changed it.
  */
-export class SecretRollover implements Service {
-  readonly name = "mesh secret rollover";
-  readonly #components: SecretRolloverComponents;
-  readonly #limitedLogger: Logger;
-  readonly #subscriptions = new Subscriptions();
-  readonly #verified = new Map<NodeId, Acknowledgement>();
-  #said: (SecretName & { readonly atMs: number }) | undefined;
-  #working: Promise<void> = Promise.resolve();
+export function secretRollover(components: SecretRolloverComponents): Service {
+  const { clock, document, logger, node, secrets, trust } = components;
+  const limited = limitedLogger(components, LOG_PERIOD_MS);
+  const subscriptions = new Subscriptions();
+  const verified = new Map<NodeId, Acknowledgement>();
+  let said: (SecretName & { readonly atMs: number }) | undefined;
+  let working: Promise<void> = Promise.resolve();
   /** Says again later what somebody set back so soon that it was not answered at once. */
-  readonly #repeating: SingleTimer;
+  const repeating = new SingleTimer(clock, () => update());
 
-  constructor(components: SecretRolloverComponents) {
-    this.#components = components;
-    this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
-    this.#repeating = new SingleTimer(components.clock, () => this.#update());
-  }
-
-  async start(): Promise<void> {
-    const { document, trust, secrets } = this.#components;
-    this.#subscriptions.add(
-      document.collection(acknowledgementsCollection).observe((changes) => {
-        this.#update(changes.map(({ id }) => id));
-      }),
-      trust.observe(() => this.#update()),
-      secrets.observe(() => this.#update()),
-    );
-    this.#update();
-  }
-
-  async stop(): Promise<void> {
-    this.#subscriptions.end();
-    await this.#working;
-    this.#repeating.cancel();
-  }
+  return {
+    name: "mesh secret rollover",
+    async start() {
+      subscriptions.add(
+        document.collection(acknowledgementsCollection).observe((changes) => {
+          update(changes.map(({ id }) => id));
+        }),
+        trust.observe(() => update()),
+        secrets.observe(() => update()),
+      );
+      update();
+    },
+    async stop() {
+      subscriptions.end();
+      await working;
+      repeating.cancel();
+    },
+  };
 
   /** @param changed whose acknowledgements may be others than before; all when left out */
-  #update(changed?: Iterable<NodeId>): void {
-    this.#learn(changed);
-    this.#working = this.#working
-      .then(() => this.#acknowledge())
-      .then(() => this.#handOn())
+  function update(changed?: Iterable<NodeId>): void {
+    learn(changed);
+    working = working
+      .then(() => acknowledge())
+      .then(() => handOn())
       .catch((error: unknown) => {
         const message = "The mesh secret could not be acknowledged or handed on";
-        this.#limitedLogger.warn({ error }, message);
+        limited.warn({ error }, message);
       });
   }
 
-  #learn(changed?: Iterable<NodeId>): void {
-    const { trust, secrets, document } = this.#components;
+  function learn(changed?: Iterable<NodeId>): void {
     const { members } = trust.view;
     const records = document.collection(acknowledgementsCollection);
-    for (const node of [...this.#verified.keys()]) if (!members.has(node)) this.#verified.delete(node);
+    for (const id of [...verified.keys()]) if (!members.has(id)) verified.delete(id);
     // All members acknowledge a new secret, one after the other: that is no reason to read all of them each time.
-    for (const node of changed ?? members.keys()) {
-      if (!members.has(node)) continue;
-      const record = records.get(node);
-      const known = this.#verified.get(node);
+    for (const id of changed ?? members.keys()) {
+      if (!members.has(id)) continue;
+      const record = records.get(id);
+      const known = verified.get(id);
       // What was acknowledged once stays so: a record that somebody set back changes nothing.
       if (record === undefined || record.epoch < (known?.epoch ?? 0)) continue;
       if (record.signature === known?.signature) continue;
-      if (record.id === node && this.#isGenuine(record)) this.#verified.set(node, record);
+      if (record.id === id && isGenuine(record)) verified.set(id, record);
     }
-    secrets.setAcknowledged(new Map(this.#verified));
+    secrets.setAcknowledged(new Map(verified));
   }
 
-  async #acknowledge(): Promise<void> {
-    const { node, secrets, document, trust, clock } = this.#components;
+  async function acknowledge(): Promise<void> {
     const { newest } = secrets;
     const records = document.collection(acknowledgementsCollection);
     if (newest === undefined || !trust.view.members.has(node.node)) return;
     const there = records.get(node.node);
-    if (there?.id === node.node && isSame(there, newest) && this.#isGenuine(there)) return;
+    if (there?.id === node.node && isSame(there, newest) && isGenuine(there)) return;
     // A member that keeps setting it back is answered now and then.
     const nowMs = clock.monotonic();
-    const before = this.#said;
+    const before = said;
     if (before !== undefined && isSame(before, newest) && nowMs - before.atMs < REPEAT_MS) {
       // Perhaps nothing else happens that would bring it up again.
-      this.#repeating.set(before.atMs + REPEAT_MS - nowMs);
+      repeating.set(before.atMs + REPEAT_MS - nowMs);
       return;
     }
-    this.#said = { epoch: newest.epoch, tag: newest.tag, atMs: nowMs };
+    said = { epoch: newest.epoch, tag: newest.tag, atMs: nowMs };
     const record = { id: node.node, epoch: newest.epoch, tag: newest.tag };
-    const signature = toBase64Url(node.sign(this.#text(record)));
+    const signature = toBase64Url(node.sign(textOf(record)));
     await records.put(node.node, { ...record, signature });
   }
 
-  async #handOn(): Promise<void> {
-    const { node, secrets, trust, logger } = this.#components;
+  async function handOn(): Promise<void> {
     const { newest } = secrets;
     const { members, meshSecrets } = trust.view;
     if (newest === undefined || !members.has(node.node)) return;
@@ -161,12 +152,12 @@ export class SecretRollover implements Service {
     }
   }
 
-  #isGenuine(record: Acknowledgement): boolean {
-    return verifyEncodedSignature(publicKeyOfNode(record.id), this.#text(record), record.signature);
+  function isGenuine(record: Acknowledgement): boolean {
+    return verifyEncodedSignature(publicKeyOfNode(record.id), textOf(record), record.signature);
   }
 
-  #text({ id, epoch, tag }: Omit<Acknowledgement, "signature">): Uint8Array {
-    return inDomain(DOMAIN, `${this.#components.trust.view.meshId} ${id} ${epoch} ${tag}`);
+  function textOf({ id, epoch, tag }: Omit<Acknowledgement, "signature">): Uint8Array {
+    return inDomain(DOMAIN, `${trust.view.meshId} ${id} ${epoch} ${tag}`);
   }
 }
 

@@ -54,7 +54,7 @@ export interface TrustOptions extends JudgedClockOptions {
 
 /**
  * What this peer has verified of the mesh that it belongs to. Usable at once, without network and documents: those
- * carry statements to it and from it (`TrustCarrier`, `TrustIntroduction`).
+ * carry statements to it and from it (`TrustCarrier`, `trustIntroduction`).
  */
 export class Trust {
   readonly #components: TrustComponents;

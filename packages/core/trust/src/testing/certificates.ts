@@ -14,9 +14,9 @@ import { type CertificateNames, namesOfNode } from "../certificates/certificate-
 import { NodeCertificates, type NodeNames } from "../certificates/node-certificates.ts";
 import { toBase64Url } from "../crypto/encoding.ts";
 import { PasswordHasher } from "../crypto/password.ts";
-import type { AuthorityKey } from "../keys.ts";
+import type { AuthorityKey, Keyring } from "../keys.ts";
 import { newMesh } from "../statements/building/mesh.ts";
-import { PasswordKeyring } from "../statements/keyring.ts";
+import { passwordKeyring } from "../statements/keyring.ts";
 import { Trust } from "../statements/trust.ts";
 import { TrustStore } from "../statements/trust-store.ts";
 import { testCost } from "./mesh.ts";
@@ -66,7 +66,7 @@ export class TestNames implements NodeNames {
 export interface CertificateMesh {
   readonly clock: VirtualClock;
   readonly trust: Trust;
-  readonly keyring: PasswordKeyring;
+  readonly keyring: Keyring;
   readonly authorityKey: AuthorityKey;
   readonly authority: CertificateAuthority;
   readonly rootPem: string;
@@ -105,7 +105,7 @@ export async function certificateMesh(startMs = START_MS): Promise<CertificateMe
   return {
     clock,
     trust,
-    keyring: new PasswordKeyring({ trust, hasher }),
+    keyring: passwordKeyring({ trust, hasher }),
     authorityKey: founded.authority,
     authority: new CertificateAuthority({
       trust,

@@ -13,11 +13,11 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { MeshError, NodeId } from "@pi-controller/schema";
 import { type JoinTokenSecret, type NodeKey, newSetupCode } from "../crypto/index.ts";
 import type { KnownSecrets } from "../enrolment/member/admission.ts";
-import { Enrolment, type EnrolmentComponents } from "../enrolment/member/enrolment.ts";
+import { createEnrolment, type Enrolment, type EnrolmentComponents } from "../enrolment/member/enrolment.ts";
 import { ownMeshSecret } from "../enrolment/pending/mesh-binding.ts";
 import { UnclaimedNode, type UnclaimedNodeComponents } from "../enrolment/pending/unclaimed-node.ts";
 import type { ActingUser } from "../enrolment/use-cases.ts";
-import { PasswordKeyring } from "../statements/keyring.ts";
+import { passwordKeyring } from "../statements/keyring.ts";
 import { Trust } from "../statements/trust.ts";
 import { TrustStore } from "../statements/trust-store.ts";
 import {
@@ -176,10 +176,10 @@ export class EnrolmentFixture {
     const { trust, node, hasher } = mesh;
     const events: string[] = [];
     const gone: string[] = [];
-    const enrolment = new Enrolment({
+    const enrolment = createEnrolment({
       ...withoutEffect,
       trust,
-      keyring: new PasswordKeyring({ trust, hasher }),
+      keyring: passwordKeyring({ trust, hasher }),
       nodeKey: node.key,
       secrets: await knownSecrets(trust, node.key),
       clock: this.clock,
@@ -192,7 +192,7 @@ export class EnrolmentFixture {
       onGone: (reason) => void gone.push(reason),
       ...overrides,
     });
-    await enrolment.start();
+    await enrolment.start(new AbortController().signal);
     this.#closing.push(() => enrolment.stop());
     return { enrolment, trust, acting: actingAs(trust), events, gone };
   }

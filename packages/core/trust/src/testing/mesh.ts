@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { type Clock, silentLogger, systemClock } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { PasswordHasher } from "../crypto/password.ts";
-import type { AuthorityKey } from "../keys.ts";
+import type { AuthorityKey, Keyring } from "../keys.ts";
 import { type FoundedMesh, newMesh } from "../statements/building/mesh.ts";
-import { PasswordKeyring } from "../statements/keyring.ts";
+import { passwordKeyring } from "../statements/keyring.ts";
 import { Trust } from "../statements/trust.ts";
 import { TrustStore } from "../statements/trust-store.ts";
 import { type TestNode, testNode } from "./nodes.ts";
@@ -24,7 +24,7 @@ export interface TestMesh {
   readonly clock: VirtualClock;
   readonly hasher: PasswordHasher;
   readonly trust: Trust;
-  readonly keyring: PasswordKeyring;
+  readonly keyring: Keyring;
   /** Unsealed, by the first admin. */
   readonly authority: AuthorityKey;
   /** The trust of another node that was given all that this one knows. */
@@ -66,7 +66,7 @@ export async function testMesh(index: number | string = 0): Promise<TestMesh> {
     clock,
     hasher,
     trust,
-    keyring: new PasswordKeyring({ trust, hasher }),
+    keyring: passwordKeyring({ trust, hasher }),
     authority: founded.authority,
     another: (other = clock) => open(trust.envelopes(), other),
     dispose() {

@@ -5,7 +5,7 @@ import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { type Random, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { toBase64Url } from "../crypto/encoding.ts";
 import { meshSecretStatements } from "../statements/building/mesh-secrets.ts";
-import { TrustIntroduction } from "../statements/introduction.ts";
+import { trustIntroduction } from "../statements/introduction.ts";
 import { memberGater } from "../statements/member-gater.ts";
 import type { StatementOf } from "../statements/statements.ts";
 import type { Trust } from "../statements/trust.ts";
@@ -71,7 +71,7 @@ export class TrustFixture {
       addressBook: new AddressBook(),
       logger: silentLogger,
       gater: memberGater(trust, node.node),
-      introduction: new TrustIntroduction({ trust }),
+      introduction: trustIntroduction({ trust }),
     });
     await process.network.start(new AbortController().signal);
     const disk = new SimulatedDisk({ clock: mesh.clock, random: this.#random });

@@ -7,14 +7,15 @@ import { departureStatement, revocationStatements } from "../../statements/build
 import type { Trust } from "../../statements/trust.ts";
 import { TEST_START_MS, type TestMesh, testMesh } from "../../testing/mesh.ts";
 import { type TestNode, testNode } from "../../testing/nodes.ts";
-import { RevocationAnswers } from "../member/revocations.ts";
+import { revocationAnswers } from "../member/revocations.ts";
 import { revocationQuestionBytes } from "../protocol/transcript.ts";
 import {
   afterAsking,
   follow,
   type InquirySchedule,
   nextToAsk,
-  RevocationInquiry,
+  type RevocationInquiry,
+  revocationInquiry,
   type Witness,
 } from "./revocation-inquiry.ts";
 
@@ -23,7 +24,7 @@ const [lost, other] = [testNode("lost"), testNode("other")];
 let mesh: TestMesh;
 /** What the node that is out of reach knows. */
 let known: Trust;
-let answers: RevocationAnswers;
+let answerTo: ReturnType<typeof revocationAnswers>;
 let clock: VirtualClock;
 
 beforeEach(async () => {
@@ -36,7 +37,7 @@ beforeEach(async () => {
     await mesh.trust.publish([mesh.trust.sign(entry, [mesh.authority])]);
   }
   known = mesh.another();
-  answers = new RevocationAnswers({ trust: mesh.trust, clock });
+  answerTo = revocationAnswers({ trust: mesh.trust, clock });
 });
 afterEach(() => mesh.dispose());
 
@@ -49,23 +50,23 @@ function questionOf({ node, key }: TestNode, meshId = mesh.trust.view.meshId): R
   return { node, signature: toBase64Url(key.sign(revocationQuestionBytes(meshId, node))) };
 }
 
-describe("RevocationAnswers", () => {
+describe("revocationAnswers", () => {
   it("give a node that was revoked the proof of it, and nothing else", async () => {
     await revoke(lost);
-    const { envelopes } = answers.answer(questionOf(lost), ADDRESS);
+    const { envelopes } = answerTo(questionOf(lost), { address: ADDRESS });
     expect(envelopes).toEqual(mesh.trust.envelopes([`revocation/${lost.node}`]));
     expect(envelopes).toHaveLength(1);
   });
 
   it("give a member the mesh secret that is sealed to it, and nothing else", async () => {
     await revoke(other);
-    const { envelopes } = answers.answer(questionOf(lost), ADDRESS);
+    const { envelopes } = answerTo(questionOf(lost), { address: ADDRESS });
     expect(envelopes).toEqual(mesh.trust.envelopes([`mesh-secret/${lost.node}`]));
     expect(envelopes).toHaveLength(1);
   });
 
   it("tell a node that takes itself for a member that nobody knows it", () => {
-    expect(answers.answer(questionOf(testNode("stranger")), ADDRESS)).toEqual({
+    expect(answerTo(questionOf(testNode("stranger")), { address: ADDRESS })).toEqual({
       envelopes: [],
       isUnknown: true,
     });
@@ -79,7 +80,8 @@ describe("RevocationAnswers", () => {
       { ...questionOf(lost), signature: "A".repeat(86) },
       questionOf(lost, "0".repeat(32)),
     ];
-    for (const question of questions) expect(answers.answer(question, ADDRESS)).toEqual({ envelopes: [] });
+    for (const question of questions)
+      expect(answerTo(question, { address: ADDRESS })).toEqual({ envelopes: [] });
   });
 
   it("are few: to one address, and to all of them", async () => {
@@ -88,7 +90,7 @@ describe("RevocationAnswers", () => {
       let count = 0;
       for (let index = 0; index < 1_000; index++) {
         try {
-          count += answers.answer(questionOf(lost), address(index)).envelopes.length;
+          count += answerTo(questionOf(lost), { address: address(index) }).envelopes.length;
         } catch (error) {
           expect(error).toMatchObject({
             code: "RESOURCE_EXHAUSTED",
@@ -117,10 +119,10 @@ describe("RevocationInquiry", () => {
   async function start(
     witnesses: readonly Witness[],
     answer: (question: RevocationQuestion, origin: string, signal: AbortSignal) => unknown = (question) =>
-      answers.answer(question, ADDRESS),
+      answerTo(question, { address: ADDRESS }),
     trust: Pick<Trust, "view" | "merge"> = known,
   ): Promise<void> {
-    inquiry = new RevocationInquiry({
+    inquiry = revocationInquiry({
       trust,
       nodeKey: lost.key,
       witnesses: () => witnesses,
@@ -132,7 +134,7 @@ describe("RevocationInquiry", () => {
         return answer(question, origin, signal);
       },
     });
-    await inquiry.start();
+    await inquiry.start(new AbortController().signal);
   }
 
   const isRevoked = () => known.view.revocations.has(lost.node) && !known.view.members.has(lost.node);
@@ -188,7 +190,7 @@ describe("RevocationInquiry", () => {
     let isUp = false;
     await start([{ id: other.node, origins: ["https://old", "https://new"] }], (question, origin) => {
       if (!isUp || origin === "https://old") throw new MeshError("UNAVAILABLE", "nobody there");
-      return answers.answer(question, ADDRESS);
+      return answerTo(question, { address: ADDRESS });
     });
     await clock.advance(60_000);
     expect(isRevoked()).toBe(false);

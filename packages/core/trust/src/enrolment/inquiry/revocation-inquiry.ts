@@ -48,51 +48,52 @@ const answerSchema = z.object({
   isUnknown: z.boolean().optional(),
 });
 
+export interface RevocationInquiry extends Service {
+  /**
+   * Members that do not know this node, though it takes itself for one: it was admitted by a node that was revoked, or lost
+   * before it could tell of that. Nobody has signed this, so it is for people alone.
+   */
+  unknownTo(): readonly string[];
+}
+
 /**
  * Finds out whether this node was revoked when members are out of its reach: they let a revoked one in no more, and
  * so cannot tell it over the mesh, nor can it connect with the secret that it knows. When it was not, it is given
  * the secret that it lacks, as after its card was put back to an older copy. What it is told counts when it is signed as
  * all statements are.
  */
-export class RevocationInquiry implements Service {
-  readonly name = "revocation inquiry";
-  readonly #components: RevocationInquiryComponents;
-  #schedule: InquirySchedule = new Map();
-  #stopping = new AbortController();
-  #running: Promise<void> = Promise.resolve();
+export function revocationInquiry(components: RevocationInquiryComponents): RevocationInquiry {
+  const { ask = askMember, clock, logger, nodeKey, random, trust } = components;
+  let schedule: InquirySchedule = new Map();
+  let stopping = new AbortController();
+  let running: Promise<void> = Promise.resolve();
   /** Members that said that they know no such node, and how often in a row. */
-  readonly #unknownTo = new Map<string, number>();
-  #isReported = false;
+  const timesUnknown = new Map<string, number>();
+  let isReported = false;
 
-  constructor(components: RevocationInquiryComponents) {
-    this.#components = components;
-  }
+  return {
+    name: "revocation inquiry",
+    async start() {
+      stopping = new AbortController();
+      running = run(stopping.signal);
+    },
+    async stop() {
+      stopping.abort();
+      await running;
+    },
+    unknownTo,
+  };
 
-  async start(): Promise<void> {
-    this.#stopping = new AbortController();
-    this.#running = this.#run(this.#stopping.signal);
-  }
-
-  async stop(): Promise<void> {
-    this.#stopping.abort();
-    await this.#running;
-  }
-
-  /**
-   * Members that do not know this node, though it takes itself for one: it was admitted by a node that was revoked, or lost
-   * before it could tell of that. Nobody has signed this, so it is for people alone.
-   */
-  unknownTo(): readonly string[] {
-    return [...this.#unknownTo].flatMap(([id, times]) => (times >= UNKNOWN_AFTER ? [id] : []));
+  function unknownTo(): readonly string[] {
+    return [...timesUnknown].flatMap(([id, times]) => (times >= UNKNOWN_AFTER ? [id] : []));
   }
 
   /** Never rejects. */
-  async #run(signal: AbortSignal): Promise<void> {
-    const { clock, logger } = this.#components;
+  async function run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
         await sleep(clock, LOOK_INTERVAL_MS, signal);
-        await this.#look(signal);
+        await look(signal);
       } catch (error) {
         if (!signal.aborted) logger.error({ error }, "Whether this node was revoked could not be found out");
       }
@@ -100,41 +101,39 @@ export class RevocationInquiry implements Service {
   }
 
   /** Asks one witness at most. @throws MeshError when what it was told cannot be stored */
-  async #look(signal: AbortSignal): Promise<void> {
-    const { clock, nodeKey, random, trust } = this.#components;
+  async function look(signal: AbortSignal): Promise<void> {
     // It knows; what comes of that is not decided here.
     if (!trust.view.members.has(nodeKey.node)) return;
-    const witnesses = this.#components.witnesses();
+    const witnesses = components.witnesses();
     const ids = witnesses.map(({ id }) => id);
     // A member that is in reach again knows this node.
-    for (const known of this.#unknownTo.keys()) if (!ids.includes(known)) this.#unknownTo.delete(known);
-    this.#schedule = follow(this.#schedule, ids, clock.monotonic(), random);
-    const id = nextToAsk(this.#schedule, clock.monotonic());
+    for (const known of timesUnknown.keys()) if (!ids.includes(known)) timesUnknown.delete(known);
+    schedule = follow(schedule, ids, clock.monotonic(), random);
+    const id = nextToAsk(schedule, clock.monotonic());
     if (id === undefined) return;
     const origins = witnesses.find((witness) => witness.id === id)?.origins ?? [];
     try {
       for (const origin of origins.slice(0, MAX_ORIGINS)) {
-        if (signal.aborted || (await this.#askAt(origin, id, signal))) break;
+        if (signal.aborted || (await askAt(origin, id, signal))) break;
       }
     } finally {
-      this.#schedule = afterAsking(this.#schedule, id, clock.monotonic(), random);
+      schedule = afterAsking(schedule, id, clock.monotonic(), random);
     }
   }
 
   /** @returns whether a member answered there */
-  async #askAt(origin: string, id: string, signal: AbortSignal): Promise<boolean> {
-    const { ask = askMember, logger, nodeKey, trust } = this.#components;
+  async function askAt(origin: string, id: string, signal: AbortSignal): Promise<boolean> {
     let envelopes: readonly Envelope[];
     let isUnknown: boolean | undefined;
     try {
-      const answer = await ask(origin, this.#question(), signal);
+      const answer = await ask(origin, question(), signal);
       ({ envelopes, isUnknown } = parseInput(answerSchema, answer, "answer about a revocation"));
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
       logger.debug({ origin, reason: error.message }, "A member out of reach could not be asked");
       return false;
     }
-    this.#note(id, isUnknown === true);
+    note(id, isUnknown === true);
     // Nothing else is taken from a sender that has not proven its identity.
     const keys = ["revocation", "departure", "mesh-secret"].map((kind) => `${kind}/${nodeKey.node}`);
     const own = envelopes.filter((envelope) => keys.includes(claimedKey(envelope) ?? ""));
@@ -142,21 +141,20 @@ export class RevocationInquiry implements Service {
     return true;
   }
 
-  #note(id: string, isUnknown: boolean): void {
-    if (isUnknown) this.#unknownTo.set(id, (this.#unknownTo.get(id) ?? 0) + 1);
-    else this.#unknownTo.clear();
-    const members = this.unknownTo();
-    if (members.length > 0 && !this.#isReported) {
-      this.#components.logger.warn(
+  function note(id: string, isUnknown: boolean): void {
+    if (isUnknown) timesUnknown.set(id, (timesUnknown.get(id) ?? 0) + 1);
+    else timesUnknown.clear();
+    const members = unknownTo();
+    if (members.length > 0 && !isReported) {
+      logger.warn(
         { members },
         "The mesh does not know this node: the one that admitted it was revoked, or lost. Have it leave the mesh, and add it again",
       );
     }
-    this.#isReported = members.length > 0;
+    isReported = members.length > 0;
   }
 
-  #question(): RevocationQuestion {
-    const { nodeKey, trust } = this.#components;
+  function question(): RevocationQuestion {
     const bytes = revocationQuestionBytes(trust.view.meshId, nodeKey.node);
     return { node: nodeKey.node, signature: toBase64Url(nodeKey.sign(bytes)) };
   }

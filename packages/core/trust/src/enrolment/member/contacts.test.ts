@@ -1,14 +1,14 @@
 import type { Network } from "@pi-controller/mesh";
 import { describe, expect, it } from "vitest";
 import { DirectNetwork } from "../../testing/direct-network.ts";
-import { Contacts } from "./contacts.ts";
+import { createContacts } from "./contacts.ts";
 
 const PENDING = "12D3KooWpending";
 const target = { node: PENDING, addresses: ["/ip4/10.0.0.1/tcp/4101"] };
 
 function counted(dialled: Partial<Awaited<ReturnType<Network["dial"]>>> = {}) {
   const counts = { open: 0, most: 0, opened: 0 };
-  const contacts = new Contacts({
+  const contacts = createContacts({
     async openPendingNetwork() {
       counts.opened++;
       counts.open++;

@@ -1,19 +1,12 @@
 import type { Network } from "@pi-controller/mesh";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { EnrolmentComponents } from "./enrolment.ts";
 
 /** Pending nodes that one of these speaks to at once, each through a network of its own. */
 const MAX_CONTACTS = 2;
 /** Who waits for one of them; more are turned away. */
 const MAX_WAITING = 32;
 const DIAL_TIMEOUT_MS = 10_000;
-
-interface Components {
-  /**
-   * A started network under an identity of its own, which speaks the protocol of pending nodes and listens
-   * nowhere: what answers there never learns a key of the mesh, nor which member called. Stopped after use.
-   */
-  readonly openPendingNetwork: () => Promise<Network>;
-}
 
 /** A connection to a pending node, whose id the handshake has proven. */
 export interface Contact {
@@ -27,52 +20,53 @@ export interface ContactTarget {
   readonly addresses: readonly string[];
 }
 
-/** Speaks to pending nodes, to a bounded number of them at once. */
-export class Contacts {
-  readonly #components: Components;
-  readonly #waiting: (() => void)[] = [];
-  #open = 0;
-
-  constructor(components: Components) {
-    this.#components = components;
-  }
-
+export interface Contacts {
   /**
    * Connects, and closes the connection when `use` has ended.
    *
    * @throws MeshError UNAVAILABLE when the node does not answer there, RESOURCE_EXHAUSTED when too many wait
    *   already, and whatever `use` throws
    */
-  async reach<Result>(target: ContactTarget, use: (contact: Contact) => Promise<Result>): Promise<Result> {
-    await this.#enter();
-    try {
-      const network = await this.#components.openPendingNetwork();
-      try {
-        return await use({ network, pending: await dial(network, target) });
-      } finally {
-        await network.stop();
-      }
-    } finally {
-      this.#leave();
-    }
-  }
+  reach<Result>(target: ContactTarget, use: (contact: Contact) => Promise<Result>): Promise<Result>;
+}
 
-  async #enter(): Promise<void> {
-    if (this.#open < MAX_CONTACTS) {
-      this.#open++;
+/** Speaks to pending nodes, to a bounded number of them at once. */
+export function createContacts(components: Pick<EnrolmentComponents, "openPendingNetwork">): Contacts {
+  const waiting: (() => void)[] = [];
+  let open = 0;
+
+  return {
+    async reach(target, use) {
+      await enter();
+      try {
+        const network = await components.openPendingNetwork();
+        try {
+          return await use({ network, pending: await dial(network, target) });
+        } finally {
+          await network.stop();
+        }
+      } finally {
+        leave();
+      }
+    },
+  };
+
+  async function enter(): Promise<void> {
+    if (open < MAX_CONTACTS) {
+      open++;
       return;
     }
-    if (this.#waiting.length >= MAX_WAITING) {
+    if (waiting.length >= MAX_WAITING) {
       const message = "Too many pending nodes are being spoken to";
       throw new MeshError("RESOURCE_EXHAUSTED", message, { retryAfterMs: DIAL_TIMEOUT_MS });
     }
-    await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    await new Promise<void>((resolve) => waiting.push(resolve));
   }
 
   /** Hands the place on to the next one. */
-  #leave(): void {
-    const next = this.#waiting.shift();
-    if (next === undefined) this.#open--;
+  function leave(): void {
+    const next = waiting.shift();
+    if (next === undefined) open--;
     else next();
   }
 }

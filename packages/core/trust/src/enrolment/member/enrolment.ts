@@ -21,13 +21,13 @@ import type { Envelope } from "../../statements/statements.ts";
 import type { Trust } from "../../statements/trust.ts";
 import type { TrustView } from "../../statements/view.ts";
 import type { ActingUser, RequestOrigin } from "../use-cases.ts";
-import { Admission, type AdmitterComponents, type KnownSecrets } from "./admission.ts";
+import { Admission, type KnownSecrets } from "./admission.ts";
 import { approve, type NodeWish } from "./approvals.ts";
-import { Contacts } from "./contacts.ts";
+import { createContacts } from "./contacts.ts";
 import { createJoinToken, isGoodJoinToken, listJoinTokens, revokeJoinToken } from "./join-tokens.ts";
-import { Knocks, lookUpPending, PendingList } from "./pending-list.ts";
-import { Departure, RevocationAnswers, Revocations } from "./revocations.ts";
-import { TokenAdmission } from "./token-admission.ts";
+import { knockJudge, lookUpPending, PendingList } from "./pending-list.ts";
+import { createDeparture, revocationAnswers, revoker } from "./revocations.ts";
+import { createTokenAdmission } from "./token-admission.ts";
 
 type EnrolmentEvent =
   | "security.node.admitted"
@@ -59,7 +59,10 @@ export interface EnrolmentComponents {
   readonly events: EnrolmentEvents;
   /** Left out where there is no multicast. */
   readonly discovery?: PendingDiscovery | undefined;
-  /** See `Contacts`. */
+  /**
+   * A started network under an identity of its own, which speaks the protocol of pending nodes and listens
+   * nowhere: what answers there never learns a key of the mesh, nor which member called. Stopped after use.
+   */
   readonly openPendingNetwork: () => Promise<Network>;
   /** Members that are believed alive. */
   readonly aliveMembers: () => readonly NodeId[];
@@ -79,134 +82,113 @@ export interface EnrolmentComponents {
   readonly onGone: (reason: "left" | "revoked") => void;
 }
 
-/** Who comes into the mesh and who goes, as any member serves it. */
-export class Enrolment implements Service {
-  readonly name = "enrolment";
-  readonly #components: AdmitterComponents;
-  readonly #tokenAdmission: TokenAdmission;
-  readonly #knocks: Knocks;
-  readonly #revocations: Revocations;
-  readonly #revocationAnswers: RevocationAnswers;
-  readonly #departure: Departure;
-  readonly #subscriptions = new Subscriptions();
-  /** How often each token had been used when it was last told that this is too often. */
-  readonly #overused = new Map<string, number>();
-
-  constructor(components: EnrolmentComponents) {
-    const pending = new PendingList(components);
-    const admission = new Admission(components);
-    this.#components = { ...components, pending, admission, contacts: new Contacts(components) };
-    // Contacts of its own: made-up nodes that claim to carry a token must keep no person waiting.
-    this.#tokenAdmission = new TokenAdmission({ ...this.#components, contacts: new Contacts(components) });
-    this.#knocks = new Knocks(components);
-    this.#revocations = new Revocations(components);
-    this.#revocationAnswers = new RevocationAnswers(components);
-    this.#departure = new Departure(components);
-  }
-
-  async start(): Promise<void> {
-    const { discovery, pending, trust } = this.#components;
-    this.#subscriptions.add(
-      pending.follow(),
-      trust.observe((view) => this.#tellOveruse(view)),
-    );
-    this.#tokenAdmission.start();
-    this.#departure.start();
-    for (const node of pending.all()) this.#tokenAdmission.consider(node);
-    if (discovery === undefined) return;
-    const stop = discovery.observe(({ kind, peer }) => {
-      const joinToken = peer.joinToken ?? null;
-      if (kind === "found") this.#tokenAdmission.consider({ id: peer.peer, joinToken });
-      else this.#tokenAdmission.forget(peer.peer);
-    });
-    this.#subscriptions.add(stop);
-  }
-
-  async stop(): Promise<void> {
-    this.#subscriptions.end();
-    this.#tokenAdmission.stop();
-    this.#departure.stop();
-  }
-
+export interface Enrolment extends Service {
   /** A node that is a member and alive may still be announced for a moment; one that is not alive was interrupted. */
-  pending(): readonly PendingNode[] {
-    const { aliveMembers, pending, trust } = this.#components;
-    const alive = new Set(aliveMembers());
-    return pending.all().filter(({ id }) => !(trust.view.members.has(id) && alive.has(id)));
-  }
-
+  pending(): readonly PendingNode[];
   /** @throws MeshError NOT_FOUND when no pending node answers there */
-  async lookUp({ address }: PendingNodeLookup): Promise<PendingNode> {
-    const node = await lookUpPending(this.#components, address);
-    this.#tokenAdmission.consider(node, 0);
-    return node;
-  }
-
+  lookUp(lookup: PendingNodeLookup): Promise<PendingNode>;
   /**
    * Takes note of a node that carries a join token and says by itself where it waits. Anybody may say so: it is
    * believed when the token has signed it.
    *
    * @throws MeshError PERMISSION_DENIED when no good token has signed it, RESOURCE_EXHAUSTED
    */
-  knock(knock: EnrolmentKnock, origin: Pick<RequestOrigin, "address">): void {
-    const node = this.#components.pending.add(this.#knocks.believe(knock, origin.address));
-    // No other member has heard it.
-    this.#tokenAdmission.consider(node, 0);
-  }
-
+  knock(knock: EnrolmentKnock, origin: Pick<RequestOrigin, "address">): void;
   /** The proof that a node was revoked or left, for that node itself: nothing for anybody else. @throws MeshError RESOURCE_EXHAUSTED */
-  revocationOf(question: RevocationQuestion, { address }: Pick<RequestOrigin, "address">): RevocationAnswer {
-    return this.#revocationAnswers.answer(question, address);
-  }
-
+  revocationOf(question: RevocationQuestion, origin: Pick<RequestOrigin, "address">): RevocationAnswer;
   /**
    * @throws MeshError UNAUTHENTICATED (the acting user's password), INVALID_ARGUMENT naming `code` when it is wrong,
    *   RESOURCE_EXHAUSTED while the node or this peer locks further attempts out, UNAVAILABLE when it cannot be reached
    */
-  approve(node: NodeId, approval: Approval, acting: ActingUser): Promise<PendingNode> {
-    return approve(this.#components, node, approval, acting);
-  }
-
-  joinTokens(): readonly JoinTokenView[] {
-    return listJoinTokens(this.#components);
-  }
-
-  createJoinToken(request: JoinTokenRequest, acting: ActingUser): Promise<NewJoinToken> {
-    return createJoinToken(this.#components, request, acting);
-  }
-
+  approve(node: NodeId, approval: Approval, acting: ActingUser): Promise<PendingNode>;
+  joinTokens(): readonly JoinTokenView[];
+  createJoinToken(request: JoinTokenRequest, acting: ActingUser): Promise<NewJoinToken>;
   /** Whether somebody shows a join token that is good now. Nobody learns why one is not. */
-  isGoodJoinToken(token: string): boolean {
-    return isGoodJoinToken(this.#components, token);
-  }
-
-  revokeJoinToken(id: string, confirmation: Confirmation, acting: ActingUser): Promise<void> {
-    return revokeJoinToken(this.#components, id, confirmation, acting);
-  }
-
-  /** Cuts a node off and changes what it knew. Revoking this very node is answered first; then it goes. @throws MeshError NOT_FOUND */
-  revoke(node: NodeId, request: RevocationRequest, acting: ActingUser): Promise<void> {
-    return this.#revocations.revoke(node, request, acting);
-  }
-
+  isGoodJoinToken(token: string): boolean;
+  revokeJoinToken(id: string, confirmation: Confirmation, acting: ActingUser): Promise<void>;
+  /**
+   * Cuts a node off and changes what it knew. Revoking this very node is answered first; then it goes.
+   *
+   * @throws MeshError NOT_FOUND when the node was never a member, and as `Keyring`
+   */
+  revoke(node: NodeId, request: RevocationRequest, acting: ActingUser): Promise<void>;
   /** This node leaves the mesh and wipes its keys; resolves when all that is left is to stop. */
-  async leave({ password }: Confirmation, acting: ActingUser): Promise<void> {
-    await unlockUser(this.#components.keyring, acting, password);
-    await this.#departure.leave(acting.correlationId);
-  }
-
+  leave(confirmation: Confirmation, acting: ActingUser): Promise<void>;
   /** As `leave`, for somebody at the machine's own console. */
-  leaveFromConsole(): Promise<void> {
-    return this.#departure.leave();
-  }
+  leaveFromConsole(): Promise<void>;
+}
+
+/** Who comes into the mesh and who goes, as any member serves it. */
+export function createEnrolment(components: EnrolmentComponents): Enrolment {
+  const { aliveMembers, discovery, events, keyring, nodeKey, trust } = components;
+  const pending = new PendingList(components);
+  const admission = new Admission(components);
+  const admitter = { ...components, pending, admission, contacts: createContacts(components) };
+  // Contacts of its own: made-up nodes that claim to carry a token must keep no person waiting.
+  const tokenAdmission = createTokenAdmission({ ...admitter, contacts: createContacts(components) });
+  const believe = knockJudge(components);
+  const departure = createDeparture(components);
+  const subscriptions = new Subscriptions();
+  /** How often each token had been used when it was last told that this is too often. */
+  const overused = new Map<string, number>();
+
+  return {
+    name: "enrolment",
+    async start() {
+      subscriptions.add(
+        pending.follow(),
+        trust.observe((view) => tellOveruse(view)),
+      );
+      tokenAdmission.start();
+      departure.start();
+      for (const node of pending.all()) tokenAdmission.consider(node);
+      if (discovery === undefined) return;
+      const stop = discovery.observe(({ kind, peer }) => {
+        const joinToken = peer.joinToken ?? null;
+        if (kind === "found") tokenAdmission.consider({ id: peer.peer, joinToken });
+        else tokenAdmission.forget(peer.peer);
+      });
+      subscriptions.add(stop);
+    },
+    async stop() {
+      subscriptions.end();
+      tokenAdmission.stop();
+      departure.stop();
+    },
+    pending() {
+      const alive = new Set(aliveMembers());
+      return pending.all().filter(({ id }) => !(trust.view.members.has(id) && alive.has(id)));
+    },
+    async lookUp({ address }) {
+      const node = await lookUpPending(admitter, address);
+      tokenAdmission.consider(node, 0);
+      return node;
+    },
+    knock(knock, origin) {
+      const node = pending.add(believe(knock, origin.address));
+      // No other member has heard it.
+      tokenAdmission.consider(node, 0);
+    },
+    revocationOf: revocationAnswers(components),
+    approve: (node, approval, acting) => approve(admitter, node, approval, acting),
+    joinTokens: () => listJoinTokens(components),
+    createJoinToken: (request, acting) => createJoinToken(components, request, acting),
+    isGoodJoinToken: (token) => isGoodJoinToken(components, token),
+    revokeJoinToken: (id, confirmation, acting) => revokeJoinToken(components, id, confirmation, acting),
+    revoke: revoker(components),
+    async leave({ password }, acting) {
+      await unlockUser(keyring, acting, password);
+      await departure.leave(acting.correlationId);
+    },
+    leaveFromConsole: () => departure.leave(),
+  };
 
   /** On two sides of a partition a token may admit more nodes than it was made for: they stay, and it is told. */
-  #tellOveruse(view: TrustView): void {
-    const { events, nodeKey } = this.#components;
+  function tellOveruse(view: TrustView): void {
     for (const { id, uses } of view.joinTokens.values()) {
       const used = view.usesOf(id);
-      if (used <= uses || used <= (this.#overused.get(id) ?? 0)) continue;
-      this.#overused.set(id, used);
+      if (used <= uses || used <= (overused.get(id) ?? 0)) continue;
+      overused.set(id, used);
       const data = { joinToken: id, uses, used };
       events.emit("security.join-token.overused", { node: nodeKey.node, data });
     }

@@ -10,7 +10,7 @@ import { actingAs, knownSecrets, TestDiscovery, withoutEffect } from "../../test
 import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testMesh } from "../../testing/mesh.ts";
 import { testNode } from "../../testing/nodes.ts";
 import { UnclaimedNode } from "../pending/unclaimed-node.ts";
-import { Enrolment } from "./enrolment.ts";
+import { createEnrolment } from "./enrolment.ts";
 
 const SEED = 11;
 const node = testNode("genuine");
@@ -70,7 +70,7 @@ async function memberOf(clock: VirtualClock, id: NodeId, answer: (self: NodeId) 
       request: (_peer, method, payload) => send(method, payload),
     };
   };
-  const enrolment = new Enrolment({
+  const enrolment = createEnrolment({
     ...withoutEffect,
     trust: mesh.trust,
     // What a password costs is not what is tried here.
@@ -177,7 +177,7 @@ describe("a member that speaks to a hostile pending node", () => {
       const answer = await network.ask(self, `10.0.${asked >> 8}.${asked & 0xff}`, method, payload);
       return mutated(answer, random);
     });
-    await enrolment.start();
+    await enrolment.start(new AbortController().signal);
     announce(id);
     const boxKey = toBase64Url(node.key.box.publicKey);
     for (let count = 0; count < 20_000 && asked < 150; count++) {

@@ -1,17 +1,11 @@
-import {
-  addressesOf,
-  type JoinTarget,
-  lookUpHost,
-  type PendingDiscovery,
-  parseJoinTarget,
-} from "@pi-controller/mesh";
-import { type Clock, errorMessage, RecentMap, type Unsubscribe } from "@pi-controller/runtime";
+import { addressesOf, type JoinTarget, lookUpHost, parseJoinTarget } from "@pi-controller/mesh";
+import { errorMessage, RecentMap, type Unsubscribe } from "@pi-controller/runtime";
 import { type EnrolmentKnock, MeshError, type NodeId, type PendingNode } from "@pi-controller/schema";
 import { fingerprintOf, fromBase64Url, verifyEncodedSignature } from "../../crypto/index.ts";
 import { requestLimit } from "../../limits/attempts.ts";
-import type { Trust } from "../../statements/trust.ts";
 import { knockBytes } from "../protocol/transcript.ts";
 import type { AdmitterComponents } from "./admission.ts";
+import type { EnrolmentComponents } from "./enrolment.ts";
 import { greet } from "./exchange.ts";
 import { joinTokenState } from "./join-tokens.ts";
 
@@ -22,12 +16,6 @@ const LOOKED_UP_FOR_MS = 10 * 60_000;
 /** What a pending node says of itself, and where it can be dialled. */
 export type PendingNodeReport = Pick<PendingNode, "id" | "name" | "addresses" | "joinToken" | "macAddresses">;
 
-interface Components {
-  /** Undefined where there is no multicast: nodes are looked up by address then. */
-  readonly discovery?: PendingDiscovery | undefined;
-  readonly clock: Pick<Clock, "now" | "monotonic">;
-}
-
 interface Note {
   readonly foundAt: string;
   problem: string | null;
@@ -35,11 +23,11 @@ interface Note {
 
 /** The nodes that wait to be admitted, found or looked up, with what came of attempts to do so; bounded. */
 export class PendingList {
-  readonly #components: Components;
+  readonly #components: EnrolmentComponents;
   readonly #lookedUp = new Map<NodeId, { readonly report: PendingNodeReport; readonly expiresMs: number }>();
   readonly #notes = new Map<NodeId, Note>();
 
-  constructor(components: Components) {
+  constructor(components: EnrolmentComponents) {
     this.#components = components;
   }
 
@@ -161,44 +149,35 @@ function withoutPeerId(address: string): string {
   return address.replace(/\/p2p\/[^/]+$/, "");
 }
 
-interface KnocksComponents {
-  readonly trust: Pick<Trust, "view" | "now">;
-  readonly clock: Pick<Clock, "monotonic">;
-}
-
 /** Nodes whose last knock is remembered; the one that knocked longest ago is forgotten when there are more. */
 const MAX_NODES = 256;
 /** A node whose clock was set back is heard again after this. */
 const REMEMBERED_MS = 10 * 60_000;
 const TOO_MANY = "There are too many knocks";
 
+/**
+ * @param address of the sender
+ * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs`; PERMISSION_DENIED when no token that is good now has
+ *   signed it (which of the reasons is not told), or when it is not newer than what was heard of the node before
+ */
+type KnockJudge = (knock: EnrolmentKnock, address: string) => PendingNodeReport;
+
 /** Decides which knocks of nodes that carry a join token are believed, and so cost this member a dial. */
-export class Knocks {
-  readonly #components: KnocksComponents;
-  readonly #limit = requestLimit({ perSecond: 0.2, burst: 5 }, { perSecond: 2, burst: 20 }, TOO_MANY);
-  readonly #last = new RecentMap<NodeId, { readonly atMs: number; readonly heardMs: number }>(MAX_NODES);
+export function knockJudge({ clock, trust }: EnrolmentComponents): KnockJudge {
+  const limit = requestLimit({ perSecond: 0.2, burst: 5 }, { perSecond: 2, burst: 20 }, TOO_MANY);
+  const lastKnocks = new RecentMap<NodeId, { readonly atMs: number; readonly heardMs: number }>(MAX_NODES);
 
-  constructor(components: KnocksComponents) {
-    this.#components = components;
-  }
-
-  /**
-   * @param address of the sender
-   * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs`; PERMISSION_DENIED when no token that is good now has
-   *   signed it (which of the reasons is not told), or when it is not newer than what was heard of the node before
-   */
-  believe(knock: EnrolmentKnock, address: string): PendingNodeReport {
-    const nowMs = this.#components.clock.monotonic();
-    this.#limit(address, nowMs);
-    if (!this.#isGenuine(knock) || !this.#isNew(knock, nowMs)) {
+  return (knock, address) => {
+    const nowMs = clock.monotonic();
+    limit(address, nowMs);
+    if (!isGenuine(knock) || !isNew(knock, nowMs)) {
       throw new MeshError("PERMISSION_DENIED", "This is no knock of a node with a join token that is good");
     }
     const { node, name, joinToken, addresses } = knock;
     return { id: node, name, joinToken, addresses };
-  }
+  };
 
-  #isGenuine(knock: EnrolmentKnock): boolean {
-    const { trust } = this.#components;
+  function isGenuine(knock: EnrolmentKnock): boolean {
     const token = trust.view.joinTokens.get(knock.joinToken);
     if (token === undefined) return false;
     const key = fromBase64Url(token.publicKey, 32);
@@ -208,11 +187,11 @@ export class Knocks {
     return (state === "valid" || isItsOwn) && verifyEncodedSignature(key, knockBytes(knock), knock.signature);
   }
 
-  #isNew({ at, node }: EnrolmentKnock, nowMs: number): boolean {
+  function isNew({ at, node }: EnrolmentKnock, nowMs: number): boolean {
     const atMs = Date.parse(at);
-    const last = this.#last.get(node);
+    const last = lastKnocks.get(node);
     if (last !== undefined && nowMs - last.heardMs < REMEMBERED_MS && atMs <= last.atMs) return false;
-    this.#last.set(node, { atMs, heardMs: nowMs });
+    lastKnocks.set(node, { atMs, heardMs: nowMs });
     return true;
   }
 }

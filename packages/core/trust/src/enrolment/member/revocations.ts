@@ -1,11 +1,5 @@
 import { type Clock, SerialQueue, type Timer, type Unsubscribe } from "@pi-controller/runtime";
-import {
-  MeshError,
-  type NodeId,
-  type RevocationAnswer,
-  type RevocationQuestion,
-  type RevocationRequest,
-} from "@pi-controller/schema";
+import { MeshError, type NodeId, type RevocationAnswer } from "@pi-controller/schema";
 import { publicKeyOfNode, verifyEncodedSignature } from "../../crypto/index.ts";
 import { type AuthorityKey, withAuthority } from "../../keys.ts";
 import { requestLimit } from "../../limits/attempts.ts";
@@ -15,54 +9,40 @@ import { type Envelope, memberSchema } from "../../statements/statements.ts";
 import type { Trust } from "../../statements/trust.ts";
 import type { TrustView } from "../../statements/view.ts";
 import { revocationQuestionBytes } from "../protocol/transcript.ts";
-import type { ActingUser } from "../use-cases.ts";
-import type { EnrolmentComponents } from "./enrolment.ts";
+import type { Enrolment, EnrolmentComponents } from "./enrolment.ts";
 
-/** Cuts nodes off, and changes what they knew. */
-export class Revocations {
-  readonly #components: EnrolmentComponents;
-  readonly #turns = new SerialQueue();
+/**
+ * Cuts nodes off, and changes what they knew. All of it is published in one step: that the node is out, and for everybody
+ * else the mesh secret of a new epoch, which needs nobody's hand. Revoking again a node that is revoked changes nothing.
+ */
+export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
+  const { events, keyring, nameOf, nodeKey, tellBeforeCut, trust } = components;
+  const turns = new SerialQueue();
 
-  constructor(components: EnrolmentComponents) {
-    this.#components = components;
-  }
-
-  /**
-   * All of it is published in one step: that the node is out, and for everybody else the mesh secret of a new
-   * epoch, which needs nobody's hand. Revoking again a node that is revoked changes nothing.
-   *
-   * @throws MeshError NOT_FOUND when the node was never a member, and as `Keyring`
-   */
-  async revoke(
-    node: NodeId,
-    { password, reason = "" }: RevocationRequest,
-    acting: ActingUser,
-  ): Promise<void> {
-    const { events, keyring, nameOf, trust } = this.#components;
+  return async (node, { password, reason = "" }, acting) => {
     const { members, revocations } = trust.view;
     if (!members.has(node) && !revocations.has(node)) {
       throw new MeshError("NOT_FOUND", `${node} is not a member of this mesh`);
     }
     // One at a time: each begins the epoch of the mesh secret after the one before.
     const revoke = async (authority: AuthorityKey) => {
-      const view = this.#viewToRevoke(node);
+      const view = viewToRevoke(node);
       if (view === undefined) return;
       const statements = await revocationStatements(trust, view, node, reason, authority);
       // As soon as it is published here the node is cut off, here and everywhere: an honest one should know why.
-      await this.#tell(node, statements);
+      await tell(node, statements);
       await trust.publish(statements);
       const data = { name: nameOf(node), by: acting.principal.userName, reason };
       events.emit("security.node.revoked", { node, data, correlationId: acting.correlationId });
     };
-    await withAuthority(keyring, acting, password, (authority) => this.#turns.run(() => revoke(authority)));
-  }
+    await withAuthority(keyring, acting, password, (authority) => turns.run(() => revoke(authority)));
+  };
 
   /**
    * A thief of the node learns a moment early what they would learn anyway. The node passes it on at once: with
    * the entries that no longer stand on its word, or others would cut those off, and this node with them.
    */
-  async #tell(node: NodeId, statements: readonly Envelope[]): Promise<void> {
-    const { nodeKey, tellBeforeCut } = this.#components;
+  async function tell(node: NodeId, statements: readonly Envelope[]): Promise<void> {
     if (node === nodeKey.node) return;
     const having = (wanted: (key: string) => boolean) =>
       statements.filter((envelope) => wanted(claimedKey(envelope) ?? ""));
@@ -78,8 +58,7 @@ export class Revocations {
    * A view in which the node is a member; undefined when it has been revoked. One that said itself that it left
    * counts as a member: a thief may have said so, and knows the mesh secret.
    */
-  #viewToRevoke(node: NodeId): TrustView | undefined {
-    const { trust } = this.#components;
+  function viewToRevoke(node: NodeId): TrustView | undefined {
     const { view } = trust;
     if (view.members.has(node)) return view;
     const [entry] = trust.envelopes([`member/${node}`]);
@@ -101,25 +80,14 @@ const UNKNOWN: RevocationAnswer = { envelopes: [], isUnknown: true };
 /**
  * Tells a node that was revoked so, however late it asks: members speak with it in no other way any more. A member
  * that is out of reach gets the mesh secret that is sealed to it: one whose card was put back to an older copy knows
- * none that anybody takes. Remembers nobody who asked.
+ * none that anybody takes. Remembers nobody who asked, and has nothing for a node that asks in another one's name, or
+ * of another mesh.
  */
-export class RevocationAnswers {
-  readonly #components: Components;
-  readonly #limit = requestLimit({ perSecond: 0.2, burst: 10 }, { perSecond: 5, burst: 50 }, TOO_MANY);
+export function revocationAnswers({ clock, trust }: Components): Enrolment["revocationOf"] {
+  const limit = requestLimit({ perSecond: 0.2, burst: 10 }, { perSecond: 5, burst: 50 }, TOO_MANY);
 
-  constructor(components: Components) {
-    this.#components = components;
-  }
-
-  /**
-   * Nothing for a node that asks in another one's name, or of another mesh.
-   *
-   * @param address of the sender
-   * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs`
-   */
-  answer({ node, signature }: RevocationQuestion, address: string): RevocationAnswer {
-    const { clock, trust } = this.#components;
-    this.#limit(address, clock.monotonic());
+  return ({ node, signature }, { address }) => {
+    limit(address, clock.monotonic());
     const { members, meshId, revocations } = trust.view;
     const question = revocationQuestionBytes(meshId, node);
     if (!verifyEncodedSignature(publicKeyOfNode(node), question, signature)) return NOTHING;
@@ -129,50 +97,50 @@ export class RevocationAnswers {
       ? [`revocation/${node}`, `departure/${node}`]
       : [`mesh-secret/${node}`];
     return { envelopes: [...trust.envelopes(keys)] };
-  }
+  };
 }
 
 /** The request to leave is answered within this time; then the node goes. */
 const ANSWER_MS = 1_000;
 
-/** How this node leaves its mesh: by its own wish, or because it hears that it was revoked. */
-export class Departure {
-  readonly #components: EnrolmentComponents;
-  #unsubscribe: Unsubscribe | undefined;
-  #timer: Timer | undefined;
-  #leaving = false;
-
-  constructor(components: EnrolmentComponents) {
-    this.#components = components;
-  }
-
-  start(): void {
-    this.#unsubscribe = this.#components.trust.observe(() => this.#notice());
-    this.#notice();
-  }
-
-  stop(): void {
-    this.#unsubscribe?.();
-    this.#timer?.cancel();
-  }
-
+interface Departure {
+  start(): void;
+  stop(): void;
   /** Says that it leaves, tells the others, and forgets everything. Resolves when all that is left is to stop. */
-  async leave(correlationId?: string): Promise<void> {
-    const { clock, onGone, wipe } = this.#components;
-    this.#leaving = true;
-    this.#timer?.cancel();
-    try {
-      await this.#sayGoodbye(correlationId);
-      await wipe();
-    } catch (error) {
-      this.#leaving = false;
-      throw error;
-    }
-    this.#timer = clock.setTimer(() => onGone("left"), ANSWER_MS);
-  }
+  leave(correlationId?: string): Promise<void>;
+}
 
-  async #sayGoodbye(correlationId: string | undefined): Promise<void> {
-    const { events, nameOf, nodeKey, spread, trust } = this.#components;
+/** How this node leaves its mesh: by its own wish, or because it hears that it was revoked. */
+export function createDeparture(components: EnrolmentComponents): Departure {
+  const { clock, events, logger, nameOf, nodeKey, onGone, spread, trust, wipe } = components;
+  let unsubscribe: Unsubscribe | undefined;
+  let timer: Timer | undefined;
+  let leaving = false;
+
+  return {
+    start() {
+      unsubscribe = trust.observe(() => notice());
+      notice();
+    },
+    stop() {
+      unsubscribe?.();
+      timer?.cancel();
+    },
+    async leave(correlationId) {
+      leaving = true;
+      timer?.cancel();
+      try {
+        await sayGoodbye(correlationId);
+        await wipe();
+      } catch (error) {
+        leaving = false;
+        throw error;
+      }
+      timer = clock.setTimer(() => onGone("left"), ANSWER_MS);
+    },
+  };
+
+  async function sayGoodbye(correlationId: string | undefined): Promise<void> {
     const { node } = nodeKey;
     if (!trust.view.members.has(node)) return;
     const goodbye = departureStatement(trust, trust.view, nodeKey);
@@ -182,21 +150,19 @@ export class Departure {
   }
 
   /** Hears that the authority has revoked it: also a month later, from the first peer that it meets. */
-  #notice(): void {
-    const { clock, logger, nodeKey, trust } = this.#components;
+  function notice(): void {
     const revocation = trust.view.revocations.get(nodeKey.node);
-    if (this.#leaving || revocation === undefined || trust.view.members.has(nodeKey.node)) return;
-    this.#leaving = true;
+    if (leaving || revocation === undefined || trust.view.members.has(nodeKey.node)) return;
+    leaving = true;
     logger.warn(
       { reason: revocation.reason },
       "This node was revoked: it leaves the mesh and forgets its keys",
     );
-    this.#timer = clock.setTimer(() => void this.#goRevoked(), ANSWER_MS);
+    timer = clock.setTimer(() => void goRevoked(), ANSWER_MS);
   }
 
   /** Never rejects. */
-  async #goRevoked(): Promise<void> {
-    const { logger, onGone, spread, wipe } = this.#components;
+  async function goRevoked(): Promise<void> {
     try {
       await spread();
       await wipe();

@@ -20,85 +20,82 @@ interface Waiting {
   isTokenBad: boolean;
 }
 
-/**
- * Admits nodes that carry a join token, without a click. All members that find such a node work out the same order
- * among themselves: the first dials it at once, each of the others a turn later unless it is gone by then. What
- * this member signs is its own word that the token was good: its limits are looked at last thing before.
- */
-export class TokenAdmission {
-  readonly #components: AdmitterComponents;
-  readonly #waiting = new Map<NodeId, Waiting>();
-  #stopped = true;
-  #unsubscribe: Unsubscribe | undefined;
-
-  constructor(components: AdmitterComponents) {
-    this.#components = components;
-  }
-
-  start(): void {
-    this.#stopped = false;
-    // A token that was not known, or used up, may be good now.
-    this.#unsubscribe = this.#components.trust.observe(() => this.#reconsiderAll());
-  }
-
-  stop(): void {
-    this.#stopped = true;
-    this.#unsubscribe?.();
-    for (const { timer } of this.#waiting.values()) timer.cancel();
-    this.#waiting.clear();
-  }
-
+interface TokenAdmission {
+  start(): void;
+  stop(): void;
   /**
    * Takes note that a node is pending; does nothing for one that carries no token, or is waited for already.
    *
    * @param delayMs until this member's turn, when others know of the node, too
    */
-  consider(
-    { id, joinToken }: Pick<PendingNode, "id" | "joinToken">,
-    delayMs: number = this.#turnMs(id),
-  ): void {
-    if (this.#stopped || joinToken === null || this.#waiting.has(id)) return;
-    if (this.#waiting.size >= MAX_WAITING) return;
-    const timer = new SingleTimer(this.#components.clock, () => void this.#attempt(id));
-    timer.set(delayMs);
-    this.#waiting.set(id, { timer, failures: 0, isTokenBad: false });
-  }
-
+  consider(node: Pick<PendingNode, "id" | "joinToken">, delayMs?: number): void;
   /** It is there no longer. */
-  forget(id: NodeId): void {
-    this.#waiting.get(id)?.timer.cancel();
-    this.#waiting.delete(id);
-  }
+  forget(id: NodeId): void;
+}
 
-  #turnMs(id: NodeId): number {
-    const { aliveMembers, nodeKey } = this.#components;
+/**
+ * Admits nodes that carry a join token, without a click. All members that find such a node work out the same order
+ * among themselves: the first dials it at once, each of the others a turn later unless it is gone by then. What
+ * this member signs is its own word that the token was good: its limits are looked at last thing before.
+ */
+export function createTokenAdmission(components: AdmitterComponents): TokenAdmission {
+  const { admission, aliveMembers, clock, contacts, enterNode, events } = components;
+  const { logger, nodeKey, pending, random, trust } = components;
+  const waitingFor = new Map<NodeId, Waiting>();
+  let stopped = true;
+  let unsubscribe: Unsubscribe | undefined;
+
+  return {
+    start() {
+      stopped = false;
+      // A token that was not known, or used up, may be good now.
+      unsubscribe = trust.observe(() => reconsiderAll());
+    },
+    stop() {
+      stopped = true;
+      unsubscribe?.();
+      for (const { timer } of waitingFor.values()) timer.cancel();
+      waitingFor.clear();
+    },
+    consider({ id, joinToken }, delayMs = turnMs(id)) {
+      if (stopped || joinToken === null || waitingFor.has(id)) return;
+      if (waitingFor.size >= MAX_WAITING) return;
+      const timer = new SingleTimer(clock, () => void attempt(id));
+      timer.set(delayMs);
+      waitingFor.set(id, { timer, failures: 0, isTokenBad: false });
+    },
+    forget(id) {
+      waitingFor.get(id)?.timer.cancel();
+      waitingFor.delete(id);
+    },
+  };
+
+  function turnMs(id: NodeId): number {
     return sponsorDelayMs(nodeKey.node, aliveMembers(), id);
   }
 
-  #reconsiderAll(): void {
-    const { pending } = this.#components;
+  function reconsiderAll(): void {
     for (const node of pending.all()) {
-      const waiting = this.#waiting.get(node.id);
-      if (waiting === undefined || !waiting.isTokenBad || this.#problemOf(node) !== null) continue;
+      const waiting = waitingFor.get(node.id);
+      if (waiting === undefined || !waiting.isTokenBad || problemOf(node) !== null) continue;
       waiting.isTokenBad = false;
-      waiting.timer.set(this.#turnMs(node.id));
+      waiting.timer.set(turnMs(node.id));
     }
   }
 
   /** Never rejects. */
-  async #attempt(id: NodeId): Promise<void> {
-    const { logger, pending, random } = this.#components;
-    const waiting = this.#waiting.get(id);
+  async function attempt(id: NodeId): Promise<void> {
+    const waiting = waitingFor.get(id);
     const node = pending.get(id);
     if (waiting === undefined) return;
     if (node === undefined) {
-      this.#waiting.delete(id);
+      waitingFor.delete(id);
       return;
     }
-    let problem = this.#problemOf(node);
+    let problem = problemOf(node);
     waiting.isTokenBad = problem !== null;
     try {
-      if (problem === null) await this.#admit(node);
+      if (problem === null) await admit(node);
     } catch (error) {
       if (error instanceof MeshError) problem = error.message;
       else problem = "It could not be admitted, for a reason that is in the log";
@@ -106,18 +103,17 @@ export class TokenAdmission {
     }
     if (problem === null) {
       pending.forget(id);
-      this.#waiting.delete(id);
+      waitingFor.delete(id);
       return;
     }
     pending.note(id, problem);
     waiting.failures++;
-    if (this.#waiting.get(id) !== waiting) return;
-    waiting.timer.set(this.#turnMs(id) + backoffMs(waiting.failures, AGAIN, random));
+    if (waitingFor.get(id) !== waiting) return;
+    waiting.timer.set(turnMs(id) + backoffMs(waiting.failures, AGAIN, random));
   }
 
   /** Why its token does not do; null when it does. An entry that was made before needs no token any more. */
-  #problemOf({ id, joinToken }: PendingNode): string | null {
-    const { trust } = this.#components;
+  function problemOf({ id, joinToken }: PendingNode): string | null {
     const by = trust.view.members.get(id)?.admittedBy;
     const token = joinToken === null ? undefined : trust.view.joinTokens.get(joinToken);
     if (token === undefined) return joinTokenProblems.unknown;
@@ -129,18 +125,16 @@ export class TokenAdmission {
    * The entry has to lie within the life of the token as that was signed: which may have been by a wrong clock, and
    * have been dated anew since.
    */
-  #entryTimeMs(token: string): number {
-    const { trust } = this.#components;
+  function entryTimeMs(token: string): number {
     const signed = trust.statement(`join-token/${token}`)?.statement;
     const endMs = signed?.kind === "join-token" ? Date.parse(signed.expiresAt) : Number.POSITIVE_INFINITY;
     return Math.min(trust.now(), endMs);
   }
 
-  async #admit(node: PendingNode): Promise<void> {
-    const { contacts, trust } = this.#components;
+  async function admit(node: PendingNode): Promise<void> {
     const target = { node: node.id, addresses: node.addresses };
     try {
-      await contacts.reach(target, (contact) => this.#meet(contact, node));
+      await contacts.reach(target, (contact) => meet(contact, node));
     } catch (error) {
       // Another member was faster.
       const isMember = error instanceof MeshError && error.code === "ALREADY_EXISTS";
@@ -148,15 +142,14 @@ export class TokenAdmission {
     }
   }
 
-  async #meet(contact: Contact, node: PendingNode): Promise<void> {
-    const { admission, clock, enterNode, events, nodeKey, trust } = this.#components;
+  async function meet(contact: Contact, node: PendingNode): Promise<void> {
     const token = trust.view.joinTokens.get(node.joinToken ?? "");
     if (token === undefined) throw refused(joinTokenProblems.unknown);
     const wanted = {
       id: token.id,
       sponsor: nodeKey.node,
       memberVersion: trust.nextVersion(`member/${node.id}`),
-      issuedAt: new Date(this.#entryTimeMs(token.id)).toISOString(),
+      issuedAt: new Date(entryTimeMs(token.id)).toISOString(),
     };
     const greeted = await greet(clock, contact, trust.view.meshId, wanted);
     const { application, member } = presentedBy(greeted, token.publicKey);
@@ -165,7 +158,7 @@ export class TokenAdmission {
       application,
       signer: nodeKey,
       entry: () => {
-        const problem = this.#problemOf(node);
+        const problem = problemOf(node);
         if (problem !== null) throw refused(problem);
         const expected: StatementOf<"member"> = {
           kind: "member",

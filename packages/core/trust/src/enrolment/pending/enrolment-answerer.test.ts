@@ -15,7 +15,7 @@ import {
 } from "../protocol/messages.ts";
 import { codeKey, proofOf, transcriptOf } from "../protocol/transcript.ts";
 import { AttemptLimits } from "./attempt-limits.ts";
-import { EnrolmentAnswerer, TokenBearer } from "./enrolment-answerer.ts";
+import { type EnrolmentAnswerer, enrolmentAnswerer } from "./enrolment-answerer.ts";
 import { MeshBinding } from "./mesh-binding.ts";
 
 const node = testNode("answering");
@@ -36,14 +36,15 @@ beforeEach(() => {
   network = new DirectNetwork(node.node);
   joined = [];
   const store = { load: async () => new Map<string, number>(), save: async () => {} };
-  answerer = new EnrolmentAnswerer(
+  answerer = enrolmentAnswerer(
     {
       network,
       clock,
       logger: silentLogger,
       limits: new AttemptLimits({ clock, logger: silentLogger, store }),
       binding: new MeshBinding(),
-      token: new TokenBearer({ nodeKey: node.key }, token),
+      nodeKey: node.key,
+      joinToken: token,
       application: async () => ({ boxKey: toBase64Url(node.key.box.publicKey), certificateRequest: null }),
       accept: async (mesh, _envelopes, by) => void joined.push(`${mesh} ${by}`),
       onAdmitted() {},
@@ -168,7 +169,7 @@ describe("a pending node", () => {
       await clock.advance(500);
       await greet(member);
     }
-    expect(answerer.openAttempts).toBeLessThanOrEqual(4);
+    expect(answerer.openAttempts()).toBeLessThanOrEqual(4);
   });
 
   it("has a peer that is not shown as connected yet ask again", async () => {

@@ -7,7 +7,6 @@ import {
   inDomain,
   type JoinTokenSecret,
   joinTokenSigningKey,
-  publicKeyOfSeed,
   toBase64Url,
 } from "../../crypto/index.ts";
 import { signStatement } from "../../statements/signed-statement.ts";
@@ -53,8 +52,9 @@ export interface AnswererComponents {
   readonly logger: Logger;
   readonly limits: AttemptLimits;
   readonly binding: MeshBinding;
-  /** Undefined when this node carries no join token. */
-  readonly token: TokenBearer | undefined;
+  readonly nodeKey: SigningKey;
+  /** Undefined when this node carries none. */
+  readonly joinToken: JoinTokenSecret | undefined;
   /** What this node asks to be admitted with. */
   readonly application: (meshId: string) => Promise<Application>;
   /**
@@ -85,45 +85,45 @@ type Step =
   | { readonly awaits: "token-admission" }
   | { readonly awaits: "nothing"; readonly answer: Promise<Uint8Array> };
 
+export interface EnrolmentAnswerer {
+  /** Answers from now on, until the result is called. */
+  listen(): Unsubscribe;
+  /** Attempts that are under way. */
+  openAttempts(): number;
+}
+
 /**
  * The pending node's side of the enrolment protocol, the only one that strangers can speak to. An attempt belongs
  * to the connection's proven peer id and one pair of nonces; nothing of it is worth anything to somebody else, in
  * another mesh or later.
  */
-export class EnrolmentAnswerer {
-  readonly #components: AnswererComponents;
-  readonly #options: AnswererOptions;
-  readonly #attempts = new OpenAttempts<Step>();
-  readonly #key: Uint8Array;
+export function enrolmentAnswerer(
+  components: AnswererComponents,
+  { board, name, setupCode }: AnswererOptions,
+): EnrolmentAnswerer {
+  const { accept, application, binding, clock, joinToken, limits, logger, network, nodeKey, onAdmitted } =
+    components;
+  const token = joinToken && { ...joinToken, key: joinTokenSigningKey(joinToken) };
+  const key = codeKey(setupCode);
+  const attempts = new OpenAttempts<Step>();
 
-  constructor(components: AnswererComponents, options: AnswererOptions) {
-    this.#components = components;
-    this.#options = options;
-    this.#key = codeKey(options.setupCode);
-  }
+  return {
+    listen() {
+      const handlers = [
+        network.handle(HELLO_METHOD, (request) => answerHello(request)),
+        network.handle(PROVE_METHOD, (request) => prove(request)),
+        network.handle(ADMIT_METHOD, (request) => admit(request)),
+      ];
+      return () => {
+        for (const stop of handlers) stop();
+        attempts.clear();
+      };
+    },
+    openAttempts: () => attempts.size,
+  };
 
-  /** Answers from now on, until the result is called. */
-  listen(): Unsubscribe {
-    const { network } = this.#components;
-    const handlers = [
-      network.handle(HELLO_METHOD, (request) => this.#hello(request)),
-      network.handle(PROVE_METHOD, (request) => this.#prove(request)),
-      network.handle(ADMIT_METHOD, (request) => this.#admit(request)),
-    ];
-    return () => {
-      for (const stop of handlers) stop();
-      this.#attempts.clear();
-    };
-  }
-
-  /** Attempts that are under way. */
-  get openAttempts(): number {
-    return this.#attempts.size;
-  }
-
-  async #hello({ from, payload }: IncomingRequest): Promise<Uint8Array> {
-    const { binding, clock, limits, network, token } = this.#components;
-    const source = this.#sourceOf(from);
+  async function answerHello({ from, payload }: IncomingRequest): Promise<Uint8Array> {
+    const source = sourceOf(from);
     limits.greet(source);
     const hello = decodeMessage(helloSchema, payload, "greeting");
     binding.check(hello.meshId);
@@ -134,74 +134,85 @@ export class EnrolmentAnswerer {
       memberNonce: Buffer.from(hello.nonce, "base64url"),
       pendingNonce: randomBytes(NONCE_BYTES),
     };
-    const presented = hello.joinToken && (await this.#present(hello.joinToken, conversation));
+    const presented = hello.joinToken && (await present(hello.joinToken, conversation));
     const answer: HelloAnswer = {
       version: ENROLMENT_VERSION,
       nonce: toBase64Url(conversation.pendingNonce),
-      name: this.#options.name,
-      board: this.#options.board,
+      name,
+      board,
       joinToken: token?.id ?? null,
       token: presented ?? null,
     };
     const awaits = presented === undefined ? "proof" : "token-admission";
-    this.#attempts.open(conversation, source, { awaits }, clock.monotonic());
+    attempts.open(conversation, source, { awaits }, clock.monotonic());
     return encodeMessage(answer);
   }
 
-  /** Signs with the join token, for its own mesh alone. */
-  async #present(wanted: NonNullable<Hello["joinToken"]>, conversation: Conversation) {
-    const { application, token } = this.#components;
+  /**
+   * Proves that this node carries the token, and signs the member entry with it, and as itself: for the token's own mesh
+   * alone, and for this node alone.
+   *
+   * @param wanted what the sponsor, who signs after it, wants the entry to say
+   */
+  async function present(wanted: NonNullable<Hello["joinToken"]>, conversation: Conversation) {
     if (token === undefined || token.id !== wanted.id || token.meshId !== conversation.meshId) {
       throw new MeshError("NOT_FOUND", "This node carries no such join token of that mesh");
     }
-    return token.present(wanted, conversation, await application(conversation.meshId));
+    const applied = await application(conversation.meshId);
+    const said = transcriptOf(conversation, "pending", applicationBytes(applied));
+    const member: StatementOf<"member"> = {
+      kind: "member",
+      version: wanted.memberVersion,
+      issuedAt: wanted.issuedAt,
+      node: conversation.pending,
+      boxKey: applied.boxKey,
+      admittedBy: { kind: "join-token", token: token.id, sponsor: wanted.sponsor },
+    };
+    const proof = toBase64Url(token.key.sign(inDomain(TOKEN_PROOF_DOMAIN, said)));
+    return { ...applied, proof, member: signStatement(member, [token.key, nodeKey]) };
   }
 
-  async #prove({ from, payload }: IncomingRequest): Promise<Uint8Array> {
-    const { clock, limits } = this.#components;
+  async function prove({ from, payload }: IncomingRequest): Promise<Uint8Array> {
     const message = decodeMessage(proveSchema, payload, "proof");
-    const attempt = this.#find(from, message.attempt);
+    const attempt = find(from, message.attempt);
     const { conversation, source, state } = attempt;
     const proof = Buffer.from(message.proof, "base64url");
     if (state.awaits === "admission" && equalBytes(proof, state.proof)) return state.answer;
     if (state.awaits !== "proof") throw attemptOver();
     limits.tryCode(source);
-    if (!equalBytes(proof, proofOf(this.#key, transcriptOf(conversation, "member")))) {
+    if (!equalBytes(proof, proofOf(key, transcriptOf(conversation, "member")))) {
       // One attempt, one proof.
-      this.#attempts.close(conversation);
+      attempts.close(conversation);
       limits.failed(source);
       throw new MeshError("UNAUTHENTICATED", "Wrong set-up code");
     }
-    const answer = this.#proveBack(conversation);
-    this.#attempts.advance(attempt, { awaits: "admission", proof, answer }, clock.monotonic());
+    const answer = proveBack(conversation);
+    attempts.advance(attempt, { awaits: "admission", proof, answer }, clock.monotonic());
     return answer;
   }
 
-  async #proveBack(conversation: Conversation): Promise<Uint8Array> {
-    const said = await this.#components.application(conversation.meshId);
-    const proof = proofOf(this.#key, transcriptOf(conversation, "pending", applicationBytes(said)));
+  async function proveBack(conversation: Conversation): Promise<Uint8Array> {
+    const said = await application(conversation.meshId);
+    const proof = proofOf(key, transcriptOf(conversation, "pending", applicationBytes(said)));
     return encodeMessage({ proof: toBase64Url(proof), ...said });
   }
 
-  async #admit({ from, payload }: IncomingRequest): Promise<Uint8Array> {
-    const { clock, limits } = this.#components;
+  async function admit({ from, payload }: IncomingRequest): Promise<Uint8Array> {
     // A bundle is large: it is read only from somebody who has come so far.
-    if (!this.#attempts.some(from, ({ awaits }) => awaits !== "proof", clock.monotonic()))
-      throw attemptOver();
+    if (!attempts.some(from, ({ awaits }) => awaits !== "proof", clock.monotonic())) throw attemptOver();
     const message = decodeMessage(admitSchema, payload, "admission", MAX_ADMIT_BYTES);
-    const attempt = this.#find(from, message.attempt);
+    const attempt = find(from, message.attempt);
     const { source, state } = attempt;
     if (state.awaits === "proof") throw attemptOver();
     if (state.awaits === "nothing") return state.answer;
     // Anyone who knows the id of a token, which is no secret, gets this far: what they send counts as a try.
     if (state.awaits === "token-admission") limits.tryCode(source);
-    const answer = this.#join(attempt, message.envelopes);
-    this.#attempts.advance(attempt, { awaits: "nothing", answer }, clock.monotonic());
+    const answer = join(attempt, message.envelopes);
+    attempts.advance(attempt, { awaits: "nothing", answer }, clock.monotonic());
     return answer;
   }
 
-  async #join(attempt: OpenAttempt<Step>, envelopes: readonly Envelope[]): Promise<Uint8Array> {
-    const { binding, accept, limits, logger, onAdmitted } = this.#components;
+  async function join(attempt: OpenAttempt<Step>, envelopes: readonly Envelope[]): Promise<Uint8Array> {
     const { conversation, source } = attempt;
     const { meshId, member } = conversation;
     const by = attempt.state.awaits === "token-admission" ? "join-token" : "setup-code";
@@ -209,7 +220,7 @@ export class EnrolmentAnswerer {
       const isNew = await binding.join(meshId, () => accept(meshId, envelopes, by));
       if (isNew) onAdmitted({ meshId, by, member });
     } catch (error) {
-      this.#attempts.close(conversation);
+      attempts.close(conversation);
       if (by === "join-token") limits.failed(source);
       const reason = error instanceof MeshError ? error.message : "it could not be stored";
       logger.warn({ peer: member, reason }, "An admission was refused");
@@ -218,9 +229,9 @@ export class EnrolmentAnswerer {
     return encodeMessage({ meshId });
   }
 
-  #find(from: NodeId, nonce: string): OpenAttempt<Step> {
-    const now = this.#components.clock.monotonic();
-    const attempt = this.#attempts.find(from, Buffer.from(nonce, "base64url"), now);
+  function find(from: NodeId, nonce: string): OpenAttempt<Step> {
+    const now = clock.monotonic();
+    const attempt = attempts.find(from, Buffer.from(nonce, "base64url"), now);
     if (attempt === undefined) throw attemptOver();
     return attempt;
   }
@@ -231,8 +242,8 @@ export class EnrolmentAnswerer {
    * @throws MeshError RESOURCE_EXHAUSTED for the moment in which a connection is so new that the network does not
    *   show it: a repeated request is answered
    */
-  #sourceOf(peer: NodeId): string {
-    const { connections } = this.#components.network.status();
+  function sourceOf(peer: NodeId): string {
+    const { connections } = network.status();
     const multiaddr = connections.find((candidate) => candidate.peer === peer)?.address ?? "";
     // One that is link-local begins with its zone: /ip6zone/eth0/ip6/fe80::1/tcp/4101.
     const address = /\/ip[46]\/([^/]+)/.exec(multiaddr)?.[1];
@@ -244,47 +255,4 @@ export class EnrolmentAnswerer {
 
 function attemptOver(): MeshError {
   return new MeshError("FAILED_PRECONDITION", "This attempt has expired: start again");
-}
-
-/** A pending node's join token. It signs for its own mesh alone, and for this node alone. */
-export class TokenBearer {
-  readonly id: string;
-  readonly meshId: string;
-  readonly publicKey: Uint8Array;
-  readonly #key: SigningKey;
-  readonly #nodeKey: SigningKey;
-
-  constructor({ nodeKey }: { readonly nodeKey: SigningKey }, secret: JoinTokenSecret) {
-    this.id = secret.id;
-    this.meshId = secret.meshId;
-    this.publicKey = publicKeyOfSeed(secret.seed);
-    this.#key = joinTokenSigningKey(secret);
-    this.#nodeKey = nodeKey;
-  }
-
-  /**
-   * Proves that this node carries the token, and signs the member entry with it, and as itself.
-   *
-   * @param wanted what the sponsor, who signs after it, wants the entry to say
-   */
-  present(
-    wanted: NonNullable<Hello["joinToken"]>,
-    conversation: Conversation,
-    application: Application,
-  ): NonNullable<HelloAnswer["token"]> {
-    const said = transcriptOf(conversation, "pending", applicationBytes(application));
-    const member: StatementOf<"member"> = {
-      kind: "member",
-      version: wanted.memberVersion,
-      issuedAt: wanted.issuedAt,
-      node: conversation.pending,
-      boxKey: application.boxKey,
-      admittedBy: { kind: "join-token", token: this.id, sponsor: wanted.sponsor },
-    };
-    return {
-      ...application,
-      proof: toBase64Url(this.#key.sign(inDomain(TOKEN_PROOF_DOMAIN, said))),
-      member: signStatement(member, [this.#key, this.#nodeKey]),
-    };
-  }
 }

@@ -1,10 +1,9 @@
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { type NodeKey, toBase64Url } from "../../crypto/index.ts";
+import { type JoinTokenSecret, type NodeKey, publicKeyOfSeed, toBase64Url } from "../../crypto/index.ts";
 import { type MeshSecret, meshSecretContext } from "../../statements/building/mesh-secrets.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import { type TrustView, verifyAll } from "../../statements/view.ts";
-import type { TokenBearer } from "./enrolment-answerer.ts";
 
 /** The one change of an unclaimed node: it becomes a member of one mesh, once, however many ask at the same time. */
 export class MeshBinding {
@@ -76,7 +75,7 @@ export async function verifyAdmission(
   meshId: string,
   envelopes: readonly Envelope[],
   nodeKey: NodeKey,
-  token: TokenBearer | undefined,
+  token: JoinTokenSecret | undefined,
 ): Promise<readonly Envelope[]> {
   const { view, envelopes: standing } = verifyAll(envelopes, meshId);
   const member = view.members.get(nodeKey.node);
@@ -84,7 +83,7 @@ export async function verifyAdmission(
   if (member.boxKey !== toBase64Url(nodeKey.box.publicKey))
     throw refused("its entry is for another key of this node");
   if (token !== undefined) {
-    if (view.joinTokens.get(token.id)?.publicKey !== toBase64Url(token.publicKey)) {
+    if (view.joinTokens.get(token.id)?.publicKey !== toBase64Url(publicKeyOfSeed(token.seed))) {
       throw refused("its authority has not signed this node's join token");
     }
     if (member.admittedBy.token !== token.id)

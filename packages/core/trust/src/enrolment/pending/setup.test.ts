@@ -9,7 +9,7 @@ import { TEST_BUILD_MS, TEST_PASSWORD, TEST_START_MS, testCost } from "../../tes
 import { testNode } from "../../testing/nodes.ts";
 import { AttemptLimits } from "./attempt-limits.ts";
 import { MeshBinding } from "./mesh-binding.ts";
-import { Setup, type SetupComponents } from "./setup.ts";
+import { createSetup, type Setup, type SetupComponents } from "./setup.ts";
 
 const node = testNode("setup");
 const setupCode = newSetupCode();
@@ -28,7 +28,7 @@ beforeEach(() => {
 
 function setupWith(components: Partial<SetupComponents> = {}): Setup {
   const store = { load: async () => new Map<string, number>(), save: async () => {} };
-  return new Setup(
+  return createSetup(
     {
       nodeKey: node.key,
       clock,

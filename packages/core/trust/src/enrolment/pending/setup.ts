@@ -1,5 +1,5 @@
 import type { Clock, Logger } from "@pi-controller/runtime";
-import type { SessionStatus, SetupRequest, SetupResult } from "@pi-controller/schema";
+import type { SetupRequest, SetupResult } from "@pi-controller/schema";
 import {
   equalBytes,
   fingerprintOf,
@@ -38,6 +38,7 @@ export interface SetupComponents {
 export interface SetupOptions {
   /** In its canonical form. */
   readonly setupCode: string;
+  /** What this node calls itself: a host name. */
   readonly name: string;
   /** When this program was made, in ms since 1970: it is not earlier. */
   readonly buildDateMs: number;
@@ -56,85 +57,72 @@ export interface Founding {
 const BEHIND_TOLERANCE_MS = 60_000;
 const WRONG_CODE = "Wrong set-up code";
 
-/** The set-up page of a node that belongs to no mesh: makes one with the node in it. */
-export class Setup implements Omit<SetupUseCases, "restore"> {
-  readonly #components: SetupComponents;
-  readonly #options: SetupOptions;
-
-  constructor(components: SetupComponents, options: SetupOptions) {
-    this.#components = components;
-    this.#options = options;
-  }
-
-  /** @param origin who asks: lock-outs are by address */
-  status(origin?: Pick<RequestOrigin, "address">): SessionStatus {
-    const { clock, limits, nodeKey } = this.#components;
-    const nowMs = clock.now();
-    const behindByMs = this.#options.buildDateMs - nowMs;
-    const lockedMs = origin === undefined ? 0 : limits.lockedMs(origin.address);
-    return {
-      state: "unclaimed",
-      node: nodeKey.node,
-      nodeName: this.#options.name,
-      fingerprint: fingerprintOf(nodeKey.node),
-      meshName: null,
-      principal: null,
-      oidc: null,
-      clock: behindByMs > BEHIND_TOLERANCE_MS ? { behindByMs } : null,
-      lockedUntil: lockedMs === 0 ? null : new Date(nowMs + lockedMs).toISOString(),
-    };
-  }
-
-  setUp(request: SetupRequest, origin: RequestOrigin): Promise<SetupResult> {
-    return this.found({ ...request, create: () => this.#create(request) }, origin);
-  }
-
+export interface Setup extends Omit<SetupUseCases, "restore"> {
   /**
    * Has somebody who knows the set-up code make a mesh of this node.
    *
    * @param founding.create puts it on the disk, all or nothing, and resolves to its id
    * @throws MeshError as `setUp`, and what `create` throws
    */
-  async found({ code, create, nodeName }: Founding, origin: RequestOrigin): Promise<SetupResult> {
-    const { binding, logger, nodeKey, onCreated } = this.#components;
-    this.checkCode(code, origin);
+  found(founding: Founding, origin: RequestOrigin): Promise<SetupResult>;
+}
+
+/** The set-up page of a node that belongs to no mesh: makes one with the node in it. */
+export function createSetup(components: SetupComponents, options: SetupOptions): Setup {
+  const { binding, clock, createRoot, hasher, limits, logger, nodeKey, onCreated, signFirst, store } =
+    components;
+  const { buildDateMs, name, passwordCost, setupCode } = options;
+
+  return {
+    status(origin) {
+      const nowMs = clock.now();
+      const behindByMs = buildDateMs - nowMs;
+      const lockedMs = origin === undefined ? 0 : limits.lockedMs(origin.address);
+      return {
+        state: "unclaimed",
+        node: nodeKey.node,
+        nodeName: name,
+        fingerprint: fingerprintOf(nodeKey.node),
+        meshName: null,
+        principal: null,
+        oidc: null,
+        clock: behindByMs > BEHIND_TOLERANCE_MS ? { behindByMs } : null,
+        lockedUntil: lockedMs === 0 ? null : new Date(nowMs + lockedMs).toISOString(),
+      };
+    },
+    setUp: (request, origin) => found({ ...request, create: () => createMesh(request) }, origin),
+    found,
+    checkCode,
+  };
+
+  async function found({ code, create, nodeName }: Founding, origin: RequestOrigin): Promise<SetupResult> {
+    checkCode(code, origin);
     const meshId = await binding.create(create);
     logger.info({ meshId, address: origin.address }, "Created a mesh on this node");
     onCreated({ meshId, nodeName });
     return { meshId, node: nodeKey.node };
   }
 
-  checkCode(typed: string, origin: Pick<RequestOrigin, "address">): void {
-    const { binding, limits } = this.#components;
+  function checkCode(typed: string, origin: Pick<RequestOrigin, "address">): void {
     if (binding.meshId !== undefined) throw alreadyMember();
     const code = parseSetupCode(typed);
     // What cannot be a code is a typing error and does not count as a guess.
     if (code === undefined) throw codeError(WRONG_CODE, SETUP_CODE_FORM);
     limits.tryCode(origin.address);
-    if (!equalBytes(utf8(code), utf8(this.#options.setupCode))) {
+    if (!equalBytes(utf8(code), utf8(setupCode))) {
       limits.failed(origin.address);
       throw codeError(WRONG_CODE, "wrong set-up code: this node shows it on its console and in its log");
     }
   }
 
-  async #create({ meshName, meshDisplayName, password, userName }: SetupRequest): Promise<string> {
-    const { clock, createRoot, hasher, nodeKey, signFirst, store } = this.#components;
+  async function createMesh(request: SetupRequest): Promise<string> {
+    const { meshName, meshDisplayName, password, userName } = request;
     const root = await createRoot(meshName);
     try {
-      const mesh = await newMesh(
-        { hasher },
-        {
-          meshName,
-          meshDisplayName,
-          userName,
-          password,
-          rootCertificate: root.certificatePem,
-          rootKey: root.privateKeyPkcs8,
-          node: nodeKey,
-          nowMs: Math.max(clock.now(), this.#options.buildDateMs),
-        },
-        this.#options.passwordCost,
-      );
+      const rooted = { rootCertificate: root.certificatePem, rootKey: root.privateKeyPkcs8 };
+      const nowMs = Math.max(clock.now(), buildDateMs);
+      const wanted = { meshName, meshDisplayName, userName, password, ...rooted, node: nodeKey, nowMs };
+      const mesh = await newMesh({ hasher }, wanted, passwordCost);
       try {
         await store(mesh.meshId, [...mesh.envelopes, ...((await signFirst?.(mesh)) ?? [])]);
         return mesh.meshId;

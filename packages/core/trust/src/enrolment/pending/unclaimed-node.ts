@@ -2,19 +2,17 @@ import { join } from "node:path";
 import type { Network, PendingAnnouncer } from "@pi-controller/mesh";
 import {
   type Clock,
-  type Logger,
   type Random,
   type Service,
   Subscriptions,
   systemRandom,
   type Timer,
 } from "@pi-controller/runtime";
-import type { NodeId, SessionStatus, SetupRequest, SetupResult } from "@pi-controller/schema";
-import { fingerprintOf, type NodeKey, type PasswordCost, toBase64Url } from "../../crypto/index.ts";
+import type { NodeId } from "@pi-controller/schema";
+import { fingerprintOf, toBase64Url } from "../../crypto/index.ts";
 import type { Envelope } from "../../statements/statements.ts";
-import type { RequestOrigin, SetupUseCases } from "../use-cases.ts";
 import { AttemptLimits, type LockOutStore, lockOutFile } from "./attempt-limits.ts";
-import { EnrolmentAnswerer, TokenBearer } from "./enrolment-answerer.ts";
+import { type EnrolmentAnswerer, enrolmentAnswerer } from "./enrolment-answerer.ts";
 import {
   type EnrolmentSecrets,
   type EnrolmentSecretsOptions,
@@ -23,15 +21,13 @@ import {
 } from "./enrolment-secrets.ts";
 import { type httpsKnock, keepKnocking } from "./knocker.ts";
 import { MeshBinding, verifyAdmission } from "./mesh-binding.ts";
-import { type Founding, Setup, type SetupComponents } from "./setup.ts";
+import { createSetup, type Setup, type SetupComponents, type SetupOptions } from "./setup.ts";
 
 export interface UnclaimedNodeComponents
-  extends Pick<SetupComponents, "hasher" | "createRoot" | "signFirst" | "store"> {
+  extends Pick<SetupComponents, "nodeKey" | "logger" | "hasher" | "createRoot" | "signFirst" | "store"> {
   /** Of the unclaimed, under this node's own id; started before and stopped after this. */
   readonly network: Pick<Network, "self" | "handle" | "observe" | "status">;
-  readonly nodeKey: NodeKey;
   readonly clock: Clock;
-  readonly logger: Logger;
   /** Draws when to knock again; the system's when left out. */
   readonly random?: Random | undefined;
   /** From `loadEnrolmentSecrets`. */
@@ -48,15 +44,11 @@ export interface UnclaimedNodeComponents
   readonly certificateRequest?: (() => Promise<Envelope>) | undefined;
 }
 
-export interface UnclaimedNodeOptions extends EnrolmentSecretsOptions {
-  /** What this node calls itself: a host name. */
-  readonly name: string;
+export interface UnclaimedNodeOptions extends EnrolmentSecretsOptions, Omit<SetupOptions, "setupCode"> {
   /** Model of the board; empty when it is not known. */
   readonly board: string;
-  readonly buildDateMs: number;
   /** Origins of members' APIs, as `https://192.168.1.20:8080`, to tell of this node when it carries a join token. */
   readonly knockAt?: readonly string[];
-  readonly passwordCost?: PasswordCost | undefined;
 }
 
 /** How this node came to belong to a mesh. */
@@ -74,15 +66,16 @@ const ANSWER_MS = 500;
  * A node that belongs to no mesh: it waits to be admitted to one, or to be made the first of one, and does nothing
  * else. Once it belongs to a mesh, `enrolled` resolves, and it is to be stopped.
  */
-export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
+export class UnclaimedNode implements Service {
   readonly name = "unclaimed-node";
   readonly #enrolled = Promise.withResolvers<Enrolled>();
   /** Never rejects. */
   readonly enrolled: Promise<Enrolled> = this.#enrolled.promise;
+  /** What its set-up page can do. */
+  readonly setup: Setup;
   readonly #components: UnclaimedNodeComponents;
   readonly #options: UnclaimedNodeOptions;
   readonly #limits: AttemptLimits;
-  readonly #setup: Setup;
   readonly #answerer: EnrolmentAnswerer;
   readonly #subscriptions = new Subscriptions();
   #stopping = new AbortController();
@@ -99,25 +92,24 @@ export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
     this.#limits = new AttemptLimits({ clock, logger, store });
     const shared = { ...components, binding: new MeshBinding(), limits: this.#limits };
     const { setupCode, joinToken } = secrets;
-    this.#setup = new Setup(
+    this.setup = createSetup(
       {
         ...shared,
         onCreated: ({ meshId, nodeName }) => this.#onEnrolled({ meshId, nodeName, by: "set-up" }, undefined),
       },
       { ...options, setupCode },
     );
-    const token = joinToken && new TokenBearer({ nodeKey }, joinToken);
-    this.#answerer = new EnrolmentAnswerer(
+    this.#answerer = enrolmentAnswerer(
       {
         ...shared,
-        token,
+        joinToken,
         application: async () => ({
           boxKey: toBase64Url(nodeKey.box.publicKey),
           certificateRequest: (await components.certificateRequest?.()) ?? null,
         }),
         accept: async (meshId, envelopes, by) => {
-          const bearer = by === "join-token" ? token : undefined;
-          const verified = await verifyAdmission(meshId, envelopes, nodeKey, bearer);
+          const token = by === "join-token" ? joinToken : undefined;
+          const verified = await verifyAdmission(meshId, envelopes, nodeKey, token);
           await components.store(meshId, verified);
         },
         onAdmitted: ({ by, meshId, member }) => this.#onEnrolled({ meshId, by, nodeName: undefined }, member),
@@ -166,23 +158,6 @@ export class UnclaimedNode implements Omit<SetupUseCases, "restore">, Service {
     this.#stopping.abort();
     await this.#knocking;
     await this.#limits.saved();
-  }
-
-  status(origin?: Pick<RequestOrigin, "address">): SessionStatus {
-    return this.#setup.status(origin);
-  }
-
-  setUp(request: SetupRequest, origin: RequestOrigin): Promise<SetupResult> {
-    return this.#setup.setUp(request, origin);
-  }
-
-  checkCode(code: string, origin: Pick<RequestOrigin, "address">): void {
-    this.#setup.checkCode(code, origin);
-  }
-
-  /** Makes a mesh in another way than anew: see `Setup.found`. */
-  found(founding: Founding, origin: RequestOrigin): Promise<SetupResult> {
-    return this.#setup.found(founding, origin);
   }
 
   /** Says where it waits, where multicast does not reach. */

@@ -3,7 +3,7 @@ import { toBase64Url } from "../../crypto/encoding.ts";
 import { newSeed } from "../../crypto/tokens.ts";
 import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testCost, testMesh } from "../../testing/mesh.ts";
 import { testNode } from "../../testing/nodes.ts";
-import { PasswordKeyring } from "../keyring.ts";
+import { passwordKeyring } from "../keyring.ts";
 import { verifyAll } from "../view.ts";
 import { type Restorer, refoundMesh, savedStatements, verifySaved } from "./refounding.ts";
 import { newUser } from "./users.ts";
@@ -71,7 +71,7 @@ describe("a mesh that is founded anew", () => {
     expect([...view.members.keys()]).toEqual([next.node]);
     expect([...view.roles.keys()]).toEqual(["gardener"]);
     expect([...view.apiTokens.keys()].toSorted()).toEqual(["ada0000000000000", "b0b0000000000000"]);
-    const keyring = new PasswordKeyring({ trust: { view }, hasher: mesh.hasher });
+    const keyring = passwordKeyring({ trust: { view }, hasher: mesh.hasher });
     expect((await keyring.unlockUser({ userName: "bob" }, OTHER_PASSWORD)).user.roles).toEqual(["gardener"]);
     const { id } = (await keyring.unlockUser({ userName: "ada" }, TEST_PASSWORD)).user;
     const authority = await keyring.unlockAuthority(id, TEST_PASSWORD);
@@ -83,7 +83,7 @@ describe("a mesh that is founded anew", () => {
     const { rejected, view } = verifyAll(envelopes, meshId);
     expect(rejected).toEqual([]);
     expect([...view.apiTokens.keys()]).toEqual(["b0b0000000000000"]);
-    const keyring = new PasswordKeyring({ trust: { view }, hasher: mesh.hasher });
+    const keyring = passwordKeyring({ trust: { view }, hasher: mesh.hasher });
     const { id } = (await keyring.unlockUser({ userName: "ada" }, OTHER_PASSWORD)).user;
     await expect(keyring.unlockAuthority(id, OTHER_PASSWORD)).resolves.toBeDefined();
     await expect(keyring.unlockUser({ userName: "ada" }, TEST_PASSWORD)).rejects.toThrow("Wrong");

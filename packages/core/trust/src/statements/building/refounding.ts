@@ -1,7 +1,7 @@
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type { PasswordCost, PasswordHasher } from "../../crypto/index.ts";
 import type { UserKey } from "../../keys.ts";
-import { PasswordKeyring } from "../keyring.ts";
+import { passwordKeyring } from "../keyring.ts";
 import { claimedKey } from "../signed-statement.ts";
 import type { Envelope, Statement, StatementOf } from "../statements.ts";
 import type { Trust } from "../trust.ts";
@@ -122,7 +122,7 @@ async function unlock(
   { userName, password }: Restorer,
 ): Promise<UserKey> {
   try {
-    return await new PasswordKeyring({ ...components, trust: { view } }).unlockUser({ userName }, password);
+    return await passwordKeyring({ ...components, trust: { view } }).unlockUser({ userName }, password);
   } catch (error) {
     if (!(error instanceof MeshError) || error.code !== "UNAUTHENTICATED") throw error;
     const message = "is wrong: it was another one when the backup was made, or choose a new one";

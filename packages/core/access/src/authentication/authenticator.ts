@@ -12,7 +12,7 @@ import { nowOf, principalOfSession, type Session, sessionExpired } from "../sess
 import type { SessionStore } from "../sessions/session-store.ts";
 import type { PresentedCredentials, Principal } from "../use-cases.ts";
 import { type Bearer, findBearer } from "./bearer.ts";
-import { credentialState, principalOf, principalOfUnixUser } from "./principal.ts";
+import { principalOfCredential, principalOfUnixUser } from "./principal.ts";
 
 export interface AuthenticatorComponents {
   readonly clock: Pick<Clock, "monotonic">;
@@ -115,7 +115,7 @@ export class CredentialAuthenticator {
   #ofCertificate(fingerprint: string, address: string): Promise<Principal> {
     const { view, nowMs } = this.#freshView();
     const find = async () => {
-      const principal = principalOfCertificate(fingerprint, view, nowMs);
+      const principal = principalOfCredential(view.clientCertificates.get(fingerprint), view, nowMs);
       if (principal !== undefined) return principal;
       throw new MeshError("UNAUTHENTICATED", "The client certificate is unknown, expired or revoked");
     };
@@ -134,7 +134,7 @@ export class CredentialAuthenticator {
         return session && this.#principalOf(session, view);
       }
       case "client-certificate":
-        return principalOfCertificate(credentialId, view, nowMs);
+        return principalOfCredential(view.clientCertificates.get(credentialId), view, nowMs);
       case "api-token":
       case "jwt":
         return this.#bearerOf.get(principal)?.renewed(view, nowMs);
@@ -157,15 +157,6 @@ export class CredentialAuthenticator {
   #principalOf(session: Session, view: TrustView): Principal | undefined {
     return principalOfSession(session, view, this.#components.sessions.limits, nowOf(this.#components));
   }
-}
-
-function principalOfCertificate(fingerprint: string, view: TrustView, nowMs: number): Principal | undefined {
-  const certificate = view.clientCertificates.get(fingerprint);
-  const user = certificate === undefined ? undefined : view.users.get(certificate.user);
-  if (certificate === undefined || user === undefined) return undefined;
-  if (credentialState(certificate, view, nowMs) !== "valid") return undefined;
-  const expiresAtMs = Date.parse(certificate.expiresAt);
-  return principalOf(user, view, { via: "client-certificate", credentialId: fingerprint, expiresAtMs });
 }
 
 function isOver({ expiresAt }: Principal, nowMs: number): boolean {

@@ -9,7 +9,7 @@ import {
 import { accessJwt, isStopPass, stopPass, stopPassScope } from "../tokens/access-jwt.ts";
 import { type VerifiedJwt, verifyUserJwt } from "../tokens/user-jwt.ts";
 import type { Principal } from "../use-cases.ts";
-import { type ApiToken, credentialState, principalOf } from "./principal.ts";
+import { type ApiToken, credentialState, principalOf, principalOfCredential } from "./principal.ts";
 
 const API_TOKEN_PREFIX = "pic_";
 
@@ -27,7 +27,8 @@ export interface Bearer {
 export async function findBearer(text: string, view: TrustView, nowMs: number): Promise<Bearer> {
   if (text.startsWith(API_TOKEN_PREFIX)) {
     const { id } = findApiToken(text, view, nowMs).token;
-    const renewed = (later: TrustView, laterMs: number) => principalOfApiToken(id, later, laterMs);
+    const renewed = (later: TrustView, laterMs: number) =>
+      principalOfCredential(later.apiTokens.get(id), later, laterMs);
     return { principal: renewed(view, nowMs) ?? refuse(), renewed };
   }
   const isPass = isStopPass(text);
@@ -75,20 +76,6 @@ export function principalOfJwt(
   const user = view.users.get(userId);
   if (user === undefined || nowMs >= expiresAtMs || !jwt.holds(view, nowMs)) return undefined;
   return principalOf(user, view, { via: "jwt", credentialId, expiresAtMs, scope });
-}
-
-/** Who has an API token, found by its id; undefined when it is not valid. */
-function principalOfApiToken(id: string, view: TrustView, nowMs: number): Principal | undefined {
-  const token = view.apiTokens.get(id);
-  const user = token === undefined ? undefined : view.users.get(token.user);
-  if (token === undefined || user === undefined) return undefined;
-  if (credentialState(token, view, nowMs) !== "valid") return undefined;
-  return principalOf(user, view, {
-    via: "api-token",
-    credentialId: token.id,
-    scope: token.scope,
-    expiresAtMs: Date.parse(token.expiresAt),
-  });
 }
 
 function refuse(): never {

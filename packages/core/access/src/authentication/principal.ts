@@ -66,6 +66,22 @@ export function credentialState(
   return nowMs < Date.parse(expiresAt) ? "valid" : "expired";
 }
 
+/** Who has an API token or a client certificate; undefined when there is none, or it is not valid. */
+export function principalOfCredential(
+  credential: ApiToken | StatementOf<"client-certificate"> | undefined,
+  view: TrustView,
+  nowMs: number,
+): Principal | undefined {
+  if (credential === undefined || credentialState(credential, view, nowMs) !== "valid") return undefined;
+  const user = view.users.get(credential.user);
+  const own =
+    credential.kind === "api-token"
+      ? { credentialId: credential.id, scope: credential.scope }
+      : { credentialId: credential.fingerprint };
+  const expiresAtMs = Date.parse(credential.expiresAt);
+  return user && principalOf(user, view, { ...own, via: credential.kind, expiresAtMs });
+}
+
 /**
  * A Unix user of this machine who is in the group that may use the peer. Their word for that is this node's alone, and
  * a stolen one could give it for anybody: so they see what every member sees, and do what the node decides by itself. There is

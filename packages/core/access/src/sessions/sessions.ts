@@ -17,7 +17,6 @@ import {
   type PasswordHasher,
   type RequestOrigin,
   type Trust,
-  type TrustView,
   type UserKey,
   userByName,
 } from "@pi-controller/trust";
@@ -34,7 +33,6 @@ import {
   nowOf,
   principalOfSession,
   type Session,
-  type SessionLimits,
   wallTime,
 } from "./session.ts";
 import type { NewSession, SessionStore } from "./session-store.ts";
@@ -125,13 +123,13 @@ export class Sessions implements Service {
 
   /** One's own sessions on this node; with the right to list sessions, everybody's. */
   list(acting: Acting, all: boolean): readonly SessionView[] {
-    const { store, trust } = this.#components;
+    const { store } = this.#components;
     const now = nowOf(this.#components);
     return store
       .list()
       .filter(({ userId }) => all || userId === acting.principal.userId)
       .toSorted((one, other) => other.times.usedMs - one.times.usedMs)
-      .map((session) => sessionView(session, trust.view, store.limits, now, acting.principal));
+      .map((session) => this.#viewOf(session, now, acting));
   }
 
   /** @throws MeshError NOT_FOUND when there is none of one's own, or at all */
@@ -200,13 +198,33 @@ export class Sessions implements Service {
     }
   }
 
+  #viewOf(session: Session, now: Now, acting: Acting): SessionView {
+    const { id, node, userId, via, address, userAgent, times } = session;
+    const { store, trust } = this.#components;
+    const ends = endsAt(times, store.limits, now);
+    return {
+      id,
+      node,
+      userId,
+      userName: trust.view.users.get(userId)?.name ?? "",
+      via,
+      current: acting.principal.credentialId === id,
+      address,
+      userAgent,
+      createdAt: timestamp(wallTime(times.beganMs, now)),
+      lastUsedAt: timestamp(wallTime(times.usedMs, now)),
+      idleExpiresAt: timestamp(ends.idleMs),
+      expiresAt: timestamp(ends.absoluteMs),
+    };
+  }
+
   async #unlock(
     name: Parameters<Keyring["unlockUser"]>[0],
     userName: string,
     password: string,
     address: string,
   ): Promise<UserKey> {
-    const { limit, keyring } = this.#components;
+    const { limit, keyring, onLoginLocked, trust } = this.#components;
     const attempt = limit.attempt(address, userName);
     if ("retryAfterMs" in attempt) {
       const { retryAfterMs } = attempt;
@@ -218,16 +236,12 @@ export class Sessions implements Service {
       return key;
     } catch (error) {
       if (!(error instanceof MeshError) || error.code !== "UNAUTHENTICATED") attempt.abandoned();
-      else if (attempt.locks) this.#tellLocked(address, userName);
+      else if (attempt.locks) {
+        // People type their password where their name belongs: only a name that is one is told.
+        onLoginLocked?.({ address, userName: userByName(trust.view, userName)?.name ?? "unknown user" });
+      }
       throw error;
     }
-  }
-
-  #tellLocked(address: string, userName: string): void {
-    const { trust, onLoginLocked } = this.#components;
-    // People type their password where their name belongs: only a name that is one is told.
-    const known = userByName(trust.view, userName)?.name;
-    onLoginLocked?.({ address, userName: known ?? "unknown user" });
   }
 
   #delegate(key: UserKey, credentialVersion: number): string {
@@ -265,32 +279,6 @@ export class Sessions implements Service {
     const ended = store.list().filter((session) => !isMember || !loginHolds(session, view));
     store.end(ended.map(({ id }) => id));
   }
-}
-
-/** A session as people see it. @param principal who looks */
-function sessionView(
-  session: Session,
-  view: TrustView,
-  limits: SessionLimits,
-  now: Now,
-  principal: Principal,
-): SessionView {
-  const { id, node, userId, via, address, userAgent, times } = session;
-  const ends = endsAt(times, limits, now);
-  return {
-    id,
-    node,
-    userId,
-    userName: view.users.get(userId)?.name ?? "",
-    via,
-    current: principal.credentialId === id,
-    address,
-    userAgent,
-    createdAt: timestamp(wallTime(times.beganMs, now)),
-    lastUsedAt: timestamp(wallTime(times.usedMs, now)),
-    idleExpiresAt: timestamp(ends.idleMs),
-    expiresAt: timestamp(ends.absoluteMs),
-  };
 }
 
 export interface BegunSession {

@@ -92,7 +92,8 @@ export class Intents {
    *   speak, or has signed something else
    */
   async verify(text: string, digest: string): Promise<Principal> {
-    return this.#verifyAt(text, digest, this.#components.trust.now());
+    const { trust } = this.#components;
+    return signerOf(text, digest, trust.view, trust.now());
   }
 
   /**
@@ -101,7 +102,7 @@ export class Intents {
    */
   async verifyLasting(text: string, digest: string): Promise<Principal> {
     // Read before it is verified; what is verified then is the same text.
-    return this.#verifyAt(text, digest, madeAtMs(text));
+    return signerOf(text, digest, this.#components.trust.view, madeAtMs(text));
   }
 
   /**
@@ -111,19 +112,14 @@ export class Intents {
   async verifyFormer(text: string, digest: string): Promise<Principal> {
     const { view } = this.#components.trust;
     const apiTokens = new Map([...view.apiTokens].map(([id, token]) => [id, { ...token, revoked: false }]));
-    return this.#verifyAt(text, digest, madeAtMs(text), { ...view, apiTokens });
+    return signerOf(text, digest, { ...view, apiTokens }, madeAtMs(text));
   }
+}
 
-  async #verifyAt(
-    text: string,
-    digest: string,
-    nowMs: number,
-    view = this.#components.trust.view,
-  ): Promise<Principal> {
-    const principal = principalOfJwt(await verifyIntent(text, digest, view, nowMs), view, nowMs);
-    if (principal !== undefined) return principal;
-    throw new MeshError("UNAUTHENTICATED", "The signature is not valid: nobody stands behind it any more");
-  }
+async function signerOf(text: string, digest: string, view: TrustView, nowMs: number): Promise<Principal> {
+  const principal = principalOfJwt(await verifyIntent(text, digest, view, nowMs), view, nowMs);
+  if (principal !== undefined) return principal;
+  throw new MeshError("UNAUTHENTICATED", "The signature is not valid: nobody stands behind it any more");
 }
 
 /** @throws MeshError UNAUTHENTICATED */

@@ -112,14 +112,9 @@ export class TerminalLogins {
     const used = waiting.code;
     waiting.code = undefined;
     try {
-      const token = await this.#components.apiTokens.register(
-        { name, expiresInDays, password },
-        publicKey,
-        acting,
-      );
-      waiting.state = {
-        token: { id: token.id, userName: acting.principal.userName, expiresAt: token.expiresAt },
-      };
+      const request = { name, expiresInDays, password };
+      const { id, expiresAt } = await this.#components.apiTokens.register(request, publicKey, acting);
+      waiting.state = { token: { id, userName: acting.principal.userName, expiresAt } };
     } catch (error) {
       waiting.code = used;
       throw error;

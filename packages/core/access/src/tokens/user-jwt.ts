@@ -105,18 +105,11 @@ export function makeUserJwt(
     node,
     via: source.via,
   };
-  const token =
+  const [kid, key, own] =
     source.via === "session"
-      ? signCompact(
-          { typ, kid: node },
-          { ...payload, sub: source.userId, cred: source.sessionId, del: source.delegation },
-          source.nodeKey,
-        )
-      : signCompact(
-          { typ, kid: source.token.id },
-          { ...payload, sub: source.token.user, cred: source.token.id },
-          source.key,
-        );
+      ? [node, source.nodeKey, { sub: source.userId, cred: source.sessionId, del: source.delegation }]
+      : [source.token.id, source.key, { sub: source.token.user, cred: source.token.id }];
+  const token = signCompact({ typ, kid }, { ...payload, ...own }, key);
   return { token, expiresAt: new Date(exp * 1_000).toISOString() };
 }
 

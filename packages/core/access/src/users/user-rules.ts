@@ -30,10 +30,8 @@ export function requireRoles(roles: readonly string[], view: TrustView, had: rea
 
 /** @throws MeshError ALREADY_EXISTS when a user has the name */
 export function requireFreeName(name: string, view: TrustView): void {
-  for (const user of view.users.values()) {
-    if (user.name.toLowerCase() !== name.toLowerCase()) continue;
-    throw new MeshError("ALREADY_EXISTS", `The name ${name} is already taken`);
-  }
+  const isTaken = [...view.users.values()].some((user) => user.name.toLowerCase() === name.toLowerCase());
+  if (isTaken) throw new MeshError("ALREADY_EXISTS", `The name ${name} is already taken`);
 }
 
 /**
@@ -42,13 +40,12 @@ export function requireFreeName(name: string, view: TrustView): void {
  */
 export function requireFreeSubject(subject: string | null, view: TrustView, self?: string): void {
   if (subject === null) return;
-  for (const user of view.users.values()) {
-    if (user.id === self || user.oidcSubject !== subject) continue;
-    throw new MeshError(
-      "ALREADY_EXISTS",
-      `${user.name} is already linked to this account at the OpenID provider`,
-    );
-  }
+  const other = [...view.users.values()].find(
+    ({ id, oidcSubject }) => id !== self && oidcSubject === subject,
+  );
+  if (other === undefined) return;
+  const message = `${other.name} is already linked to this account at the OpenID provider`;
+  throw new MeshError("ALREADY_EXISTS", message);
 }
 
 /** @throws MeshError FAILED_PRECONDITION when nobody would be left who can unseal the authority */

@@ -108,8 +108,7 @@ export class Users {
           authority,
           this.#options.passwordCost,
         );
-        await trust.publish([...envelopes, ...(await this.#resealed(key.user, authority))]);
-        return key.user;
+        return this.#publish(key.user, envelopes, authority);
       });
       this.#tell(user, `created with roles: ${user.roles.join(", ") || "none"}`, acting);
       return this.#viewOf(user, acting);
@@ -126,12 +125,9 @@ export class Users {
       requireRoles(changed.roles, trust.view, before.roles);
       requireFreeSubject(change.oidcSubject ?? null, trust.view, id);
       requireAdmin(trust.view, changed);
-      const user = await withOwnAuthority(keyring, acting, change.password, async (authority) => {
-        if (what === "") return before;
-        const { user: after, envelopes } = await this.#stated(changed, change.newPassword, authority);
-        await trust.publish([...envelopes, ...(await this.#resealed(after, authority))]);
-        return after;
-      });
+      const user = await withOwnAuthority(keyring, acting, change.password, async (authority) =>
+        what === "" ? before : this.#restate(changed, change.newPassword, authority),
+      );
       if (what !== "") this.#tell(user, what, acting);
       return this.#viewOf(user, acting);
     });
@@ -143,10 +139,9 @@ export class Users {
     return this.#serial.run(async () => {
       const removed = { ...this.#require(id), deleted: true, oidcSubject: null };
       requireAdmin(trust.view, removed);
-      await withOwnAuthority(keyring, acting, password, async (authority) => {
-        const { user, envelopes } = await this.#stated(removed, undefined, authority);
-        await trust.publish([...envelopes, ...(await this.#resealed(user, authority))]);
-      });
+      await withOwnAuthority(keyring, acting, password, (authority) =>
+        this.#restate(removed, undefined, authority),
+      );
       this.#tell(removed, "removed", acting);
     });
   }
@@ -165,29 +160,28 @@ export class Users {
     return this.#serial.run(() => removeRole(this.#components, name, confirmation, acting));
   }
 
-  /** Signs a user's next statement; with a new password, with new keys, so that all they had before is void. */
-  async #stated(
-    user: User,
-    newPassword: string | undefined,
-    authority: AuthorityKey,
-  ): Promise<{ readonly user: User; readonly envelopes: readonly Envelope[] }> {
+  /** Publishes a user's next statement; with a new password, with new keys, so that all they had before is void. */
+  async #restate(user: User, newPassword: string | undefined, authority: AuthorityKey): Promise<User> {
     const { trust, hasher } = this.#components;
     if (newPassword !== undefined) {
       const components = { signer: trust, hasher };
       const { passwordCost } = this.#options;
       const { envelopes, key } = await resetUser(components, user, newPassword, authority, passwordCost);
-      return { user: key.user, envelopes };
+      return this.#publish(key.user, envelopes, authority);
     }
     const { version: _version, issuedAt: _issuedAt, ...draft } = user;
     const envelope = trust.sign(draft, [authority]);
-    return { user: JSON.parse(envelope.statement) as User, envelopes: [envelope] };
+    return this.#publish(JSON.parse(envelope.statement) as User, [envelope], authority);
   }
 
-  /** The authority, sealed to its keepers after a change; nothing when those are the same. */
-  async #resealed(changed: User, authority: AuthorityKey): Promise<Envelope[]> {
+  /** Publishes a change of a user, together with the authority sealed anew when its keepers are others then. */
+  async #publish(user: User, envelopes: readonly Envelope[], authority: AuthorityKey): Promise<User> {
     const { trust } = this.#components;
-    if (!keepersChange(trust.view, changed)) return [];
-    return [await authorityStatement(trust, keepersOf(trust.view, [changed]), authority)];
+    const resealed = keepersChange(trust.view, user)
+      ? [await authorityStatement(trust, keepersOf(trust.view, [user]), authority)]
+      : [];
+    await trust.publish([...envelopes, ...resealed]);
+    return user;
   }
 
   #require(id: string): User {

@@ -78,18 +78,23 @@ export class CertificateAuthority {
    * @throws MeshError as `Trust.publish`
    */
   async publishWaiting(authority: AuthorityKey): Promise<void> {
-    const { trust, logger, sharedAddresses } = this.#components;
+    const { trust, logger, nodeName, sharedAddresses } = this.#components;
     const { view } = trust;
     const waiting = waitingRequests(view);
     if (waiting.length === 0) return;
-    const claims = this.#claims(view);
+    const claims = [...view.members.keys()].map((node) => ({
+      node,
+      name: nodeName(node),
+      requested: normalNames(view.certificateRequests.get(node) ?? NO_NAMES),
+      certified: certifiedNames(view.certificates.get(node)),
+    }));
     const certifier = { root: rootIssuer(view, authority), policy: ownPolicy(sharedAddresses?.()), logger };
     const envelopes: Envelope[] = [];
     for (const request of waiting) {
-      const claim = claims.get(request.node);
+      const claim = claims.find(({ node }) => node === request.node);
       if (claim === undefined) continue;
       try {
-        const certificate = await certifyRequest(request, claim, [...claims.values()], certifier);
+        const certificate = await certifyRequest(request, claim, claims, certifier);
         if (certificate === undefined) continue;
         const { node, version: requestVersion } = request;
         envelopes.push(trust.sign({ kind: "certificate", node, requestVersion, certificate }, [authority]));
@@ -99,16 +104,6 @@ export class CertificateAuthority {
       }
     }
     if (envelopes.length > 0) await trust.publish(envelopes);
-  }
-
-  #claims(view: TrustView): ReadonlyMap<NodeId, Claim> {
-    const claims = [...view.members.keys()].map((node): [NodeId, Claim] => {
-      const request = view.certificateRequests.get(node);
-      const name = this.#components.nodeName(node);
-      const requested = normalNames(request ?? NO_NAMES);
-      return [node, { node, name, requested, certified: certifiedNames(view.certificates.get(node)) }];
-    });
-    return new Map(claims);
   }
 }
 

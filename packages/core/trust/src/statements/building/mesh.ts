@@ -84,17 +84,9 @@ export function newFoundation(mesh: NewFoundation): Foundation {
   const seed = newSeed();
   const authorityKey = signingKey({ kind: "authority" }, seed);
   const authorityPublicKey = toBase64Url(publicKeyOfSeed(seed));
-  const genesis = signer.sign(
-    {
-      kind: "genesis",
-      version: 1,
-      meshName,
-      ...(displayName === undefined ? {} : { displayName }),
-      authority: authorityPublicKey,
-      rootCertificate,
-    },
-    [authorityKey],
-  );
+  const names = displayName === undefined ? { meshName } : { meshName, displayName };
+  const founded = { ...names, authority: authorityPublicKey, rootCertificate };
+  const genesis = signer.sign({ kind: "genesis", version: 1, ...founded }, [authorityKey]);
   return {
     signer,
     authority: authorityKey,

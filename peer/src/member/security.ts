@@ -23,12 +23,12 @@ import type { AddressBook, Membership, Network, PendingDiscovery } from "@pi-con
 import type { NodeUseCases, Roster } from "@pi-controller/nodes";
 import type { CallContext } from "@pi-controller/procedures";
 import { decodeTyped, errorMessage, type Service, withoutQuotes } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Events } from "@pi-controller/telemetry";
 import {
   type ActingUser,
   type AuthorityKey,
-  CertificateAuthority,
+  certifyWaiting,
   type Enrolment,
   LoginLimit,
   limitedKeyring,
@@ -101,12 +101,12 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
   const hasher = new PasswordHasher(component("users"));
   const passwords = passwordKeyring({ trust, hasher });
   const keyring = limitedKeyring({ ...component("users"), keyring: passwords });
-  const authority = new CertificateAuthority({
+  const certifier = {
     ...component("certificates"),
     trust,
-    nodeName: (id) => roster.nameOf(id),
+    nodeName: (id: NodeId) => roster.nameOf(id),
     sharedAddresses: components.sharedAddresses,
-  });
+  };
   const certificates = new NodeCertificates(
     {
       ...component("certificates"),
@@ -117,7 +117,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     },
     { directory: config.dataDir, keys: components.context.keys },
   );
-  const signCertificates = (key: AuthorityKey) => authority.publishWaiting(key);
+  const signCertificates = (key: AuthorityKey) => certifyWaiting(certifier, key);
   /** What has waited for the authority to be unsealed: little or nothing, most of the time. */
   const catchUp = async (key: AuthorityKey) => {
     const { contested, newest } = components.secrets;
@@ -194,7 +194,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     terminalLogins: new TerminalLogins({ ...component("sessions"), apiTokens }),
     enrolment,
     certificates: certificateUseCases(
-      { ...component("certificates"), node, trust, keyring, certificates, authority },
+      { ...component("certificates"), node, trust, keyring, certificates, signCertificates },
       { hsts: config.hsts },
     ),
     audit: auditLog,

@@ -1,5 +1,5 @@
 import { backgroundService, type Clock, type Logger, repeat, type Service } from "@pi-controller/runtime";
-import { type NodeKey, Redating, type Trust } from "@pi-controller/trust";
+import { type NodeKey, redater, type Trust } from "@pi-controller/trust";
 
 export interface TrustUpkeepComponents {
   readonly trust: Trust;
@@ -20,7 +20,7 @@ const WRITE_MS = 3_600_000;
 /** Keeps the trust database of a peer small and its time fresh, and looks after its clock. */
 export function trustUpkeep(components: TrustUpkeepComponents): Service {
   const { clock, logger, onClockWrong, trust } = components;
-  const redating = new Redating(components);
+  const redate = redater(components);
   let isWrong = false;
   /** The time that counts minus the monotonic clock, at the last look. */
   let lastOffsetMs = Number.NaN;
@@ -36,7 +36,7 @@ export function trustUpkeep(components: TrustUpkeepComponents): Service {
     // A wrong time that was written down would be taken for right after the next start.
     if (Math.abs(offsetMs - lastOffsetMs) > SET_MS) trust.rememberTime();
     lastOffsetMs = offsetMs;
-    await redating.update();
+    await redate();
   };
   const write = () => {
     trust.rememberTime();

@@ -1,5 +1,5 @@
 export {
-  CertificateAuthority,
+  certifyWaiting,
   createRoot,
   firstCertificate,
   rootIssuer,
@@ -45,7 +45,7 @@ export { type FoundedMesh, newMesh } from "./statements/building/mesh.ts";
 export { type MeshSecret, meshSecretStatements } from "./statements/building/mesh-secrets.ts";
 export { refoundMesh, savedStatements, verifySaved } from "./statements/building/refounding.ts";
 export { credentialOf, newUser, resetUser } from "./statements/building/users.ts";
-export { datedBy, Redating } from "./statements/dating.ts";
+export { datedBy, redater } from "./statements/dating.ts";
 export { trustIntroduction } from "./statements/introduction.ts";
 export { openAuthority, passwordKeyring, userByName } from "./statements/keyring.ts";
 export { memberGater } from "./statements/member-gater.ts";

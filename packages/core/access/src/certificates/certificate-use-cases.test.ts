@@ -19,10 +19,10 @@ import { certificateUseCases } from "./certificate-use-cases.ts";
 
 async function start(mesh: CertificateMesh) {
   const door = await startCertified(mesh, "door", ["192.168.1.20"]);
-  const { trust, keyring, authority } = mesh;
+  const { trust, keyring, signCertificates } = mesh;
   const { certificates, node } = door;
   const useCases = certificateUseCases(
-    { node: node.node, trust, keyring, authority, certificates, logger: silentLogger },
+    { node: node.node, trust, keyring, signCertificates, certificates, logger: silentLogger },
     { hsts: false },
   );
   return { ...door, useCases };
@@ -88,7 +88,7 @@ describe("the list of certificates", () => {
       ipAddresses: Array.from({ length: 32 }, (_, index) => `fd00::${index + 1}`),
     } as const;
     await mesh.trust.publish([mesh.trust.sign(request, [hostile.key])]);
-    await mesh.authority.publishWaiting(mesh.authorityKey);
+    await mesh.signCertificates(mesh.authorityKey);
     expect([...mesh.trust.view.certificates.keys()]).toEqual([gate.node]);
   });
 

@@ -10,7 +10,6 @@ import {
 } from "@pi-controller/schema";
 import {
   type AuthorityKey,
-  type CertificateAuthority,
   type CertificateFacts,
   clientTemplate,
   type Keyring,
@@ -33,7 +32,8 @@ export interface CertificateUseCaseComponents {
   readonly node: NodeId;
   readonly trust: Pick<Trust, "view" | "sign" | "nextVersion" | "publish" | "now">;
   readonly certificates: Pick<NodeCertificates, "served" | "renew">;
-  readonly authority: Pick<CertificateAuthority, "publishWaiting">;
+  /** Those that nodes wait for: see `certifyWaiting`. */
+  readonly signCertificates: (authority: AuthorityKey) => Promise<void>;
 }
 
 /** @param options.hsts whether browsers are told to ask over TLS alone */
@@ -153,7 +153,7 @@ function withAuthorityThenWaiting<T>(
   return withOwnAuthority(components.keyring, acting, password, async (authority) => {
     const result = await work(authority);
     try {
-      await components.authority.publishWaiting(authority);
+      await components.signCertificates(authority);
     } catch (error) {
       // What was asked for is done, and shown once.
       components.logger.error({ error }, "The certificates that waited could not be signed");

@@ -1,6 +1,6 @@
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { Redating, type Trust } from "@pi-controller/trust";
+import { redater, type Trust } from "@pi-controller/trust";
 import {
   TEST_PASSWORD,
   TEST_START_MS,
@@ -18,14 +18,14 @@ let mesh: TestMesh;
 let clock: VirtualClock;
 let trust: Trust;
 let logins: TestLogins;
-let redating: Redating;
+let redate: () => Promise<void>;
 
 /** The mesh's first node, with a clock of its own. */
 async function start(machineMs: number): Promise<void> {
   clock = new VirtualClock(machineMs);
   trust = mesh.another(clock);
   logins = await testLogins(trust, clock, mesh.node.key);
-  redating = new Redating({ trust, nodeKey: mesh.node.key, clock, logger: silentLogger });
+  redate = redater({ trust, nodeKey: mesh.node.key, clock, logger: silentLogger });
 }
 
 beforeEach(async () => {
@@ -48,13 +48,13 @@ const expiryOf = (view: Trust["view"], id: string) => Date.parse(view.apiTokens.
 describe("a token that was made while the clock was wrong", () => {
   it("lasts as long as it was meant to from when the time is known, on every node", async () => {
     await start(0);
-    await redating.update();
+    await redate();
     const id = await makeToken();
-    await redating.update();
+    await redate();
     expect(expiryOf(trust.view, id)).toBe(TEST_START_MS + 30 * DAY_MS);
     const rightMs = TEST_START_MS + YEAR_MS;
     clock.jumpTo(rightMs);
-    await redating.update();
+    await redate();
     expect(expiryOf(trust.view, id)).toBe(rightMs + 30 * DAY_MS);
     trust.tidy();
     const other = mesh.another(new VirtualClock(rightMs));
@@ -68,18 +68,18 @@ describe("a token that was made while the clock was wrong", () => {
     const rightMs = TEST_START_MS + YEAR_MS;
     clock.jumpTo(rightMs);
     // A new process knows nothing of when it was made.
-    await new Redating({ trust, nodeKey: mesh.node.key, clock, logger: silentLogger }).update();
+    await redater({ trust, nodeKey: mesh.node.key, clock, logger: silentLogger })();
     expect(expiryOf(trust.view, id)).toBe(rightMs + 30 * DAY_MS);
   });
 
   it("does not last for years because the clock was ahead", async () => {
     await start(TEST_START_MS + 3 * YEAR_MS);
-    await redating.update();
+    await redate();
     const id = await makeToken();
-    await redating.update();
+    await redate();
     await clock.advance(DAY_MS / 2);
     clock.jumpTo(TEST_START_MS);
-    await redating.update();
+    await redate();
     expect(expiryOf(trust.view, id)).toBe(TEST_START_MS + 29.5 * DAY_MS);
   });
 

@@ -63,48 +63,42 @@ export function waitingRequests(view: TrustView): readonly StatementOf<"certific
   );
 }
 
-/** Certifies the authorities of nodes, whenever the mesh's own is unsealed. */
-export class CertificateAuthority {
-  readonly #components: AuthorityComponents;
-
-  constructor(components: AuthorityComponents) {
-    this.#components = components;
-  }
-
-  /**
-   * Answers the requests of all valid members that wait. What a node may not have is left out of its certificate, and
-   * logged; one that may have nothing gets none and waits on.
-   *
-   * @throws MeshError as `Trust.publish`
-   */
-  async publishWaiting(authority: AuthorityKey): Promise<void> {
-    const { trust, logger, nodeName, sharedAddresses } = this.#components;
-    const { view } = trust;
-    const waiting = waitingRequests(view);
-    if (waiting.length === 0) return;
-    const claims = [...view.members.keys()].map((node) => ({
-      node,
-      name: nodeName(node),
-      requested: normalNames(view.certificateRequests.get(node) ?? NO_NAMES),
-      certified: certifiedNames(view.certificates.get(node)),
-    }));
-    const certifier = { root: rootIssuer(view, authority), policy: ownPolicy(sharedAddresses?.()), logger };
-    const envelopes: Envelope[] = [];
-    for (const request of waiting) {
-      const claim = claims.find(({ node }) => node === request.node);
-      if (claim === undefined) continue;
-      try {
-        const certificate = await certifyRequest(request, claim, claims, certifier);
-        if (certificate === undefined) continue;
-        const { node, version: requestVersion } = request;
-        envelopes.push(trust.sign({ kind: "certificate", node, requestVersion, certificate }, [authority]));
-      } catch (error) {
-        // As one for so many long names that no statement holds it: nobody else waits because of that.
-        logger.warn({ node: request.node, error }, "A node's certificate request cannot be answered");
-      }
+/**
+ * Certifies the authorities of all valid members that wait, whenever the mesh's own is unsealed. What a node may not have is
+ * left out of its certificate, and logged; one that may have nothing gets none and waits on.
+ *
+ * @throws MeshError as `Trust.publish`
+ */
+export async function certifyWaiting(
+  components: AuthorityComponents,
+  authority: AuthorityKey,
+): Promise<void> {
+  const { trust, logger, nodeName, sharedAddresses } = components;
+  const { view } = trust;
+  const waiting = waitingRequests(view);
+  if (waiting.length === 0) return;
+  const claims = [...view.members.keys()].map((node) => ({
+    node,
+    name: nodeName(node),
+    requested: normalNames(view.certificateRequests.get(node) ?? NO_NAMES),
+    certified: certifiedNames(view.certificates.get(node)),
+  }));
+  const certifier = { root: rootIssuer(view, authority), policy: ownPolicy(sharedAddresses?.()), logger };
+  const envelopes: Envelope[] = [];
+  for (const request of waiting) {
+    const claim = claims.find(({ node }) => node === request.node);
+    if (claim === undefined) continue;
+    try {
+      const certificate = await certifyRequest(request, claim, claims, certifier);
+      if (certificate === undefined) continue;
+      const { node, version: requestVersion } = request;
+      envelopes.push(trust.sign({ kind: "certificate", node, requestVersion, certificate }, [authority]));
+    } catch (error) {
+      // As one for so many long names that no statement holds it: nobody else waits because of that.
+      logger.warn({ node: request.node, error }, "A node's certificate request cannot be answered");
     }
-    if (envelopes.length > 0) await trust.publish(envelopes);
   }
+  if (envelopes.length > 0) await trust.publish(envelopes);
 }
 
 const NO_NAMES: CertificateNames = { dnsNames: [], ipAddresses: [] };

@@ -50,7 +50,7 @@ describe("NodeCertificates of a member", () => {
       dnsNames: ["door", "door.local", "pi-controller.local"],
       ipAddresses: ["192.168.1.20"],
     });
-    await mesh.authority.publishWaiting(mesh.authorityKey);
+    await mesh.signCertificates(mesh.authorityKey);
     await certificates.settled();
     expect(certificates.served().authority?.commonName).toBe("door authority");
     expect(certificates.secureContext().ca).toBe(mesh.rootPem);
@@ -106,7 +106,7 @@ describe("NodeCertificates of a member", () => {
       version: 2,
       ipAddresses: ["10.0.0.1", "192.168.1.21"],
     });
-    await mesh.authority.publishWaiting(mesh.authorityKey);
+    await mesh.signCertificates(mesh.authorityKey);
     await certificates.settled();
     expect(certificates.served().leaf.names.ipAddresses).toContain("192.168.1.21");
   });
@@ -126,7 +126,7 @@ describe("NodeCertificates of a member", () => {
     await mesh.trust.publish([mesh.trust.sign(entry, [mesh.authorityKey])]);
     await pass(mesh, certificates, HOUR_MS);
     expect(certificates.served().leaf.names.dnsNames).not.toContain("pi-controller.local");
-    await mesh.authority.publishWaiting(mesh.authorityKey);
+    await mesh.signCertificates(mesh.authorityKey);
     await pass(mesh, certificates, 2 * HOUR_MS);
     expect(certificates.served().leaf.names.dnsNames).toContain("pi-controller.local");
     expect(mesh.trust.view.certificateRequests.get(node.node)?.version).toBe(2);
@@ -261,7 +261,7 @@ describe("NodeCertificates of a node that belongs to no mesh", () => {
     const mesh = await certificateMesh();
     const door = await mesh.admit("door");
     await mesh.trust.publish([await certificates.certificateRequest(door.node, door.key)]);
-    await mesh.authority.publishWaiting(mesh.authorityKey);
+    await mesh.signCertificates(mesh.authorityKey);
     await certificates.stop();
     const member = mesh.certificatesOf(door, names, directory);
     await member.start();

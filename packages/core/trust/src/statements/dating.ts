@@ -61,31 +61,26 @@ export function datedBy(clock: NodeClock, node: NodeId): { readonly datedBy?: Da
 /**
  * Dates tokens anew that this node made while its clock was wrong, once it is right: else one that was made for a month
  * on a first start in 1970 would be over at once, and one that was made in 2030 good for years.
+ *
+ * @returns what is to be called again and again; it throws as `Trust.publish`
  */
-export class Redating {
-  readonly #components: RedatingComponents;
+export function redater({ clock, logger, nodeKey, trust }: RedatingComponents): () => Promise<void> {
   /** When the tokens were made that may have to be dated, on the monotonic clock. */
-  readonly #made = new Map<string, number>();
+  const made = new Map<string, number>();
   /** All whose turn has come, or that were made before this start by a clock that was not known to be wrong. */
-  readonly #known = new Set<string>();
-  #view: TrustView | undefined;
+  const known = new Set<string>();
+  let notedView: TrustView | undefined;
 
-  constructor(components: RedatingComponents) {
-    this.#components = components;
-  }
-
-  /** To be called again and again. @throws MeshError as `Trust.publish` */
-  async update(): Promise<void> {
-    const { clock, logger, nodeKey, trust } = this.#components;
+  return async () => {
     const monotonicMs = clock.monotonic();
-    if (trust.view !== this.#view) this.#takeNote(trust.view, monotonicMs);
-    if (this.#made.size === 0 || trust.clock.status().basis === "unknown") return;
+    if (trust.view !== notedView) takeNote(trust.view, monotonicMs);
+    if (made.size === 0 || trust.clock.status().basis === "unknown") return;
     const nowMs = trust.clock.now();
     const drafts: StatementDraft[] = [];
-    for (const [id, madeMs] of this.#made) {
+    for (const [id, madeMs] of made) {
       const token = trust.view.apiTokens.get(id) ?? trust.view.joinTokens.get(id);
       const ageMs = monotonicMs - madeMs;
-      if (token === undefined || ageMs > WATCHED_MS) this.#made.delete(id);
+      if (token === undefined || ageMs > WATCHED_MS) made.delete(id);
       if (token === undefined || token.revoked) continue;
       const createdMs = Math.floor(nowMs - ageMs);
       if (Math.abs(createdMs - Date.parse(token.createdAt)) > TOLERANCE_MS) {
@@ -95,17 +90,16 @@ export class Redating {
     if (drafts.length === 0) return;
     logger.info({ count: drafts.length }, "Tokens that were made while the clock was wrong are dated anew");
     await trust.publish(drafts.map((draft) => trust.sign(draft, [nodeKey])));
-  }
+  };
 
-  #takeNote(view: TrustView, monotonicMs: number): void {
-    const { nodeKey, trust } = this.#components;
-    const isStart = this.#view === undefined;
-    this.#view = view;
+  function takeNote(view: TrustView, monotonicMs: number): void {
+    const isStart = notedView === undefined;
+    notedView = view;
     for (const { id, datedBy: by } of [...view.apiTokens.values(), ...view.joinTokens.values()]) {
-      if (by?.node !== nodeKey.node || this.#known.has(id)) continue;
-      this.#known.add(id);
+      if (by?.node !== nodeKey.node || known.has(id)) continue;
+      known.add(id);
       const isOpen = by.time === "unknown" && trust.statement(`dating/${nodeKey.node}/${id}`) === undefined;
-      if (!isStart || isOpen) this.#made.set(id, monotonicMs);
+      if (!isStart || isOpen) made.set(id, monotonicMs);
     }
   }
 }

@@ -9,7 +9,7 @@ import { Emitter, silentLogger, systemClock } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { NodeId } from "@pi-controller/schema";
 import { onTestFinished } from "vitest";
-import { CertificateAuthority, createRoot } from "../certificates/certificate-authority.ts";
+import { certifyWaiting, createRoot } from "../certificates/certificate-authority.ts";
 import { type CertificateNames, namesOfNode } from "../certificates/certificate-names.ts";
 import { NodeCertificates, type NodeNames } from "../certificates/node-certificates.ts";
 import { toBase64Url } from "../crypto/encoding.ts";
@@ -68,7 +68,7 @@ export interface CertificateMesh {
   readonly trust: Trust;
   readonly keyring: Keyring;
   readonly authorityKey: AuthorityKey;
-  readonly authority: CertificateAuthority;
+  readonly signCertificates: (authority: AuthorityKey) => Promise<void>;
   readonly rootPem: string;
   /** Names in the roster. */
   readonly roster: Map<NodeId, string>;
@@ -107,11 +107,8 @@ export async function certificateMesh(startMs = START_MS): Promise<CertificateMe
     trust,
     keyring: passwordKeyring({ trust, hasher }),
     authorityKey: founded.authority,
-    authority: new CertificateAuthority({
-      trust,
-      nodeName: (node) => roster.get(node),
-      logger: silentLogger,
-    }),
+    signCertificates: (key) =>
+      certifyWaiting({ trust, nodeName: (node) => roster.get(node), logger: silentLogger }, key),
     rootPem: root.certificatePem,
     roster,
     renewals,
@@ -163,7 +160,7 @@ export async function startCertified(
   await certificates.start();
   onTestFinished(() => certificates.stop());
   await certificates.settled();
-  await mesh.authority.publishWaiting(mesh.authorityKey);
+  await mesh.signCertificates(mesh.authorityKey);
   await certificates.settled();
   return { node, names, certificates, directory };
 }

@@ -118,7 +118,7 @@ export function createDuplicates(components: DuplicatesComponents) {
   /**
    * Keeps one machine as the node. @param sign as `CallContext.signIntent`
    *
-   * @throws MeshError FAILED_PRECONDITION when the node runs once, NOT_FOUND for a run that is none of the machines'
+   * @throws MeshError FAILED_PRECONDITION when the node runs once, INVALID_ARGUMENT for a run that is none of the machines'
    */
   async function keep(
     node: NodeId,

@@ -2,7 +2,7 @@ import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
 import { type StoredFile, type TransferOptions, throwIfCancelled } from "@pi-controller/files";
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { decodeJson, encodeJson } from "@pi-controller/mesh";
-import { abortable, rendezvousOrder, sleep, type Unsubscribe } from "@pi-controller/runtime";
+import { abortable, RecentMap, rendezvousOrder, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { describeFileName, releaseFileNameSchema } from "../contract/k3s-release.ts";
@@ -35,9 +35,12 @@ type Progress = z.infer<typeof answerSchema>;
 
 const TIMEOUT_MS = 20_000;
 const ASK_AGAIN_MS = 1_000;
+/** A download that has failed is told to nodes that ask within this time, so that they try elsewhere. */
+const TELL_FAILURE_MS = 5 * ASK_AGAIN_MS;
 const CHECKSUMS_WITHIN_MS = 10_000;
 /** Nodes that are asked before this one downloads for itself. */
 const MAX_ASKED = 3;
+const MAX_FAILURES = 64;
 
 interface Download {
   readonly done: Promise<StoredFile>;
@@ -51,6 +54,8 @@ interface Download {
 export function officialFiles(components: OfficialFilesComponents): OfficialFiles {
   const { clock, files, network, nodes, website } = components;
   const downloads = new Map<string, Download>();
+  /** When downloads have failed, by the monotonic clock. */
+  const failures = new RecentMap<string, number>(MAX_FAILURES);
   const stopping = new AbortController();
   return {
     serve() {
@@ -115,14 +120,17 @@ export function officialFiles(components: OfficialFilesComponents): OfficialFile
 
   /** For another node, which decides nothing but the name: the hash is what K3s publishes. */
   async function obtain({ version, fileName }: Omit<HashedFile, "sha256">): Promise<Progress> {
-    const running = downloads.get(releaseKey({ version, fileName }));
+    const key = releaseKey({ version, fileName });
+    const running = downloads.get(key);
     if (running !== undefined) return { ...running.progress, isHere: false };
+    const hasFailed = clock.monotonic() - (failures.get(key) ?? Number.NEGATIVE_INFINITY) < TELL_FAILURE_MS;
     const within = AbortSignal.timeout(CHECKSUMS_WITHIN_MS);
     const hashes = await website.checksums(version, describeFileName(fileName).architecture, within);
     const sha256 = hashes.get(fileName);
     if (sha256 === undefined) throw new MeshError("NOT_FOUND", `${version} has no checksum for ${fileName}`);
     const here = files.list().find((file) => file.sha256 === sha256);
     if (here !== undefined) return { bytes: here.bytes, doneBytes: here.bytes, isHere: true };
+    if (hasFailed) throw new MeshError("UNAVAILABLE", `This node could not download ${fileName}`);
     const { progress } = beginDownload({ version, fileName, sha256 });
     return { ...progress, isHere: false };
   }
@@ -142,9 +150,8 @@ export function officialFiles(components: OfficialFilesComponents): OfficialFile
         onProgress?.(doneBytes);
       },
     }).finally(() => downloads.delete(key));
-    done.catch(() => {
-      // Callers that wait for it get the error; other nodes ask again.
-    });
+    // Callers that wait for it get the error; other nodes hear of it when they ask again.
+    done.catch(() => failures.set(key, clock.monotonic()));
     downloads.set(key, { done, progress });
     return { done, progress };
   }

@@ -104,6 +104,17 @@ describe("releases of K3s", () => {
     ]);
   });
 
+  it("that the internet has a checksum of, but does not give, are refused at every node", async () => {
+    const nodes = await mesh.start(2);
+    mesh.website.files.delete(`/download/${VERSION}/k3s-arm64`);
+    const refused = nodes.map(({ releases }) =>
+      expect(
+        releases.provide.provide(VERSION, "arm64", { signal: AbortSignal.timeout(15_000) }),
+      ).rejects.toThrow("k3s-arm64"),
+    );
+    await Promise.all(refused);
+  });
+
   it("are no longer waited for when the caller that wants them is told to stop", async () => {
     const [a] = (await mesh.start(1)) as [ReleaseNode];
     mesh.website.isStalled = true;

@@ -1,6 +1,6 @@
 import { useEffect, useRef } from "preact/hooks";
 import { Header } from "./components/header.tsx";
-import { lazyPage, PageLoader } from "./components/pages.tsx";
+import { lazyPage } from "./components/pages.tsx";
 import { Announcer, Banners } from "./connection/banners.tsx";
 import { useMay, usePinRights, usePrincipal } from "./context.ts";
 import { EventsPage } from "./events/events-page.tsx";
@@ -62,56 +62,54 @@ const titles = {
   backups: "Backups",
   security: "Security",
 } as const;
-const pinsPage = lazyPage(async () => (await import("./pins/pins-page.tsx")).PinsPage);
-const clustersPage = lazyPage(async () => (await import("./clusters/clusters-page.tsx")).ClustersPage);
-const clusterPage = lazyPage(async () => (await import("./clusters/cluster-page.tsx")).ClusterPage);
-const newClusterPage = lazyPage(
+const PinsPage = lazyPage(async () => (await import("./pins/pins-page.tsx")).PinsPage);
+const ClustersPage = lazyPage(async () => (await import("./clusters/clusters-page.tsx")).ClustersPage);
+const ClusterPage = lazyPage(async () => (await import("./clusters/cluster-page.tsx")).ClusterPage);
+const NewClusterPage = lazyPage(
   async () => (await import("./clusters/create-cluster-page.tsx")).CreateClusterPage,
 );
-const backupsPage = lazyPage(async () => (await import("./backups/backups-page.tsx")).BackupsPage);
-const securityPage = lazyPage(async () => (await import("./security/security-page.tsx")).SecurityPage);
+const BackupsPage = lazyPage(async () => (await import("./backups/backups-page.tsx")).BackupsPage);
+const SecurityPage = lazyPage(async () => (await import("./security/security-page.tsx")).SecurityPage);
 
 function Page() {
   const may = useMay();
   const mayWithPins = usePinRights();
   const current = route.value;
-  if (current.page === "pins") {
-    if (!mayWithPins("list")) return <NotAllowed what="pins" />;
-    return <PageLoader page={pinsPage} properties={{ section: current.section }} />;
+  switch (current.page) {
+    case "nodes":
+    case "node":
+      if (!may("list", "nodes")) return <NotAllowed what="the nodes" />;
+      // A key of its own: nothing of one node's page must stay when another's is opened.
+      return current.page === "node" ? <NodePage key={current.id} id={current.id} /> : <NodesPage />;
+    case "pins":
+      return mayWithPins("list") ? <PinsPage section={current.section} /> : <NotAllowed what="pins" />;
+    case "clusters":
+    case "cluster":
+    case "new-cluster":
+      if (!may("list", "clusters")) return <NotAllowed what="clusters" />;
+      if (current.page === "cluster") return <ClusterPage key={current.id} id={current.id} />;
+      return current.page === "clusters" ? <ClustersPage /> : <NewClusterPage />;
+    case "events":
+      return may("list", "events") ? <EventsPage /> : <NotAllowed what="events" />;
+    case "mesh":
+      return may("get", "mesh") ? <MeshPage /> : <NotAllowed what="the mesh" />;
+    case "backups":
+      return may("list", "backups") ? <BackupsPage /> : <NotAllowed what="backups" />;
+    case "security":
+      return <SecurityPage section={current.section} />;
+    case "missing":
+      return (
+        <section class="empty">
+          <h1>Page not found</h1>
+          <p>
+            There is no page at <code>{current.path}</code>.
+          </p>
+          <p>
+            <a href="./">Nodes</a> · <a href="events">Events</a> · <a href="mesh">Mesh</a>
+          </p>
+        </section>
+      );
   }
-  if (current.page === "clusters" || current.page === "cluster" || current.page === "new-cluster") {
-    if (!may("list", "clusters")) return <NotAllowed what="clusters" />;
-    if (current.page === "clusters") return <PageLoader page={clustersPage} properties={{}} />;
-    if (current.page === "new-cluster") return <PageLoader page={newClusterPage} properties={{}} />;
-    return <PageLoader key={current.id} page={clusterPage} properties={{ id: current.id }} />;
-  }
-  if (current.page === "backups") {
-    if (!may("list", "backups")) return <NotAllowed what="backups" />;
-    return <PageLoader page={backupsPage} properties={{}} />;
-  }
-  if (current.page === "security") {
-    return <PageLoader page={securityPage} properties={{ section: current.section }} />;
-  }
-  if (current.page === "events" && !may("list", "events")) return <NotAllowed what="events" />;
-  if (current.page === "mesh" && !may("get", "mesh")) return <NotAllowed what="the mesh" />;
-  const ofNodes = current.page === "nodes" || current.page === "node";
-  if (ofNodes && !may("list", "nodes")) return <NotAllowed what="the nodes" />;
-  if (current.page === "nodes") return <NodesPage />;
-  // A key of its own: nothing of one node's page must stay when another's is opened.
-  if (current.page === "node") return <NodePage key={current.id} id={current.id} />;
-  if (current.page === "events") return <EventsPage />;
-  if (current.page === "mesh") return <MeshPage />;
-  return (
-    <section class="empty">
-      <h1>Page not found</h1>
-      <p>
-        There is no page at <code>{current.path}</code>.
-      </p>
-      <p>
-        <a href="./">Nodes</a> · <a href="events">Events</a> · <a href="mesh">Mesh</a>
-      </p>
-    </section>
-  );
 }
 
 /** In the place of a page that the user's roles do not let them see. */

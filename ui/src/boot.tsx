@@ -1,14 +1,14 @@
 import { useEffect, useRef } from "preact/hooks";
 import { Button } from "./components/button.tsx";
 import { ReloadAdvice } from "./components/notices.tsx";
-import { lazyPage, PageLoader, StartPage } from "./components/pages.tsx";
+import { lazyPage, StartPage } from "./components/pages.tsx";
 import { useIdentity } from "./context.ts";
 import type { Phase } from "./identity/phase.ts";
 import { FarewellPage } from "./login/farewell-page.tsx";
 import { LoginPage } from "./login/login-page.tsx";
 import { SignedIn } from "./signed-in.tsx";
 
-const setupArea = lazyPage(async () => (await import("./setup/setup-area.tsx")).SetupArea);
+const SetupArea = lazyPage(async () => (await import("./setup/setup-area.tsx")).SetupArea);
 
 const titles: Readonly<Record<Exclude<Phase, "known">, string>> = {
   asking: "Connecting",
@@ -31,9 +31,7 @@ export function Boot() {
   if (phase === "known") return <SignedIn key={identity.key.value} />;
   if (phase === "login") return <LoginPage />;
   if (phase === "farewell") return <FarewellPage />;
-  if (phase === "unclaimed" || phase === "claiming") {
-    return <PageLoader page={setupArea} properties={{ claiming: phase === "claiming" }} />;
-  }
+  if (phase === "unclaimed" || phase === "claiming") return <SetupArea claiming={phase === "claiming"} />;
   return <AskingPage />;
 }
 

@@ -24,26 +24,30 @@ export function StartPage({ title, children }: Properties) {
   );
 }
 
+/** The parts of a page, each with its title and what it shows. */
+export type Tabs<Name extends string> = Readonly<
+  Record<Name, readonly [title: string, content: FunctionComponent]>
+>;
+
 interface TabbedPageProperties<Name extends string> {
   readonly title: string;
   /** The part that is open. */
   readonly section: Name;
   /** The parts that the user may see, in the order of their tabs. */
   readonly shown: readonly Name[];
-  readonly titles: Readonly<Record<Name, string>>;
-  readonly contents: Readonly<Record<Name, FunctionComponent>>;
+  readonly tabs: Tabs<Name>;
   readonly pathOf: (section: Name) => string;
 }
 
 /** A page of several parts, of which only those are offered that the user may see. */
 export function TabbedPage<Name extends string>(properties: TabbedPageProperties<Name>) {
-  const { title, section, shown, titles, contents, pathOf } = properties;
+  const { title, section, shown, tabs, pathOf } = properties;
   const nav = useRef<HTMLElement>(null);
   // On a phone there may be more tabs than fit.
   useEffect(() => {
     nav.current?.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
   }, [section]);
-  const Content: FunctionComponent = contents[section];
+  const Content: FunctionComponent = tabs[section][1];
   return (
     <>
       <div class="title">
@@ -52,7 +56,7 @@ export function TabbedPage<Name extends string>(properties: TabbedPageProperties
       <nav class="tabs" aria-label={title} ref={nav}>
         {shown.map((name) => (
           <a key={name} href={pathOf(name)} aria-current={name === section ? "page" : undefined}>
-            {titles[name]}
+            {tabs[name][0]}
           </a>
         ))}
       </nav>
@@ -68,49 +72,38 @@ export function TabbedPage<Name extends string>(properties: TabbedPageProperties
   );
 }
 
-/** The code of a page, which comes in a file of its own. */
-interface LazyPage<PageProperties> {
-  /** The page, once it was fetched. */
-  component: ComponentType<PageProperties> | null;
-  readonly fetch: () => Promise<ComponentType<PageProperties>>;
-}
-
-/** @param fetch imports the page's code */
-export function lazyPage<PageProperties>(
-  fetch: () => Promise<ComponentType<PageProperties>>,
-): LazyPage<PageProperties> {
-  return { component: null, fetch };
-}
-
-interface PageLoaderProperties<PageProperties> {
-  readonly page: LazyPage<PageProperties>;
-  readonly properties: PageProperties;
-}
-
-/** A page whose code is fetched when it is opened first, so that the others need not wait for it. */
-export function PageLoader<PageProperties>({ page, properties }: PageLoaderProperties<PageProperties>) {
-  // Of which page, as one loader may show several in turn.
-  const [, setFetched] = useState<LazyPage<PageProperties> | null>(null);
-  const [failed, setFailed] = useState<LazyPage<PageProperties> | null>(null);
-  useEffect(() => {
-    if (page.component !== null) return;
-    page.fetch().then(
-      (component) => {
-        page.component = component;
-        setFetched(page);
-      },
-      // Whatever it was, an import of the same file can only be tried again.
-      () => setFailed(page),
+/**
+ * A page whose code comes in a file of its own, and is fetched when it is opened first, so that the others need not wait for it.
+ *
+ * @param fetch imports the page's code
+ */
+export function lazyPage<Given extends object>(
+  fetch: () => Promise<ComponentType<Given>>,
+): FunctionComponent<Given> {
+  let fetched: ComponentType<Given> | null = null;
+  return function LazyPage(properties) {
+    const [Page, setPage] = useState(() => fetched);
+    const [failed, setFailed] = useState(false);
+    useEffect(() => {
+      if (Page !== null) return;
+      fetch().then(
+        (component) => {
+          fetched = component;
+          setPage(() => component);
+        },
+        // Whatever it was, an import of the same file can only be tried again.
+        () => setFailed(true),
+      );
+    }, []);
+    if (Page !== null) return <Page {...properties} />;
+    if (!failed) return <p class="empty">Loading…</p>;
+    return (
+      <section class="empty" role="alert">
+        <p>This page could not be loaded.</p>
+        <Button text="Reload" onClick={() => window.location.reload()} />
+      </section>
     );
-  }, [page]);
-  if (page.component !== null) return <page.component {...(properties as PageProperties & object)} />;
-  if (failed !== page) return <p class="empty">Loading…</p>;
-  return (
-    <section class="empty" role="alert">
-      <p>This page could not be loaded.</p>
-      <Button text="Reload" onClick={() => window.location.reload()} />
-    </section>
-  );
+  };
 }
 
 /** Leads from one thing back to the list of all. */

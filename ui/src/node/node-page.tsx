@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { Labels, StateBadge, stateMeanings } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
 import { NotHeardYet } from "../components/loaded-content.tsx";
-import { BackLink, lazyPage, PageLoader } from "../components/pages.tsx";
+import { BackLink, lazyPage } from "../components/pages.tsx";
 import { Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useMay, useMayWithAuthority, usePinRights } from "../context.ts";
@@ -19,11 +19,9 @@ import { NodeFacts, PinsPanel, WearPanel } from "./node-facts.tsx";
 import { RemoveDialog, RevokeDialog } from "./removal-dialogs.tsx";
 
 /** Most nodes run a peer, and need none of it. */
-const installationPanel = lazyPage(async () => (await import("./installation-panel.tsx")).InstallationPanel);
-
-const firewallPanel = lazyPage(async () => (await import("../firewall/firewall-panel.tsx")).FirewallPanel);
-
-const logPanel = lazyPage(async () => (await import("./log-panel.tsx")).LogPanel);
+const InstallationPanel = lazyPage(async () => (await import("./installation-panel.tsx")).InstallationPanel);
+const FirewallPanel = lazyPage(async () => (await import("../firewall/firewall-panel.tsx")).FirewallPanel);
+const LogPanel = lazyPage(async () => (await import("./log-panel.tsx")).LogPanel);
 
 /** Everything about one node. */
 export function NodePage({ id }: { readonly id: string }) {
@@ -114,7 +112,7 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
       </div>
       <Standing node={node} />
       {node.kind === "manual" ? (
-        <PageLoader page={installationPanel} properties={{ node }} />
+        <InstallationPanel node={node} />
       ) : (
         may("get", "metrics", node.id) && <MetricsPanel node={node} />
       )}
@@ -122,9 +120,7 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
       {node.kind === "peer" && may("get", "metrics", node.id) && <WearPanel id={node.id} />}
       {node.kind === "peer" && <MachinePanel node={node} />}
       <NodeFacts node={node} />
-      {node.kind === "peer" && may("list", "firewall") && (
-        <PageLoader page={firewallPanel} properties={{ node: node.id }} />
-      )}
+      {node.kind === "peer" && may("list", "firewall") && <FirewallPanel node={node.id} />}
       {may("list", "events") && <NodeEvents id={node.id} />}
       {node.kind === "peer" && may("get", "logs", node.id) && <NodeLog node={node} />}
       {open === "edit" && <EditDialog id={node.id} onClose={close} />}
@@ -156,7 +152,7 @@ function capitalized(text: string): string {
 /** Its node is asked for it every two seconds, so only for people who want to see it. */
 function NodeLog({ node }: { readonly node: NodeView }) {
   const [isOpen, setOpen] = useState(false);
-  if (isOpen) return <PageLoader page={logPanel} properties={{ node }} />;
+  if (isOpen) return <LogPanel node={node} />;
   return (
     <section class="panel" aria-label="Log">
       <div class="panel-title">

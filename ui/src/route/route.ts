@@ -13,22 +13,17 @@ export const securitySections = [
 export type SecuritySection = (typeof securitySections)[number];
 
 /** The parts of the pages about pins, in the order in which they stand. */
-const pinsSections = ["pins", "reservations", "limits"] as const;
+export const pinsSections = ["pins", "reservations", "limits"] as const;
 export type PinsSection = (typeof pinsSections)[number];
 
 /** Pages whose name alone is their path. */
 const plainPages = ["nodes", "events", "mesh", "clusters", "new-cluster", "backups"] as const;
 
 type Route =
-  | { readonly page: "nodes" }
+  | { readonly page: (typeof plainPages)[number] }
   | { readonly page: "node"; readonly id: string }
-  | { readonly page: "events" }
-  | { readonly page: "mesh" }
-  | { readonly page: "pins"; readonly section: PinsSection }
-  | { readonly page: "clusters" }
-  | { readonly page: "new-cluster" }
-  | { readonly page: "backups" }
   | { readonly page: "cluster"; readonly id: string }
+  | { readonly page: "pins"; readonly section: PinsSection }
   | { readonly page: "security"; readonly section: SecuritySection }
   | { readonly page: "missing"; readonly path: string };
 

@@ -1,9 +1,10 @@
 import { Fingerprint } from "../components/badges.tsx";
 import { Facts, List, Panel } from "../components/panel.tsx";
 import { FromNow } from "../components/time.tsx";
-import { useIdentity, useMay, useMayWithAuthority, usePrincipal } from "../context.ts";
+import { useIdentity, useMayWithAuthority, usePrincipal } from "../context.ts";
 import { securityPath } from "../route/route.ts";
 import { ruleText } from "./roles/rules.ts";
+import { shownSections } from "./sections.ts";
 
 /** Who one is here, what one may do, and where to go for the rest. */
 export function Overview() {
@@ -85,38 +86,22 @@ function ThisNode() {
   );
 }
 
+const tasks = [
+  ["certificates", "Make your browser trust the mesh, to avoid certificate warnings."],
+  ["join-tokens", "Let newly flashed cards join automatically."],
+  ["users", "Add users and set their roles."],
+  ["api-tokens", "Give programs and scripts access."],
+  ["audit", "See who changed what, and which requests were refused."],
+] as const;
+
 function Tasks() {
-  const may = useMay();
-  const tasks = [
-    {
-      section: "certificates",
-      show: true,
-      text: "Make your browser trust the mesh, to avoid certificate warnings.",
-    },
-    {
-      section: "join-tokens",
-      show: may("list", "join-tokens"),
-      text: "Let newly flashed cards join automatically.",
-    },
-    { section: "users", show: may("list", "users"), text: "Add users and set their roles." },
-    { section: "api-tokens", show: true, text: "Give programs and scripts access." },
-    {
-      section: "audit",
-      show: may("list", "audit"),
-      text: "See who changed what, and which requests were refused.",
-    },
-  ] as const;
+  const shown = shownSections(usePrincipal());
+  const links = tasks
+    .filter(([section]) => shown.includes(section))
+    .map(([section, text]) => <a href={securityPath(section)}>{text}</a>);
   return (
     <Panel title="Common tasks">
-      <ul class="bullets">
-        {tasks
-          .filter(({ show }) => show)
-          .map(({ section, text }) => (
-            <li key={section}>
-              <a href={securityPath(section)}>{text}</a>
-            </li>
-          ))}
-      </ul>
+      <List look="bullets" items={links} />
     </Panel>
   );
 }

@@ -1,18 +1,5 @@
-import type { PrincipalView, Resource } from "@pi-controller/schema";
-import { rulesAllow } from "@pi-controller/schema";
+import { type PrincipalView, type Resource, rulesAllow } from "@pi-controller/schema";
 import { type SecuritySection, securitySections } from "../route/route.ts";
-
-export const sectionTitles: Readonly<Record<SecuritySection, string>> = {
-  overview: "Overview",
-  "join-tokens": "Join tokens",
-  users: "Users",
-  roles: "Roles",
-  sessions: "Sessions",
-  "api-tokens": "API tokens",
-  certificates: "Certificates",
-  "client-certificates": "Client certificates",
-  audit: "Audit",
-};
 
 /** Where everybody sees at least what is their own, or what is public. */
 const everybodys: readonly SecuritySection[] = [

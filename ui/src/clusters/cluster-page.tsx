@@ -25,7 +25,7 @@ import { nodePath } from "../route/route.ts";
 import { type Loaded, useLoaded } from "../session/session-context.ts";
 import { AddNodesDialog, ChangeDialog, UpgradeDialog } from "./change-dialog.tsx";
 import { ClusterPinsPanel } from "./cluster-pins-panel.tsx";
-import { ClusterBadge, ClusterNodeBadge } from "./cluster-state.tsx";
+import { ClusterBadge } from "./cluster-state.tsx";
 
 /** One cluster: its state, what is being done to it, its nodes. */
 export function ClusterPage({ id }: { readonly id: string }) {
@@ -172,7 +172,7 @@ function Nodes({
           label: "State",
           cell: ({ drift, state }) => (
             <>
-              <ClusterNodeBadge state={state} />
+              <ClusterBadge state={state} />
               {drift.map((text) => (
                 <small key={text} class="problem">
                   {text}
@@ -225,9 +225,9 @@ function About({ cluster }: { readonly cluster: ClusterView }) {
         facts={[
           ["K3s", version],
           ["Datastore", datastore === "etcd" ? "etcd, on each server" : "SQLite, on the server"],
-          apiUrls.length === 0 ? null : ["API", apiUrls.map((url) => <div key={url}>{url}</div>)],
+          apiUrls.length > 0 && ["API", apiUrls.map((url) => <div key={url}>{url}</div>)],
           ["Pod network", `${network.podCidr}, ${network.flannelBackend}`],
-          disable.length === 0 ? null : ["Disabled", disable.join(", ")],
+          disable.length > 0 && ["Disabled", disable.join(", ")],
           [
             "Created",
             <>

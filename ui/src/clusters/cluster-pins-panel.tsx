@@ -14,7 +14,7 @@ import { List, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { nodePath, pinsPath } from "../route/route.ts";
 import { useChanges, useLoaded } from "../session/session-context.ts";
-import { ClusterPinBadge } from "./cluster-state.tsx";
+import { ClusterBadge } from "./cluster-state.tsx";
 
 /** What waits for a pin is no event of the mesh: it is asked for again at each so many refreshes of the page. */
 const REFRESHES_PER_LOOK = 3;
@@ -99,7 +99,7 @@ function Pins({ cluster, pins }: { readonly cluster: ClusterView; readonly pins:
             label: "State",
             cell: ({ message, since, state }) => (
               <>
-                <ClusterPinBadge state={state} />{" "}
+                <ClusterBadge state={state} />{" "}
                 <small>
                   <Ago timestamp={since} />
                 </small>

@@ -18,13 +18,15 @@ interface Properties<Row> {
   readonly actions?: ((row: Row) => ComponentChildren) | undefined;
   /** Shown in the place of a table without rows. */
   readonly empty?: ComponentChildren;
+  /** Words are not broken to make a column narrower. */
+  readonly keepsWords?: boolean;
 }
 
 /** A list as a table, or on a narrow screen as a card each. The roles are kept where CSS would lose them. */
-export function ListTable<Row>({ label, columns, rows, keyOf, actions, empty }: Properties<Row>) {
+export function ListTable<Row>({ label, columns, rows, keyOf, actions, empty, keepsWords }: Properties<Row>) {
   if (rows.length === 0) return <div class="empty">{empty}</div>;
   return (
-    <table class="plain-table list-table" role="table" aria-label={label}>
+    <table class={keepsWords ? "plain-table" : "plain-table list-table"} role="table" aria-label={label}>
       <thead role="rowgroup">
         <tr role="row">
           {columns.map((column) => (

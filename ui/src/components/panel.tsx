@@ -27,19 +27,20 @@ export function Section({ title, lead, actions, children }: Properties) {
   );
 }
 
-export type Fact = readonly [name: string, value: ComponentChildren];
+/** False for one that is left out. */
+export type Fact = readonly [name: string, value: ComponentChildren] | false;
 
 interface FactsProperties {
-  readonly facts: readonly (Fact | null)[];
+  readonly facts: readonly Fact[];
   readonly look?: "facts" | "facts panel" | "tiles";
 }
 
-/** Names and values side by side. A fact of null is left out. */
+/** Names and values side by side. */
 export function Facts({ facts, look = "facts" }: FactsProperties) {
   return (
     <dl class={look}>
       {facts
-        .filter((fact) => fact !== null)
+        .filter((fact) => fact !== false)
         .map(([name, value]) => (
           <div key={name}>
             <dt>{name}</dt>

@@ -1,5 +1,6 @@
 import { type MeshView, membershipStateSchema } from "@pi-controller/schema";
 import { Icon } from "../components/icon.tsx";
+import { ListTable } from "../components/list-table.tsx";
 import { NotHeardYet } from "../components/loaded-content.tsx";
 import { CodeList, type Fact, Facts, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
@@ -82,47 +83,29 @@ function Connections({ view }: { readonly view: MeshView }) {
     nameOf(left.node) < nameOf(right.node) ? -1 : 1,
   );
   return (
-    <section class="panel" aria-label="Connections">
-      <h2>Connections ({sorted.length})</h2>
+    <Panel title={`Connections (${sorted.length})`} label="Connections">
       {sorted.length === 0 ? (
         <p class="muted">This node has no connections to other nodes.</p>
       ) : (
-        <table class="plain-table" role="table" aria-label="Connections">
-          <thead role="rowgroup">
-            <tr role="row">
-              {["Node", "Round trip", "Direction", "Opened", "Address"].map((name) => (
-                <th key={name} role="columnheader" scope="col">
-                  {name}
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <tbody role="rowgroup">
-            {sorted.map((connection) => (
-              <tr role="row" key={`${connection.node} ${connection.address} ${connection.openedAt}`}>
-                <td role="cell">
-                  <a href={nodePath(connection.node)}>{nameOf(connection.node)}</a>
-                </td>
-                <td role="cell" data-label="Round trip">
-                  {connection.roundTripMs === null
-                    ? "not measured"
-                    : formatMilliseconds(connection.roundTripMs)}
-                </td>
-                <td role="cell" data-label="Direction">
-                  {connection.direction}
-                </td>
-                <td role="cell" data-label="Opened">
-                  <Ago timestamp={connection.openedAt} />
-                </td>
-                <td role="cell" data-label="Address">
-                  <code>{connection.address}</code>
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
+        <ListTable
+          label="Connections"
+          rows={sorted}
+          keyOf={({ node, address, openedAt }) => `${node} ${address} ${openedAt}`}
+          keepsWords
+          columns={[
+            { label: "Node", cell: ({ node }) => <a href={nodePath(node)}>{nameOf(node)}</a> },
+            {
+              label: "Round trip",
+              cell: ({ roundTripMs }) =>
+                roundTripMs === null ? "not measured" : formatMilliseconds(roundTripMs),
+            },
+            { label: "Direction", cell: ({ direction }) => direction },
+            { label: "Opened", cell: ({ openedAt }) => <Ago timestamp={openedAt} /> },
+            { label: "Address", cell: ({ address }) => <code>{address}</code> },
+          ]}
+        />
       )}
-    </section>
+    </Panel>
   );
 }
 

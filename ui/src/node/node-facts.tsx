@@ -26,23 +26,24 @@ export function NodeFacts({ node }: { readonly node: NodeView }) {
   );
 }
 
-function nodeFacts(node: NodeView): readonly (Fact | null)[] {
+function nodeFacts(node: NodeView): readonly Fact[] {
   const { membership } = node;
   const peer = node.kind === "peer";
   return [
     ["Id", <code key="id">{node.id}</code>],
-    ["Kind", node.kind === "peer" ? "peer" : "registered by hand"],
-    peer ? ["Version", node.version ?? "unknown"] : null,
-    peer ? ["Boot epoch", `${membership.bootEpoch} (increases with every start)`] : null,
-    peer ? ["Incarnation", `${membership.incarnation} (increases when it refutes a suspicion)`] : null,
-    peer ? ["Private keys", node.keysInTpm === true ? "in the TPM of the machine" : "on its disk"] : null,
-    node.clockBehindByMs === undefined
-      ? null
-      : ["Clock", `${formatClockError(node.clockBehindByMs)}: it needs a time server`],
-    node.address === undefined ? null : ["Address", <code key="address">{node.address}</code>],
-    node.macAddress === undefined ? null : ["MAC address", <code key="mac">{node.macAddress}</code>],
-    peer ? ["Mesh addresses", list(node.addresses)] : null,
-    peer ? ["API", list(node.apiUrls)] : null,
+    ["Kind", peer ? "peer" : "registered by hand"],
+    peer && ["Version", node.version ?? "unknown"],
+    peer && ["Boot epoch", `${membership.bootEpoch} (increases with every start)`],
+    peer && ["Incarnation", `${membership.incarnation} (increases when it refutes a suspicion)`],
+    peer && ["Private keys", node.keysInTpm === true ? "in the TPM of the machine" : "on its disk"],
+    node.clockBehindByMs !== undefined && [
+      "Clock",
+      `${formatClockError(node.clockBehindByMs)}: it needs a time server`,
+    ],
+    node.address !== undefined && ["Address", <code key="address">{node.address}</code>],
+    node.macAddress !== undefined && ["MAC address", <code key="mac">{node.macAddress}</code>],
+    peer && ["Mesh addresses", list(node.addresses)],
+    peer && ["API", list(node.apiUrls)],
     ["Joined", formatMoment(node.createdAt)],
     ["Changed", formatMoment(node.updatedAt)],
   ];
@@ -53,33 +54,25 @@ function list(values: readonly string[]) {
   return <CodeList texts={values} />;
 }
 
-function boardFacts(board: Board): readonly (Fact | null)[] {
-  const none = <span class="muted">none</span>;
+function boardFacts(board: Board): readonly Fact[] {
+  const listed = <Item,>(items: readonly Item[], textOf: (item: Item) => string) =>
+    items.map(textOf).join(", ") || <span class="muted">none</span>;
+  const diskText = ({ name, type, bytes, root }: Board["storage"][number]) =>
+    `${name} (${type}, ${formatBytes(bytes)}${root ? ", root" : ""})`;
   return [
     ["Model", board.simulated ? `${board.model} (simulated)` : board.model],
-    board.revision === "" ? null : ["Revision", <code key="revision">{board.revision}</code>],
-    board.serial === undefined ? null : ["Serial", <code key="serial">{board.serial}</code>],
+    board.revision !== "" && ["Revision", <code key="revision">{board.revision}</code>],
+    board.serial !== undefined && ["Serial", <code key="serial">{board.serial}</code>],
     ["Processor", `${board.cpuCores} cores, ${board.architecture}`],
     ["Memory", formatBytes(board.memoryBytes)],
     ["Host name", board.hostname],
     ["System", board.operatingSystem],
     ["Kernel", board.kernel],
-    [
-      "GPIO",
-      board.gpioChips.map(({ name, label, lines }) => `${name} (${label}, ${lines} lines)`).join(", ") ||
-        none,
-    ],
-    ["I2C buses", board.i2cBuses.map((bus) => `i2c-${bus}`).join(", ") || none],
-    ["SPI devices", board.spiDevices.map((device) => `spidev${device}`).join(", ") || none],
-    ["PWM", board.pwmChips.map(({ name, channels }) => `${name} (${channels} channels)`).join(", ") || none],
-    [
-      "Storage",
-      board.storage
-        .map(
-          ({ name, type, bytes, root }) => `${name} (${type}, ${formatBytes(bytes)}${root ? ", root" : ""})`,
-        )
-        .join(", ") || none,
-    ],
+    ["GPIO", listed(board.gpioChips, ({ name, label, lines }) => `${name} (${label}, ${lines} lines)`)],
+    ["I2C buses", listed(board.i2cBuses, (bus) => `i2c-${bus}`)],
+    ["SPI devices", listed(board.spiDevices, (device) => `spidev${device}`)],
+    ["PWM", listed(board.pwmChips, ({ name, channels }) => `${name} (${channels} channels)`)],
+    ["Storage", listed(board.storage, diskText)],
   ];
 }
 
@@ -96,21 +89,18 @@ export function WearPanel({ id }: { readonly id: string }) {
   );
 }
 
-function wearFacts({ dailyBytes, usedPercent, writtenBytes }: NodeWear): readonly (Fact | null)[] {
+function wearFacts({ dailyBytes, usedPercent, writtenBytes }: NodeWear): readonly Fact[] {
   const perDay = (bytes: number | null) =>
     bytes === null ? "not known yet" : `${formatDiskBytes(bytes)} a day`;
   return [
-    ...(dailyBytes === null
-      ? []
-      : ([
-          ["Pi-Controller", perDay(dailyBytes.peer)],
-          ["K3s and pods", perDay(dailyBytes.k3s)],
-          ["All else", perDay(dailyBytes.others)],
-        ] as const)),
-    writtenBytes === null ? null : ["Written so far", formatDiskBytes(writtenBytes)],
-    usedPercent === null
-      ? null
-      : ["Life used", usedPercent > 100 ? "all of it" : `${usedPercent - 10} to ${usedPercent} %`],
+    dailyBytes !== null && ["Pi-Controller", perDay(dailyBytes.peer)],
+    dailyBytes !== null && ["K3s and pods", perDay(dailyBytes.k3s)],
+    dailyBytes !== null && ["All else", perDay(dailyBytes.others)],
+    writtenBytes !== null && ["Written so far", formatDiskBytes(writtenBytes)],
+    usedPercent !== null && [
+      "Life used",
+      usedPercent > 100 ? "all of it" : `${usedPercent - 10} to ${usedPercent} %`,
+    ],
   ];
 }
 

@@ -115,14 +115,12 @@ export function FindMachinesDialog({ onClose }: { readonly onClose: () => void }
                   { label: "MAC address", cell: ({ macAddress }) => <code>{macAddress}</code> },
                 ]}
                 actions={(machine) => (
-                  <button
-                    type="button"
-                    class="primary"
-                    aria-label={`Install on ${machine.address}`}
+                  <Button
+                    text="Install"
+                    of={`on ${machine.address}`}
+                    look="primary"
                     onClick={() => void install(machine)}
-                  >
-                    Install
-                  </button>
+                  />
                 )}
               />
               {problems.map((text) => (

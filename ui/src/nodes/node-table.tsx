@@ -6,6 +6,7 @@ import { Ago } from "../components/time.tsx";
 import { shortModel } from "../format/names.ts";
 import { formatBytes, formatCelsius, formatPercent } from "../format/quantity.ts";
 import { formatClockError } from "../format/time.ts";
+import { choicesOf, Select } from "../forms/fields.tsx";
 import { replaceQuery } from "../route/location.ts";
 import { nodePath } from "../route/route.ts";
 import {
@@ -14,9 +15,10 @@ import {
   type NodeColumn,
   type NodeFilter,
   type NodeOrder,
+  nodeColumns,
 } from "./node-list.ts";
 
-/** What the columns are called, in the order in which they stand. */
+/** What the columns are called. */
 const columnLabels: Readonly<Record<NodeColumn, string>> = {
   name: "Name",
   state: "State",
@@ -44,7 +46,7 @@ export function NodeTable({ nodes, order }: Properties) {
     <table class="nodes" role="table" aria-label="Nodes">
       <thead role="rowgroup">
         <tr role="row">
-          {(Object.keys(columnLabels) as NodeColumn[]).map((column) => (
+          {nodeColumns.map((column) => (
             <ColumnHeader key={column} column={column} order={order} />
           ))}
         </tr>
@@ -143,10 +145,13 @@ function Measured({ node }: { readonly node: NodeView }) {
   );
 }
 
-interface NodesToolbarProperties {
-  readonly nodes: readonly NodeView[];
+const orders = choicesOf(columnLabels).flatMap(([column, label]) => [
+  [column, `${label} ↑`] as const,
+  [`-${column}`, `${label} ↓`] as const,
+]);
+
+interface NodesToolbarProperties extends Properties {
   readonly filter: NodeFilter;
-  readonly order: NodeOrder;
 }
 
 /** How many there are in each state, which is also the filter, and the search. The address bar keeps both. */
@@ -186,19 +191,7 @@ export function NodesToolbar({ nodes, filter, order }: NodesToolbarProperties) {
       />
       <label class="sort">
         Sort by{" "}
-        <select
-          value={formatNodeOrder(order)}
-          onChange={(event) => replaceQuery({ sort: event.currentTarget.value })}
-        >
-          {Object.entries(columnLabels).flatMap(([column, label]) => [
-            <option key={column} value={column}>
-              {label} ↑
-            </option>,
-            <option key={`-${column}`} value={`-${column}`}>
-              {label} ↓
-            </option>,
-          ])}
-        </select>
+        <Select value={formatNodeOrder(order)} choices={orders} onChange={(sort) => replaceQuery({ sort })} />
       </label>
     </div>
   );

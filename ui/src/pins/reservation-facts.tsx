@@ -13,7 +13,7 @@ import { endTexts, formatTerm, modeText, remainingMs, remainingText, termText, v
 
 /** On which terms somebody has a reservation or waits for one. */
 export function ReservationFacts({ view, heardAt }: { readonly view: GpioView; readonly heardAt: number }) {
-  const now = useSecond();
+  const leftMs = remainingMs(view, heardAt, useSecond());
   const { mode, onExpire, watchdogMs, pending } = view;
   const isDriven = mode.kind === "output" || mode.kind === "pwm";
   return (
@@ -21,34 +21,28 @@ export function ReservationFacts({ view, heardAt }: { readonly view: GpioView; r
       facts={[
         ["Mode", modeText(mode)],
         ["Namespace", view.namespace],
-        view.state === "granted"
-          ? ["Lease", remainingText(view, remainingMs(view, heardAt, now))]
-          : ["Lease", termText(view)],
-        view.waitsUntil === null
-          ? null
-          : ["Leaves the queue", <FromNow key="waits" timestamp={view.waitsUntil} />],
-        view.grantedAt === null ? null : ["Granted", <Ago key="granted" timestamp={view.grantedAt} />],
-        isDriven ? ["When it ends", `the pin ${endTexts[onExpire]}`] : null,
-        watchdogMs === null
-          ? null
-          : ["Watchdog", `releases the pin after ${formatTerm(watchdogMs)} without a write`],
-        view.powerMilliwatts === 0 ? null : ["Declared power", `${view.powerMilliwatts} mW`],
-        view.priority === 0 && !view.preemptible
-          ? null
-          : ["Priority", `${view.priority}${view.preemptible ? ", can be taken by a higher priority" : ""}`],
-        isDriven
-          ? ["Last value", view.keep ? "restored after a restart" : "not restored after a restart"]
-          : null,
-        pending === null
-          ? null
-          : [
-              "Not yet applied",
-              <span key="pending">
-                {valueText(pending.value)}, written <Ago timestamp={pending.writtenAt} />; discarded{" "}
-                <FromNow timestamp={pending.applyBefore} />
-              </span>,
-            ],
-        view.token === null ? null : ["Token", <code key="token">{view.token}</code>],
+        ["Lease", view.state === "granted" ? remainingText(view, leftMs) : termText(view)],
+        view.waitsUntil !== null && ["Leaves the queue", <FromNow key="waits" timestamp={view.waitsUntil} />],
+        view.grantedAt !== null && ["Granted", <Ago key="granted" timestamp={view.grantedAt} />],
+        isDriven && ["When it ends", `the pin ${endTexts[onExpire]}`],
+        watchdogMs !== null && [
+          "Watchdog",
+          `releases the pin after ${formatTerm(watchdogMs)} without a write`,
+        ],
+        view.powerMilliwatts !== 0 && ["Declared power", `${view.powerMilliwatts} mW`],
+        (view.priority !== 0 || view.preemptible) && [
+          "Priority",
+          `${view.priority}${view.preemptible ? ", can be taken by a higher priority" : ""}`,
+        ],
+        isDriven && ["Last value", view.keep ? "restored after a restart" : "not restored after a restart"],
+        pending !== null && [
+          "Not yet applied",
+          <span key="pending">
+            {valueText(pending.value)}, written <Ago timestamp={pending.writtenAt} />; discarded{" "}
+            <FromNow timestamp={pending.applyBefore} />
+          </span>,
+        ],
+        view.token !== null && ["Token", <code key="token">{view.token}</code>],
         ["Id", <code key="id">{view.id}</code>],
       ]}
     />

@@ -134,10 +134,10 @@ function PinFacts({ pin, node }: { readonly pin: HeaderPin; readonly node: NodeG
             </ul>
           ),
         ],
-        pwm.length === 0 ? null : ["PWM", <List key="pwm" look="plain" items={pwm} />],
-        (pin.powerUpPull ?? null) === null ? null : ["At power-up", `input, pulled ${pin.powerUpPull}`],
-        pin.bus === null ? null : ["Used by bus", pin.bus],
-        pin.reservedFor === null ? null : ["Used for", pin.reservedFor],
+        pwm.length > 0 && ["PWM", <List key="pwm" look="plain" items={pwm} />],
+        (pin.powerUpPull ?? null) !== null && ["At power-up", `input, pulled ${pin.powerUpPull}`],
+        pin.bus !== null && ["Used by bus", pin.bus],
+        pin.reservedFor !== null && ["Used for", pin.reservedFor],
       ]}
     />
   );

@@ -21,6 +21,7 @@ export function Overview() {
 
 function You() {
   const principal = usePrincipal();
+  const rules = principal.rules.map(ruleText);
   return (
     <Panel title="You">
       <Facts
@@ -28,19 +29,17 @@ function You() {
           ["User name", <b key="name">{principal.userName}</b>],
           ["Roles", principal.roles.join(", ") || "none"],
           ["Logged in with", viaTexts[principal.via]],
-          principal.idleExpiresAt === null
-            ? null
-            : ["Expires if not used", <FromNow key="idle" timestamp={principal.idleExpiresAt} />],
-          principal.expiresAt === null
-            ? null
-            : ["Expires at the latest", <FromNow key="end" timestamp={principal.expiresAt} />],
+          principal.idleExpiresAt !== null && [
+            "Expires if not used",
+            <FromNow key="idle" timestamp={principal.idleExpiresAt} />,
+          ],
+          principal.expiresAt !== null && [
+            "Expires at the latest",
+            <FromNow key="end" timestamp={principal.expiresAt} />,
+          ],
           [
             "Permissions",
-            principal.rules.length === 0 ? (
-              "log in only"
-            ) : (
-              <List key="rules" look="plain" items={principal.rules.map(ruleText)} />
-            ),
+            rules.length === 0 ? "log in only" : <List key="rules" look="plain" items={rules} />,
           ],
           [
             "Mesh authority",

@@ -1,5 +1,6 @@
 import type { SessionView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
 import { LoadedTable } from "../components/list-table.tsx";
 import { Section } from "../components/panel.tsx";
 import { Ago, FromNow } from "../components/time.tsx";
@@ -21,10 +22,7 @@ export function SessionsSection() {
   const nodeName = usePeerName();
   const end = ({ id, current }: SessionView) =>
     submission.run(async () => {
-      if (current) {
-        await identity.logout();
-        return;
-      }
+      if (current) return identity.logout();
       await client.sessions.end(id);
       loaded.reload();
     });
@@ -70,17 +68,13 @@ export function SessionsSection() {
         ]}
         actions={(session) =>
           (session.userId === userId || may("delete", "sessions", session.id)) && (
-            <button
-              type="button"
-              class="danger"
+            <Button
+              text={session.current ? "Log out" : "End"}
+              of={session.current ? undefined : `the session of ${session.userName} from ${session.address}`}
+              look="danger"
               disabled={submission.busy}
-              aria-label={
-                session.current ? undefined : `End the session of ${session.userName} from ${session.address}`
-              }
               onClick={() => void end(session)}
-            >
-              {session.current ? "Log out" : "End"}
-            </button>
+            />
           )
         }
       />

@@ -2,6 +2,7 @@ import type { NodeView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Banner } from "../components/notices.tsx";
+import { Moment } from "../components/time.tsx";
 import { useMay } from "../context.ts";
 import { formatAgo, formatMoment } from "../format/time.ts";
 import { FormDialog } from "../forms/form.tsx";
@@ -70,9 +71,7 @@ function StopText({ stop }: { readonly stop: StandingStop }) {
     <p>
       <strong>Emergency stop of {stop.nodeName ?? "all nodes"}</strong> by {stopCause(stop)}
       {", "}
-      <time dateTime={stop.since} title={formatMoment(stop.since)}>
-        {ageMs === null ? formatMoment(stop.since) : formatAgo(ageMs)}
-      </time>
+      <Moment timestamp={stop.since} text={ageMs === null ? formatMoment(stop.since) : formatAgo(ageMs)} />
       {stop.reason === "" ? "" : `: ${stop.reason}`}. Outputs are in their safe state and cannot be changed.
     </p>
   );

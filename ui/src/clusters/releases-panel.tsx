@@ -16,7 +16,7 @@ import { LoadedContent } from "../components/loaded-content.tsx";
 import { Panel } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
-import { Field, FileField } from "../forms/fields.tsx";
+import { Field, FileField, useDraft } from "../forms/fields.tsx";
 import { UploadDialog } from "../forms/files.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
@@ -167,7 +167,7 @@ function filesText(files: ReleaseVersion["files"]): string {
 
 /** Brings a file of K3s into the mesh from the computer that shows this page. */
 function UploadReleaseDialog(dialog: DialogCallbacks) {
-  const [version, setVersion] = useState("");
+  const [{ version }, field] = useDraft({ version: "" });
   const [file, setFile] = useState<File | null>(null);
   const uploads = () => {
     if (file === null) return [];
@@ -188,14 +188,7 @@ function UploadReleaseDialog(dialog: DialogCallbacks) {
         </a>{" "}
         on a computer with internet access, then upload them one at a time.
       </p>
-      <Field
-        label="Version"
-        value={version}
-        onInput={setVersion}
-        autoFocus
-        placeholder="v1.37.2+k3s1"
-        name="version"
-      />
+      <Field label="Version" {...field("version")} autoFocus placeholder="v1.37.2+k3s1" />
       <FileField
         label="File"
         problem={isNamed ? undefined : "Keep the original name of the K3s file, such as k3s-arm64"}

@@ -89,6 +89,7 @@ function useClosing(
 function ChangePasswordDialog({ onClose }: { readonly onClose: () => void }) {
   const client = useClient();
   const identity = useIdentity();
+  const userName = identity.principal.value?.userName ?? "";
   const [password, setPassword] = useState("");
   const [entry, setEntry] = useState({ password: "", repeated: "" });
   const [done, setDone] = useState(false);
@@ -116,13 +117,7 @@ function ChangePasswordDialog({ onClose }: { readonly onClose: () => void }) {
     >
       <p>This ends your other sessions on all nodes. Your API tokens keep working.</p>
       <ConfirmPassword value={password} onInput={setPassword} autoFocus />
-      <NewPassword
-        label="New password"
-        entry={entry}
-        onChange={setEntry}
-        context={[identity.principal.value?.userName ?? "", identity.status.value?.meshName ?? ""]}
-        name="newPassword"
-      />
+      <NewPassword label="New password" entry={entry} onChange={setEntry} context={[userName]} />
     </FormDialog>
   );
 }

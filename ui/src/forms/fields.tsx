@@ -160,13 +160,13 @@ export function SelectField<Value extends string>(properties: SelectProperties<V
 }
 
 /** A choice with its label in the same line, as in a toolbar. */
-export function InlineSelect<Value extends string>({
-  label,
-  ...select
-}: SelectProperties<Value> & { readonly label: string }) {
+export function InlineSelect<Value extends string>(
+  properties: SelectProperties<Value> & { readonly label: string },
+) {
+  const { label, value, choices, onChange } = properties;
   return (
     <label>
-      {label} <Select {...select} />
+      {label} <Select value={value} choices={choices} onChange={onChange} />
     </label>
   );
 }
@@ -255,7 +255,16 @@ export function ConfirmPassword(field: Pick<Properties, "value" | "onInput" | "a
   const wrong = problem !== undefined && submission.error?.code === "UNAUTHENTICATED";
   return (
     <>
-      <UserNameForManagers userName={userName} />
+      {/* Tells password managers whose password the form is about. */}
+      <input
+        type="text"
+        class="visually-hidden"
+        autoComplete="username"
+        value={userName}
+        readOnly
+        tabIndex={-1}
+        aria-hidden="true"
+      />
       <PasswordField
         {...field}
         label="Your password"
@@ -264,21 +273,6 @@ export function ConfirmPassword(field: Pick<Properties, "value" | "onInput" | "a
         hint={`The password you log in with as ${userName}. Important changes need it again.`}
       />
     </>
-  );
-}
-
-/** Tells password managers whose password the form is about. */
-function UserNameForManagers({ userName }: { readonly userName: string }) {
-  return (
-    <input
-      type="text"
-      class="visually-hidden"
-      autoComplete="username"
-      value={userName}
-      readOnly
-      tabIndex={-1}
-      aria-hidden="true"
-    />
   );
 }
 
@@ -294,19 +288,16 @@ function useAutoFocus<Focused extends HTMLElement>(wanted: boolean) {
   return element;
 }
 
-/** Keys of a draft whose values are any text. */
-type TextKey<Draft> = { [Key in keyof Draft]: string extends Draft[Key] ? Key : never }[keyof Draft] & string;
-
 /**
  * Ties the controls of a form to its draft: spread over one, the answer names it, has its value, and takes another one.
  *
  * @returns takes a key of the draft, and what the peer calls the field where that is something else
  */
 export function fieldsOf<Draft extends object>(draft: Draft, change: (draft: Draft) => void) {
-  return (key: TextKey<Draft>, name: string = key) => {
-    const set = (value: string) => change({ ...draft, [key]: value });
+  return <Key extends keyof Draft & string>(key: Key, name: string = key) => {
+    const set = (value: Draft[Key]) => change({ ...draft, [key]: value });
     // As a line of text calls it, and as a choice does.
-    return { name, value: String(draft[key]), onInput: set, onChange: set };
+    return { name, value: draft[key], onInput: set, onChange: set };
   };
 }
 

@@ -5,3 +5,9 @@ export function filledIn<const Values extends object>(values: Values): FilledIn<
   const entries = Object.entries(values).filter(([, value]) => (value ?? "") !== "");
   return Object.fromEntries(entries) as FilledIn<Values>;
 }
+
+/** What is no number stays text, so that it is refused as what it is. */
+export function numberIn(text: string): number | string {
+  const number = Number(text);
+  return text.trim() === "" || Number.isNaN(number) ? text : number;
+}

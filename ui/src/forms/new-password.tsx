@@ -1,3 +1,4 @@
+import { useIdentity } from "../context.ts";
 import { PasswordField } from "./fields.tsx";
 
 /** A new password as it is entered: twice, for one cannot see what one types. */
@@ -16,15 +17,16 @@ interface Properties {
   readonly label: string;
   readonly entry: NewPasswordEntry;
   readonly onChange: (entry: NewPasswordEntry) => void;
-  /** Words that an attacker would try first. */
+  /** Words that an attacker would try first, beside the name of the mesh. */
   readonly context: readonly string[];
   /** Of the field, as the peer calls it. */
-  readonly name: string;
+  readonly name?: string;
 }
 
 /** Asks for a new password twice, with advice while it is typed. */
-export function NewPassword({ label, entry, onChange, context, name }: Properties) {
-  const advice = passwordAdvice(entry.password, context);
+export function NewPassword({ label, entry, onChange, context, name = "newPassword" }: Properties) {
+  const meshName = useIdentity().status.value?.meshName ?? "";
+  const advice = passwordAdvice(entry.password, [...context, meshName]);
   // While the second one is still being typed it differs of course.
   const different = entry.repeated !== "" && !entry.password.startsWith(entry.repeated);
   const unfinished = entry.repeated !== "" && entry.repeated !== entry.password;

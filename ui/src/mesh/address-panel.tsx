@@ -9,7 +9,7 @@ import { Button } from "../components/button.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { List } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
-import { Field } from "../forms/fields.tsx";
+import { Field, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
@@ -91,7 +91,7 @@ interface DialogProperties {
 
 function AddressDialog({ present, onSet, onClose }: DialogProperties) {
   const client = useClient();
-  const [address, setAddress] = useState(present);
+  const [{ address }, field] = useDraft({ address: present });
   return (
     <FormDialog
       title="Virtual address"
@@ -106,9 +106,7 @@ function AddressDialog({ present, onSet, onClose }: DialogProperties) {
       <Field
         label="Address"
         hint="A free one in your network that the router gives to nobody, such as 192.168.1.50"
-        value={address}
-        onInput={setAddress}
-        name="address"
+        {...field("address")}
         autoFocus
         code
       />

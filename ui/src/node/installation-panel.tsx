@@ -74,13 +74,13 @@ function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
   const isCompared = hostKey !== null && comparedKey === hostKey;
   const [draft, field] = useDraft({
     userName: "pi",
+    way: "password",
     sshPassword: "",
     privateKey: "",
     passphrase: "",
     sudoPassword: "",
   });
-  const { userName, sshPassword, privateKey, passphrase, sudoPassword } = draft;
-  const [way, setWay] = useState<"password" | "key">("password");
+  const { userName, way, sshPassword, privateKey, passphrase, sudoPassword } = draft;
   const install = async (password: string) => {
     if (hostKey === null || !isCompared || port === null) return;
     const login =
@@ -129,7 +129,7 @@ function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
         problem={isPort ? undefined : "Enter a number from 1 to 65535."}
       />
       <Field label="User on that machine" {...field("userName")} hint="root, or a user who can use sudo." />
-      <SelectField label="Log in with" value={way} onChange={setWay} choices={ways} />
+      <SelectField label="Log in with" {...field("way")} choices={ways} />
       {way === "password" ? (
         <PasswordField
           label={`Password of ${userName === "" ? "that user" : userName}`}

@@ -3,7 +3,6 @@ import {
   type LogLevel,
   type LogQuery,
   logFieldsText,
-  logLevels,
   showLog,
 } from "@pi-controller/logs/contract";
 import { MeshError, type NodeId, type NodeView } from "@pi-controller/schema";
@@ -11,23 +10,21 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { TimeOfDay } from "../components/time.tsx";
 import { useClient } from "../context.ts";
-import { choicesOf, InlineSelect } from "../forms/fields.tsx";
+import { choicesOf, InlineSelect, useDraft } from "../forms/fields.tsx";
 
-const levelNames: Readonly<Record<LogLevel, string>> = {
+const levels = choicesOf<LogLevel>({
   debug: "everything",
   info: "information and above",
   warn: "warnings and errors",
   error: "errors",
-};
-const levels = logLevels.map((level) => [level, levelNames[level]] as const);
+});
 const sources = choicesOf({ peer: "Pi-Controller", k3s: "K3s" });
 
 /** What a node writes into its log, as it comes. */
 export function LogPanel({ node }: { readonly node: NodeView }) {
-  const [filter, setFilter] = useState<LogFilter>({ source: "peer", level: "info", search: "" });
+  const [filter, field, setFilter] = useDraft<LogFilter>({ source: "peer", level: "info", search: "" });
   const [isPaused, setPaused] = useState(false);
   const log = useNodeLog(node.id, filter, isPaused);
-  const change = (changes: Partial<LogFilter>) => setFilter({ ...filter, ...changes });
   return (
     <section class="panel" aria-label="Log">
       <div class="panel-title">
@@ -40,18 +37,8 @@ export function LogPanel({ node }: { readonly node: NodeView }) {
         />
       </div>
       <div class="toolbar">
-        <InlineSelect
-          label="Of"
-          value={filter.source}
-          choices={sources}
-          onChange={(source) => change({ source })}
-        />
-        <InlineSelect
-          label="Show"
-          value={filter.level}
-          choices={levels}
-          onChange={(level) => change({ level })}
-        />
+        <InlineSelect label="Of" {...field("source")} choices={sources} />
+        <InlineSelect label="Show" {...field("level")} choices={levels} />
         <label>
           With{" "}
           <input
@@ -59,7 +46,7 @@ export function LogPanel({ node }: { readonly node: NodeView }) {
             placeholder="part of the text"
             maxLength={200}
             value={filter.search}
-            onInput={({ currentTarget }) => change({ search: currentTarget.value })}
+            onInput={({ currentTarget }) => setFilter({ ...filter, search: currentTarget.value })}
           />
         </label>
       </div>

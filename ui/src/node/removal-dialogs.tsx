@@ -1,10 +1,9 @@
 import { type NodeView, parseInput, revocationRequestSchema } from "@pi-controller/schema";
-import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { actOnOneself, farewellOf } from "../connection/other-peers.ts";
 import { useClient, useIdentity } from "../context.ts";
-import { Field } from "../forms/fields.tsx";
+import { Field, useDraft } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
@@ -48,18 +47,12 @@ export function RemoveDialog({ node, onClose }: Properties) {
   );
 }
 
-interface RevokeProperties {
-  readonly node: NodeView;
-  readonly onClose: () => void;
-}
-
 /** Cuts a node off for good, after its name and the user's password were typed. */
-export function RevokeDialog({ node, onClose }: RevokeProperties) {
+export function RevokeDialog({ node, onClose }: Properties) {
   const client = useClient();
   const session = useSession();
   const identity = useIdentity();
-  const [typed, setTyped] = useState("");
-  const [reason, setReason] = useState("");
+  const [{ typed, reason }, field] = useDraft({ typed: "", reason: "" });
   const revoke = async (password: string) => {
     const request = { ...filledIn({ reason: reason.trim() }), password };
     const parsed = parseInput(revocationRequestSchema, request, "revocation");
@@ -104,8 +97,7 @@ export function RevokeDialog({ node, onClose }: RevokeProperties) {
       </div>
       <Field
         label={`Type ${node.name} to confirm`}
-        value={typed}
-        onInput={setTyped}
+        {...field("typed")}
         autoFocus
         problem={
           typed !== "" && !node.name.startsWith(typed.trim())
@@ -115,11 +107,9 @@ export function RevokeDialog({ node, onClose }: RevokeProperties) {
       />
       <Field
         label="Reason (optional)"
-        value={reason}
-        onInput={setReason}
+        {...field("reason")}
         placeholder="stolen"
         hint="Shown to all admins."
-        name="reason"
       />
     </PasswordDialog>
   );

@@ -6,7 +6,7 @@ import { Dialog } from "../components/dialog.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay, useMayWithAuthority } from "../context.ts";
-import { Field } from "../forms/fields.tsx";
+import { Field, useDraft } from "../forms/fields.tsx";
 import { Form } from "../forms/form.tsx";
 import { securityPath } from "../route/route.ts";
 import { type Loaded, useLoaded, useSession } from "../session/session-context.ts";
@@ -50,7 +50,7 @@ export function AddNodeDialog({ onClose }: { readonly onClose: () => void }) {
   const client = useClient();
   const pending = usePendingNodes();
   const may = useMay();
-  const [address, setAddress] = useState("");
+  const [{ address }, field] = useDraft({ address: "" });
   const [chosen, setChosen] = useState<PendingNode | null>(null);
   const lookUp = async () => {
     const lookup = parseInput(pendingNodeLookupSchema, { address: address.trim() }, "look-up");
@@ -85,11 +85,9 @@ export function AddNodeDialog({ onClose }: { readonly onClose: () => void }) {
           >
             <Field
               label="Not listed?"
-              value={address}
-              onInput={setAddress}
+              {...field("address")}
               placeholder="192.168.1.20"
               hint="Nodes on other networks are not found automatically. Enter the host name or IP address."
-              name="address"
             />
           </Form>
         </section>

@@ -1,10 +1,11 @@
 import {
   type NodeGpio,
+  type OnExpire,
   parseInput,
   type ReservationRequest,
   reservationRequestSchema,
 } from "@pi-controller/schema";
-import { filledIn } from "../forms/filled-in.ts";
+import { filledIn, numberIn } from "../forms/filled-in.ts";
 import { kindOf } from "./resource.ts";
 
 /** What is in the form of a reservation: numbers are text until they are sent. */
@@ -15,7 +16,7 @@ export interface ReservationDraft {
   readonly namespace: string;
   readonly isLease: boolean;
   readonly ttlMs: string;
-  readonly onExpire: string;
+  readonly onExpire: OnExpire;
   readonly watchdogMs: string;
   readonly pull: string;
   readonly edges: string;
@@ -122,10 +123,4 @@ function modeOf(draft: ReservationDraft): object {
     dutyCycle: typeof percent === "number" ? percent / 100 : percent,
     inverted: draft.inverted,
   };
-}
-
-/** What is no number stays text, so that it is refused as what it is. */
-function numberIn(text: string): number | string {
-  const number = Number(text);
-  return text.trim() === "" || Number.isNaN(number) ? text : number;
 }

@@ -1,5 +1,5 @@
-import { type HeaderPin, type NodeGpio, onExpireSchema } from "@pi-controller/schema";
-import { Checkbox, Field, type fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
+import type { HeaderPin, NodeGpio } from "@pi-controller/schema";
+import { asChoices, Checkbox, Field, type fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { useProblems, useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
@@ -52,8 +52,7 @@ export function ReserveDialog({ node, resource, pwm, isTaken, ...dialog }: Prope
       {kind !== null && (
         <SelectField
           label="Use as"
-          value={kind}
-          onChange={(chosen) => setDraft({ ...draft, kind: chosen })}
+          {...field("kind")}
           choices={[
             ["output", "Output: drive it low or high"],
             ["input", "Input: read it"],
@@ -89,10 +88,7 @@ function OutputFields({ draft, field, onChange }: FormPart) {
       <SelectField
         label="Initial level"
         {...field("initial", "mode.initial")}
-        choices={[
-          ["low", "low"],
-          ["high", "high"],
-        ]}
+        choices={asChoices(["low", "high"])}
       />
       <SelectField
         label="Drive"
@@ -192,7 +188,6 @@ interface LeaseProperties extends FormPart {
 
 /** For how long it is held, and what becomes of the pin after that. */
 function LeaseFields({ draft, field, onChange, isDriven, powerUpPull }: LeaseProperties) {
-  const onExpire = onExpireSchema.options.find((option) => option === draft.onExpire) ?? "input";
   return (
     <>
       <SelectField
@@ -222,7 +217,7 @@ function LeaseFields({ draft, field, onChange, isDriven, powerUpPull }: LeasePro
             ["high", "high"],
             ["hold", "unchanged"],
           ]}
-          hint={`${onExpireText(onExpire, powerUpPull)} The node does this on its own, even without a connection.`}
+          hint={`${onExpireText(draft.onExpire, powerUpPull)} The node does this on its own, even without a connection.`}
         />
       )}
     </>
@@ -291,14 +286,12 @@ function MoreFields({ draft, field, onChange, isTaken, isDriven }: MoreFieldsPro
         {isDriven && (
           <SelectField
             label="After a restart of the node"
-            value={draft.keep}
-            onChange={(keep) => onChange({ ...draft, keep })}
+            {...field("keep")}
             choices={[
               ["auto", "restore the last value, if it has no lease"],
               ["yes", "always restore the last value (slower: saves each write to disk)"],
               ["no", "use the initial value"],
             ]}
-            name="keep"
           />
         )}
       </div>

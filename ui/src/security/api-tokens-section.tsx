@@ -185,7 +185,7 @@ function CreatedDialog({ token, onClose }: { readonly token: NewApiToken; readon
 /** Lets `pictl` on somebody's terminal act as them: they type the code that it shows, see who asks, and confirm. */
 function TerminalLoginDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
-  const [code, setCode] = useState("");
+  const [{ code }, field] = useDraft({ code: "" });
   const [password, setPassword] = useState("");
   const [found, setFound] = useState<TerminalLoginView | null>(null);
   const [isDone, setDone] = useState(false);
@@ -208,12 +208,10 @@ function TerminalLoginDialog({ onDone, onClose }: DialogCallbacks) {
       >
         <Field
           label="Code"
-          value={code}
-          onInput={setCode}
+          {...field("code")}
           autoFocus
           placeholder="XXXX-XXXX"
           hint="Shown by pictl login --browser. Enter only a code that you see on your own terminal."
-          name="code"
         />
       </FormDialog>
     );

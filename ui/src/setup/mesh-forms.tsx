@@ -137,13 +137,7 @@ export function RestoreForm() {
         The password is forgotten: choose a new one
       </Checkbox>
       {isForgotten ? (
-        <NewPassword
-          label="New password"
-          entry={entry}
-          onChange={setEntry}
-          context={[userName]}
-          name="newPassword"
-        />
+        <NewPassword label="New password" entry={entry} onChange={setEntry} context={[userName]} />
       ) : (
         <PasswordField label="Password" {...field("password")} kind="current-password" />
       )}

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { Icon } from "../components/icon.tsx";
 import { otherPeers } from "../connection/other-peers.ts";
 import { useMay } from "../context.ts";
-import { Field } from "../forms/fields.tsx";
+import { Field, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
 import { useSession } from "../session/session-context.ts";
 import { useStops } from "./standing-stops.ts";
@@ -37,7 +37,7 @@ function StopDialog({ node, onClose }: Properties & { readonly onClose: () => vo
   const { client, nodes, lost } = useSession();
   const pass = useStopPass()?.token ?? null;
   const stops = useStops();
-  const [reason, setReason] = useState("");
+  const [{ reason }, field] = useDraft({ reason: "" });
   const there = otherPeers(nodes.value?.value ?? [], new URL(window.location.href));
   // A pass is good at the node that gets it, and not passed on: a single node is stopped there alone.
   const others = node === null ? there : there.filter(({ id }) => id === node.id);
@@ -78,11 +78,9 @@ function StopDialog({ node, onClose }: Properties & { readonly onClose: () => vo
       )}
       <Field
         label="Reason (optional)"
-        value={reason}
-        onInput={setReason}
+        {...field("reason")}
         autoFocus
         hint="Shown to everyone, with your name."
-        name="reason"
       />
     </FormDialog>
   );

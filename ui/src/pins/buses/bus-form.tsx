@@ -1,7 +1,7 @@
 import { type GpioView, parseInput, spiTransactionSchema } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { usePinRights } from "../../context.ts";
-import { Field, SelectField, useDraft } from "../../forms/fields.tsx";
+import { choicesOf, Field, SelectField, useDraft } from "../../forms/fields.tsx";
 import { Form } from "../../forms/form.tsx";
 import { useSession } from "../../session/session-context.ts";
 import { kindOf } from "../resource.ts";
@@ -63,22 +63,17 @@ export function BusForm({ view }: { readonly view: GpioView }) {
   );
 }
 
-const operations: readonly (readonly [I2cDraft["op"], string])[] = [
-  ["read-register", "Read a register"],
-  ["write-register", "Write a register"],
-  ["read", "Read"],
-  ["write", "Write"],
-];
+const operations = choicesOf<I2cDraft["op"]>({
+  "read-register": "Read a register",
+  "write-register": "Write a register",
+  read: "Read",
+  write: "Write",
+});
 
 /** Reads and writes an I2C device. */
 function I2cForm({ view, token, onExchanged }: ExchangeProperties) {
   const { client } = useSession();
-  const [draft, field, setDraft] = useDraft<I2cDraft>({
-    op: "read-register",
-    register: "00",
-    length: "1",
-    bytes: "",
-  });
+  const [draft, field] = useDraft<I2cDraft>({ op: "read-register", register: "00", length: "1", bytes: "" });
   const exchange = async () => {
     const operation = operationOf(draft);
     const { results } = await client.gpio.i2c(view.id, { token, operations: [operation] });
@@ -86,12 +81,7 @@ function I2cForm({ view, token, onExchanged }: ExchangeProperties) {
   };
   return (
     <Form action="Send" busyText="Sending…" onSubmit={exchange}>
-      <SelectField
-        label="Transaction"
-        value={draft.op}
-        onChange={(op) => setDraft({ ...draft, op })}
-        choices={operations}
-      />
+      <SelectField label="Transaction" {...field("op")} choices={operations} />
       {draft.op.endsWith("-register") && (
         <Field label="Register, in hexadecimal" {...field("register")} code />
       )}

@@ -3,7 +3,8 @@ import { useState } from "preact/hooks";
 import { LoadedContent } from "../../components/loaded-content.tsx";
 import { Facts, Section } from "../../components/panel.tsx";
 import { useMay } from "../../context.ts";
-import { choicesOf, Field, SelectField } from "../../forms/fields.tsx";
+import { choicesOf, Field, fieldsOf, SelectField } from "../../forms/fields.tsx";
+import { numberIn } from "../../forms/filled-in.ts";
 import { Form } from "../../forms/form.tsx";
 import { useLoaded, useSession } from "../../session/session-context.ts";
 
@@ -57,18 +58,14 @@ interface Properties {
 function PolicyForm({ policy, onSaved }: Properties) {
   const { client } = useSession();
   const [saved, setSaved] = useState(false);
-  const [draft, setDraft] = useState({
-    ...policy,
-    boardMilliwatts: policy.boardMilliwatts === null ? "" : String(policy.boardMilliwatts),
-  });
-  const change = (changes: Partial<typeof draft>) => {
+  const [draft, setDraft] = useState({ ...policy, boardMilliwatts: String(policy.boardMilliwatts ?? "") });
+  const field = fieldsOf(draft, (changed) => {
     setSaved(false);
-    setDraft({ ...draft, ...changes });
-  };
+    setDraft(changed);
+  });
   const save = async () => {
     const text = draft.boardMilliwatts.trim();
-    const milliwatts = Number.isNaN(Number(text)) ? text : Number(text);
-    const body = { ...draft, boardMilliwatts: text === "" ? null : milliwatts };
+    const body = { ...draft, boardMilliwatts: text === "" ? null : numberIn(text) };
     onSaved(await client.gpio.setPolicy(parseInput(gpioPolicySchema, body, "policy")));
     setSaved(true);
   };
@@ -78,33 +75,17 @@ function PolicyForm({ policy, onSaved }: Properties) {
       <Form action="Save" busyText="Saving…" onSubmit={save}>
         <SelectField
           label="On under-voltage"
-          value={draft.onUnderVoltage}
-          onChange={(onUnderVoltage) => change({ onUnderVoltage })}
+          {...field("onUnderVoltage")}
           choices={acts}
           hint="Switching off loads can keep the board running."
-          name="onUnderVoltage"
         />
-        <SelectField
-          label="On overheating"
-          value={draft.onOverTemperature}
-          onChange={(onOverTemperature) => change({ onOverTemperature })}
-          choices={acts}
-          name="onOverTemperature"
-        />
-        <SelectField
-          label="Stop lasts until"
-          value={draft.clear}
-          onChange={(clear) => change({ clear })}
-          choices={choicesOf(clearTexts)}
-          name="clear"
-        />
+        <SelectField label="On overheating" {...field("onOverTemperature")} choices={acts} />
+        <SelectField label="Stop lasts until" {...field("clear")} choices={choicesOf(clearTexts)} />
         <Field
           label="Power budget per board, in mW"
-          value={draft.boardMilliwatts}
-          onInput={(boardMilliwatts) => change({ boardMilliwatts })}
+          {...field("boardMilliwatts")}
           inputMode="numeric"
           placeholder="limit of its 3.3 V pins"
-          name="boardMilliwatts"
         />
       </Form>
       <p role="status" class="muted">

@@ -1,4 +1,5 @@
 import { type GpioQuota, type GpioQuotaView, gpioQuotaSchema, parseInput } from "@pi-controller/schema";
+import { numberIn } from "../../forms/filled-in.ts";
 
 /** What a quota limits, in the order in which it is shown. */
 export const quotaFields = [
@@ -45,8 +46,7 @@ export function quotaDraft(quota: GpioQuota): QuotaDraft {
 export function quotaOf(draft: QuotaDraft): GpioQuota {
   const limits = quotaFields.flatMap(([field]) => {
     const text = draft[field].trim();
-    const number = Number(text);
-    return text === "" ? [] : [[field, Number.isNaN(number) ? text : number] as const];
+    return text === "" ? [] : [[field, numberIn(text)] as const];
   });
   const body = { namespace: draft.namespace.trim(), ...Object.fromEntries(limits) };
   return parseInput(gpioQuotaSchema, body, "quota");

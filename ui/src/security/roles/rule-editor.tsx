@@ -2,7 +2,7 @@ import { resources, verbs } from "@pi-controller/schema";
 import { Button } from "../../components/button.tsx";
 import { Icon } from "../../components/icon.tsx";
 import { Problem } from "../../components/loaded-content.tsx";
-import { Field } from "../../forms/fields.tsx";
+import { Field, fieldsOf } from "../../forms/fields.tsx";
 import { useProblems } from "../../forms/submission.tsx";
 import { addDraft, problemText, type RuleDraft, toggled } from "./rules.ts";
 
@@ -48,6 +48,7 @@ interface RuleProperties {
 }
 
 function RuleDraftEditor({ draft, title, problem, onChange, onRemove }: RuleProperties) {
+  const field = fieldsOf(draft, onChange);
   return (
     <fieldset class="rule" data-problem={problem === undefined ? undefined : ""}>
       <legend class="visually-hidden">{title}</legend>
@@ -57,35 +58,11 @@ function RuleDraftEditor({ draft, title, problem, onChange, onRemove }: RuleProp
           <Icon name="remove" />
         </button>
       </div>
-      <Choices
-        legend="Actions"
-        words={verbs}
-        all="all actions"
-        chosen={draft.verbs}
-        onChange={(chosen) => onChange({ ...draft, verbs: chosen })}
-      />
-      <Choices
-        legend="with"
-        words={resources}
-        all="everything"
-        chosen={draft.resources}
-        onChange={(chosen) => onChange({ ...draft, resources: chosen })}
-      />
+      <Choices legend="Actions" words={verbs} all="all actions" {...field("verbs")} />
+      <Choices legend="with" words={resources} all="everything" {...field("resources")} />
       <div class="rule-limits">
-        <Field
-          label="Only these ids (optional)"
-          value={draft.names}
-          onInput={(names) => onChange({ ...draft, names })}
-          placeholder="all"
-          code
-        />
-        <Field
-          label="Only in namespaces (optional)"
-          value={draft.namespaces}
-          onInput={(namespaces) => onChange({ ...draft, namespaces })}
-          placeholder="all"
-          code
-        />
+        <Field label="Only these ids (optional)" {...field("names")} placeholder="all" code />
+        <Field label="Only in namespaces (optional)" {...field("namespaces")} placeholder="all" code />
       </div>
       <Problem text={problem} />
     </fieldset>
@@ -96,11 +73,11 @@ interface ChoicesProperties {
   readonly legend: string;
   readonly words: readonly string[];
   readonly all: string;
-  readonly chosen: readonly string[];
+  readonly value: readonly string[];
   readonly onChange: (chosen: readonly string[]) => void;
 }
 
-function Choices({ legend, words, all, chosen, onChange }: ChoicesProperties) {
+function Choices({ legend, words, all, value: chosen, onChange }: ChoicesProperties) {
   return (
     <fieldset class="choices">
       <legend>{legend}</legend>

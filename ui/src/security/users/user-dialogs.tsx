@@ -17,7 +17,7 @@ import { useLoaded } from "../../session/session-context.ts";
 /** Makes a user with a first password, which an admin hands over. */
 export function CreateUserDialog(dialog: DialogCallbacks) {
   const client = useClient();
-  const status = useIdentity().status.value;
+  const provider = useIdentity().status.value?.oidc ?? null;
   const [draft, field] = useDraft({ name: "", displayName: "", subject: "" });
   const [roles, setRoles] = useState<readonly string[]>(["monitor"]);
   const [entry, setEntry] = useState({ password: "", repeated: "" });
@@ -44,17 +44,11 @@ export function CreateUserDialog(dialog: DialogCallbacks) {
       <Field label="User name" {...field("name")} autoFocus placeholder="ann" />
       <Field label="Full name (optional)" {...field("displayName")} />
       <RoleChoice chosen={roles} onChange={setRoles} />
-      <NewPassword
-        label="Initial password"
-        entry={entry}
-        onChange={setEntry}
-        context={[draft.name, status?.meshName ?? ""]}
-        name="newPassword"
-      />
+      <NewPassword label="Initial password" entry={entry} onChange={setEntry} context={[draft.name]} />
       <p class="hint">Tell it to the user in person. They should change it after their first login.</p>
-      {status !== null && status.oidc !== null && (
+      {provider !== null && (
         <Field
-          label={`Subject at ${status.oidc.label} (optional)`}
+          label={`Subject at ${provider.label} (optional)`}
           {...field("subject", "oidcSubject")}
           code
           hint="Lets the user also log in through the provider."
@@ -71,18 +65,16 @@ interface ChangeUserProperties extends DialogCallbacks {
 /** Changes a user's roles and whether they may log in, and resets a password that they have lost. */
 export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
   const client = useClient();
-  const status = useIdentity().status.value;
-  const [draft, field, setDraft] = useDraft<UserDraft>({
+  const provider = useIdentity().status.value?.oidc ?? null;
+  const [draft, field, setDraft] = useDraft<Omit<UserDraft, "newPassword">>({
     displayName: user.displayName ?? "",
     roles: user.roles,
     disabled: user.disabled,
     oidcSubject: user.oidcSubject ?? "",
-    newPassword: "",
   });
   const [resetting, setResetting] = useState(false);
-  const [repeated, setRepeated] = useState("");
-  const entry = { password: draft.newPassword, repeated };
-  const changes = changesOf(user, resetting ? draft : { ...draft, newPassword: "" });
+  const [entry, setEntry] = useState({ password: "", repeated: "" });
+  const changes = changesOf(user, { ...draft, newPassword: resetting ? entry.password : "" });
   const save = async (password: string) => {
     const change = parseInput(userChangeSchema, { ...changes, password }, "change");
     await client.users.update(user.id, change, CONFIRMED);
@@ -108,8 +100,8 @@ export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
         ]}
         name="disabled"
       />
-      {status !== null && status.oidc !== null && (
-        <Field label={`Subject at ${status.oidc.label} (optional)`} {...field("oidcSubject")} code />
+      {provider !== null && (
+        <Field label={`Subject at ${provider.label} (optional)`} {...field("oidcSubject")} code />
       )}
       {user.self ? (
         <p class="hint">To change your own password, use the menu at the top: it keeps your API tokens.</p>
@@ -119,16 +111,7 @@ export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
         </Checkbox>
       )}
       {resetting && (
-        <NewPassword
-          label="New password"
-          entry={entry}
-          onChange={(changed) => {
-            setDraft({ ...draft, newPassword: changed.password });
-            setRepeated(changed.repeated);
-          }}
-          context={[user.name, status?.meshName ?? ""]}
-          name="newPassword"
-        />
+        <NewPassword label="New password" entry={entry} onChange={setEntry} context={[user.name]} />
       )}
     </PasswordDialog>
   );
@@ -145,7 +128,7 @@ interface UserDraft {
 
 /** Only what differs: somebody else may have changed the rest in the meantime. */
 export function changesOf(user: UserView, draft: UserDraft): Omit<UserChange, "password"> {
-  const subject = draft.oidcSubject.trim() === "" ? null : draft.oidcSubject.trim();
+  const subject = draft.oidcSubject.trim() || null;
   const displayName = draft.displayName.trim() || null;
   const sameRoles = [...draft.roles].sort().join() === [...user.roles].sort().join();
   return {

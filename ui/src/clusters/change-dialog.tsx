@@ -9,7 +9,6 @@ import {
 import { fieldProblems, plainWords } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { LoadedContent } from "../components/loaded-content.tsx";
 import { useClient } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
@@ -39,28 +38,23 @@ interface Properties<Input extends object> extends Omit<ClusterDialogProperties,
 
 /** Changes a cluster: shows the plan first, and starts it when the user says so. */
 export function ChangeDialog<Input extends object>(properties: Properties<Input>) {
-  const { action, change, children, danger = false, onClose, onStarted, title, wanted } = properties;
+  const { change, children, onStarted, wanted, ...dialog } = properties;
   const client = useClient();
   const plan = usePlan(wanted, (peer, input, call) => change(peer, { ...input, dryRun: true }, call));
   return (
     <FormDialog
-      title={title}
-      action={action}
+      {...dialog}
       busyText="Starting…"
       wide
-      danger={danger}
       disabled={plan.value?.canStart !== true}
       onSubmit={async () => {
         if (wanted === undefined) return;
         onStarted(await change(client, { ...wanted, dryRun: false }));
-        onClose();
+        dialog.onClose();
       }}
-      onClose={onClose}
     >
       {children}
-      <LoadedContent loaded={plan}>
-        {(value) => value !== undefined && <PlanView plan={value} onCheckAgain={plan.reload} />}
-      </LoadedContent>
+      <PlanView plan={plan} />
     </FormDialog>
   );
 }

@@ -145,13 +145,12 @@ function hasStarted({ state }: ClusterView): boolean {
   return state !== "creating" && state !== "deleting" && state !== "failed";
 }
 
-function Nodes({
-  cluster,
-  onRemove,
-}: {
+interface NodesProperties {
   readonly cluster: ClusterView;
   readonly onRemove: ((node: ClusterNodeView) => void) | undefined;
-}) {
+}
+
+function Nodes({ cluster, onRemove }: NodesProperties) {
   return (
     <ListTable
       label="Nodes of the cluster"

@@ -8,7 +8,6 @@ import {
 import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import type * as z from "zod";
-import { LoadedContent } from "../components/loaded-content.tsx";
 import { BackLink } from "../components/pages.tsx";
 import { useClient } from "../context.ts";
 import { Checkbox, Field, SelectField, toggledIn, useDraft } from "../forms/fields.tsx";
@@ -44,10 +43,7 @@ export function CreateClusterPage() {
   const [left, setLeft] = useState<readonly string[]>([]);
   const wanted = {
     id: id.trim(),
-    nodes: chosen.map((node) => {
-      const role = roles.get(node);
-      return role === undefined ? { node } : { node, role };
-    }),
+    nodes: chosen.map((node) => ({ node, ...filledIn({ role: roles.get(node) }) })),
     ...filledIn({ version: version.trim() }),
     network: { flannelBackend: backend },
     disable: left,
@@ -110,17 +106,7 @@ export function CreateClusterPage() {
             {chosen.length === 0 ? (
               <p class="muted">Choose at least one node to see the plan.</p>
             ) : (
-              <LoadedContent loaded={plan}>
-                {(value) =>
-                  value !== undefined && (
-                    <PlanView
-                      plan={value}
-                      onCheckAgain={plan.reload}
-                      onRole={(node, role) => setRoles(new Map(roles).set(node, role))}
-                    />
-                  )
-                }
-              </LoadedContent>
+              <PlanView plan={plan} onRole={(node, role) => setRoles(new Map(roles).set(node, role))} />
             )}
           </section>
         </Form>

@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Icon, type IconLook } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
+import { LoadedContent } from "../components/loaded-content.tsx";
 import { List } from "../components/panel.tsx";
 import { asChoices, Select } from "../forms/fields.tsx";
 import { StepList } from "../operations/operation-panel.tsx";
@@ -18,17 +19,14 @@ const findingIcons: Readonly<Record<NodeFinding["kind"], IconLook>> = {
 };
 
 interface Properties {
-  readonly plan: ClusterChange;
-  /** Has the nodes looked at once more. */
-  readonly onCheckAgain: () => void;
+  readonly plan: Plan;
   /** Lets the user choose another role; left out where roles are given. */
   readonly onRole?: (node: string, role: ClusterRole) => void;
 }
 
 /** What will happen: the role of each node and why, what was found on it, and all steps. */
-export function PlanView({ plan, onCheckAgain, onRole }: Properties) {
-  const { nodes, operation } = plan;
-  return (
+export function PlanView({ plan, onRole }: Properties) {
+  const show = ({ canStart, nodes, operation }: ClusterChange) => (
     <div class="stack">
       {operation.remarks.length > 0 && <List look="bullets" items={operation.remarks} />}
       {nodes.length > 0 && (
@@ -43,17 +41,18 @@ export function PlanView({ plan, onCheckAgain, onRole }: Properties) {
           ]}
         />
       )}
-      {!plan.canStart && (
+      {!canStart && (
         <div class="with-remedy">
           <p class="problem" role="status">
             Fix the problems above to continue, or remove the nodes that have them.
           </p>
-          <Button text="Check again" onClick={onCheckAgain} />
+          <Button text="Check again" onClick={plan.reload} />
         </div>
       )}
       <StepList steps={operation.steps} />
     </div>
   );
+  return <LoadedContent loaded={plan}>{(change) => change !== undefined && show(change)}</LoadedContent>;
 }
 
 function Role({ node, onRole }: { readonly node: PlannedNode; readonly onRole: Properties["onRole"] }) {

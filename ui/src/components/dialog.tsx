@@ -36,14 +36,8 @@ export function Dialog({ title, onClose, wide = false, guarded = false, children
   );
 }
 
-interface DoneProperties {
-  readonly title: string;
-  readonly onClose: () => void;
-  readonly children: ComponentChildren;
-}
-
 /** Says that what was asked for is done, and what comes of it. */
-export function DoneDialog({ title, onClose, children }: DoneProperties) {
+export function DoneDialog({ title, onClose, children }: Pick<Properties, "title" | "onClose" | "children">) {
   return (
     <Dialog title={title} onClose={onClose}>
       <p role="status">{children}</p>
@@ -54,14 +48,12 @@ export function DoneDialog({ title, onClose, children }: DoneProperties) {
   );
 }
 
-interface ShownOnceProperties {
-  readonly title: string;
+interface ShownOnceProperties extends Pick<Properties, "title" | "onClose"> {
   /** What follows from its being shown this one time. */
   readonly warning: string;
   /** What the secret is. */
   readonly label: string;
   readonly secret: string;
-  readonly onClose: () => void;
   /** How it is used. */
   readonly children: ComponentChildren;
 }

@@ -23,18 +23,13 @@ export function LeavePanel() {
         give it away. If a node is lost or stolen, open its page and revoke it instead.
       </p>
       <Button text="Leave mesh…" look="danger" disabled={lost.value} onClick={() => setLeaving(true)} />
-      {leaving && <LeaveDialog name={name} onClose={() => setLeaving(false)} />}
+      {leaving && <LeaveDialog onClose={() => setLeaving(false)} />}
     </Panel>
   );
 }
 
-interface LeaveProperties {
-  /** Of the node that serves this page. */
-  readonly name: string;
-  readonly onClose: () => void;
-}
-
-function LeaveDialog({ name, onClose }: LeaveProperties) {
+function LeaveDialog({ onClose }: { readonly onClose: () => void }) {
+  const name = usePeerName();
   const client = useClient();
   const identity = useIdentity();
   const session = useSession();

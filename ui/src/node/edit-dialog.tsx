@@ -1,7 +1,7 @@
 import { MeshError, type NodeView, nodeUpdateSchema, parseInput } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
-import { Field, fieldsOf } from "../forms/fields.tsx";
+import { Field, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
 import { LabelEditor, type LabelRow, labelsOf, repeatedKeys, rowsOf } from "../forms/label-editor.tsx";
 import { useSubmission } from "../forms/submission.tsx";
@@ -28,7 +28,7 @@ export function EditDialog({ id, onClose }: Properties) {
   const session = useSession();
   const submission = useSubmission();
   const [revision, setRevision] = useState<string | null>(null);
-  const [draft, setDraft] = useState<Draft>({ name: "", displayName: "", rows: [] });
+  const [draft, field, setDraft] = useDraft<Draft>({ name: "", displayName: "", rows: [] });
   const [overtaken, setOvertaken] = useState<Draft | null>(null);
 
   const fill = async () => {
@@ -40,15 +40,8 @@ export function EditDialog({ id, onClose }: Properties) {
 
   const save = async () => {
     if (revision === null) return;
-    const update = parseInput(
-      nodeUpdateSchema,
-      {
-        name: draft.name.trim(),
-        displayName: draft.displayName.trim() || null,
-        labels: labelsOf(draft.rows),
-      },
-      "change",
-    );
+    const names = { name: draft.name.trim(), displayName: draft.displayName.trim() || null };
+    const update = parseInput(nodeUpdateSchema, { ...names, labels: labelsOf(draft.rows) }, "change");
     try {
       const { value } = await session.client.nodes.update(id, update, { ifMatch: revision });
       session.noteNode(value);
@@ -60,7 +53,6 @@ export function EditDialog({ id, onClose }: Properties) {
     }
   };
 
-  const field = fieldsOf(draft, setDraft);
   return (
     <FormDialog
       title="Edit node"

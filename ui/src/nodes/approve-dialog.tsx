@@ -36,11 +36,8 @@ export function ApproveDialog({ node, onClose }: Properties) {
       ...(Object.keys(labels).length === 0 ? {} : { labels }),
       password,
     };
-    await client.pendingNodes.approve(
-      node.id,
-      parseInput(approvalSchema, approval, "approval"),
-      CONFIRMED_AT_OTHER_NODE,
-    );
+    const parsed = parseInput(approvalSchema, approval, "approval");
+    await client.pendingNodes.approve(node.id, parsed, CONFIRMED_AT_OTHER_NODE);
     session.refreshNow();
     setAdmitted(true);
   };

@@ -128,9 +128,8 @@ function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
       ...(limited ? { scope: rulesOf(drafts) } : {}),
       password,
     };
-    setCreated(
-      await client.apiTokens.create(parseInput(apiTokenRequestSchema, request, "API token"), CONFIRMED),
-    );
+    const parsed = parseInput(apiTokenRequestSchema, request, "API token");
+    setCreated(await client.apiTokens.create(parsed, CONFIRMED));
     onDone();
   };
   if (created !== null) return <CreatedDialog token={created} onClose={onClose} />;

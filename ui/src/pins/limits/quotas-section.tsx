@@ -10,29 +10,20 @@ import { type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
 import { useLoaded, useSession } from "../../session/session-context.ts";
 import { emptyQuota, quotaDraft, quotaFields, quotaOf, quotaUse } from "./quota-fields.ts";
 
-type Open =
-  | { readonly kind: "edit"; readonly quota: GpioQuotaView | null }
-  | { readonly kind: "remove"; readonly quota: GpioQuotaView };
-
 /** What each namespace may hold at most, and what of that it holds. */
 export function QuotasSection() {
   const client = useClient();
   const may = useMay();
   const loaded = useLoaded((peer, call) => peer.gpio.quotas(call));
-  const [open, setOpen] = useState<Open | null>(null);
-  const close = () => setOpen(null);
+  const [editing, setEditing] = useState<GpioQuotaView | "new" | null>(null);
+  const [removing, setRemoving] = useState<GpioQuotaView | null>(null);
   return (
     <Section
       title="Quotas"
       lead="How much each namespace can reserve in the whole mesh. While nodes are disconnected from each other, a namespace can briefly exceed its quota."
       actions={
         may("create", "gpio-quotas") && (
-          <Button
-            text="New quota"
-            icon="plus"
-            look="primary"
-            onClick={() => setOpen({ kind: "edit", quota: null })}
-          />
+          <Button text="New quota" icon="plus" look="primary" onClick={() => setEditing("new")} />
         )
       }
     >
@@ -59,58 +50,51 @@ export function QuotasSection() {
         actions={(quota) => (
           <>
             {may("create", "gpio-quotas") && (
-              <Button
-                text="Change"
-                of={`quota of ${quota.namespace}`}
-                onClick={() => setOpen({ kind: "edit", quota })}
-              />
+              <Button text="Change" of={`quota of ${quota.namespace}`} onClick={() => setEditing(quota)} />
             )}
             {may("delete", "gpio-quotas") && (
               <Button
                 text="Remove"
                 of={`quota of ${quota.namespace}`}
                 look="danger"
-                onClick={() => setOpen({ kind: "remove", quota })}
+                onClick={() => setRemoving(quota)}
               />
             )}
           </>
         )}
       />
-      {open?.kind === "edit" && <QuotaDialog quota={open.quota} onDone={loaded.reload} onClose={close} />}
-      {open?.kind === "remove" && (
+      {editing !== null && (
+        <QuotaDialog quota={editing} onDone={loaded.reload} onClose={() => setEditing(null)} />
+      )}
+      {removing !== null && (
         <FormDialog
-          title={`Remove quota of ${open.quota.namespace}?`}
+          title={`Remove quota of ${removing.namespace}?`}
           action="Remove quota"
           busyText="Removing…"
           danger
-          onSubmit={() => client.gpio.removeQuota(open.quota.namespace)}
+          onSubmit={() => client.gpio.removeQuota(removing.namespace)}
           onDone={loaded.reload}
-          onClose={close}
+          onClose={() => setRemoving(null)}
         >
-          <p>{open.quota.namespace} can then reserve any number of free pins and devices.</p>
+          <p>{removing.namespace} can then reserve any number of free pins and devices.</p>
         </FormDialog>
       )}
     </Section>
   );
 }
 
-interface QuotaProperties extends DialogCallbacks {
-  /** The quota to change; null to limit another namespace. */
-  readonly quota: GpioQuotaView | null;
-}
-
-function QuotaDialog({ quota, ...dialog }: QuotaProperties) {
+function QuotaDialog({ quota, ...dialog }: DialogCallbacks & { readonly quota: GpioQuotaView | "new" }) {
   const { client } = useSession();
-  const [draft, field] = useDraft(quota === null ? emptyQuota : quotaDraft(quota));
+  const [draft, field] = useDraft(quota === "new" ? emptyQuota : quotaDraft(quota));
   return (
     <FormDialog
-      title={quota === null ? "New quota" : `Change quota of ${quota.namespace}`}
+      title={quota === "new" ? "New quota" : `Change quota of ${quota.namespace}`}
       action="Save"
       busyText="Saving…"
       onSubmit={() => client.gpio.setQuota(quotaOf(draft))}
       {...dialog}
     >
-      {quota === null && (
+      {quota === "new" && (
         <Field
           label="Namespace"
           {...field("namespace")}

@@ -100,12 +100,7 @@ function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const principal = usePrincipal();
   const users = useUserChoices();
-  const [draft, field] = useDraft({
-    name: "",
-    userId: principal.userId ?? "",
-    request: "",
-    days: "365",
-  });
+  const [draft, field] = useDraft({ name: "", userId: principal.userId ?? "", request: "", days: "365" });
   const [issued, setIssued] = useState<NewClientCertificate | null>(null);
   const issue = async (password: string) => {
     const body = {
@@ -115,12 +110,8 @@ function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
       expiresInDays: Number(draft.days),
       password,
     };
-    setIssued(
-      await client.clientCertificates.issue(
-        parseInput(clientCertificateRequestSchema, body, "request"),
-        CONFIRMED,
-      ),
-    );
+    const request = parseInput(clientCertificateRequestSchema, body, "request");
+    setIssued(await client.clientCertificates.issue(request, CONFIRMED));
     onDone();
   };
   if (issued !== null) return <IssuedDialog certificate={issued} onClose={onClose} />;
@@ -152,10 +143,7 @@ function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
 function useUserChoices(): readonly (readonly [string, string])[] {
   const { userId, userName } = usePrincipal();
   const mayList = useMay()("list", "users");
-  const users = useLoaded(
-    (peer, call) => (mayList ? peer.users.list(call) : Promise.resolve([])),
-    [mayList],
-  ).value;
+  const users = useLoaded(async (peer, call) => (mayList ? peer.users.list(call) : []), [mayList]).value;
   const own = userId === null ? [] : [[userId, userName] as const];
   const others = (users ?? []).filter(({ id }) => id !== userId).map(({ id, name }) => [id, name] as const);
   return [...own, ...others];

@@ -11,29 +11,20 @@ import { useLoaded } from "../../session/session-context.ts";
 import { RuleEditor } from "./rule-editor.tsx";
 import { addDraft, draftsOf, rulesOf, ruleText } from "./rules.ts";
 
-type Open =
-  | { readonly kind: "edit"; readonly role: RoleView | null }
-  | { readonly kind: "remove"; readonly role: RoleView };
-
 /** The roles: those that every mesh has, and one's own. */
 export function RolesSection() {
   const client = useClient();
   const loaded = useLoaded((peer, call) => peer.roles.list(call));
-  const [open, setOpen] = useState<Open | null>(null);
+  const [editing, setEditing] = useState<RoleView | "new" | null>(null);
+  const [removing, setRemoving] = useState<RoleView | null>(null);
   const may = useMayWithAuthority();
-  const close = () => setOpen(null);
   return (
     <Section
       title="Roles"
       lead="Users have the permissions of all their roles combined."
       actions={
         may("update", "roles") && (
-          <Button
-            text="New role"
-            icon="plus"
-            look="primary"
-            onClick={() => setOpen({ kind: "edit", role: null })}
-          />
+          <Button text="New role" icon="plus" look="primary" onClick={() => setEditing("new")} />
         )
       }
     >
@@ -61,35 +52,30 @@ export function RolesSection() {
           !role.builtIn && (
             <>
               {may("update", "roles", role.name) && (
-                <Button text="Change" of={role.name} onClick={() => setOpen({ kind: "edit", role })} />
+                <Button text="Change" of={role.name} onClick={() => setEditing(role)} />
               )}
               {may("delete", "roles", role.name) && (
-                <Button
-                  text="Remove"
-                  of={role.name}
-                  look="danger"
-                  onClick={() => setOpen({ kind: "remove", role })}
-                />
+                <Button text="Remove" of={role.name} look="danger" onClick={() => setRemoving(role)} />
               )}
             </>
           )
         }
       />
-      {open?.kind === "edit" && (
+      {editing !== null && (
         <RoleDialog
-          role={open.role}
+          role={editing}
           taken={(loaded.value ?? []).map(({ name }) => name)}
           onDone={loaded.reload}
-          onClose={close}
+          onClose={() => setEditing(null)}
         />
       )}
-      {open?.kind === "remove" && (
+      {removing !== null && (
         <ConfirmDialog
-          title={`Remove role ${open.role.name}?`}
+          title={`Remove role ${removing.name}?`}
           action="Remove role"
           busyText="Removing…"
-          onClose={close}
-          onSubmit={(password) => client.roles.remove(open.role.name, { password }, CONFIRMED)}
+          onClose={() => setRemoving(null)}
+          onSubmit={(password) => client.roles.remove(removing.name, { password }, CONFIRMED)}
           onDone={loaded.reload}
         >
           <p>You can only remove a role that no user has.</p>
@@ -105,8 +91,7 @@ function Rules({ rules }: { readonly rules: RoleView["rules"] }) {
 }
 
 interface RoleProperties extends DialogCallbacks {
-  /** The role to change; null to make a new one. */
-  readonly role: RoleView | null;
+  readonly role: RoleView | "new";
   /** Names that are taken: making a role of that name would replace it. */
   readonly taken: readonly string[];
 }
@@ -114,11 +99,11 @@ interface RoleProperties extends DialogCallbacks {
 /** Makes a role of one's own, or changes it. */
 function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
   const client = useClient();
-  const [draft, field] = useDraft({ name: role?.name ?? "", description: role?.description ?? "" });
-  const [drafts, setDrafts] = useState(() => (role === null ? addDraft([]) : draftsOf(role.rules)));
+  const [draft, field] = useDraft(role === "new" ? { name: "", description: "" } : role);
+  const [drafts, setDrafts] = useState(() => (role === "new" ? addDraft([]) : draftsOf(role.rules)));
   const save = async (password: string) => {
     const nameRule = roleNameSchema.refine(
-      (text) => role !== null || !taken.includes(text),
+      (text) => role !== "new" || !taken.includes(text),
       "This name is already taken",
     );
     const { name } = parseInput(z.object({ name: nameRule }), { name: draft.name.trim() }, "role");
@@ -127,14 +112,14 @@ function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
   };
   return (
     <PasswordDialog
-      title={role === null ? "New role" : `Change role ${role.name}`}
+      title={role === "new" ? "New role" : `Change role ${role.name}`}
       action="Save"
       wide
       busyText="Saving…"
       onSubmit={save}
       {...dialog}
     >
-      {role === null && <Field label="Name" {...field("name")} autoFocus placeholder="gardener" />}
+      {role === "new" && <Field label="Name" {...field("name")} autoFocus placeholder="gardener" />}
       <Field label="Description (optional)" {...field("description")} />
       <RuleEditor legend="Users with this role" drafts={drafts} onChange={setDrafts} name="rules" />
     </PasswordDialog>

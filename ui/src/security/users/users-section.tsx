@@ -9,19 +9,15 @@ import { CONFIRMED, ConfirmDialog } from "../../forms/form.tsx";
 import { useLoaded } from "../../session/session-context.ts";
 import { ChangeUserDialog, CreateUserDialog } from "./user-dialogs.tsx";
 
-type Open =
-  | { readonly kind: "create" }
-  | { readonly kind: "change"; readonly user: UserView }
-  | { readonly kind: "remove"; readonly user: UserView };
-
 /** Who may log in. */
 export function UsersSection() {
   const client = useClient();
   const identity = useIdentity();
   const loaded = useLoaded((peer, call) => peer.users.list(call));
-  const [open, setOpen] = useState<Open | null>(null);
+  const [creating, setCreating] = useState(false);
+  const [changing, setChanging] = useState<UserView | null>(null);
+  const [removing, setRemoving] = useState<UserView | null>(null);
   const may = useMayWithAuthority();
-  const close = () => setOpen(null);
   const saved = () => {
     loaded.reload();
     // One's own roles may be among what has changed.
@@ -33,7 +29,7 @@ export function UsersSection() {
       lead="Every user can log in on every node of the mesh."
       actions={
         may("create", "users") && (
-          <Button text="New user" icon="plus" look="primary" onClick={() => setOpen({ kind: "create" })} />
+          <Button text="New user" icon="plus" look="primary" onClick={() => setCreating(true)} />
         )
       }
     >
@@ -64,32 +60,29 @@ export function UsersSection() {
         actions={(user) => (
           <>
             {may("update", "users", user.id) && (
-              <Button text="Change" of={user.name} onClick={() => setOpen({ kind: "change", user })} />
+              <Button text="Change" of={user.name} onClick={() => setChanging(user)} />
             )}
             {may("delete", "users", user.id) && !user.self && (
-              <Button
-                text="Remove"
-                of={user.name}
-                look="danger"
-                onClick={() => setOpen({ kind: "remove", user })}
-              />
+              <Button text="Remove" of={user.name} look="danger" onClick={() => setRemoving(user)} />
             )}
           </>
         )}
       />
-      {open?.kind === "create" && <CreateUserDialog onDone={saved} onClose={close} />}
-      {open?.kind === "change" && <ChangeUserDialog user={open.user} onDone={saved} onClose={close} />}
-      {open?.kind === "remove" && (
+      {creating && <CreateUserDialog onDone={saved} onClose={() => setCreating(false)} />}
+      {changing !== null && (
+        <ChangeUserDialog user={changing} onDone={saved} onClose={() => setChanging(null)} />
+      )}
+      {removing !== null && (
         <ConfirmDialog
-          title={`Remove ${open.user.name}?`}
+          title={`Remove ${removing.name}?`}
           action="Remove user"
           busyText="Removing…"
-          onClose={close}
-          onSubmit={(password) => client.users.remove(open.user.id, { password }, CONFIRMED)}
+          onClose={() => setRemoving(null)}
+          onSubmit={(password) => client.users.remove(removing.id, { password }, CONFIRMED)}
           onDone={loaded.reload}
         >
           <p>
-            {open.user.name} can no longer log in, and their sessions, API tokens and client certificates stop
+            {removing.name} can no longer log in, and their sessions, API tokens and client certificates stop
             working on all nodes. Their actions stay in the audit log.
           </p>
         </ConfirmDialog>

@@ -1,9 +1,9 @@
 import type { GpioChange } from "@pi-controller/schema";
 import { Panel } from "../components/panel.tsx";
 import { formatMoment } from "../format/time.ts";
-import type { LiveLevels } from "./live-levels.ts";
 import { formatDutyCycle } from "./pin-signal.ts";
 import { formatKernelGap, formatKernelTime } from "./texts.ts";
+import { usePins } from "./use-node-pins.ts";
 
 const causes: Readonly<Record<GpioChange["cause"], string>> = {
   edge: "edge",
@@ -12,7 +12,8 @@ const causes: Readonly<Record<GpioChange["cause"], string>> = {
 };
 
 /** What has happened at the pins since the page was opened, newest first, as the owner's kernel stamped it. */
-export function ChangesPanel({ live }: { readonly live: LiveLevels }) {
+export function ChangesPanel() {
+  const { live } = usePins();
   return (
     <Panel title="Changes" label="Pin changes">
       {live.recent.length === 0 ? (

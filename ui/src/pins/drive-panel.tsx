@@ -3,30 +3,31 @@ import { useRef, useState } from "preact/hooks";
 import { Problem } from "../components/loaded-content.tsx";
 import { usePinRights } from "../context.ts";
 import { Field, FieldFrame, SelectField } from "../forms/fields.tsx";
+import { filledIn } from "../forms/filled-in.ts";
 import { problemsOf } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
-import { LatestWrite } from "./latest-write.ts";
+import { latestWrite } from "./latest-write.ts";
 import type { PinSignal } from "./pin-signal.ts";
 import { formatTerm } from "./texts.ts";
+import { usePins } from "./use-node-pins.ts";
 
 interface Properties {
   readonly view: GpioView;
   readonly signal: PinSignal;
-  /** The owner does not answer: what is written is kept for it. */
-  readonly isAway: boolean;
   readonly isStopped: boolean;
-  readonly onChanged: () => void;
 }
 
 /** For how long a value is kept for an owner that is away. */
 const APPLY_WITHIN_MS = 600_000;
 const APPLY_WITHIN_CHOICES_MS = [60_000, APPLY_WITHIN_MS, 3_600_000, 86_400_000] as const;
 
-export function DrivePanel({ view, signal, isAway, isStopped, onChanged }: Properties) {
+export function DrivePanel({ view, signal, isStopped }: Properties) {
+  // The owner does not answer: what is written is kept for it.
+  const isAway = usePins().interrupted;
   const { lost } = useSession();
   const mayWrite = usePinRights()("update", view.namespace);
   const [applyWithinMs, setApplyWithinMs] = useState(APPLY_WITHIN_MS);
-  const writer = usePinWriter(view, isAway ? applyWithinMs : null, onChanged);
+  const writer = usePinWriter(view, isAway ? applyWithinMs : null);
   const { mode, resource } = view;
   if (view.token === null || !mayWrite || (mode.kind !== "output" && mode.kind !== "pwm")) return null;
   const disabled = lost.value || (isStopped && !isAway);
@@ -143,27 +144,25 @@ interface PinWriter {
  *
  * @param applyWithinMs for how long a value is kept for an owner that is away; null while it is there
  */
-function usePinWriter(view: GpioView, applyWithinMs: number | null, onChanged: () => void): PinWriter {
+function usePinWriter(view: GpioView, applyWithinMs: number | null): PinWriter {
+  const { reload } = usePins();
   const { client } = useSession();
   const [wanted, setWanted] = useState<GpioValue | null>(null);
   const [error, setError] = useState<MeshError | null>(null);
-  // The writer outlives a render; what it writes with is that of the newest one.
-  const now = useRef({ view, applyWithinMs, onChanged });
-  now.current = { view, applyWithinMs, onChanged };
-  const writer = useRef<LatestWrite<GpioValue>>(null);
-  writer.current ??= new LatestWrite(async (value: GpioValue) => {
-    const { view: held, applyWithinMs: keptMs, onChanged: tell } = now.current;
-    const within = keptMs === null ? {} : { applyWithinMs: keptMs };
+  const send = async (value: GpioValue) => {
     try {
-      await client.gpio.write(held.id, { token: held.token ?? "", value, ...within });
+      await client.gpio.write(view.id, { token: view.token ?? "", value, ...filledIn({ applyWithinMs }) });
       setError(null);
-      tell();
+      reload();
     } catch (caught) {
       if (!(caught instanceof MeshError)) throw caught;
       setError(caught);
     }
-  });
-  const latest = writer.current;
+  };
+  // The writer outlives a render; what it writes with is that of the newest one.
+  const newest = useRef(send);
+  newest.current = send;
+  const [want] = useState(() => latestWrite((value: GpioValue) => newest.current(value)));
   return {
     wanted,
     error,
@@ -172,7 +171,7 @@ function usePinWriter(view: GpioView, applyWithinMs: number | null, onChanged: (
         ?.message,
     write(value) {
       setWanted(value);
-      void latest.want(value).then(() => setWanted(null));
+      void want(value).then(() => setWanted(null));
     },
   };
 }

@@ -4,12 +4,8 @@ import { type PinSignal, signalText } from "./pin-signal.ts";
 
 /** The 2 x 20 places as they lie on the board, seen from above with pin 1 at the top left: odd ones left, even right. */
 export function headerRows(header: readonly HeaderPin[]): readonly (readonly HeaderPin[])[] {
-  const rows = new Map<number, HeaderPin[]>();
-  for (const pin of header.toSorted((one, other) => one.position - other.position)) {
-    const row = Math.ceil(pin.position / 2);
-    rows.set(row, [...(rows.get(row) ?? []), pin]);
-  }
-  return [...rows.values()];
+  const pins = header.toSorted((one, other) => one.position - other.position);
+  return [...Map.groupBy(pins, ({ position }) => Math.ceil(position / 2)).values()];
 }
 
 /** What is printed beside a place: `GPIO18`, `3.3 V`, `5 V`, `Ground`. */
@@ -38,7 +34,7 @@ export function neighbour(header: readonly HeaderPin[], position: number, key: s
 
 type PlaceLook = "power3" | "power5" | "ground" | "reserved" | "bus" | "free" | "mine" | "held";
 
-export interface PlaceState {
+interface PlaceState {
   readonly look: PlaceLook;
   /** What stands beside its name, as `yours: garden-pump`; empty for a free one. */
   readonly note: string;

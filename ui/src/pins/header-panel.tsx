@@ -3,16 +3,15 @@ import { useRef, useState } from "preact/hooks";
 import { Panel } from "../components/panel.tsx";
 import { usePrincipal } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
-import { headerRows, neighbour, type PlaceState, pinName, placeState } from "./header-layout.ts";
+import { headerRows, neighbour, pinName, placeState } from "./header-layout.ts";
 import { signalOf } from "./pin-signal.ts";
 import { pinResource } from "./resource.ts";
 import { isHolder } from "./selection.ts";
-import type { PinsProperties } from "./use-node-pins.ts";
+import { usePins } from "./use-node-pins.ts";
 
 /** The header as it lies on the board. The arrow keys walk over it, as it is one stop of the tab key. */
-export function HeaderPanel({ context }: PinsProperties) {
-  const { node, views, pins, chosen, onChoose } = context;
-  const principal = usePrincipal();
+export function HeaderPanel() {
+  const { node, chosen } = usePins();
   const grid = useRef<HTMLOListElement>(null);
   const [looked, setLooked] = useState<HeaderPin | null>(null);
   const first = node.header.find(({ kind }) => kind === "gpio");
@@ -31,28 +30,18 @@ export function HeaderPanel({ context }: PinsProperties) {
         {looked === null ? "Choose a pin to view or use it." : captionOf(looked)}
       </p>
       <ol class="header-grid" ref={grid} aria-label="Pins by position">
-        {headerRows(node.header).flatMap((row) =>
-          row.map((pin) => {
-            const view =
-              views.find(({ gpio, state }) => gpio !== null && gpio === pin.gpio && state === "granted") ??
-              null;
-            const mine = view !== null && isHolder(principal, view.holder);
-            const change = pin.gpio === null ? undefined : pins.live.last.get(pin.gpio);
-            const signal = view === null ? null : signalOf(view, change, pins.interrupted);
-            return (
-              <PinPlace
-                key={pin.position}
-                pin={pin}
-                state={placeState(pin, view, mine, signal)}
-                isChosen={pin === chosenPin}
-                isReachable={pin.position === reachable?.position}
-                onLook={setLooked}
-                onKey={walk}
-                onChoose={onChoose}
-              />
-            );
-          }),
-        )}
+        {headerRows(node.header)
+          .flat()
+          .map((pin) => (
+            <PinPlace
+              key={pin.position}
+              pin={pin}
+              isChosen={pin === chosenPin}
+              isReachable={pin.position === reachable?.position}
+              onLook={setLooked}
+              onKey={walk}
+            />
+          ))}
       </ol>
       <Legend />
     </section>
@@ -90,17 +79,22 @@ function Legend() {
 
 interface PinPlaceProperties {
   readonly pin: HeaderPin;
-  readonly state: PlaceState;
   readonly isChosen: boolean;
   /** Whether the tab key leads here; the arrow keys lead on. */
   readonly isReachable: boolean;
   readonly onLook: (pin: HeaderPin | null) => void;
   readonly onKey: (event: KeyboardEvent, position: number) => void;
-  readonly onChoose: (resource: string) => void;
 }
 
 /** One place of the header: a button for a GPIO, as there is nothing to do with power and ground. */
-function PinPlace({ pin, state, isChosen, isReachable, onLook, onKey, onChoose }: PinPlaceProperties) {
+function PinPlace({ pin, isChosen, isReachable, onLook, onKey }: PinPlaceProperties) {
+  const { views, live, interrupted, choose } = usePins();
+  const principal = usePrincipal();
+  const { gpio } = pin;
+  const view = views.find((each) => gpio !== null && each.gpio === gpio && each.state === "granted") ?? null;
+  const mine = view !== null && isHolder(principal, view.holder);
+  const signal = view === null || gpio === null ? null : signalOf(view, live.last.get(gpio), interrupted);
+  const state = placeState(pin, view, mine, signal);
   const side = pin.position % 2 === 1 ? "left" : "right";
   const content = (
     <>
@@ -118,7 +112,6 @@ function PinPlace({ pin, state, isChosen, isReachable, onLook, onKey, onChoose }
       <span class="visually-hidden">{state.said}</span>
     </>
   );
-  const { gpio } = pin;
   if (gpio === null) {
     return (
       <li class={`pin-place pin-${side}`}>
@@ -137,7 +130,7 @@ function PinPlace({ pin, state, isChosen, isReachable, onLook, onKey, onChoose }
         onFocus={() => onLook(pin)}
         onPointerEnter={() => onLook(pin)}
         onKeyDown={(event) => onKey(event, pin.position)}
-        onClick={() => onChoose(pinResource(gpio))}
+        onClick={() => choose(pinResource(gpio))}
       >
         {content}
       </button>
@@ -146,18 +139,19 @@ function PinPlace({ pin, state, isChosen, isReachable, onLook, onKey, onChoose }
 }
 
 /** In the place of a header where a board has none that is known: its lines have numbers alone. */
-export function LineChooser({ context }: PinsProperties) {
+export function LineChooser() {
+  const { node, choose } = usePins();
   const [number, setNumber] = useState("");
   const line = bcmSchema.safeParse(number.trim() === "" ? Number.NaN : Number(number));
   return (
-    <Panel title="Lines" label={`Lines of ${context.node.nodeName}`}>
+    <Panel title="Lines" label={`Lines of ${node.nodeName}`}>
       <p class="muted">The pin header of this board is not known. Use the line numbers of its GPIO chip.</p>
       <form
         class="drive-frequency"
         noValidate
         onSubmit={(event) => {
           event.preventDefault();
-          if (line.success) context.onChoose(pinResource(line.data));
+          if (line.success) choose(pinResource(line.data));
         }}
       >
         <Field

@@ -13,10 +13,9 @@ import { BusesPanel } from "./buses/buses-panel.tsx";
 import { ChangesPanel } from "./changes-panel.tsx";
 import { HeaderPanel, LineChooser } from "./header-panel.tsx";
 import type { LiveLevels } from "./live-levels.ts";
-import { parseResource } from "./resource.ts";
 import { ResourceDetails } from "./resource-details.tsx";
 import { chosenNode, nodesWithPins } from "./selection.ts";
-import { type NodePins, type PinsProperties, useNodePins } from "./use-node-pins.ts";
+import { PinsContext, useNodePins, usePins } from "./use-node-pins.ts";
 
 /** The header of one node, which the address bar remembers. */
 export function HeaderSection() {
@@ -55,42 +54,34 @@ export function HeaderSection() {
 }
 
 function NodePinsView({ id }: { readonly id: NodeId }) {
-  const pins = useNodePins(id);
-  const chosen = parseResource(query.value.get("resource"));
   return (
-    <LoadedContent loaded={pins.described}>
-      {(node) => (
-        <Shown
-          context={{
-            node,
-            pins,
-            chosen,
-            views: pins.views.value?.items ?? [],
-            onChoose: (resource) => replaceQuery({ node: id, resource }),
-          }}
-        />
+    <LoadedContent loaded={useNodePins(id)}>
+      {(pins) => (
+        <PinsContext.Provider value={pins}>
+          <Shown />
+        </PinsContext.Provider>
       )}
     </LoadedContent>
   );
 }
 
-function Shown({ context }: PinsProperties) {
-  const { node, pins } = context;
+function Shown() {
+  const { node, chosen, problem } = usePins();
   const hasHeader = node.header.length > 0;
   const hasBuses = node.i2cBuses.length > 0 || node.spiDevices.length > 0;
   return (
     <>
-      <DriverNotice node={node} pins={pins} />
-      <Problem what="Could not load the reservations" text={pins.views.error?.message} />
+      <DriverNotice />
+      <Problem what="Could not load the reservations" text={problem} />
       {(hasHeader || hasBuses || node.problem === null) && (
         <div class="pins-columns">
-          {hasHeader && <HeaderPanel context={context} />}
-          {!hasHeader && node.problem === null && <LineChooser context={context} />}
-          <ResourceDetails key={context.chosen} context={context} />
+          {hasHeader && <HeaderPanel />}
+          {!hasHeader && node.problem === null && <LineChooser />}
+          <ResourceDetails key={chosen} />
         </div>
       )}
-      {hasBuses && <BusesPanel context={context} />}
-      {node.problem === null && <ChangesPanel live={pins.live} />}
+      {hasBuses && <BusesPanel />}
+      {node.problem === null && <ChangesPanel />}
       <LimitsFacts node={node} />
     </>
   );
@@ -104,8 +95,8 @@ const driverTexts: Readonly<Record<NodeGpio["driver"], string>> = {
 };
 
 /** Whether the owner of the pins answers, what drives them, and how live what is shown is. */
-function DriverNotice({ node, pins }: { readonly node: NodeGpio; readonly pins: NodePins }) {
-  const { live } = pins;
+function DriverNotice() {
+  const { node, live } = usePins();
   return (
     <div class="stack pins-notices">
       {node.status === "unknown" && (

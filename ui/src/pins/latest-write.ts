@@ -1,27 +1,23 @@
-/** Makes writes one at a time. Of those that are wanted meanwhile only the newest is made: a slider asks for many. */
-export class LatestWrite<Value> {
-  readonly #write: (value: Value) => Promise<void>;
-  #next: { readonly value: Value } | null = null;
-  #running: Promise<void> | null = null;
-
-  /** @param write must not reject */
-  constructor(write: (value: Value) => Promise<void>) {
-    this.#write = write;
-  }
-
-  /** Resolves when nothing is left to be written. */
-  want(value: Value): Promise<void> {
-    this.#next = { value };
-    this.#running ??= this.#run();
-    return this.#running;
-  }
-
-  async #run(): Promise<void> {
-    while (this.#next !== null) {
-      const { value } = this.#next;
-      this.#next = null;
-      await this.#write(value);
+/**
+ * Makes writes one at a time. Of those that are wanted meanwhile only the newest is made: a slider asks for many.
+ *
+ * @param write must not reject
+ * @returns takes a value that is wanted, and resolves when nothing is left to be written
+ */
+export function latestWrite<Value>(write: (value: Value) => Promise<void>): (value: Value) => Promise<void> {
+  let next: { readonly value: Value } | null = null;
+  let running: Promise<void> | null = null;
+  const run = async () => {
+    while (next !== null) {
+      const { value } = next;
+      next = null;
+      await write(value);
     }
-    this.#running = null;
-  }
+    running = null;
+  };
+  return (value) => {
+    next = { value };
+    running ??= run();
+    return running;
+  };
 }

@@ -11,15 +11,11 @@ import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
 import { useHeldHere } from "./held-here.ts";
 import { endTexts } from "./texts.ts";
-
-interface Properties {
-  readonly view: GpioView;
-  readonly mine: boolean;
-  readonly onChanged: () => void;
-}
+import { usePins } from "./use-node-pins.ts";
 
 /** Gives back or hands over what is one's own, takes what is not. */
-export function ReservationActions({ view, mine, onChanged }: Properties) {
+export function ReservationActions({ view, mine }: { readonly view: GpioView; readonly mine: boolean }) {
+  const { reload } = usePins();
   const { client, lost } = useSession();
   const held = useHeldHere();
   const may = usePinRights();
@@ -31,7 +27,7 @@ export function ReservationActions({ view, mine, onChanged }: Properties) {
       // First, or a renewal in between would take it for lost.
       held.letGo(view.id);
       await client.gpio.release(view.id, view.token === null ? {} : { token: view.token });
-      onChanged();
+      reload();
     });
   const close = () => setOpen(null);
   return (
@@ -52,18 +48,18 @@ export function ReservationActions({ view, mine, onChanged }: Properties) {
           <Button text="Force release" look="danger" disabled={lost.value} onClick={() => setOpen("force")} />
         )}
       </div>
-      {open === "transfer" && <TransferDialog view={view} onDone={onChanged} onClose={close} />}
-      {open === "force" && <ForceReleaseDialog view={view} onDone={onChanged} onClose={close} />}
+      {open === "transfer" && <TransferDialog view={view} onDone={reload} onClose={close} />}
+      {open === "force" && <ForceReleaseDialog view={view} onDone={reload} onClose={close} />}
     </>
   );
 }
 
-interface TransferProperties extends DialogCallbacks {
+interface DialogProperties extends DialogCallbacks {
   readonly view: GpioView;
 }
 
 /** Hands a reservation over to another user; the pin stays as it is. */
-function TransferDialog({ view, ...dialog }: TransferProperties) {
+function TransferDialog({ view, ...dialog }: DialogProperties) {
   const { client } = useSession();
   const held = useHeldHere();
   const [draft, field] = useDraft({ to: "", purpose: "" });
@@ -94,12 +90,8 @@ function TransferDialog({ view, ...dialog }: TransferProperties) {
   );
 }
 
-interface ForceReleaseProperties extends DialogCallbacks {
-  readonly view: GpioView;
-}
-
 /** Takes a reservation from the user who holds it or waits for it, after a warning. */
-function ForceReleaseDialog({ view, ...dialog }: ForceReleaseProperties) {
+function ForceReleaseDialog({ view, ...dialog }: DialogProperties) {
   const { client } = useSession();
   const { resource, onExpire, mode, state } = view;
   const { cluster, who } = shownHolder(view);

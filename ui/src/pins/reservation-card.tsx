@@ -1,5 +1,5 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
-import type { GpioChange, GpioView } from "@pi-controller/schema";
+import type { GpioView } from "@pi-controller/schema";
 import { Button } from "../components/button.tsx";
 import { usePrincipal } from "../context.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
@@ -13,21 +13,14 @@ import { ReservationActions } from "./reservation-actions.tsx";
 import { HolderName, ReservationFacts, SignalValue } from "./reservation-facts.tsx";
 import { isHolder } from "./selection.ts";
 import { endTexts, formatTerm } from "./texts.ts";
-
-interface Properties {
-  readonly view: GpioView;
-  /** Monotonic time in ms at which the view was told. */
-  readonly heardAt: number;
-  readonly change: GpioChange | undefined;
-  readonly interrupted: boolean;
-  readonly onChanged: () => void;
-}
+import { usePins } from "./use-node-pins.ts";
 
 /** One reservation: what is at the pin, who has it on which terms, and what the user may do with it. */
-export function ReservationCard({ view, heardAt, change, interrupted, onChanged }: Properties) {
+export function ReservationCard({ view }: { readonly view: GpioView }) {
+  const { live, interrupted } = usePins();
   const principal = usePrincipal();
   const mine = isHolder(principal, view.holder);
-  const signal = signalOf(view, change, interrupted);
+  const signal = signalOf(view, view.gpio === null ? undefined : live.last.get(view.gpio), interrupted);
   const observed = view.observed.value ?? view.observed.lastValue;
   const fault = observed?.fault ?? null;
   const stops = useStops().value;
@@ -41,8 +34,8 @@ export function ReservationCard({ view, heardAt, change, interrupted, onChanged 
           <span class="badge badge-suspect">waiting</span> position {view.position ?? "unknown"} in the queue:{" "}
           <b>{mine ? "you" : <HolderName view={view} />}</b>
         </p>
-        <ReservationFacts view={view} heardAt={heardAt} />
-        <ReservationActions view={view} mine={mine} onChanged={onChanged} />
+        <ReservationFacts view={view} />
+        <ReservationActions view={view} mine={mine} />
       </div>
     );
   }
@@ -74,19 +67,11 @@ export function ReservationCard({ view, heardAt, change, interrupted, onChanged 
             : "This pin is in its safe state after an emergency stop. Set it again to use it."}
         </p>
       )}
-      {mine && isPin && (
-        <DrivePanel
-          view={view}
-          signal={signal}
-          isAway={interrupted}
-          isStopped={stopStands}
-          onChanged={onChanged}
-        />
-      )}
+      {mine && isPin && <DrivePanel view={view} signal={signal} isStopped={stopStands} />}
       {mine && !isPin && <BusForm view={view} />}
       {mine && <LeaseControl view={view} />}
-      <ReservationFacts view={view} heardAt={heardAt} />
-      <ReservationActions view={view} mine={mine} onChanged={onChanged} />
+      <ReservationFacts view={view} />
+      <ReservationActions view={view} mine={mine} />
     </div>
   );
 }

@@ -10,10 +10,11 @@ import { useAge } from "../session/session-context.ts";
 import { useSecond } from "../time/page-clock.ts";
 import { type PinSignal, signalOf, signalText } from "./pin-signal.ts";
 import { endTexts, formatTerm, modeText, remainingMs, remainingText, termText, valueText } from "./texts.ts";
+import { usePins } from "./use-node-pins.ts";
 
 /** On which terms somebody has a reservation or waits for one. */
-export function ReservationFacts({ view, heardAt }: { readonly view: GpioView; readonly heardAt: number }) {
-  const leftMs = remainingMs(view, heardAt, useSecond());
+export function ReservationFacts({ view }: { readonly view: GpioView }) {
+  const leftMs = remainingMs(view, usePins().heardAt ?? 0, useSecond());
   const { mode, onExpire, watchdogMs, pending } = view;
   const isDriven = mode.kind === "output" || mode.kind === "pwm";
   return (

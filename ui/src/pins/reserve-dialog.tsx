@@ -1,27 +1,30 @@
 import type { HeaderPin, NodeGpio } from "@pi-controller/schema";
 import { asChoices, Checkbox, Field, type fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
-import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { FormDialog } from "../forms/form.tsx";
 import { useProblems, useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
 import { useHeldHere } from "./held-here.ts";
 import { formatFrequency } from "./pin-signal.ts";
 import { emptyDraft, frequencyFor, type ReservationDraft, requestOf } from "./reservation-draft.ts";
-import { kindOf, pinResource } from "./resource.ts";
+import { kindOf } from "./resource.ts";
 import { formatTerm, onExpireText } from "./texts.ts";
+import { usePins } from "./use-node-pins.ts";
 
-interface Properties extends DialogCallbacks {
-  readonly node: NodeGpio;
+interface Properties {
   readonly resource: string;
-  /** The kinds of PWM that the pin has. */
-  readonly pwm: NodeGpio["pwm"];
+  /** Null for what is not on the header. */
+  readonly pin: HeaderPin | null;
   /** Somebody has it: one can wait for it. */
   readonly isTaken: boolean;
+  readonly onClose: () => void;
 }
 
 const WAIT_SECONDS = "60";
 
 /** Asks for a reservation on terms of one's own. */
-export function ReserveDialog({ node, resource, pwm, isTaken, ...dialog }: Properties) {
+export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
+  const { node, reload } = usePins();
+  const pwm = node.pwm.filter(({ gpio }) => gpio === pin?.gpio);
   const { client } = useSession();
   const held = useHeldHere();
   const submission = useSubmission();
@@ -37,7 +40,6 @@ export function ReserveDialog({ node, resource, pwm, isTaken, ...dialog }: Prope
     else await held.reserve(request);
   };
   const isDriven = kind === "output" || kind === "pwm";
-  const pin = node.header.find(({ gpio }) => gpio !== null && pinResource(gpio) === resource);
   const form = { draft, field, onChange: setDraft } as const;
   return (
     <FormDialog
@@ -47,7 +49,8 @@ export function ReserveDialog({ node, resource, pwm, isTaken, ...dialog }: Prope
       submission={submission}
       shownFields={["mode"]}
       onSubmit={reserve}
-      {...dialog}
+      onDone={reload}
+      onClose={onClose}
     >
       {kind !== null && (
         <SelectField

@@ -1,4 +1,4 @@
-import type { GpioView, HeaderPin, NodeGpio } from "@pi-controller/schema";
+import type { HeaderPin, NodeGpio } from "@pi-controller/schema";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Facts, List } from "../components/panel.tsx";
@@ -9,11 +9,11 @@ import { ReservationCard } from "./reservation-card.tsx";
 import { ReserveDialog } from "./reserve-dialog.tsx";
 import { kindOf, pinResource } from "./resource.ts";
 import { isHolder } from "./selection.ts";
-import type { PinsContext, PinsProperties } from "./use-node-pins.ts";
+import { usePins } from "./use-node-pins.ts";
 
 /** What is chosen: what it can do, who holds it or waits for it, and what one may do with it. */
-export function ResourceDetails({ context }: PinsProperties) {
-  const { node, views, chosen } = context;
+export function ResourceDetails() {
+  const { node, chosen } = usePins();
   const section = useRef<HTMLElement>(null);
   useEffect(() => {
     // On a narrow screen the details are below the header.
@@ -28,25 +28,18 @@ export function ResourceDetails({ context }: PinsProperties) {
     );
   }
   const pin = node.header.find(({ gpio }) => gpio !== null && pinResource(gpio) === chosen) ?? null;
-  const about = views.filter(({ resource }) => resource === chosen);
   return (
     <section class="panel pin-details" aria-label={`Details of ${chosen}`} ref={section}>
       <h2>{pin === null ? chosen : `${chosen}, pin ${pin.position}`}</h2>
       {pin !== null && <PinFacts pin={pin} node={node} />}
-      <Reservations context={context} pin={pin} resource={chosen} about={about} />
+      <Reservations pin={pin} resource={chosen} />
     </section>
   );
 }
 
-interface Properties {
-  readonly context: PinsContext;
-  readonly pin: HeaderPin | null;
-  readonly resource: string;
-  readonly about: readonly GpioView[];
-}
-
-function Reservations({ context, pin, resource, about }: Properties) {
-  const { node, pins } = context;
+function Reservations({ pin, resource }: { readonly pin: HeaderPin | null; readonly resource: string }) {
+  const { node, views, heardAt } = usePins();
+  const about = views.filter((view) => view.resource === resource);
   const { lost } = useSession();
   const principal = usePrincipal();
   const mayReserve = usePinRights()("create");
@@ -64,21 +57,12 @@ function Reservations({ context, pin, resource, about }: Properties) {
   return (
     <>
       {[...(holder === undefined ? [] : [holder]), ...waiting].map((view) => (
-        <ReservationCard
-          key={view.id}
-          view={view}
-          heardAt={pins.views.value?.heardAt ?? 0}
-          change={view.gpio === null ? undefined : pins.live.last.get(view.gpio)}
-          interrupted={pins.interrupted}
-          onChanged={pins.reload}
-        />
+        <ReservationCard key={view.id} view={view} />
       ))}
       {holder === undefined && isTaken && (
         <p class="muted">Reserved. You don’t have access to see by whom.</p>
       )}
-      {!isTaken && refusal === null && waiting.length === 0 && pins.views.value !== null && (
-        <p>Not reserved.</p>
-      )}
+      {!isTaken && refusal === null && waiting.length === 0 && heardAt !== null && <p>Not reserved.</p>}
       {refusal !== null && <p class="notice">{refusal}</p>}
       {mayReserve && refusal === null && !isMine && canServe && (
         <Button
@@ -89,14 +73,7 @@ function Reservations({ context, pin, resource, about }: Properties) {
         />
       )}
       {reserving && (
-        <ReserveDialog
-          node={node}
-          resource={resource}
-          pwm={node.pwm.filter(({ gpio }) => gpio === pin?.gpio)}
-          isTaken={isTaken}
-          onDone={pins.reload}
-          onClose={() => setReserving(false)}
-        />
+        <ReserveDialog resource={resource} pin={pin} isTaken={isTaken} onClose={() => setReserving(false)} />
       )}
     </>
   );

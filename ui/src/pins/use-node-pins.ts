@@ -1,23 +1,34 @@
 import type { GpioView, NodeGpio, NodeId } from "@pi-controller/schema";
+import { createContext } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { usePinRights } from "../context.ts";
+import { usePinRights, useProvided } from "../context.ts";
+import { query, replaceQuery } from "../route/location.ts";
 import { type Loaded, useChanges, useLoaded, useSession } from "../session/session-context.ts";
 import { type LiveLevels, noLevels, withChanges, withInterruption, withLink } from "./live-levels.ts";
+import { parseResource } from "./resource.ts";
 
-/** Reservations of a node, and this page's monotonic time when they were told. */
-interface HeardViews {
-  readonly items: readonly GpioView[];
-  readonly heardAt: number;
-}
-
-/** What this page knows of the pins of one node. */
-export interface NodePins {
-  readonly described: Loaded<NodeGpio>;
-  readonly views: Loaded<HeardViews>;
+/** What this page knows of the pins of the node that it shows, and which of them is chosen. */
+interface NodePins {
+  readonly node: NodeGpio;
+  /** Its reservations. */
+  readonly views: readonly GpioView[];
+  /** This page's monotonic time in ms when they were told; null until they are. */
+  readonly heardAt: number | null;
+  /** Why they could not be read. */
+  readonly problem: string | undefined;
   readonly live: LiveLevels;
-  /** Whether what the stream tells stands for now. */
+  /** The node does not answer: what the stream has told does not stand for now. */
   readonly interrupted: boolean;
   readonly reload: () => void;
+  /** `GPIO18`, `i2c-1:0x48`, `spi-0.0`; null while nothing is chosen. The address bar keeps it. */
+  readonly chosen: string | null;
+  readonly choose: (resource: string) => void;
+}
+
+export const PinsContext = createContext<NodePins | null>(null);
+
+export function usePins(): NodePins {
+  return useProvided(PinsContext, "the pins of a node");
 }
 
 /** Leases are asked for again at each so many refreshes of the page, beside at every event about pins. */
@@ -25,7 +36,7 @@ const REFRESHES_PER_LOOK = 3;
 const MOST_VIEWS = 500;
 
 /** Asks for the header and the reservations of a node, and follows what happens at its pins. */
-export function useNodePins(node: NodeId): NodePins {
+export function useNodePins(node: NodeId): Omit<Loaded<NodePins>, "replace"> {
   const session = useSession();
   const live = useLiveLevels(node);
   const changes = useChanges(
@@ -34,20 +45,25 @@ export function useNodePins(node: NodeId): NodePins {
   );
   const dependencies = [node, changes, live.gaps, live.interrupted];
   const described = useLoaded((client, call) => client.gpio.node(node, call), dependencies);
-  const views = useLoaded<HeardViews>(async (client, call) => {
+  const views = useLoaded(async (client, call) => {
     const { items } = await client.gpio.list({ node, limit: MOST_VIEWS }, call);
     return { items, heardAt: session.monotonic() };
   }, dependencies);
-  return {
-    described,
-    views,
+  const value: NodePins | null = described.value && {
+    node: described.value,
+    views: views.value?.items ?? [],
+    heardAt: views.value?.heardAt ?? null,
+    problem: views.error?.message,
     live,
-    interrupted: live.interrupted !== null || described.value?.status === "unknown" || session.lost.value,
+    interrupted: live.interrupted !== null || described.value.status === "unknown" || session.lost.value,
     reload: () => {
       described.reload();
       views.reload();
     },
+    chosen: parseResource(query.value.get("resource")),
+    choose: (resource) => replaceQuery({ node, resource }),
   };
+  return { ...described, value };
 }
 
 /** Follows the changes at the pins of a node while the page shows them. */
@@ -77,18 +93,4 @@ function useLiveLevels(node: NodeId): LiveLevels {
     };
   }, [client, node, mayWatch]);
   return levels;
-}
-
-/** What is shown of a node's pins, and what it is shown from. */
-export interface PinsContext {
-  readonly node: NodeGpio;
-  readonly views: readonly GpioView[];
-  readonly pins: NodePins;
-  /** `GPIO18`, `i2c-1:0x48`, `spi-0.0`; null while nothing is chosen. */
-  readonly chosen: string | null;
-  readonly onChoose: (resource: string) => void;
-}
-
-export interface PinsProperties {
-  readonly context: PinsContext;
 }

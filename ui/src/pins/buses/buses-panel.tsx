@@ -8,20 +8,20 @@ import { usePinRights } from "../../context.ts";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { useSession } from "../../session/session-context.ts";
 import { i2cResource, spiResource } from "../resource.ts";
-import type { PinsProperties } from "../use-node-pins.ts";
+import { usePins } from "../use-node-pins.ts";
 import { formatHexBytes, type ScanCell, scanRows } from "./exchanges.ts";
 
-export function BusesPanel({ context }: PinsProperties) {
-  const { node } = context;
+export function BusesPanel() {
+  const { node } = usePins();
   return (
     <Panel title="Buses">
       {node.i2cBuses.map((bus) => (
-        <I2cBus key={bus} bus={bus} context={context} />
+        <I2cBus key={bus} bus={bus} />
       ))}
       {node.spiDevices.length > 0 && (
         <div class="rows bus">
           <h3>SPI</h3>
-          <DeviceButtons resources={node.spiDevices.map(spiResource)} context={context} />
+          <DeviceButtons resources={node.spiDevices.map(spiResource)} />
         </div>
       )}
     </Panel>
@@ -29,8 +29,8 @@ export function BusesPanel({ context }: PinsProperties) {
 }
 
 /** An I2C bus: what answers on it, and what of that is reserved. */
-function I2cBus({ bus, context }: PinsProperties & { readonly bus: number }) {
-  const { node, views } = context;
+function I2cBus({ bus }: { readonly bus: number }) {
+  const { node, views } = usePins();
   const reserved = views
     .filter(({ resource, state }) => resource.startsWith(`i2c-${bus}:`) && state === "granted")
     .map(({ resource }) => resource);
@@ -67,7 +67,7 @@ function I2cBus({ bus, context }: PinsProperties & { readonly bus: number }) {
         </>
       )}
       {shown.length > 0 ? (
-        <DeviceButtons resources={shown} context={context} />
+        <DeviceButtons resources={shown} />
       ) : (
         scan === null && <p class="muted">No reserved devices on this bus. Scan the bus to find devices.</p>
       )}
@@ -80,15 +80,15 @@ function answersText(count: number): string {
   return count === 1 ? "1 device found" : `${count} devices found`;
 }
 
-function DeviceButtons({ resources, context }: PinsProperties & { readonly resources: readonly string[] }) {
-  const { views, chosen, onChoose } = context;
+function DeviceButtons({ resources }: { readonly resources: readonly string[] }) {
+  const { views, chosen, choose } = usePins();
   return (
     <ul class="button-group">
       {resources.map((resource) => {
         const view = views.find((each) => each.resource === resource && each.state === "granted");
         return (
           <li key={resource}>
-            <button type="button" aria-pressed={resource === chosen} onClick={() => onChoose(resource)}>
+            <button type="button" aria-pressed={resource === chosen} onClick={() => choose(resource)}>
               {resource} {view !== undefined && <small>reserved by {shownHolder(view).who}</small>}
             </button>
           </li>

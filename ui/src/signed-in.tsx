@@ -1,31 +1,26 @@
-import { rulesAllow } from "@pi-controller/schema";
 import { useEffect, useMemo } from "preact/hooks";
 import { App } from "./app.tsx";
-import { useClient, useIdentity, usePrincipal } from "./context.ts";
+import { useClient, useIdentity, useMay, usePrincipal } from "./context.ts";
 import { HeldHere, HeldHereContext, tabMemory } from "./pins/held-here.ts";
 import { PeerSession } from "./session/peer-session.ts";
 import { SessionContext } from "./session/session-context.ts";
 import { StopsContext, useLoadedStops } from "./stops/standing-stops.ts";
-import { StopPass, StopPassContext } from "./stops/stop-elsewhere.ts";
+import { StopPassContext, useRenewedStopPass } from "./stops/stop-elsewhere.ts";
 import { browserClock, tabVisibility } from "./time/page-clock.ts";
 
 /** The application for the user who is logged in. Nothing of it outlives their login: it starts anew for the next one. */
 export function SignedIn() {
   const client = useClient();
   const identity = useIdentity();
-  const { rules, userName, via } = usePrincipal();
-  const session = useMemo(
-    () =>
-      new PeerSession(
-        { client, clock: browserClock, visibility: tabVisibility, random: Math.random },
-        {
-          mesh: rulesAllow(rules, { verb: "get", resource: "mesh" }),
-          nodes: rulesAllow(rules, { verb: "list", resource: "nodes" }),
-          events: rulesAllow(rules, { verb: "watch", resource: "events" }),
-        },
-      ),
-    [],
-  );
+  const { userName, via } = usePrincipal();
+  const may = useMay();
+  const session = useMemo(() => {
+    const sight = { mesh: may("get", "mesh"), nodes: may("list", "nodes"), events: may("watch", "events") };
+    return new PeerSession(
+      { client, clock: browserClock, visibility: tabVisibility, random: Math.random },
+      sight,
+    );
+  }, []);
   const held = useMemo(
     () => new HeldHere({ client, clock: browserClock, memory: tabMemory(userName, window.sessionStorage) }),
     [],
@@ -43,12 +38,8 @@ export function SignedIn() {
     };
   }, [held]);
   // A login at an OpenID provider is good for one node.
-  const mayStopElsewhere = via === "session" && rulesAllow(rules, { verb: "create", resource: "gpio-stops" });
-  const pass = useMemo(() => (mayStopElsewhere ? new StopPass({ client, clock: browserClock }) : null), []);
-  useEffect(() => {
-    pass?.start();
-    return () => pass?.stop();
-  }, [pass]);
+  const mayStopElsewhere = via === "session" && may("create", "gpio-stops");
+  const pass = useRenewedStopPass(mayStopElsewhere);
   useEffect(() => {
     const online = () => session.refreshNow();
     session.start();

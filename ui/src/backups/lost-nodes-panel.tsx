@@ -12,7 +12,7 @@ import { useClient, useMay } from "../context.ts";
 import { formatMoment } from "../format/time.ts";
 import { SelectField } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
-import { useSession } from "../session/session-context.ts";
+import { useNodes } from "../session/session-context.ts";
 import type { BackupsProperties } from "./panel-parts.tsx";
 
 /** After a restore: nodes whose place no machine has taken yet. */
@@ -62,7 +62,7 @@ interface DialogProperties extends DialogCallbacks {
 
 function ReplaceDialog({ node, onDone, onClose }: DialogProperties) {
   const client = useClient();
-  const machines = (useSession().nodes.value?.value ?? []).filter(
+  const machines = useNodes().filter(
     ({ kind, membership }) => kind === "peer" && membership.state === "alive",
   );
   const [machine, setMachine] = useState(machines.at(-1)?.id ?? "");

@@ -9,7 +9,7 @@ import { useClient, useMay } from "../context.ts";
 import { Field, PasswordField, SelectField, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
-import { useSession } from "../session/session-context.ts";
+import { useNodes } from "../session/session-context.ts";
 import type { BackupsProperties } from "./panel-parts.tsx";
 
 /** Places outside of the mesh that have copies of the backups. */
@@ -81,9 +81,7 @@ const words = {
 /** Adds a place, once the node has written something there and read it back. */
 function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
-  const nodes = (useSession().nodes.value?.value ?? []).filter(
-    ({ kind, membership }) => kind === "peer" && membership.state === "alive",
-  );
+  const nodes = useNodes().filter(({ kind, membership }) => kind === "peer" && membership.state === "alive");
   const [kind, setKind] = useState<Kind>("folder");
   const [draft, field, setDraft] = useDraft({
     node: nodes.find(({ self }) => self)?.id ?? nodes[0]?.id ?? "",

@@ -5,7 +5,7 @@ import { Button } from "../components/button.tsx";
 import { shortModel } from "../format/names.ts";
 import { formatBytes } from "../format/quantity.ts";
 import { toggledIn } from "../forms/fields.tsx";
-import { useLoaded, useSession } from "../session/session-context.ts";
+import { useLoaded, useNodes } from "../session/session-context.ts";
 
 interface Properties {
   /** One whose nodes can be chosen as well: it is removed from them. */
@@ -23,7 +23,7 @@ export function NodeChoice({ chosen, cluster, onChange }: Properties) {
       .filter(({ id }) => id !== cluster)
       .flatMap(({ id, nodes: members }) => members.map(({ node }) => [node, id] as const)),
   );
-  const nodes = (useSession().nodes.value?.value ?? [])
+  const nodes = useNodes()
     .filter(({ kind }) => kind === "peer")
     .toSorted((left, right) => left.name.localeCompare(right.name));
   const free = nodes.filter((node) => refusalOf(node, taken) === null).map(({ id }) => id);

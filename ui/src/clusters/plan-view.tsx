@@ -1,7 +1,7 @@
 import type { CallOptions, Client } from "@pi-controller/client";
 import type { ClusterChange, ClusterRole, NodeFinding, PlannedNode } from "@pi-controller/clusters/contract";
 import { MeshError } from "@pi-controller/schema";
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Icon, type IconLook } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
@@ -10,7 +10,7 @@ import { List } from "../components/panel.tsx";
 import { asChoices, Select } from "../forms/fields.tsx";
 import { StepList } from "../operations/operation-panel.tsx";
 import { type Loaded, useLoaded } from "../session/session-context.ts";
-import { browserClock } from "../time/page-clock.ts";
+import { useTimeout } from "../time/page-clock.ts";
 
 const findingIcons: Readonly<Record<NodeFinding["kind"], IconLook>> = {
   repair: { name: "info" },
@@ -117,11 +117,7 @@ export function usePlan<Input extends object>(
 ): Plan {
   const text = wanted === undefined ? "" : JSON.stringify(wanted);
   const [settled, setSettled] = useState(text);
-  useEffect(() => {
-    if (text === settled) return;
-    const timer = browserClock.setTimer(() => setSettled(text), SETTLED_AFTER_MS);
-    return () => timer.cancel();
-  }, [text, settled]);
+  useTimeout(() => setSettled(text), SETTLED_AFTER_MS, [text]);
   const { value: answer, reload } = useLoaded<Answer>(
     async (client, call) => {
       if (settled === "") return { text: settled };

@@ -20,7 +20,7 @@ import { Field, FileField, useDraft } from "../forms/fields.tsx";
 import { UploadDialog } from "../forms/files.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
-import { useLoaded, useSession } from "../session/session-context.ts";
+import { useLoaded, useNodes, useSession } from "../session/session-context.ts";
 import { type ReleaseVersion, versionsOf } from "./release-versions.ts";
 
 /** The files that K3s is installed from: what the mesh has of them, and how to get more without internet. */
@@ -122,7 +122,7 @@ function Releases({ list, onChange }: Properties) {
 
 /** For what machines the mesh needs programs. */
 function useArchitectures(): ("arm64" | "x64")[] {
-  const nodes = useSession().nodes.value?.value ?? [];
+  const nodes = useNodes();
   const found = (["arm64", "x64"] as const).filter((name) =>
     nodes.some(({ board }) => board?.architecture === name),
   );

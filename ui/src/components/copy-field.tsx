@@ -1,4 +1,5 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
+import { useTimeout } from "../time/page-clock.ts";
 import { Button } from "./button.tsx";
 
 interface Properties {
@@ -14,11 +15,7 @@ const COPIED_SHOWN_MS = 3000;
 export function CopyField({ label, text, autoFocus = true }: Properties) {
   const field = useRef<HTMLTextAreaElement>(null);
   const [copied, setCopied] = useState(false);
-  useEffect(() => {
-    if (!copied) return;
-    const timer = setTimeout(() => setCopied(false), COPIED_SHOWN_MS);
-    return () => clearTimeout(timer);
-  }, [copied]);
+  useTimeout(() => setCopied(false), copied ? COPIED_SHOWN_MS : null, [copied]);
   const copy = async () => setCopied(await copyText(text, field.current));
   return (
     <div class="rows copy-field">
@@ -48,10 +45,8 @@ export function CopyField({ label, text, autoFocus = true }: Properties) {
 /** About as many lines as the text takes on a phone, within reason. */
 function rowsOf(text: string): number {
   const lines = text.split("\n").map((line) => Math.max(1, Math.ceil(line.length / 44)));
-  return Math.min(
-    8,
-    lines.reduce((sum, count) => sum + count, 0),
-  );
+  const total = lines.reduce((sum, count) => sum + count, 0);
+  return Math.min(8, total);
 }
 
 /** @returns whether it is in the clipboard; otherwise the text is selected, to be copied by hand */

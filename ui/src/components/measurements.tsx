@@ -60,22 +60,15 @@ export function knownFlags({ throttling, underVoltage }: MetricsSample): KnownFl
 
 /** What the firmware says of power and heat, in words; what is happening comes before what has happened. */
 export function throttlingFlags(throttling: KnownFlags): readonly Flag[] {
-  const happening: readonly [boolean | undefined, string][] = [
-    [throttling.underVoltage, "under-voltage"],
-    [throttling.throttled, "throttled"],
-    [throttling.frequencyCapped, "frequency capped"],
-    [throttling.softTemperatureLimit, "near its temperature limit"],
-  ];
-  const happened: readonly [boolean | undefined, string][] = [
-    [
-      throttling.underVoltageOccurred === true && throttling.underVoltage !== true,
-      "under-voltage since start",
-    ],
-    [throttling.throttledOccurred === true && throttling.throttled !== true, "throttled since start"],
-  ];
-  const setFlags = (flags: readonly [boolean | undefined, string][], now: boolean) =>
-    flags.filter(([set]) => set === true).map(([, text]) => ({ text, now }));
-  return [...setFlags(happening, true), ...setFlags(happened, false)];
+  const { underVoltage, underVoltageOccurred, throttled, throttledOccurred } = throttling;
+  return [
+    underVoltage && { text: "under-voltage", now: true },
+    throttled && { text: "throttled", now: true },
+    throttling.frequencyCapped && { text: "frequency capped", now: true },
+    throttling.softTemperatureLimit && { text: "near its temperature limit", now: true },
+    underVoltageOccurred && !underVoltage && { text: "under-voltage since start", now: false },
+    throttledOccurred && !throttled && { text: "throttled since start", now: false },
+  ].filter((flag) => typeof flag === "object");
 }
 
 interface ThrottlingFlagsProperties {

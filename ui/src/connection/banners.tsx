@@ -6,7 +6,7 @@ import { formatDuration } from "../format/time.ts";
 import { SessionEndBanner } from "../identity/session-end-banner.tsx";
 import { useHeldHere } from "../pins/held-here.ts";
 import { pageWithoutPrefix } from "../route/location.ts";
-import { useAge, useNameOf, usePeerName, useSession } from "../session/session-context.ts";
+import { useAge, useNameOf, useNodes, usePeerName, useSession } from "../session/session-context.ts";
 import { standingStops, stopAnnouncement, useStops } from "../stops/standing-stops.ts";
 import { StopBanner } from "../stops/stop-banner.tsx";
 import { DuplicateBanner } from "./duplicate-banner.tsx";
@@ -64,8 +64,7 @@ function LostBanner() {
 
 /** Every peer serves the same pages: any other one that was there will do. */
 function OtherPeers() {
-  const nodes = useSession().nodes.value?.value ?? [];
-  const others = otherPeers(nodes, pageWithoutPrefix.value);
+  const others = otherPeers(useNodes(), pageWithoutPrefix.value);
   if (others.length === 0) return null;
   return (
     <p class="others">

@@ -1,3 +1,5 @@
+import { MeshError } from "@pi-controller/schema";
+
 /** How this page stands with the peer that it talks to. Times are monotonic, in ms. */
 export interface ConnectionState {
   readonly phase: "connecting" | "connected" | "lost";
@@ -59,4 +61,9 @@ export function nextConnection(state: ConnectionState, change: ConnectionChange)
 export function retryDelayMs(failures: number, chance: number): number {
   const waitMs = Math.min(FIRST_RETRY_MS * 2 ** Math.min(failures - 1, 30), SLOWEST_RETRY_MS);
   return waitMs * (1 + JITTER * (2 * chance - 1));
+}
+
+/** Does the error mean that the peer itself did not answer, or cannot now? */
+export function isSilent(error: unknown): boolean {
+  return error instanceof MeshError && ["UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"].includes(error.code);
 }

@@ -1,5 +1,6 @@
 import type { StreamGap } from "@pi-controller/client";
 import { eventTypes, type MeshEvent } from "@pi-controller/schema";
+import { compareText } from "../format/names.ts";
 
 /** What came over the live stream, or what is known to have been missed. */
 export type FeedItem =
@@ -30,7 +31,12 @@ export function addEvent(feed: EventFeed, event: MeshEvent): EventFeed {
  * @param time wall clock of this page, in ms
  */
 export function addGap(feed: EventFeed, gap: StreamGap, time: number): EventFeed {
-  return addNotice(feed, time, gapTexts[gap.reason](gap));
+  return addItem(feed, {
+    kind: "notice",
+    id: `notice-${feed.arrived}`,
+    time,
+    text: gapTexts[gap.reason](gap),
+  });
 }
 
 const gapTexts: Readonly<Record<StreamGap["reason"], (gap: StreamGap) => string>> = {
@@ -40,10 +46,6 @@ const gapTexts: Readonly<Record<StreamGap["reason"], (gap: StreamGap) => string>
   "other-log": () =>
     "The node started a new event log. Events from the time without a connection may be missing.",
 };
-
-function addNotice(feed: EventFeed, time: number, text: string): EventFeed {
-  return addItem(feed, { kind: "notice", id: `notice-${feed.arrived}`, time, text });
-}
 
 function addItem(feed: EventFeed, item: FeedItem): EventFeed {
   return { items: [item, ...feed.items.slice(0, MAX_ITEMS - 1)], arrived: feed.arrived + 1 };
@@ -62,7 +64,9 @@ export function mergeTimeline(live: readonly FeedItem[], log: readonly MeshEvent
     seen.add(id);
     items.push(item);
   }
-  return items.sort((left, right) => itemTime(right) - itemTime(left) || compareIds(right, left));
+  return items.sort(
+    (left, right) => itemTime(right) - itemTime(left) || compareText(itemId(right), itemId(left)),
+  );
 }
 
 /** What tells this item from all others. */
@@ -72,13 +76,6 @@ export function itemId(item: FeedItem): string {
 
 function itemTime(item: FeedItem): number {
   return item.kind === "event" ? Date.parse(item.event.timestamp) : item.time;
-}
-
-function compareIds(left: FeedItem, right: FeedItem): number {
-  const leftId = itemId(left);
-  const rightId = itemId(right);
-  if (leftId === rightId) return 0;
-  return leftId < rightId ? -1 : 1;
 }
 
 /** Id of the newest live event that matches; empty when none came. It changes when another one comes. */

@@ -1,4 +1,3 @@
-import type { CallOptions, Client } from "@pi-controller/client";
 import type { MeshEvent } from "@pi-controller/schema";
 import { useMemo } from "preact/hooks";
 import { Icon, type IconLook } from "../components/icon.tsx";
@@ -33,21 +32,18 @@ export function useEventLog(filter: EventFilter, pageSize: number): EventLog {
   const { reconnects, phase } = session.connection.value;
   const { items: live } = session.feed.value;
 
-  const read = (client: Client, cursor: string | null, call: CallOptions) =>
-    client.events.list(
-      { limit: pageSize, ...filledIn({ type, node, correlationId: correlation, cursor }) },
-      call,
-    );
-  const log = usePages(read, {
-    dropOn: [type, node, correlation],
-    readOn: [pageSize, gaps, reconnects, phase === "connected"],
-  });
+  const asked = { limit: pageSize, ...filledIn({ type, node, correlationId: correlation }) };
+  const log = usePages(
+    (client, cursor, call) => client.events.list({ ...asked, ...filledIn({ cursor }) }, call),
+    {
+      dropOn: [type, node, correlation],
+      readOn: [pageSize, gaps, reconnects, phase === "connected"],
+    },
+  );
 
   const { value: page, error, more, loadMore } = log;
   const items = useMemo(() => {
-    const matching = live.filter(
-      (item) => item.kind === "notice" || matchesEvent(item.event, { type, node, correlation }),
-    );
+    const matching = live.filter((item) => item.kind === "notice" || matchesEvent(item.event, filter));
     return mergeTimeline(matching, page?.items ?? []);
   }, [live, page, type, node, correlation]);
   return { items, loading: page === null && error === null, problem: error?.message ?? null, more, loadMore };

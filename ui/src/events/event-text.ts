@@ -17,10 +17,7 @@ interface EventText {
  * @param nameOf the name of a node by its id, for events that mention others
  */
 export function describeEvent(event: MeshEvent, nameOf: (id: string) => string): EventText {
-  const { severity, text } = describeKnown(event, nameOf) ?? {
-    severity: "info",
-    text: plainData(event.data),
-  };
+  const { severity, text } = describeKnown(event, nameOf) ?? info(plainData(event.data));
   return { severity, text: text.replace(PEER_ID, nameOf) };
 }
 
@@ -36,6 +33,11 @@ export function subjectOf(event: MeshEvent, names: ReadonlyMap<string, string>):
 type Data<Type extends EventType> = ReturnType<(typeof eventTypes)[Type]["data"]["parse"]>;
 
 type Describe<Type extends EventType> = (data: Data<Type>, nameOf: (id: string) => string) => EventText;
+
+const good = (text: string): EventText => ({ severity: "good", text });
+const info = (text: string): EventText => ({ severity: "info", text });
+const warning = (text: string): EventText => ({ severity: "warning", text });
+const bad = (text: string): EventText => ({ severity: "bad", text });
 
 const describers: { readonly [Type in EventType]: Describe<Type> } = {
   "cluster.node.added": ({ name, kind }) =>
@@ -125,17 +127,4 @@ function plainData(data: MeshEvent["data"]): string {
   return Object.entries(data)
     .map(([key, value]) => `${key}: ${typeof value === "string" ? value : JSON.stringify(value)}`)
     .join(", ");
-}
-
-function good(text: string): EventText {
-  return { severity: "good", text };
-}
-function info(text: string): EventText {
-  return { severity: "info", text };
-}
-function warning(text: string): EventText {
-  return { severity: "warning", text };
-}
-function bad(text: string): EventText {
-  return { severity: "bad", text };
 }

@@ -4,7 +4,7 @@ import { RequestFilter } from "../components/toolbar.tsx";
 import { formatDuration } from "../format/time.ts";
 import { ALL, asChoices, InlineSelect } from "../forms/fields.tsx";
 import { query, replaceQuery } from "../route/location.ts";
-import { shortId, useSession } from "../session/session-context.ts";
+import { shortId, useNodes, useSession } from "../session/session-context.ts";
 import { eventTypeChoices, type FeedItem } from "./event-feed.ts";
 import { EventList, useEventLog } from "./event-log.tsx";
 
@@ -87,7 +87,7 @@ function TypeFilter({ value, onChange }: FilterProperties) {
 }
 
 function NodeFilter({ value, onChange }: FilterProperties) {
-  const nodes = useSession().nodes.value?.value ?? [];
+  const nodes = useNodes();
   const sorted = [...nodes].sort((left, right) => (left.name < right.name ? -1 : 1));
   const choices = sorted.map(({ id, name }) => [id, name] as const);
   if (value !== "" && !nodes.some(({ id }) => id === value)) choices.unshift([value, shortId(value)]);

@@ -33,3 +33,8 @@ export function browserName(userAgent: string): string {
   if (browser === undefined) return userAgent.split(/[\s/]/)[0] || "unknown";
   return system === undefined ? browser : `${browser} on ${system}`;
 }
+
+/** Orders texts by their code units: the same in every browser. */
+export function compareText(left: string, right: string): number {
+  return left < right ? -1 : left > right ? 1 : 0;
+}

@@ -67,15 +67,9 @@ function uploadFile(
     onProgress(total === 0 ? 0 : loaded / total),
   );
   request.addEventListener("load", () => {
-    if (request.status < 300) resolve();
-    else
-      reject(
-        errorOfAnswer(
-          request.status,
-          parseJson(request.responseText),
-          request.getResponseHeader("retry-after"),
-        ),
-      );
+    const { status, responseText } = request;
+    if (status < 300) resolve();
+    else reject(errorOfAnswer(status, parseJson(responseText), request.getResponseHeader("retry-after")));
   });
   request.addEventListener("error", () => reject(new MeshError("UNAVAILABLE", "The upload was interrupted")));
   request.addEventListener("abort", () => reject(new MeshError("CANCELLED", "The upload was cancelled")));

@@ -51,12 +51,7 @@ export class Identity {
   /** The peer's wall clock, from the date of its answers. */
   readonly peerClock = signal<PeerClock | null>(null);
   readonly phase = computed(() =>
-    phaseOf({
-      status: this.status.value,
-      problem: this.problem.value,
-      claiming: this.claiming.value,
-      farewell: this.farewell.value,
-    }),
+    phaseOf({ status: this.status.value, claiming: this.claiming.value, farewell: this.farewell.value }),
   );
   readonly key = computed(() => principalKey(this.status.value));
   readonly principal = computed(() => this.status.value?.principal ?? null);

@@ -1,4 +1,4 @@
-import type { MeshError, SessionStatus } from "@pi-controller/schema";
+import type { SessionStatus } from "@pi-controller/schema";
 
 /** What happened to the node that served this page, so that there is nothing left to ask it. */
 export interface Farewell {
@@ -14,8 +14,6 @@ export type EndReason = "logged-out" | "elsewhere" | "expired";
 /** What a page knows of who uses it. */
 interface Known {
   readonly status: SessionStatus | null;
-  /** Why the peer could not be asked. */
-  readonly problem: MeshError | null;
   /** A mesh is being made, up to when its first user is logged in. */
   readonly claiming: boolean;
   readonly farewell: Farewell | null;

@@ -4,7 +4,7 @@ import {
   removeMeshAddress,
   setMeshAddress,
 } from "@pi-controller/mesh-address/contract";
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { List } from "../components/panel.tsx";
@@ -13,6 +13,7 @@ import { Field, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
+import { useTimeout } from "../time/page-clock.ts";
 
 /** The kernel asks for two seconds whether somebody has the address, and then root's helper starts. */
 const CHECKED = { timeoutMs: 20_000 };
@@ -28,11 +29,7 @@ export function AddressPanel() {
   const submission = useSubmission(loaded.reload);
   // Each node says within seconds what its part is.
   const isSettling = loaded.value?.nodes.some(({ state }) => state === "unknown") === true;
-  useEffect(() => {
-    if (!isSettling) return undefined;
-    const timer = setTimeout(loaded.reload, ASK_AGAIN_MS);
-    return () => clearTimeout(timer);
-  }, [loaded.value]);
+  useTimeout(loaded.reload, isSettling ? ASK_AGAIN_MS : null, [loaded.value]);
   const [isOpen, setOpen] = useState(false);
   const remove = () => submission.run(() => client.call(removeMeshAddress, {}));
   const address = loaded.value?.address ?? null;

@@ -6,7 +6,7 @@ import { actOnOneself, farewellOf } from "../connection/other-peers.ts";
 import { useClient, useIdentity, useMayWithAuthority } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
-import { usePeerName, useSession } from "../session/session-context.ts";
+import { useNodes, usePeerName, useSession } from "../session/session-context.ts";
 
 /** The way out of the mesh for the node that answers; nothing for somebody who may not send it there. */
 export function LeavePanel() {
@@ -32,13 +32,13 @@ function LeaveDialog({ onClose }: { readonly onClose: () => void }) {
   const name = usePeerName();
   const client = useClient();
   const identity = useIdentity();
-  const session = useSession();
+  const nodes = useNodes();
   const [typed, setTyped] = useState("");
-  const others = (session.nodes.value?.value ?? []).filter((node) => !node.self && node.kind === "peer");
+  const others = nodes.filter((node) => !node.self && node.kind === "peer");
   const leave = async (password: string) => {
     const confirmation = parseInput(confirmationSchema, { password }, "confirmation");
     await actOnOneself(name, () => client.leaveMesh(confirmation, CONFIRMED_AT_OTHER_NODE));
-    identity.bidFarewell(farewellOf("left", name, session.nodes.value?.value ?? []));
+    identity.bidFarewell(farewellOf("left", name, nodes));
   };
   return (
     <PasswordDialog

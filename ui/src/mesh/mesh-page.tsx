@@ -6,6 +6,7 @@ import { CodeList, type Fact, Facts, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useMay } from "../context.ts";
 import { FirewallPanel } from "../firewall/firewall-panel.tsx";
+import { compareText } from "../format/names.ts";
 import { formatBytes, formatMilliseconds } from "../format/quantity.ts";
 import { formatMoment } from "../format/time.ts";
 import { nodePath } from "../route/route.ts";
@@ -79,9 +80,7 @@ function stateFacts(view: MeshView): readonly Fact[] {
 
 function Connections({ view }: { readonly view: MeshView }) {
   const nameOf = useNameOf();
-  const sorted = [...view.connections].sort((left, right) =>
-    nameOf(left.node) < nameOf(right.node) ? -1 : 1,
-  );
+  const sorted = view.connections.toSorted((one, other) => compareText(nameOf(one.node), nameOf(other.node)));
   return (
     <Panel title={`Connections (${sorted.length})`} label="Connections">
       {sorted.length === 0 ? (

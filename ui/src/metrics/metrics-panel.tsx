@@ -12,6 +12,7 @@ import { type PeerClock, peerTime } from "../connection/peer-clock.ts";
 import { formatByteRate, formatBytes, formatCelsius, formatPercent } from "../format/quantity.ts";
 import { formatDuration } from "../format/time.ts";
 import { InlineSelect } from "../forms/fields.tsx";
+import { filledIn } from "../forms/filled-in.ts";
 import { useSession } from "../session/session-context.ts";
 import { Chart, type ChartShape } from "./chart.tsx";
 import { mergeSamples, metricsSeries } from "./series.ts";
@@ -170,16 +171,11 @@ function useMetricsHistory(id: NodeId): MetricsHistory {
   const latest = useRef(history);
   const fetchedAfter = useRef(-1);
   const busy = useRef(false);
-  const leaving = useRef<AbortController | null>(null);
+  const leaving = useMemo(() => new AbortController(), [session, id]);
   const refreshes = session.refreshes.value;
   const { reconnects } = session.connection.value;
 
-  useEffect(() => {
-    const cancelled = new AbortController();
-    leaving.current = cancelled;
-    return () => cancelled.abort();
-  }, [session, id]);
-
+  useEffect(() => () => leaving.abort(), [leaving]);
   useEffect(() => void readNewer(), [session, id, refreshes, reconnects]);
 
   const readNewer = async () => {
@@ -188,13 +184,9 @@ function useMetricsHistory(id: NodeId): MetricsHistory {
     busy.current = true;
     const known = fetchedAfter.current === reconnects ? latest.current.samples : [];
     const since = known.at(-1)?.time;
-    const signal = leaving.current?.signal;
     try {
-      const answer = await session.client.nodes.metrics(
-        id,
-        { limit: MAX_SAMPLES, ...(since === undefined ? {} : { since }) },
-        signal === undefined ? {} : { signal },
-      );
+      const query = { limit: MAX_SAMPLES, ...filledIn({ since }) };
+      const answer = await session.client.nodes.metrics(id, query, { signal: leaving.signal });
       fetchedAfter.current = reconnects;
       latest.current = {
         samples: mergeSamples(known, answer.history, MAX_SAMPLES),

@@ -1,6 +1,6 @@
 import { type Provisioning, provisionNode } from "@pi-controller/provisioning/contract";
 import type { NodeView } from "@pi-controller/schema";
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { Fingerprint } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
@@ -12,6 +12,7 @@ import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useLatestOperation } from "../operations/use-operation.ts";
 import { query } from "../route/location.ts";
 import { useLoaded, useSession } from "../session/session-context.ts";
+import { useTimeout } from "../time/page-clock.ts";
 
 /** What can be done with a machine that was registered by hand: have the peer installed, and watch that. */
 export function InstallationPanel({ node }: { readonly node: NodeView }) {
@@ -59,11 +60,8 @@ function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
   const [portText, setPortText] = useState("22");
   const [port, setPort] = useState<number | null>(22);
   const isPort = /^\d{1,5}$/.test(portText) && Number(portText) > 0 && Number(portText) < 65_536;
-  useEffect(() => {
-    // Not every number on the way to the one that is typed.
-    const typed = setTimeout(() => setPort(isPort ? Number(portText) : null), TYPED_AFTER_MS);
-    return () => clearTimeout(typed);
-  }, [isPort, portText]);
+  // Not every number on the way to the one that is typed.
+  useTimeout(() => setPort(isPort ? Number(portText) : null), TYPED_AFTER_MS, [portText]);
   const found = useLoaded(
     async (peer, call) => (port === null ? null : peer.call(provisionNode, { id: node.id, port }, call)),
     [node.id, port],

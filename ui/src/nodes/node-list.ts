@@ -39,8 +39,7 @@ export function countStates(nodes: readonly NodeView[]): Readonly<Record<Members
 
 /** Reads a state out of an address bar; null when it is none. */
 export function parseState(text: string | null): MembershipState | null {
-  const parsed = membershipStateSchema.safeParse(text);
-  return parsed.success ? parsed.data : null;
+  return membershipStateSchema.safeParse(text).data ?? null;
 }
 
 export const nodeColumns = ["name", "state", "model", "lastSeen", "temperature", "cpu", "memory"] as const;
@@ -97,18 +96,15 @@ function currentSample({ metrics }: NodeView) {
 }
 
 function compareKeys(left: string | number, right: string | number): number {
-  if (typeof left === "string" && typeof right === "string") return compareText(left, right);
+  if (typeof left === "string" && typeof right === "string") return collator.compare(left, right);
   return Number(left) - Number(right);
 }
 
 function byName(left: NodeView, right: NodeView): number {
-  return compareText(left.name, right.name);
+  return collator.compare(left.name, right.name);
 }
 
 /** Numbers inside names count as numbers: `pi-2` comes before `pi-10`. */
-function compareText(left: string, right: string): number {
-  return collator.compare(left, right);
-}
 const collator = new Intl.Collator("en", { numeric: true });
 
 /** Reads an order written as a field name, with `-` in front for descending; null when it is not one. */

@@ -141,11 +141,11 @@ function stateOf({ joinToken, problem }: PendingNode) {
 const EVERY_REFRESHES = 2;
 
 /** The nodes that wait to be admitted, kept fresh; none for somebody who may not see them. */
-function usePendingNodes(): Loaded<readonly PendingNode[]> {
+function usePendingNodes(): Loaded<PendingNode[]> {
   const may = useMay()("list", "pending-nodes");
   const round = Math.floor(useSession().refreshes.value / EVERY_REFRESHES);
-  return useLoaded<readonly PendingNode[]>(
-    (client, call) => (may ? client.pendingNodes.list(call) : Promise.resolve([])),
+  return useLoaded(
+    async (client, call) => (may ? client.pendingNodes.list(call) : []),
     [may, may ? round : 0],
   );
 }

@@ -7,7 +7,7 @@ import { Ago } from "../components/time.tsx";
 import { useMay } from "../context.ts";
 import { InlineSelect } from "../forms/fields.tsx";
 import { query, replaceQuery } from "../route/location.ts";
-import { shortId, useNameOf, useSession } from "../session/session-context.ts";
+import { shortId, useNameOf, useNodes } from "../session/session-context.ts";
 import { StopButton } from "../stops/stop-button.tsx";
 import { BusesPanel } from "./buses/buses-panel.tsx";
 import { ChangesPanel } from "./changes-panel.tsx";
@@ -19,10 +19,9 @@ import { PinsContext, useNodePins, usePins } from "./use-node-pins.ts";
 
 /** The header of one node, which the address bar remembers. */
 export function HeaderSection() {
-  const { nodes } = useSession();
   const nameOf = useNameOf();
   const maySeeNodes = useMay()("list", "nodes");
-  const known = nodes.value?.value ?? [];
+  const known = useNodes();
   const id = chosenNode(query.value.get("node"), known);
   if (id === null) {
     if (maySeeNodes) return <NotHeardYet />;

@@ -7,7 +7,7 @@ import { usePrincipal } from "../context.ts";
 import { ALL, asChoices, InlineSelect } from "../forms/fields.tsx";
 import { query, replaceQuery } from "../route/location.ts";
 import { pinsPath } from "../route/route.ts";
-import { useChanges, useLoaded, useNameOf, useSession } from "../session/session-context.ts";
+import { useChanges, useLoaded, useNameOf, useNodes, useSession } from "../session/session-context.ts";
 import { useSecond } from "../time/page-clock.ts";
 import { HolderName, ObservedValue } from "./reservation-facts.tsx";
 import {
@@ -132,9 +132,8 @@ interface ReservationToolbarProperties {
 
 /** Chooses which reservations are shown; the address bar keeps it. */
 function ReservationToolbar({ filter, views }: ReservationToolbarProperties) {
-  const { nodes } = useSession();
   const nameOf = useNameOf();
-  const known = nodesWithPins(nodes.value?.value ?? []).map(({ id, name }) => [id, name] as const);
+  const known = nodesWithPins(useNodes()).map(({ id, name }) => [id, name] as const);
   const ofViews = views.map(({ node, nodeName }) => [node, nodeName] as const);
   const named = filter.node === "" ? [] : [[filter.node, nameOf(filter.node)] as const];
   const nodeChoices = [...new Map([...named, ...ofViews, ...known])];

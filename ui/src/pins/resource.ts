@@ -31,6 +31,5 @@ export function hexByte(byte: number): string {
 
 /** Reads a resource out of an address bar; null when it is none. */
 export function parseResource(text: string | null): string | null {
-  const parsed = gpioResourceTextSchema.safeParse(text);
-  return parsed.success ? parsed.data : null;
+  return gpioResourceTextSchema.safeParse(text).data ?? null;
 }

@@ -1,11 +1,12 @@
 import type { GpioView, Holder, NodeId, NodeView, PrincipalView } from "@pi-controller/schema";
+import { compareText } from "../format/names.ts";
 import { filledIn } from "../forms/filled-in.ts";
 
 /** Nodes that may have pins, by name: where no peer runs there is nobody to ask. */
 export function nodesWithPins(nodes: readonly NodeView[]): readonly NodeView[] {
   return nodes
     .filter(({ kind }) => kind === "peer")
-    .toSorted((one, other) => (one.name < other.name ? -1 : one.name > other.name ? 1 : 0));
+    .toSorted((one, other) => compareText(one.name, other.name));
 }
 
 /** The node that the address bar names; without one, that of the peer that answers, or else the first. */
@@ -41,15 +42,11 @@ export function reservationQuery(filter: ReservationFilter) {
 export function sortReservations(views: readonly GpioView[]): readonly GpioView[] {
   return views.toSorted(
     (one, other) =>
-      compare(one.nodeName, other.nodeName) ||
+      compareText(one.nodeName, other.nodeName) ||
       one.resource.localeCompare(other.resource, "en", { numeric: true }) ||
       (one.position ?? 0) - (other.position ?? 0) ||
-      compare(one.id, other.id),
+      compareText(one.id, other.id),
   );
-}
-
-function compare(one: string, other: string): number {
-  return one < other ? -1 : one > other ? 1 : 0;
 }
 
 /** Whether the user is the one that holds a reservation. A user known only to a provider has a name, but no id. */

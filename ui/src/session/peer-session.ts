@@ -1,7 +1,12 @@
 import type { Client, EventStream, StreamStatus } from "@pi-controller/client";
 import { MeshError, type MeshEvent, type MeshView, type NodeView } from "@pi-controller/schema";
 import { computed, signal } from "@preact/signals";
-import { type ConnectionChange, initialConnection, nextConnection } from "../connection/connection.ts";
+import {
+  type ConnectionChange,
+  initialConnection,
+  isSilent,
+  nextConnection,
+} from "../connection/connection.ts";
 import type { PeerClock } from "../connection/peer-clock.ts";
 import { addEvent, addGap, changesNodes, emptyFeed } from "../events/event-feed.ts";
 import type { PageClock, Visibility } from "../time/page-clock.ts";
@@ -232,8 +237,7 @@ export class PeerSession {
   #refuse(error: unknown): void {
     const now = this.#components.clock.monotonic();
     const reason = error instanceof Error ? error.message : String(error);
-    const silent = error instanceof MeshError && silentCodes.has(error.code);
-    if (silent) {
+    if (isSilent(error)) {
       this.#change({ kind: "failed", now, reason, chance: this.#components.random() });
       return;
     }
@@ -254,9 +258,6 @@ export class PeerSession {
     this.connection.value = nextConnection(this.connection.value, change);
   }
 }
-
-/** Codes of errors that mean that the peer itself did not answer, or cannot now. */
-const silentCodes: ReadonlySet<string> = new Set(["UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"]);
 
 const PAGE_SIZE = 500;
 /** Ten times the largest mesh that is planned for: a peer that never ends its pages cannot hold us up. */

@@ -29,6 +29,11 @@ export function useMetricsAge(node: NodeView): number | null {
   return ageMs === null || heardAt === undefined ? null : ageMs + Math.max(0, session.now.value - heardAt);
 }
 
+/** The nodes of the mesh as they were heard last; none before that, and for a user who may not see them. */
+export function useNodes(): readonly NodeView[] {
+  return useSession().nodes.value?.value ?? [];
+}
+
 /** What the peer that answers is called. */
 export function usePeerName(): string {
   const { mesh } = useSession();

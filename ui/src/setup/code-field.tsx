@@ -98,10 +98,7 @@ async function scan(video: HTMLVideoElement, signal: AbortSignal, findings: Find
   const stop = () => {
     for (const track of stream.getTracks()) track.stop();
   };
-  if (signal.aborted) {
-    stop();
-    return;
-  }
+  if (signal.aborted) return stop();
   signal.addEventListener("abort", stop);
   video.srcObject = stream;
   await video.play();

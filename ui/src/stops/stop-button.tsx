@@ -1,5 +1,5 @@
 import type { NodeId } from "@pi-controller/schema";
-import { useState } from "preact/hooks";
+import { useContext, useState } from "preact/hooks";
 import { Icon } from "../components/icon.tsx";
 import { otherPeers } from "../connection/other-peers.ts";
 import { useMay } from "../context.ts";
@@ -7,7 +7,7 @@ import { Field, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
 import { useSession } from "../session/session-context.ts";
 import { useStops } from "./standing-stops.ts";
-import { stopAnywhere, stopLink, useStopPass } from "./stop-elsewhere.ts";
+import { StopPassContext, stopAnywhere, stopLink } from "./stop-elsewhere.ts";
 
 interface Properties {
   /** Null: all nodes. */
@@ -35,7 +35,7 @@ export function StopButton({ node }: Properties) {
 
 function StopDialog({ node, onClose }: Properties & { readonly onClose: () => void }) {
   const { client, nodes, lost } = useSession();
-  const pass = useStopPass()?.token ?? null;
+  const pass = useContext(StopPassContext);
   const stops = useStops();
   const [{ reason }, field] = useDraft({ reason: "" });
   const there = otherPeers(nodes.value?.value ?? [], new URL(window.location.href));

@@ -1,9 +1,10 @@
 import { type Client, createClient } from "@pi-controller/client";
 import { MeshError, type NodeId, type StopList } from "@pi-controller/schema";
 import { createContext } from "preact";
-import { useContext } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
+import { isSilent } from "../connection/connection.ts";
 import type { OtherPeer } from "../connection/other-peers.ts";
-import type { PageClock } from "../time/page-clock.ts";
+import { useClient } from "../context.ts";
 
 interface WantedStop {
   /** Null: all nodes. */
@@ -16,7 +17,6 @@ export const STOP_PATH = "/emergency-stop";
 
 /** A peer that is running has answered by then; an emergency stop must not wait for one that is not. */
 const OWN_PEER_MS = 600;
-const SILENT: ReadonlySet<string> = new Set(["UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"]);
 
 /**
  * Stops outputs by way of this page's own peer, and where that is silent by all others at once: the first answer is
@@ -74,10 +74,6 @@ export function readStopLink(
   return pass === null ? undefined : { pass, node: told.get("node") };
 }
 
-function isSilent(error: unknown): boolean {
-  return error instanceof MeshError && SILENT.has(error.code);
-}
-
 function silence(): MeshError {
   return new MeshError(
     "UNAVAILABLE",
@@ -93,50 +89,31 @@ const RETRY_MS = 20_000;
  * What this page needs to stop outputs by way of another node once its own has gone: asked for while all is well, and kept
  * in the page's memory alone.
  */
-export class StopPass {
-  readonly #client: Pick<Client, "session">;
-  readonly #clock: PageClock;
-  #token: string | null = null;
-  #timer: { cancel(): void } | undefined;
-  #running = false;
-
-  constructor({ client, clock }: { readonly client: Pick<Client, "session">; readonly clock: PageClock }) {
-    this.#client = client;
-    this.#clock = clock;
-  }
-
-  /** Null: there never was one. One that has expired is refused by every node. */
-  get token(): string | null {
-    return this.#token;
-  }
-
-  start(): void {
-    this.#running = true;
-    void this.#renew();
-  }
-
-  stop(): void {
-    this.#running = false;
-    this.#timer?.cancel();
-    this.#token = null;
-  }
-
-  async #renew(): Promise<void> {
-    let waitMs = RENEW_MS;
-    try {
-      const { token } = await this.#client.session.stopPass();
-      if (this.#running) this.#token = token;
-    } catch {
-      // The page says itself that its peer is silent.
-      waitMs = RETRY_MS;
-    }
-    if (this.#running) this.#timer = this.#clock.setTimer(() => void this.#renew(), waitMs);
-  }
+export function useRenewedStopPass(isWanted: boolean): string | null {
+  const client = useClient();
+  const [pass, setPass] = useState<string | null>(null);
+  useEffect(() => {
+    if (!isWanted) return;
+    let left = false;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const renew = async () => {
+      let waitMs = RENEW_MS;
+      try {
+        setPass((await client.session.stopPass()).token);
+      } catch {
+        // The page says itself that its peer is silent.
+        waitMs = RETRY_MS;
+      }
+      if (!left) timer = setTimeout(() => void renew(), waitMs);
+    };
+    void renew();
+    return () => {
+      left = true;
+      clearTimeout(timer);
+    };
+  }, []);
+  return pass;
 }
 
-export const StopPassContext = createContext<StopPass | null>(null);
-
-/** Null for a user who may not stop anything elsewhere. */
-export function useStopPass(): StopPass | null {
-  return useContext(StopPassContext);
-}
+/** Null: there never was one, or the user may have none. One that has expired is refused by every node. */
+export const StopPassContext = createContext<string | null>(null);

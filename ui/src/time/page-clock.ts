@@ -65,3 +65,16 @@ export function useSecond(): number {
   void ticks.value;
   return browserClock.monotonic();
 }
+
+/** Calls back once `dependencies` have stayed the same for `delayMs`; null: not at all. */
+export function useTimeout(
+  callback: () => void,
+  delayMs: number | null,
+  dependencies: readonly unknown[],
+): void {
+  useEffect(() => {
+    if (delayMs === null) return;
+    const timeout = setTimeout(callback, delayMs);
+    return () => clearTimeout(timeout);
+  }, dependencies);
+}

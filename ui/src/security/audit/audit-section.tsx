@@ -8,7 +8,7 @@ import { RequestFilter } from "../../components/toolbar.tsx";
 import { formatMoment, formatTime } from "../../format/time.ts";
 import { ALL, asChoices, InlineSelect } from "../../forms/fields.tsx";
 import { query, replaceQuery } from "../../route/location.ts";
-import { useNameOf, usePages, useSession } from "../../session/session-context.ts";
+import { useNameOf, useNodes, usePages, useSession } from "../../session/session-context.ts";
 import { type AuditFilter, auditFilterOf, outcomes, queryOfFilter } from "./audit-filter.ts";
 
 const PAGE_SIZE = 100;
@@ -44,8 +44,7 @@ export function AuditSection() {
 }
 
 function Filters({ filter }: { readonly filter: AuditFilter }) {
-  const nodes = useSession().nodes.value?.value ?? [];
-  const others = nodes
+  const others = useNodes()
     .filter(({ kind, self }) => kind === "peer" && !self)
     .sort((left, right) => (left.name < right.name ? -1 : 1))
     .map(

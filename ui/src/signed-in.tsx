@@ -16,10 +16,8 @@ export function SignedIn() {
   const may = useMay();
   const session = useMemo(() => {
     const sight = { mesh: may("get", "mesh"), nodes: may("list", "nodes"), events: may("watch", "events") };
-    return new PeerSession(
-      { client, clock: browserClock, visibility: tabVisibility, random: Math.random },
-      sight,
-    );
+    const components = { client, clock: browserClock, visibility: tabVisibility, random: Math.random };
+    return new PeerSession(components, sight);
   }, []);
   const held = useMemo(
     () => new HeldHere({ client, clock: browserClock, memory: tabMemory(userName, window.sessionStorage) }),

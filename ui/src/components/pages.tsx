@@ -24,10 +24,11 @@ export function StartPage({ title, children }: Properties) {
   );
 }
 
-/** The parts of a page, each with its title and what it shows. */
-export type Tabs<Name extends string> = Readonly<
-  Record<Name, readonly [title: string, content: FunctionComponent]>
->;
+/** One part of a page. */
+export interface Tab {
+  readonly title: string;
+  readonly content: FunctionComponent;
+}
 
 interface TabbedPageProperties<Name extends string> {
   readonly title: string;
@@ -35,7 +36,7 @@ interface TabbedPageProperties<Name extends string> {
   readonly section: Name;
   /** The parts that the user may see, in the order of their tabs. */
   readonly shown: readonly Name[];
-  readonly tabs: Tabs<Name>;
+  readonly tabs: Readonly<Record<Name, Tab>>;
   readonly pathOf: (section: Name) => string;
 }
 
@@ -47,7 +48,7 @@ export function TabbedPage<Name extends string>(properties: TabbedPageProperties
   useEffect(() => {
     nav.current?.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
   }, [section]);
-  const Content: FunctionComponent = tabs[section][1];
+  const Content: FunctionComponent = tabs[section].content;
   return (
     <>
       <div class="title">
@@ -56,7 +57,7 @@ export function TabbedPage<Name extends string>(properties: TabbedPageProperties
       <nav class="tabs" aria-label={title} ref={nav}>
         {shown.map((name) => (
           <a key={name} href={pathOf(name)} aria-current={name === section ? "page" : undefined}>
-            {tabs[name][0]}
+            {tabs[name].title}
           </a>
         ))}
       </nav>

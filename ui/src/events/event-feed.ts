@@ -31,12 +31,8 @@ export function addEvent(feed: EventFeed, event: MeshEvent): EventFeed {
  * @param time wall clock of this page, in ms
  */
 export function addGap(feed: EventFeed, gap: StreamGap, time: number): EventFeed {
-  return addItem(feed, {
-    kind: "notice",
-    id: `notice-${feed.arrived}`,
-    time,
-    text: gapTexts[gap.reason](gap),
-  });
+  const text = gapTexts[gap.reason](gap);
+  return addItem(feed, { kind: "notice", id: `notice-${feed.arrived}`, time, text });
 }
 
 const gapTexts: Readonly<Record<StreamGap["reason"], (gap: StreamGap) => string>> = {

@@ -35,10 +35,7 @@ export function useEventLog(filter: EventFilter, pageSize: number): EventLog {
   const asked = { limit: pageSize, ...filledIn({ type, node, correlationId: correlation }) };
   const log = usePages(
     (client, cursor, call) => client.events.list({ ...asked, ...filledIn({ cursor }) }, call),
-    {
-      dropOn: [type, node, correlation],
-      readOn: [pageSize, gaps, reconnects, phase === "connected"],
-    },
+    { dropOn: [type, node, correlation], readOn: [pageSize, gaps, reconnects, phase === "connected"] },
   );
 
   const { value: page, error, more, loadMore } = log;

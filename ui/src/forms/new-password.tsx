@@ -19,7 +19,7 @@ interface Properties {
   readonly onChange: (entry: NewPasswordEntry) => void;
   /** Words that an attacker would try first, beside the name of the mesh. */
   readonly context: readonly string[];
-  /** Of the field, as the peer calls it. */
+  /** Of the field, as the peer calls it; `newPassword` when left out. */
   readonly name?: string;
 }
 

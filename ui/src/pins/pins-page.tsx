@@ -1,5 +1,5 @@
 import "../style/pins.css";
-import { TabbedPage, type Tabs } from "../components/pages.tsx";
+import { type Tab, TabbedPage } from "../components/pages.tsx";
 import { useMay } from "../context.ts";
 import { type PinsSection, pinsPath, pinsSections } from "../route/route.ts";
 import { HeaderSection } from "./header-section.tsx";
@@ -7,10 +7,10 @@ import { PolicySection } from "./limits/policy-section.tsx";
 import { QuotasSection } from "./limits/quotas-section.tsx";
 import { ReservationsSection } from "./reservations-section.tsx";
 
-const tabs: Tabs<PinsSection> = {
-  pins: ["Header", HeaderSection],
-  reservations: ["Reservations", ReservationsSection],
-  limits: ["Limits", LimitsSection],
+const tabs: Readonly<Record<PinsSection, Tab>> = {
+  pins: { title: "Header", content: HeaderSection },
+  reservations: { title: "Reservations", content: ReservationsSection },
+  limits: { title: "Limits", content: LimitsSection },
 };
 
 /** The pins of all nodes: what they are, who holds them, and what may be held. */

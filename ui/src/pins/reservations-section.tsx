@@ -4,7 +4,7 @@ import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { Section } from "../components/panel.tsx";
 import { usePrincipal } from "../context.ts";
-import { ALL, asChoices, InlineSelect } from "../forms/fields.tsx";
+import { ALL, asChoices, fieldsOf, InlineSelect } from "../forms/fields.tsx";
 import { query, replaceQuery } from "../route/location.ts";
 import { pinsPath } from "../route/route.ts";
 import { useChanges, useLoaded, useNameOf, useNodes, useSession } from "../session/session-context.ts";
@@ -138,25 +138,19 @@ function ReservationToolbar({ filter, views }: ReservationToolbarProperties) {
   const named = filter.node === "" ? [] : [[filter.node, nameOf(filter.node)] as const];
   const nodeChoices = [...new Map([...named, ...ofViews, ...known])];
   const namespaces = new Set([...views.map(({ namespace }) => namespace), filter.namespace].filter(Boolean));
+  const field = fieldsOf({ ...filter }, replaceQuery);
   return (
     <div class="toolbar">
-      <InlineSelect
-        label="Node"
-        value={filter.node}
-        choices={[ALL, ...nodeChoices]}
-        onChange={(node) => replaceQuery({ node })}
-      />
+      <InlineSelect label="Node" {...field("node")} choices={[ALL, ...nodeChoices]} />
       <InlineSelect
         label="Namespace"
-        value={filter.namespace}
+        {...field("namespace")}
         choices={[ALL, ...asChoices([...namespaces].toSorted())]}
-        onChange={(namespace) => replaceQuery({ namespace })}
       />
       <InlineSelect
         label="State"
-        value={filter.state}
+        {...field("state")}
         choices={[ALL, ["granted", "holds"], ["waiting", "waits"]]}
-        onChange={(state) => replaceQuery({ state })}
       />
     </div>
   );

@@ -1,4 +1,4 @@
-import { TabbedPage, type Tabs } from "../components/pages.tsx";
+import { type Tab, TabbedPage } from "../components/pages.tsx";
 import { usePrincipal } from "../context.ts";
 import { type SecuritySection, securityPath } from "../route/route.ts";
 import { ApiTokensSection } from "./api-tokens-section.tsx";
@@ -12,16 +12,16 @@ import { shownSections } from "./sections.ts";
 import { SessionsSection } from "./sessions-section.tsx";
 import { UsersSection } from "./users/users-section.tsx";
 
-const tabs: Tabs<SecuritySection> = {
-  overview: ["Overview", Overview],
-  "join-tokens": ["Join tokens", JoinTokensSection],
-  users: ["Users", UsersSection],
-  roles: ["Roles", RolesSection],
-  sessions: ["Sessions", SessionsSection],
-  "api-tokens": ["API tokens", ApiTokensSection],
-  certificates: ["Certificates", CertificatesSection],
-  "client-certificates": ["Client certificates", ClientCertificatesSection],
-  audit: ["Audit", AuditSection],
+const tabs: Readonly<Record<SecuritySection, Tab>> = {
+  overview: { title: "Overview", content: Overview },
+  "join-tokens": { title: "Join tokens", content: JoinTokensSection },
+  users: { title: "Users", content: UsersSection },
+  roles: { title: "Roles", content: RolesSection },
+  sessions: { title: "Sessions", content: SessionsSection },
+  "api-tokens": { title: "API tokens", content: ApiTokensSection },
+  certificates: { title: "Certificates", content: CertificatesSection },
+  "client-certificates": { title: "Client certificates", content: ClientCertificatesSection },
+  audit: { title: "Audit", content: AuditSection },
 };
 
 /** Who and what is trusted, and who did what. Only the parts that the user may see are offered. */

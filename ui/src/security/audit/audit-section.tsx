@@ -6,7 +6,7 @@ import { LoadedContent } from "../../components/loaded-content.tsx";
 import { Section } from "../../components/panel.tsx";
 import { RequestFilter } from "../../components/toolbar.tsx";
 import { formatMoment, formatTime } from "../../format/time.ts";
-import { ALL, asChoices, InlineSelect } from "../../forms/fields.tsx";
+import { ALL, asChoices, fieldsOf, InlineSelect } from "../../forms/fields.tsx";
 import { query, replaceQuery } from "../../route/location.ts";
 import { useNameOf, useNodes, usePages, useSession } from "../../session/session-context.ts";
 import { type AuditFilter, auditFilterOf, outcomes, queryOfFilter } from "./audit-filter.ts";
@@ -50,20 +50,11 @@ function Filters({ filter }: { readonly filter: AuditFilter }) {
     .map(
       ({ id, name, membership: { state } }) => [id, state === "alive" ? name : `${name} (${state})`] as const,
     );
+  const field = fieldsOf({ ...filter }, replaceQuery);
   return (
     <div class="toolbar">
-      <InlineSelect
-        label="Node"
-        value={filter.node}
-        choices={[["", "this node"], ...others]}
-        onChange={(node) => replaceQuery({ node })}
-      />
-      <InlineSelect
-        label="Outcome"
-        value={filter.outcome}
-        choices={[ALL, ...asChoices(outcomes)]}
-        onChange={(outcome) => replaceQuery({ outcome })}
-      />
+      <InlineSelect label="Node" {...field("node")} choices={[["", "this node"], ...others]} />
+      <InlineSelect label="Outcome" {...field("outcome")} choices={[ALL, ...asChoices(outcomes)]} />
       <input
         type="search"
         class="search"

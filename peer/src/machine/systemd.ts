@@ -35,13 +35,13 @@ export function systemdNotifier(
       // Half the time that systemd allows, as sd_watchdog_enabled(3) advises.
       const intervalMs = Number(env.WATCHDOG_USEC ?? 0) / 1000 / 2;
       const tellAlive = () => notify("WATCHDOG=1");
-      if (intervalMs > 0)
-        watchdog = repeat(
-          clock,
-          () => intervalMs,
-          tellAlive,
-          () => {},
-        );
+      if (!(intervalMs > 0)) return;
+      watchdog = repeat(
+        clock,
+        () => intervalMs,
+        tellAlive,
+        () => {},
+      );
     },
     /** To be called when its process is to end. */
     async stop(): Promise<void> {

@@ -66,14 +66,10 @@ export class Author {
   ownBeginning: (Beginning & { readonly guid: string }) | undefined;
   /** False until there was an exchange with another peer, who may have what this one's disk has lost. */
   isChecked = true;
-  /** Names the generations of the own document. Set by `begin` and `renew` alone, as are the following. */
-  epoch = "";
-  /** How many epochs this peer has had, this one included, as far as it knows. */
-  ordinal = 0;
-  /** What the client id in the mesh document is made of: the epoch that the process has started in. */
-  meshEpoch = "";
-  /** The Yjs client id for the mesh document. */
-  meshClient = 0;
+  #epoch = "";
+  #ordinal = 0;
+  #meshEpoch = "";
+  #meshClient = 0;
 
   /** Writes nothing before `begin` has told the epoch. */
   constructor(self: NodeId) {
@@ -85,12 +81,32 @@ export class Author {
     return !this.isChecked && (this.meshBeginning !== undefined || this.ownBeginning !== undefined);
   }
 
+  /** Names the generations of the own document. */
+  get epoch(): string {
+    return this.#epoch;
+  }
+
+  /** What the client id in the mesh document is made of: the epoch that the process has started in. */
+  get meshEpoch(): string {
+    return this.#meshEpoch;
+  }
+
+  /** The Yjs client id for the mesh document. */
+  get meshClient(): number {
+    return this.#meshClient;
+  }
+
+  /** How many epochs this peer has had, this one included, as far as it knows. */
+  get ordinal(): number {
+    return this.#ordinal;
+  }
+
   /** Goes on in an epoch that is the store's. */
   begin({ epoch, ordinal }: { readonly epoch: string; readonly ordinal: number }): void {
-    this.ordinal = ordinal;
-    this.epoch = epoch;
-    this.meshEpoch = epoch;
-    this.meshClient = meshClient(this.self, epoch);
+    this.#ordinal = ordinal;
+    this.#epoch = epoch;
+    this.#meshEpoch = epoch;
+    this.#meshClient = meshClient(this.self, epoch);
   }
 
   /** What was written and not checked yet; undefined when that is nothing, or all is checked. */
@@ -114,8 +130,8 @@ export class Author {
 
   /** Starts a new line of generations: the old one has been continued differently elsewhere. */
   renew(epoch: string): void {
-    this.epoch = epoch;
-    this.ordinal++;
+    this.#epoch = epoch;
+    this.#ordinal++;
   }
 }
 

@@ -5,6 +5,7 @@ import { Download } from "./download.ts";
 import { FileDirectory, missing } from "./file-directory.ts";
 import { serveFiles } from "./file-server.ts";
 import {
+  type ExpectedFile,
   type FileRoom,
   type FileStore,
   type MeshFileStoreComponents,
@@ -82,8 +83,12 @@ export class MeshFileStore implements FileStore, Service {
     return this.has(sha256) ? [this.#components.network.self, ...others] : others;
   }
 
-  async add(...given: Parameters<FileStore["add"]>): Promise<StoredFile> {
-    const file = await this.#directory.add(...given);
+  async add(
+    content: AsyncIterable<Uint8Array>,
+    expected: ExpectedFile,
+    options: TransferOptions,
+  ): Promise<StoredFile> {
+    const file = await this.#directory.add(content, expected, options);
     this.#holders.announce();
     return file;
   }

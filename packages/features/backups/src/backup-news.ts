@@ -52,11 +52,10 @@ export function backupNews({ clock, documents, logger, nodes, onNews }: BackupNe
     }
   };
   const followAll = () => follow(new Set(nodes.all()));
+  const followNone = () => follow(new Set());
   const onError = (error: unknown) => logger.warn({ error }, "Could not follow the backups of other nodes");
   return backgroundService("news of backups", (subscriptions) => {
-    subscriptions.add(documents.mesh.collection(deletionsCollection).observe(tell), news, () =>
-      follow(new Set()),
-    );
+    subscriptions.add(documents.mesh.collection(deletionsCollection).observe(tell), news, followNone);
     followAll();
     subscriptions.add(repeat(clock, () => NEW_NODES_EVERY_MS, followAll, onError));
   });

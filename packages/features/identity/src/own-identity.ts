@@ -173,7 +173,7 @@ export function ownIdentity(components: OwnIdentityComponents, contestPath: stri
     subscriptions.add(clock.setTimer(() => onSettled("dismissed"), FAREWELL_MS));
   }
 
-  return { name: "own identity", isContested, start, stop, meet };
+  return { name: "own identity", isContested: earlier !== undefined, start, stop, meet };
 }
 
 const contestSchema = z.object({

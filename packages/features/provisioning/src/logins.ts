@@ -12,7 +12,7 @@ export interface Login {
   /** For an installation. */
   readonly joinToken?: string;
   /** For a removal: the user's own in the mesh. */
-  readonly context?: MeshCallContext & { readonly password: string };
+  readonly revoker?: MeshCallContext & { readonly password: string };
   /** Whether this operation has put a peer there. */
   hasInstalled?: boolean;
 }

@@ -97,7 +97,7 @@ export async function deprovision(
   const ids = { login: parts.newId(), node: machine.id, name: machine.name };
   return start(parts, context, {
     machine,
-    login: { ...login, context: { requester, correlationId, password } },
+    login: { ...login, revoker: { requester, correlationId, password } },
     kind: "nodes.deprovision",
     title: `Remove Pi-Controller from ${machine.name}`,
     access,

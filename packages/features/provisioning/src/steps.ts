@@ -108,13 +108,13 @@ function removeStep({ logins, mesh, withRoot }: StepParts): StepAction {
     async run({ login: id, name, node }, { report }) {
       const login = logins.get(id);
       logins.forget(id);
-      if (login?.context === undefined) throw restarted(name);
-      const { context } = login;
+      if (login?.revoker === undefined) throw restarted(name);
+      const { revoker } = login;
       let isRevoked = false;
       const remove = () =>
         withRoot(login, async (access) => {
           report("Revoking the node", 0.2);
-          await mesh.revoke(node, context.password, context);
+          await mesh.revoke(node, revoker.password, revoker);
           isRevoked = true;
           report("Removing Pi-Controller", 0.5);
           await removePeer(access);

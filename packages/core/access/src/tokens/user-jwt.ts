@@ -105,11 +105,18 @@ export function makeUserJwt(
     node,
     via: source.via,
   };
-  const [kid, key, own] =
+  const token =
     source.via === "session"
-      ? [node, source.nodeKey, { sub: source.userId, cred: source.sessionId, del: source.delegation }]
-      : [source.token.id, source.key, { sub: source.token.user, cred: source.token.id }];
-  const token = signCompact({ typ, kid }, { ...payload, ...own }, key);
+      ? signCompact(
+          { typ, kid: node },
+          { ...payload, sub: source.userId, cred: source.sessionId, del: source.delegation },
+          source.nodeKey,
+        )
+      : signCompact(
+          { typ, kid: source.token.id },
+          { ...payload, sub: source.token.user, cred: source.token.id },
+          source.key,
+        );
   return { token, expiresAt: new Date(exp * 1_000).toISOString() };
 }
 

@@ -48,6 +48,7 @@ export function clientHas(header: string | undefined, tag: string): boolean {
 
 /** @returns undefined for what is no list of entity tags */
 function parseTags(header: string): readonly EntityTag[] | undefined {
+  // The expression is sticky: it stops at the first text that is no tag, and all from there on is the rest.
   const matches = [...header.matchAll(NEXT_TAG)];
   const rest = header.replace(NEXT_TAG, "");
   if (matches.length === 0 || matches.length > MAX_TAGS || /[^, \t]/.test(rest)) return undefined;

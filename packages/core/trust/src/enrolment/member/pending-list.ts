@@ -163,7 +163,7 @@ const TOO_MANY = "There are too many knocks";
 type KnockJudge = (knock: EnrolmentKnock, address: string) => PendingNodeReport;
 
 /** Decides which knocks of nodes that carry a join token are believed, and so cost this member a dial. */
-export function knockJudge({ clock, trust }: EnrolmentComponents): KnockJudge {
+export function knockJudge({ clock, trust }: Pick<EnrolmentComponents, "clock" | "trust">): KnockJudge {
   const limit = requestLimit({ perSecond: 0.2, burst: 5 }, { perSecond: 2, burst: 20 }, TOO_MANY);
   const lastKnocks = new RecentMap<NodeId, { readonly atMs: number; readonly heardMs: number }>(MAX_NODES);
 

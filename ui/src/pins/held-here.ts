@@ -19,10 +19,7 @@ interface Components {
 }
 
 /** A lease that ended though this page renewed it. */
-interface LostLease {
-  readonly id: ReservationId;
-  readonly resource: string;
-  readonly nodeName: string;
+interface LostLease extends Remembered {
   readonly reason: string;
 }
 

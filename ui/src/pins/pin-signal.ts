@@ -1,11 +1,8 @@
-import type { GpioChange, GpioView, Level } from "@pi-controller/schema";
+import type { GpioChange, GpioView, Observed } from "@pi-controller/schema";
 
-export interface PinSignal {
+export interface PinSignal extends Pick<Observed, "level" | "dutyCycle" | "frequencyHz"> {
   /** `unknown`: its owner does not answer, or never told. */
   readonly status: "current" | "unknown";
-  readonly level: Level | null;
-  readonly dutyCycle: number | null;
-  readonly frequencyHz: number | null;
   /** When the owner saw it, by its clock; null when it never did. */
   readonly asOf: string | null;
 }

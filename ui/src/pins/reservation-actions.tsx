@@ -1,5 +1,5 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
-import { type GpioView, MeshError, parseInput, transferSchema } from "@pi-controller/schema";
+import { type GpioView, isDriven, MeshError, parseInput, transferSchema } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -95,7 +95,6 @@ function ForceReleaseDialog({ view, ...dialog }: DialogProperties) {
   const { client } = useSession();
   const { resource, onExpire, mode, state } = view;
   const { cluster, who } = shownHolder(view);
-  const isDriven = mode.kind === "output" || mode.kind === "pwm";
   return (
     <FormDialog
       title={`Take ${resource} from ${who}?`}
@@ -113,7 +112,7 @@ function ForceReleaseDialog({ view, ...dialog }: DialogProperties) {
             {who} loses {resource} of {view.nodeName} immediately, even in the middle of a task: their next
             write is refused.
           </p>
-          {isDriven && (
+          {isDriven(mode) && (
             <p>
               The pin {endTexts[onExpire]}, as set in the reservation. Then it goes to the next user in the
               queue.

@@ -1,5 +1,5 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
-import type { GpioView } from "@pi-controller/schema";
+import { type GpioView, isDriven } from "@pi-controller/schema";
 import { Button } from "../components/button.tsx";
 import { usePrincipal } from "../context.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
@@ -119,6 +119,6 @@ function LeaseControl({ view }: { readonly view: GpioView }) {
 const HIDDEN_TAB_MS = 180_000;
 
 function endText({ mode, onExpire }: GpioView): string {
-  if (mode.kind !== "output" && mode.kind !== "pwm") return "others can then reserve it";
+  if (!isDriven(mode)) return "others can then reserve it";
   return `the pin then ${endTexts[onExpire]}`;
 }

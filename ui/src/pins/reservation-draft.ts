@@ -8,45 +8,20 @@ import {
 import { filledIn, numberIn } from "../forms/filled-in.ts";
 import { kindOf } from "./resource.ts";
 
-/** What is in the form of a reservation: numbers are text until they are sent. */
-export interface ReservationDraft {
-  readonly kind: "input" | "output" | "pwm";
-  readonly name: string;
-  readonly purpose: string;
-  readonly namespace: string;
-  readonly isLease: boolean;
-  readonly ttlMs: string;
-  readonly onExpire: OnExpire;
-  readonly watchdogMs: string;
-  readonly pull: string;
-  readonly edges: string;
-  readonly debounceMs: string;
-  readonly activeLow: boolean;
-  readonly drive: string;
-  readonly initial: string;
-  readonly method: string;
-  readonly frequencyHz: string;
-  readonly dutyPercent: string;
-  readonly inverted: boolean;
-  readonly priority: string;
-  readonly preemptible: boolean;
-  readonly preempt: boolean;
-  readonly waitSeconds: string;
-  readonly powerMilliwatts: string;
-  readonly keep: "auto" | "yes" | "no";
-}
-
 /** Where nothing flickers and nothing whistles. */
 const USUAL_FREQUENCY_HZ = 1_000;
 
-export const emptyDraft: ReservationDraft = {
-  kind: "output",
+/** What is in the form of a reservation: numbers are text until they are sent. */
+export type ReservationDraft = Readonly<typeof emptyDraft>;
+
+export const emptyDraft = {
+  kind: "output" as "input" | "output" | "pwm",
   name: "",
   purpose: "",
   namespace: "default",
   isLease: true,
   ttlMs: "60000",
-  onExpire: "input",
+  onExpire: "input" as OnExpire,
   watchdogMs: "",
   pull: "none",
   edges: "both",
@@ -63,7 +38,7 @@ export const emptyDraft: ReservationDraft = {
   preempt: false,
   waitSeconds: "0",
   powerMilliwatts: "0",
-  keep: "auto",
+  keep: "auto" as "auto" | "yes" | "no",
 };
 
 /** The usual frequency, or the nearest one that a pin can make; software makes 100 Hz at most. */

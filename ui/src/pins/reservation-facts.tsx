@@ -1,5 +1,5 @@
 import { GUEST_CLUSTER, shownHolder } from "@pi-controller/kubernetes/contract";
-import type { GpioView } from "@pi-controller/schema";
+import { type GpioView, isDriven } from "@pi-controller/schema";
 import { Meter } from "../components/measurements.tsx";
 import { Facts } from "../components/panel.tsx";
 import { Ago, FromNow } from "../components/time.tsx";
@@ -16,7 +16,6 @@ import { usePins } from "./use-node-pins.ts";
 export function ReservationFacts({ view }: { readonly view: GpioView }) {
   const leftMs = remainingMs(view, usePins().heardAt ?? 0, useSecond());
   const { mode, onExpire, watchdogMs, pending } = view;
-  const isDriven = mode.kind === "output" || mode.kind === "pwm";
   return (
     <Facts
       facts={[
@@ -25,7 +24,7 @@ export function ReservationFacts({ view }: { readonly view: GpioView }) {
         ["Lease", view.state === "granted" ? remainingText(view, leftMs) : termText(view)],
         view.waitsUntil !== null && ["Leaves the queue", <FromNow key="waits" timestamp={view.waitsUntil} />],
         view.grantedAt !== null && ["Granted", <Ago key="granted" timestamp={view.grantedAt} />],
-        isDriven && ["When it ends", `the pin ${endTexts[onExpire]}`],
+        isDriven(mode) && ["When it ends", `the pin ${endTexts[onExpire]}`],
         watchdogMs !== null && [
           "Watchdog",
           `releases the pin after ${formatTerm(watchdogMs)} without a write`,
@@ -35,7 +34,10 @@ export function ReservationFacts({ view }: { readonly view: GpioView }) {
           "Priority",
           `${view.priority}${view.preemptible ? ", can be taken by a higher priority" : ""}`,
         ],
-        isDriven && ["Last value", view.keep ? "restored after a restart" : "not restored after a restart"],
+        isDriven(mode) && [
+          "Last value",
+          view.keep ? "restored after a restart" : "not restored after a restart",
+        ],
         pending !== null && [
           "Not yet applied",
           <span key="pending">

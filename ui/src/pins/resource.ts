@@ -1,4 +1,4 @@
-import { gpioResourceTextSchema } from "@pi-controller/schema";
+import { gpioResourceTextSchema, hexByte } from "@pi-controller/schema";
 
 /** What a reservation is about. */
 type ResourceKind = "pin" | "i2c" | "spi";
@@ -22,11 +22,6 @@ export function i2cResource(bus: number, address: number): string {
 /** Of the devices of a node as it tells them: `0.0` is `spi-0.0`. */
 export function spiResource(device: string): string {
   return `spi-${device}`;
-}
-
-/** A byte as `0x0a`. */
-export function hexByte(byte: number): string {
-  return `0x${byte.toString(16).padStart(2, "0")}`;
 }
 
 /** Reads a resource out of an address bar; null when it is none. */

@@ -1,14 +1,11 @@
+import type { ClientClock } from "@pi-controller/client";
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 
 /** Port: time, as far as the page needs it; tests drive it by hand. */
-export interface PageClock {
+export interface PageClock extends ClientClock {
   /** Wall clock of the browser, in ms since 1970. Never compared with a peer's. */
   now(): number;
-  /** Monotonic time in ms from an arbitrary start. */
-  monotonic(): number;
-  /** Calls back once, no sooner than `delayMs` from now. */
-  setTimer(callback: () => void, delayMs: number): { cancel(): void };
 }
 
 /** The browser's own. */

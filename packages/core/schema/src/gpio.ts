@@ -25,6 +25,19 @@ export const gpioResourceTextSchema = z.union(
 /** BCM number of a GPIO of the header: what a pin is everywhere inside. */
 export const bcmSchema = z.int().min(0).max(57);
 
+/**
+ * Addresses of I2C devices. Those below 0x03 are general call, CBUS and other formats, those above 0x77 the first bytes of
+ * 10-bit addresses and device ids: NXP UM10204 (I2C-bus specification), 3.1.12, table 4. 0x03 to 0x07 are reserved
+ * there too; devices use them nevertheless, and i2cdetect looks there.
+ */
+export const FIRST_I2C_ADDRESS = 0x03;
+export const LAST_I2C_ADDRESS = 0x77;
+
+/** An address or a register as people write it: `0x0a`. */
+export function hexByte(byte: number): string {
+  return `0x${byte.toString(16).padStart(2, "0")}`;
+}
+
 export const levelSchema = z.enum(["low", "high"]);
 export type Level = z.infer<typeof levelSchema>;
 export const pullSchema = z.enum(["none", "up", "down"]);
@@ -68,6 +81,11 @@ export const gpioModeSchema = z.discriminatedUnion("kind", [
 export type GpioMode = z.infer<typeof gpioModeSchema>;
 export type InputMode = z.infer<typeof inputModeSchema>;
 export type PwmMode = z.infer<typeof pwmModeSchema>;
+
+/** Whether the owner drives the pin in this mode. */
+export function isDriven(mode: GpioMode): boolean {
+  return mode.kind === "output" || mode.kind === "pwm";
+}
 
 /** What is asked of a pin that is driven. What a PWM leaves out stays as it is. */
 export const gpioValueSchema = z.union(

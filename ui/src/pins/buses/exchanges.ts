@@ -1,5 +1,12 @@
-import { fieldError, type I2cOperation, i2cOperationSchema, parseInput } from "@pi-controller/schema";
-import { hexByte } from "../resource.ts";
+import {
+  FIRST_I2C_ADDRESS,
+  fieldError,
+  hexByte,
+  type I2cOperation,
+  i2cOperationSchema,
+  LAST_I2C_ADDRESS,
+  parseInput,
+} from "@pi-controller/schema";
 
 /** What is in the form of an I2C transaction. */
 export interface I2cDraft {
@@ -78,10 +85,6 @@ export function formatAscii(bytes: readonly number[]): string {
   return bytes.map((byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : ".")).join("");
 }
 
-/** Addresses that are asked: the others are reserved by the I2C specification (UM10204, 3.1.12). */
-const FIRST_ADDRESS = 0x03;
-const LAST_ADDRESS = 0x77;
-
 export interface ScanCell {
   readonly address: number;
   /** `outside`: such an address is not asked. `silent`: nothing answered. */
@@ -106,7 +109,7 @@ function stateOf(
   answering: readonly number[],
   reserved: ReadonlySet<number>,
 ): ScanCell["state"] {
-  if (address < FIRST_ADDRESS || address > LAST_ADDRESS) return "outside";
+  if (address < FIRST_I2C_ADDRESS || address > LAST_I2C_ADDRESS) return "outside";
   if (reserved.has(address)) return "reserved";
   return answering.includes(address) ? "answers" : "silent";
 }

@@ -1,3 +1,5 @@
+import type { CertificateView } from "@pi-controller/schema";
+
 /** How much of the life of a certificate is over. */
 export interface Expiry {
   /** 0 when it was made, 1 when it has expired. */
@@ -13,11 +15,7 @@ const SOON_MS = 60 * 24 * 3_600_000;
 /** A renewal that is so much overdue did not just miss its minute. */
 const LATE_MS = 24 * 3_600_000;
 
-export interface Life {
-  readonly notBefore: string;
-  readonly notAfter: string;
-  readonly renewsAt: string | null;
-}
+export type Life = Pick<CertificateView, "notBefore" | "notAfter" | "renewsAt">;
 
 /** @param nowMs by the clock by which the peer judges expiry */
 export function expiryOf({ notBefore, notAfter, renewsAt }: Life, nowMs: number): Expiry {

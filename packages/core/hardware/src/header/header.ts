@@ -1,29 +1,15 @@
-import type { Board } from "@pi-controller/schema";
+import type { Board, HeaderPin, NodeGpio } from "@pi-controller/schema";
 
 /** What a pin is for when a bus or PWM uses it. */
-export interface PinFunction {
-  /** As `SDA1`, `PWM0_0`. */
-  readonly name: string;
-  /** As `alt0`. */
-  readonly alternative: string;
-}
+export type PinFunction = HeaderPin["functions"][number];
 
-export type PowerUpPull = "up" | "down";
+export type PowerUpPull = NonNullable<HeaderPin["powerUpPull"]>;
 
-/** One of the 40 pins. */
-export interface HeaderPlace {
-  /** 1 to 40. */
-  readonly position: number;
-  readonly kind: "gpio" | "3v3" | "5v" | "ground";
-  /** BCM number. */
-  readonly gpio: number | null;
+/** One of the 40 pins, without what uses it at the moment. `gpio` is its BCM number. */
+export interface HeaderPlace extends Readonly<Omit<HeaderPin, "bus" | "functions" | "reservation">> {
   readonly functions: readonly PinFunction[];
-  /** Why nobody may reserve it, as `the ID EEPROM of HATs (I2C0)`; null when it can be. */
-  readonly reservedFor: string | null;
   /** What pulls the pin at power-up, before anybody has set it up; null where no document of ours says. */
   readonly powerUpPull: PowerUpPull | null;
-  /** What the board itself has on the pin, as `a resistor of 1.8 kΩ to 3.3 V`; left out where there is nothing. */
-  readonly wiredTo?: string;
 }
 
 /** Which pins a bus of the header takes. */
@@ -58,15 +44,8 @@ export interface Header {
   /** Every UART that the header can carry; which ones are on, the board says. */
   readonly uarts: readonly UartPins[];
   readonly pwm: readonly PwmPin[];
-  readonly limits: {
-    readonly pinMilliamperes: number;
-    /** Of all pins together; null where no document says. */
-    readonly totalMilliamperes: number | null;
-    /** What 3.3 V times that is; null likewise. */
-    readonly boardMilliwatts: number | null;
-    /** Title and section. */
-    readonly source: string;
-  };
+  /** The totals are null where no document says; `boardMilliwatts` is 3.3 V times the current. `source` has title and section. */
+  readonly limits: Readonly<NodeGpio["limits"]>;
   /** What people should know before they trust this, as that a module's header depends on its carrier. */
   readonly note?: string;
 }

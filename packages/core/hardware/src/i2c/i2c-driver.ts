@@ -26,15 +26,6 @@ export interface I2cDriver {
   stop(): Promise<void>;
 }
 
-/** Addresses below and above are reserved by the I2C specification (NXP UM10204, table 4), as i2cdetect takes them. */
-export const FIRST_ADDRESS = 0x03;
-export const LAST_ADDRESS = 0x77;
-
-/** As people write it: `0x48`. */
-export function addressText(address: number): string {
-  return `0x${address.toString(16).padStart(2, "0")}`;
-}
-
 export function noSuchBus(bus: number): MeshError {
   return new MeshError("NOT_FOUND", `There is no I2C bus ${bus}`);
 }

@@ -1,8 +1,14 @@
 import { errorCode } from "@pi-controller/runtime";
-import { type I2cOperation, MeshError } from "@pi-controller/schema";
+import {
+  FIRST_I2C_ADDRESS,
+  hexByte,
+  type I2cOperation,
+  LAST_I2C_ADDRESS,
+  MeshError,
+} from "@pi-controller/schema";
 import { KeptOpen } from "../device-queue.ts";
 import { deviceError, loadNativePart } from "../native-part.ts";
-import { addressText, FIRST_ADDRESS, type I2cDriver, LAST_ADDRESS, noSuchBus } from "./i2c-driver.ts";
+import { type I2cDriver, noSuchBus } from "./i2c-driver.ts";
 
 export interface LinuxI2cOptions {
   /** Numbers of the buses of the header. */
@@ -78,7 +84,7 @@ async function answering(bus: NativeI2cBus): Promise<number[]> {
     throw new MeshError("UNIMPLEMENTED", "The controller of this I2C bus cannot scan");
   }
   const found: number[] = [];
-  for (let address = FIRST_ADDRESS; address <= LAST_ADDRESS; address++) {
+  for (let address = FIRST_I2C_ADDRESS; address <= LAST_I2C_ADDRESS; address++) {
     const delicate = (address >= 0x30 && address <= 0x37) || (address >= 0x50 && address <= 0x5f);
     const reads = smbusReceiveByte && (delicate || !smbusQuick);
     // Where the controller can only do what is not safe, the address is left out.
@@ -182,7 +188,7 @@ function i2cError(
   bus: number,
   at?: { readonly address: number; readonly operation: number },
 ): MeshError {
-  const address = at === undefined ? "" : addressText(at.address);
+  const address = at === undefined ? "" : hexByte(at.address);
   const where = at === undefined ? `on I2C bus ${bus}` : `on I2C bus ${bus} at operation ${at.operation}`;
   return deviceError(error, (code) => {
     if (isNoAnswer(error)) return ["UNAVAILABLE", `No answer from ${address} ${where}`];

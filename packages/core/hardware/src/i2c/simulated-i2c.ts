@@ -1,7 +1,7 @@
 import type { SerialQueue } from "@pi-controller/runtime";
-import { type I2cOperation, MeshError } from "@pi-controller/schema";
+import { hexByte, type I2cOperation, MeshError } from "@pi-controller/schema";
 import { deviceQueue } from "../device-queue.ts";
-import { addressText, type I2cDriver, noSuchBus } from "./i2c-driver.ts";
+import { type I2cDriver, noSuchBus } from "./i2c-driver.ts";
 
 export interface SimulatedI2cOptions {
   /** Devices by address, by number of the bus. */
@@ -74,7 +74,7 @@ export function simulatedI2c(
           if (device === undefined || !answers(bus, address)) {
             throw new MeshError(
               "UNAVAILABLE",
-              `No answer from ${addressText(address)} on I2C bus ${bus} at operation ${index + 1}`,
+              `No answer from ${hexByte(address)} on I2C bus ${bus} at operation ${index + 1}`,
             );
           }
           results.push(apply(device, operation));

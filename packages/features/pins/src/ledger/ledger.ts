@@ -1,6 +1,7 @@
 import type {
   GpioMode,
   GpioQuota,
+  GpioQuotaView,
   MeshError,
   PwmMode,
   ReservationId,
@@ -36,13 +37,7 @@ export interface ResourceRules {
 export type PwmMethod = "hardware" | "software";
 
 /** What counts against a quota. */
-export interface Usage {
-  readonly pins: number;
-  readonly pwm: number;
-  readonly i2cDevices: number;
-  readonly spiDevices: number;
-  readonly powerMilliwatts: number;
-}
+export type Usage = Readonly<GpioQuotaView["used"]>;
 
 export interface Limits {
   quotaOf(namespace: string): GpioQuota | undefined;

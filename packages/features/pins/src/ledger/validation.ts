@@ -3,15 +3,11 @@ import {
   fieldError,
   type GpioMode,
   type GpioValue,
+  isDriven,
   MeshError,
   problemText,
   type ReservationRequest,
 } from "@pi-controller/schema";
-
-/** Modes whose pin this node drives. */
-export function isDriven(mode: GpioMode): boolean {
-  return mode.kind === "output" || mode.kind === "pwm";
-}
 
 /** What `keep` comes to: kept, unless said otherwise, when it is driven and stands until it is released. */
 export function keepOf(request: Pick<ReservationRequest, "keep" | "mode" | "ttlMs">): boolean {

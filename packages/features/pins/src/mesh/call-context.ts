@@ -1,6 +1,7 @@
 import type { CallContext, Requester } from "@pi-controller/procedures";
 import type { Clock } from "@pi-controller/runtime";
-import { type Access, type GpioChange, MeshError, type ReservationId } from "@pi-controller/schema";
+import { type Access, type GpioChange, MeshError } from "@pi-controller/schema";
+import type { ChangeQuery } from "../use-cases.ts";
 
 /** The same context with less time. */
 export function withTimeout(context: CallContext, timeoutMs: number): CallContext {
@@ -33,18 +34,12 @@ export function mayIn(
   };
 }
 
-/** What somebody wants to hear of; what is left out narrows nothing. */
-export interface ChangeFilter {
-  readonly namespace?: string | undefined;
-  readonly id?: readonly ReservationId[] | undefined;
-}
-
 /**
- * Which changes somebody hears of: those that they asked for and may watch. A pin that nobody holds belongs to no tenant:
- * only users who may watch all tenants see it.
+ * Which changes somebody hears of: those that they asked for and may watch; what is left out narrows nothing. A pin that nobody
+ * holds belongs to no tenant: only users who may watch all tenants see it.
  */
 export function wantedChanges(
-  { namespace, id }: ChangeFilter,
+  { namespace, id }: Pick<ChangeQuery, "id" | "namespace">,
   requester: Requester,
 ): (change: GpioChange) => boolean {
   const followed = id === undefined ? undefined : new Set(id);

@@ -3,13 +3,13 @@ import { RateLimiter } from "@pi-controller/runtime";
 import {
   type GpioView,
   type GpioWrite,
+  isDriven,
   MeshError,
   type NodeId,
   type ReservationId,
   type ReservationRecord,
 } from "@pi-controller/schema";
 import { desiredCollection, desiredDigest, reservationsCollection } from "../collections.ts";
-import { isDriven } from "../ledger/validation.ts";
 import { demandRight, isHolder } from "../owner/writing/guard.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
 

@@ -4,8 +4,8 @@ import {
   type EmergencyStop,
   errorCodeSchema,
   type FencingToken,
-  fencingTokenSchema,
-  gpioValueSchema,
+  gpioBatchSchema,
+  gpioViewSchema,
   type I2cTransaction,
   type NodeGpio,
   observedSchema,
@@ -25,20 +25,14 @@ import * as z from "zod";
 /** One of its reservations as the owner tells it. */
 export const ownedReservationSchema = z.object({
   record: reservationRecordSchema,
-  gpio: z.int().nullable(),
-  position: z.int().nullable(),
-  remainingMs: z.number().nullable(),
+  ...gpioViewSchema.pick({ gpio: true, position: true, remainingMs: true }).shape,
   observed: observedSchema,
   /** By the owner's wall clock. */
   asOf: timestampSchema,
 });
 export type OwnedReservation = z.infer<typeof ownedReservationSchema>;
 
-export const pinWriteSchema = z.strictObject({
-  id: reservationIdSchema,
-  token: fencingTokenSchema,
-  value: gpioValueSchema,
-});
+export const pinWriteSchema = gpioBatchSchema.shape.writes.element;
 export type PinWrite = z.infer<typeof pinWriteSchema>;
 
 /** Of one write among several. */

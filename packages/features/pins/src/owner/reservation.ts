@@ -1,7 +1,12 @@
 import type { GrantedSignal, PwmSetting } from "@pi-controller/hardware";
-import type { GpioValue, Level, Observed, ReservationRecord } from "@pi-controller/schema";
+import {
+  type GpioValue,
+  isDriven,
+  type Level,
+  type Observed,
+  type ReservationRecord,
+} from "@pi-controller/schema";
 import type { Claim, EndReason, Entry } from "../ledger/ledger.ts";
-import { isDriven } from "../ledger/validation.ts";
 import { gpioOf } from "../resources/resource-text.ts";
 
 /**

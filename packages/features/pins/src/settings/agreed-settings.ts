@@ -1,6 +1,6 @@
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import type { SelfReportSigner } from "@pi-controller/mesh";
-import type { Requester, UserEvidence } from "@pi-controller/procedures";
+import type { CallContext, Requester, UserEvidence } from "@pi-controller/procedures";
 import {
   type Clock,
   Emitter,
@@ -59,11 +59,7 @@ export interface AgreedSettingsComponents {
 }
 
 /** The user who sets something, and signs it. */
-export interface Author {
-  readonly requester: Requester;
-  /** As `CallContext.signIntent`. */
-  signIntent(digest: string, validForMs: number): Promise<string>;
-}
+export type Author = Pick<CallContext, "requester" | "signIntent">;
 
 /**
  * Emergency stops of all nodes, quotas and the policy, as far as this node obeys them. Any member can write into the mesh

@@ -1,9 +1,9 @@
 import { canonicalJson } from "@pi-controller/document";
 import { type CallOrigin, otherRequest, requestKeyOf } from "@pi-controller/procedures";
-import { MeshError, type ReservationRecord, type ReservationRequest } from "@pi-controller/schema";
+import { isDriven, MeshError, type ReservationRecord, type ReservationRequest } from "@pi-controller/schema";
 import { decide } from "../../ledger/decide.ts";
 import { settleMode } from "../../ledger/settle-mode.ts";
-import { isDriven, keepOf, validateRequest } from "../../ledger/validation.ts";
+import { keepOf, validateRequest } from "../../ledger/validation.ts";
 import { nextInLine } from "../../ledger/waiting-line.ts";
 import { uptimeEndIn } from "../leases/lease-terms.ts";
 import type { OwnerParts } from "../parts.ts";

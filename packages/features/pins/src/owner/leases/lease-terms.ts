@@ -2,13 +2,8 @@ import type { ReservationRecord } from "@pi-controller/schema";
 import type { MachineTime } from "../components.ts";
 import type { Leases } from "./lease-file.ts";
 
-/** What the clocks say at a start. */
-export interface StartTimes {
-  readonly bootId: string;
-  readonly uptimeMs: number;
-  /** Wall clock that can be trusted not to lie before what is known to have happened. */
-  readonly wallMs: number;
-}
+/** What the clocks say at a start. The wall clock can be trusted not to lie before what is known to have happened. */
+export type StartTimes = Pick<Leases, "bootId" | "uptimeMs" | "wallMs">;
 
 export type TermAtStart =
   /** `endsAtMs` of the machine's monotonic clock; null: until it is released. */

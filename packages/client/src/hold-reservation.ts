@@ -1,8 +1,6 @@
-import { type GpioValue, type GpioView, MeshError } from "@pi-controller/schema";
+import { type GpioView, MeshError } from "@pi-controller/schema";
 import type { GpioClient, ReservationTerms } from "./gpio-client.ts";
-import type { CallOptions } from "./http.ts";
-import { startLease } from "./lease.ts";
-import { meshErrorOf } from "./problem.ts";
+import { type HeldReservation, renewLease } from "./lease.ts";
 import { type ClientClock, type ClientRandom, hostClock, hostRandom } from "./time.ts";
 
 export interface HoldOptions {
@@ -18,18 +16,6 @@ export interface HoldOptions {
   readonly onWaiting?: (view: GpioView) => void;
   readonly clock?: ClientClock;
   readonly random?: ClientRandom;
-}
-
-/** A reservation that is renewed for as long as it is wanted. */
-export interface HeldReservation {
-  readonly view: GpioView;
-  readonly isHeld: boolean;
-  /** @throws MeshError FAILED_PRECONDITION when it is not held any more, and as `GpioClient.gpio.write` */
-  write(value: GpioValue, call?: CallOptions): Promise<GpioView>;
-  /** Stops the renewals and gives it back. @throws MeshError as `GpioClient.gpio.release` */
-  release(call?: CallOptions): Promise<void>;
-  /** Stops the renewals alone: its lease ends by itself, unless somebody else renews it. `signal` means nothing then. */
-  letGo(): void;
 }
 
 /** Its turn is noticed within this time, and well within the lease that starts with it. */
@@ -70,7 +56,7 @@ export async function holdReservation(
     throw new MeshError("CANCELLED", "The reservation is no longer wanted");
   }
   if (token === null) throw new MeshError("INTERNAL", "The peer granted the reservation without a token");
-  return hold(client, { view, token, askedMs }, { ...options, clock });
+  return renewLease(client, { view, token, askedMs }, { ...options, clock });
 }
 
 /**
@@ -89,7 +75,7 @@ export async function keepReservation(
   if (token === null) throw new MeshError("FAILED_PRECONDITION", `${view.resource} is still in the queue`);
   const askedMs = clock.monotonic();
   const { remainingMs } = await client.gpio.renew(id, { token });
-  return hold(client, { view: { ...view, remainingMs }, token, askedMs }, { ...options, clock });
+  return renewLease(client, { view: { ...view, remainingMs }, token, askedMs }, { ...options, clock });
 }
 
 /** Asks again where no answer came: by its key the same grant is found, which would stand unknown otherwise. */
@@ -123,60 +109,6 @@ async function turnOf(client: GpioClient, waiting: GpioView): Promise<GpioView> 
 
 function isOutOfReach(error: unknown): boolean {
   return error instanceof MeshError && (error.code === "UNAVAILABLE" || error.code === "DEADLINE_EXCEEDED");
-}
-
-/** Renews a grant from now on. `askedMs` is when the request was sent whose answer told of it. */
-function hold(
-  { gpio }: GpioClient,
-  { view, token, askedMs }: { readonly view: GpioView; readonly token: string; readonly askedMs: number },
-  { clock, onLost, signal }: HoldOptions & { readonly clock: ClientClock },
-): HeldReservation {
-  const lease = startLease(
-    { clock, renew: (call) => gpio.renew(view.id, { token }, call) },
-    { ttlMs: view.ttlMs, askedMs, remainingMs: view.remainingMs, onLost: lost },
-  );
-
-  function lost(reason: MeshError): void {
-    signal?.removeEventListener("abort", releaseInBackground);
-    onLost?.(reason);
-  }
-
-  function letGo(): void {
-    signal?.removeEventListener("abort", releaseInBackground);
-    lease.end();
-  }
-
-  async function release(call?: CallOptions): Promise<void> {
-    letGo();
-    await gpio.release(view.id, { token }, call);
-  }
-
-  function releaseInBackground(): void {
-    if (!lease.isHeld()) return;
-    release().catch((error: unknown) => onLost?.(meshErrorOf(error, "Could not release the reservation")));
-  }
-
-  async function write(value: GpioValue, call?: CallOptions): Promise<GpioView> {
-    if (!lease.isHeld()) throw new MeshError("FAILED_PRECONDITION", "The reservation has ended");
-    try {
-      return await gpio.write(view.id, { token, value }, call);
-    } catch (error) {
-      lease.judge(error);
-      throw error;
-    }
-  }
-
-  if (signal?.aborted) releaseInBackground();
-  else signal?.addEventListener("abort", releaseInBackground, { once: true });
-  return {
-    view,
-    get isHeld() {
-      return lease.isHeld();
-    },
-    write,
-    release,
-    letGo,
-  };
 }
 
 /** Ends early when the signal aborts; rejects never. */

@@ -23,7 +23,7 @@ export interface HttpRequest {
   /** Sent in place of the client's own credentials. */
   readonly bearer?: string;
   /** Media type of an answer that is text; JSON when left out. */
-  readonly accept?: string;
+  readonly accept?: string | undefined;
   /** Statuses beside 2xx that are answers too and no errors. */
   readonly alsoAccept?: readonly number[];
 }

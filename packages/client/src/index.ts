@@ -18,12 +18,7 @@ export {
 export type { EventFilter, EventStream, EventStreamOptions } from "./event-stream.ts";
 export type { ChangeOptions, GpioClient, GpioListQuery, ReservationTerms } from "./gpio-client.ts";
 export type { GpioStream, GpioStreamHandlers, GpioStreamStatus } from "./gpio-stream.ts";
-export {
-  type HeldReservation,
-  type HoldOptions,
-  holdReservation,
-  keepReservation,
-} from "./hold-reservation.ts";
+export { type HoldOptions, holdReservation, keepReservation } from "./hold-reservation.ts";
 export type {
   CallOptions,
   ClientCredentials,
@@ -32,6 +27,7 @@ export type {
   ClientResponse,
   Download,
 } from "./http.ts";
+export type { HeldReservation } from "./lease.ts";
 export { errorOfAnswer } from "./problem.ts";
 export type { OperationsClient, ProcedureClient } from "./procedure-client.ts";
 export type { StreamGap, StreamPosition, StreamStatus } from "./stream-status.ts";

@@ -1,29 +1,27 @@
-import { type ErrorCode, MeshError } from "@pi-controller/schema";
+import { type ErrorCode, type GpioValue, type GpioView, MeshError } from "@pi-controller/schema";
+import type { GpioClient } from "./gpio-client.ts";
+import type { HoldOptions } from "./hold-reservation.ts";
 import type { CallOptions } from "./http.ts";
 import { meshErrorOf } from "./problem.ts";
 import type { ClientClock } from "./time.ts";
 
-interface Components {
-  readonly clock: ClientClock;
-  /** Resolves when the owner has renewed it. @throws MeshError */
-  readonly renew: (call: CallOptions) => Promise<unknown>;
+/** A reservation that is renewed for as long as it is wanted. */
+export interface HeldReservation {
+  readonly view: GpioView;
+  readonly isHeld: boolean;
+  /** @throws MeshError FAILED_PRECONDITION when it is not held any more, and as `GpioClient.gpio.write` */
+  write(value: GpioValue, call?: CallOptions): Promise<GpioView>;
+  /** Stops the renewals and gives it back. @throws MeshError as `GpioClient.gpio.release` */
+  release(call?: CallOptions): Promise<void>;
+  /** Stops the renewals alone: its lease ends by itself, unless somebody else renews it. `signal` means nothing then. */
+  letGo(): void;
 }
 
-interface Options {
-  /** Null: it stands until it is given back, and there is nothing to renew. */
-  readonly ttlMs: number | null;
-  /** When the request was sent whose answer told of the grant. */
+interface Grant {
+  readonly view: GpioView;
+  readonly token: string;
+  /** When the request was sent whose answer told of it. */
   readonly askedMs: number;
-  /** What was left of the term, as that answer says. */
-  readonly remainingMs: number | null;
-  readonly onLost: (reason: MeshError) => void;
-}
-
-export interface Lease {
-  isHeld(): boolean;
-  end(): void;
-  /** An error of a request under this lease may say that it is over. */
-  judge(error: unknown): void;
 }
 
 /** After these there is nothing left to renew, or nobody who may. */
@@ -37,24 +35,44 @@ const MIN_WAIT_MS = 50;
  * Renews a lease in time. It ends here no later than at the owner: the term counts from the moment at which the
  * request was sent, when the owner cannot have begun to count yet, by a clock that does not jump.
  */
-export function startLease(
-  { clock, renew }: Components,
-  { ttlMs, askedMs, remainingMs, onLost }: Options,
-): Lease {
+export function renewLease(
+  { gpio }: GpioClient,
+  { view, token, askedMs }: Grant,
+  { clock, onLost, signal }: HoldOptions & { readonly clock: ClientClock },
+): HeldReservation {
+  const { id, remainingMs, ttlMs } = view;
   const ended = new AbortController();
   /** Why the last renewal failed, when it did. */
   let failure: MeshError | undefined;
   let endsMs = Number.POSITIVE_INFINITY;
   let timer: { cancel(): void } | undefined;
 
-  function end(): void {
+  const isHeld = () => !ended.signal.aborted && clock.monotonic() < endsMs;
+
+  function letGo(): void {
+    signal?.removeEventListener("abort", releaseInBackground);
     timer?.cancel();
     ended.abort();
   }
 
-  function judge(error: unknown): void {
-    const isOver = error instanceof MeshError && (error.code === "ABORTED" || error.code === "NOT_FOUND");
-    if (isOver) lose(error);
+  async function release(call?: CallOptions): Promise<void> {
+    letGo();
+    await gpio.release(id, { token }, call);
+  }
+
+  function releaseInBackground(): void {
+    if (!isHeld()) return;
+    release().catch((error: unknown) => onLost?.(meshErrorOf(error, "Could not release the reservation")));
+  }
+
+  async function write(value: GpioValue, call?: CallOptions): Promise<GpioView> {
+    if (!isHeld()) throw new MeshError("FAILED_PRECONDITION", "The reservation has ended");
+    try {
+      return await gpio.write(id, { token, value }, call);
+    } catch (error) {
+      if (error instanceof MeshError && (error.code === "ABORTED" || error.code === "NOT_FOUND")) lose(error);
+      throw error;
+    }
   }
 
   function renewAfter(delayMs: number): void {
@@ -68,7 +86,8 @@ export function startLease(
     // As after the machine slept: the owner has ended it, and has perhaps given it to somebody else.
     if (leftMs <= 0) return lose(tooLate());
     try {
-      await renew({ timeoutMs: Math.min(leftMs, ttlMs / RENEWALS_PER_TERM), signal: ended.signal });
+      const timeoutMs = Math.min(leftMs, ttlMs / RENEWALS_PER_TERM);
+      await gpio.renew(id, { token }, { timeoutMs, signal: ended.signal });
       endsMs = sentMs + ttlMs;
       failure = undefined;
       if (!ended.signal.aborted) renewAfter(ttlMs / RENEWALS_PER_TERM - (clock.monotonic() - sentMs));
@@ -96,14 +115,25 @@ export function startLease(
 
   function lose(reason: MeshError): void {
     if (ended.signal.aborted) return;
-    end();
-    onLost(reason);
+    letGo();
+    onLost?.(reason);
   }
 
+  // One without a term stands until it is given back: there is nothing to renew.
   if (ttlMs !== null) {
     const leftMs = Math.min(remainingMs ?? ttlMs, ttlMs);
     endsMs = askedMs + leftMs;
     renewAfter(leftMs - (ttlMs * (RENEWALS_PER_TERM - 1)) / RENEWALS_PER_TERM);
   }
-  return { isHeld: () => !ended.signal.aborted && clock.monotonic() < endsMs, end, judge };
+  if (signal?.aborted) releaseInBackground();
+  else signal?.addEventListener("abort", releaseInBackground, { once: true });
+  return {
+    view,
+    get isHeld() {
+      return isHeld();
+    },
+    write,
+    release,
+    letGo,
+  };
 }

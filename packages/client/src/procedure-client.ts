@@ -98,12 +98,8 @@ function requestOf(
   if (http === undefined) throw new MeshError("UNIMPLEMENTED", `${name} is not available over HTTP`);
   const { method, mediaType } = http;
   const { others, path } = pathOf(name, http.path, input);
-  return {
-    method,
-    path,
-    ...(method === "POST" || method === "PUT" ? { body: others } : { query: others }),
-    ...(mediaType === undefined ? {} : { accept: mediaType }),
-  };
+  const fields = method === "POST" || method === "PUT" ? { body: others } : { query: others };
+  return { method, path, ...fields, accept: mediaType };
 }
 
 /** @returns the path with its fields filled in, and the fields that it has no place for */

@@ -7,9 +7,9 @@ import {
   type Machine,
   openPinHardware,
   systemdStore,
-  WearWatch,
+  wearWatch,
 } from "@pi-controller/hardware";
-import { MachineNamesWatch } from "@pi-controller/hardware/names";
+import { machineNamesWatch } from "@pi-controller/hardware/names";
 import { type Api, createApi, type PeerProtocol } from "@pi-controller/http";
 import {
   AddressBook,
@@ -161,7 +161,7 @@ export async function createMemberStage(
   );
   const { network, gossip } = links;
   identity.serve(network);
-  const machineNames = new MachineNamesWatch(component("network"));
+  const machineNames = machineNamesWatch(component("network"));
   const multicast = createMulticast(config, component);
   const discovery =
     multicast &&
@@ -197,7 +197,7 @@ export async function createMemberStage(
     },
     { intervalMs: () => MEASURE_INTERVAL_MS, alarmsBefore: () => core.pins.alarmsBefore() },
   );
-  const wear = new WearWatch({
+  const wear = wearWatch({
     ...component("hardware"),
     machine,
     emit: (data) => core.events.emit("storage.wear.high", { node: self, data }),

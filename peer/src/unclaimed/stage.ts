@@ -1,5 +1,5 @@
 import { networkInterfaces } from "node:os";
-import { MachineNamesWatch } from "@pi-controller/hardware/names";
+import { machineNamesWatch } from "@pi-controller/hardware/names";
 import { helperHost } from "@pi-controller/hosts/helper";
 import { createSetupApi } from "@pi-controller/http";
 import { AddressBook, hostAnnouncer, openGater, pageAnnouncer, pendingAnnouncer } from "@pi-controller/mesh";
@@ -88,7 +88,7 @@ export async function createUnclaimedStage(config: Config, context: StageContext
       },
     );
   const now = () => Math.max(Date.now(), buildDateMs());
-  const machineNames = new MachineNamesWatch(component("network"));
+  const machineNames = machineNamesWatch(component("network"));
   const reachable = () => reachableNames(config, machineNames.current());
   const certificateNames = () => namesOfNode(config.name, reachable());
   const certificates = new NodeCertificates(

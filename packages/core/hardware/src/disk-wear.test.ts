@@ -2,7 +2,7 @@ import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { EventData } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { DAY_SECONDS, diskWear, WearWatch } from "./disk-wear.ts";
+import { DAY_SECONDS, diskWear, wearWatch } from "./disk-wear.ts";
 import type { DiskCounters } from "./machine.ts";
 
 const HOUR_MS = 3_600_000;
@@ -74,14 +74,14 @@ describe("diskWear", () => {
   });
 });
 
-describe("WearWatch", () => {
+describe("wearWatch", () => {
   it("tells once of each reason to worry, and averages over the last day", async () => {
     const clock = new VirtualClock();
     const told: EventData<"storage.wear.high">[] = [];
     let bytesPerHour = GIGABYTE / 24;
     let counters = twoDays;
     const machine = { diskCounters: async () => counters };
-    const watch = new WearWatch({
+    const watch = wearWatch({
       machine,
       clock,
       logger: silentLogger,

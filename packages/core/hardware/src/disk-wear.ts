@@ -17,6 +17,11 @@ export interface WearWatchComponents {
   readonly emit: (data: EventData<"storage.wear.high">) => void;
 }
 
+export interface WearWatch extends Service {
+  start(): Promise<void>;
+  current(): Promise<DiskWear>;
+}
+
 const INTERVAL_MS = 3_600_000;
 /** Back to a day ago. */
 const READINGS = 24;
@@ -25,54 +30,39 @@ const READINGS = 24;
  * Watches how the disk of this machine wears out. It writes nothing itself: the kernel counts since the start of the machine,
  * the file system for all its life, and the last day is kept in memory.
  */
-export class WearWatch implements Service {
-  readonly name = "wear-watch";
-  readonly #components: WearWatchComponents;
+export function wearWatch({ machine, clock, logger, emit }: WearWatchComponents): WearWatch {
   /** One an hour, oldest first. */
-  #readings: DiskCounters[] = [];
-  readonly #told = new Set<DiskWear["state"]>();
-  #timer: Timer | undefined;
+  let readings: DiskCounters[] = [];
+  const told = new Set<DiskWear["state"]>();
+  let timer: Timer | undefined;
+  const dayAgo = () => (readings.length < READINGS ? undefined : readings[0]);
 
-  constructor(components: WearWatchComponents) {
-    this.#components = components;
+  async function look(): Promise<void> {
+    const counters = await machine.diskCounters();
+    if (counters === null || timer === undefined) return;
+    const { state, summary } = diskWear(counters, dayAgo());
+    readings = [...readings, counters].slice(-READINGS);
+    if ((state !== "near-end" && state !== "wears-fast") || told.has(state)) return;
+    told.add(state);
+    logger.warn({ disk: counters.disk.name }, summary);
+    emit({ disk: counters.disk.name, problem: summary });
   }
 
-  /** The first reading follows an hour later, when a peer has written what it does at its start. */
-  async start(): Promise<void> {
-    const { clock, logger } = this.#components;
-    this.#timer?.cancel();
-    this.#timer = repeat(
-      clock,
-      () => INTERVAL_MS,
-      () => this.#look(),
-      (error) => logger.warn({ error }, "Cannot read what was written to the disk."),
-    );
-  }
-
-  async stop(): Promise<void> {
-    this.#timer?.cancel();
-    this.#timer = undefined;
-    this.#readings = [];
-  }
-
-  async current(): Promise<DiskWear> {
-    return diskWear(await this.#components.machine.diskCounters(), this.#dayAgo());
-  }
-
-  #dayAgo(): DiskCounters | undefined {
-    return this.#readings.length < READINGS ? undefined : this.#readings[0];
-  }
-
-  async #look(): Promise<void> {
-    const counters = await this.#components.machine.diskCounters();
-    if (counters === null || this.#timer === undefined) return;
-    const { state, summary } = diskWear(counters, this.#dayAgo());
-    this.#readings = [...this.#readings, counters].slice(-READINGS);
-    if ((state !== "near-end" && state !== "wears-fast") || this.#told.has(state)) return;
-    this.#told.add(state);
-    this.#components.logger.warn({ disk: counters.disk.name }, summary);
-    this.#components.emit({ disk: counters.disk.name, problem: summary });
-  }
+  return {
+    name: "wear-watch",
+    current: async () => diskWear(await machine.diskCounters(), dayAgo()),
+    /** The first reading follows an hour later, when a peer has written what it does at its start. */
+    async start() {
+      const onError = (error: unknown) => logger.warn({ error }, "Cannot read what was written to the disk.");
+      timer?.cancel();
+      timer = repeat(clock, () => INTERVAL_MS, look, onError);
+    },
+    async stop() {
+      timer?.cancel();
+      timer = undefined;
+      readings = [];
+    },
+  };
 }
 
 export type DiskWear = Omit<NodeWear, "node">;

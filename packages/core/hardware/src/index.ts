@@ -1,5 +1,5 @@
 export { type HardwareEventType, nextAlarms, noAlarms } from "./alarms.ts";
-export { WearWatch } from "./disk-wear.ts";
+export { type WearWatch, wearWatch } from "./disk-wear.ts";
 export { type Edge, idleInput, type LineConfig, type LineLevel } from "./gpio/gpio-driver.ts";
 export { type DescriptorStore, systemdStore } from "./gpio/gpiod/systemd-store.ts";
 export type { PinSimulation } from "./gpio/simulated/simulated-hardware.ts";

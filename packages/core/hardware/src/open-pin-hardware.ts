@@ -23,6 +23,12 @@ export interface PinHardwareComponents {
   readonly store?: DescriptorStore | undefined;
 }
 
+const NOT_STARTED = "The pins of this machine are not started";
+/** Which header is simulated on a machine that has none itself. */
+const SIMULATED_FAMILY = "pi-4";
+/** A daemon on this machine answers at once. */
+const PIGPIO_WITHIN_MS = 300;
+
 /**
  * What this board's header can do. Which adapters do it depends on the board: those of a simulated board are
  * simulated; a Pi up to the 4 has pigpio's where its daemon answers; otherwise they are the kernel's. Their code is
@@ -36,132 +42,97 @@ export function openPinHardware(
   /** Set once a simulated header has started. */
   readonly simulation: PinSimulation | null;
 } {
-  return new BoardPinHardware(components, board, options);
-}
+  const { logger, store } = components;
+  const choice = chooseDriver(board, options);
+  const header = headerFor(board, options, choice);
+  let adapters = absentHardware(NOT_STARTED);
+  let simulation: PinSimulation | null = null;
+  let problem: string | null = null;
 
-const NOT_STARTED = "The pins of this machine are not started";
-/** Which header is simulated on a machine that has none itself. */
-const SIMULATED_FAMILY = "pi-4";
-/** A daemon on this machine answers at once. */
-const PIGPIO_WITHIN_MS = 300;
-
-class BoardPinHardware implements PinHardware {
-  readonly header: Header;
-  readonly #components: PinHardwareComponents;
-  readonly #board: Board;
-  readonly #options: PinHardwareOptions;
-  readonly #choice: DriverChoice;
-  #adapters: PinAdapters = absentHardware(NOT_STARTED);
-  #simulation: PinSimulation | null = null;
-  #problem: string | null = null;
-
-  constructor(components: PinHardwareComponents, board: Board, options: PinHardwareOptions) {
-    this.#components = components;
-    this.#board = board;
-    this.#options = options;
-    this.#choice = chooseDriver(board, options);
-    this.header = headerFor(board, options, this.#choice);
-  }
-
-  get kind() {
-    return this.#adapters.kind;
-  }
-
-  get problem() {
-    return this.#problem ?? this.#adapters.problem?.() ?? null;
-  }
-
-  get simulation() {
-    return this.#simulation;
-  }
-
-  /** Those of a real board are none of a simulated header's business. */
-  get uarts() {
-    const isReal = this.#choice.kind !== "simulated" || this.#board.simulated;
-    return isReal ? (this.#board.uarts ?? []) : [];
-  }
-
-  get gpio() {
-    return this.#adapters.gpio;
-  }
-
-  get pwm() {
-    return this.#adapters.pwm;
-  }
-
-  get i2c() {
-    return this.#adapters.i2c;
-  }
-
-  get spi() {
-    return this.#adapters.spi;
-  }
-
-  /** Looks again when there was no hardware before. */
-  async start(signal: AbortSignal): Promise<void> {
-    if (this.#adapters.kind !== "none") return;
-    try {
-      const adapters = await this.#open(signal);
-      // Left by a process that had another driver.
-      if (adapters.kind !== "gpiod" && this.#components.store !== undefined) dropAll(this.#components.store);
-      await startAll([adapters.gpio, adapters.pwm, ...adapters.services], signal);
-      this.#adapters = adapters;
-      this.#problem = null;
-    } catch (error) {
-      if (!(error instanceof MeshError)) throw error;
-      this.#problem = error.message;
-      this.#adapters = absentHardware(error.message);
-      this.#components.logger.info({ family: this.#board.family }, `No GPIO: ${error.message}`);
-    }
-  }
-
-  async stop(): Promise<void> {
-    const { gpio, pwm, i2c, spi, services } = this.#adapters;
-    this.#adapters = absentHardware(NOT_STARTED);
-    const buses = [
-      { name: "spi", start: async () => {}, stop: () => spi.stop() },
-      { name: "i2c", start: async () => {}, stop: () => i2c.stop() },
-    ];
-    // PWM by software ends before the lines that it switches are gone.
-    await stopAll([gpio, pwm, ...services, ...buses]);
-  }
-
-  async #open(signal: AbortSignal): Promise<PinAdapters> {
-    const choice = this.#choice;
+  async function open(signal: AbortSignal): Promise<PinAdapters> {
     switch (choice.kind) {
       case "none":
         throw new MeshError("FAILED_PRECONDITION", choice.problem);
-      case "simulated":
-        return this.#openSimulated();
+      case "simulated": {
+        const { simulatedHardware } = await import("./gpio/simulated/simulated-hardware.ts");
+        const simulated = simulatedHardware(components, { board, header, file: options.simulationFile });
+        simulation = simulated.simulation;
+        return simulated;
+      }
       case "gpiod":
-        return this.#openGpiod(choice.chip);
+        return openGpiod(choice.chip);
       case "pigpio":
       case "pigpio-or-gpiod": {
         const { pigpioHardware, pigpioHardwareIfThere } = await import("./pigpio/pigpio-hardware.ts");
-        const components = { random: systemRandom(), ...this.#components };
-        const options = { board: this.#board, header: this.header, address: this.#options.pigpiodAddress };
-        if (!("chip" in choice)) return pigpioHardware(components, options);
-        const pigpio = await pigpioHardwareIfThere(components, options, PIGPIO_WITHIN_MS, signal);
-        return pigpio ?? this.#openGpiod(choice.chip);
+        const withRandom = { random: systemRandom(), ...components };
+        const daemon = { board, header, address: options.pigpiodAddress };
+        if (!("chip" in choice)) return pigpioHardware(withRandom, daemon);
+        const pigpio = await pigpioHardwareIfThere(withRandom, daemon, PIGPIO_WITHIN_MS, signal);
+        return pigpio ?? openGpiod(choice.chip);
       }
     }
   }
 
-  async #openSimulated(): Promise<PinAdapters> {
-    const { simulatedHardware } = await import("./gpio/simulated/simulated-hardware.ts");
-    const simulated = simulatedHardware(this.#components, {
-      board: this.#board,
-      header: this.header,
-      file: this.#options.simulationFile,
-    });
-    this.#simulation = simulated.simulation;
-    return simulated;
+  async function openGpiod(chip: string): Promise<PinAdapters> {
+    const { gpiodHardware } = await import("./gpio/gpiod/gpiod-hardware.ts");
+    return gpiodHardware(components, { board, header, chip });
   }
 
-  async #openGpiod(chip: string): Promise<PinAdapters> {
-    const { gpiodHardware } = await import("./gpio/gpiod/gpiod-hardware.ts");
-    return gpiodHardware(this.#components, { board: this.#board, header: this.header, chip });
-  }
+  return {
+    header,
+    // Those of a real board are none of a simulated header's business.
+    uarts: choice.kind !== "simulated" || board.simulated ? (board.uarts ?? []) : [],
+    get kind() {
+      return adapters.kind;
+    },
+    get problem() {
+      return problem ?? adapters.problem?.() ?? null;
+    },
+    get simulation() {
+      return simulation;
+    },
+    get gpio() {
+      return adapters.gpio;
+    },
+    get pwm() {
+      return adapters.pwm;
+    },
+    get i2c() {
+      return adapters.i2c;
+    },
+    get spi() {
+      return adapters.spi;
+    },
+
+    /** Looks again when there was no hardware before. */
+    async start(signal) {
+      if (adapters.kind !== "none") return;
+      try {
+        const opened = await open(signal);
+        // Left by a process that had another driver.
+        if (opened.kind !== "gpiod" && store !== undefined) dropAll(store);
+        await startAll([opened.gpio, opened.pwm, ...opened.services], signal);
+        adapters = opened;
+        problem = null;
+      } catch (error) {
+        if (!(error instanceof MeshError)) throw error;
+        problem = error.message;
+        adapters = absentHardware(error.message);
+        logger.info({ family: board.family }, `No GPIO: ${error.message}`);
+      }
+    },
+
+    async stop() {
+      const { gpio, pwm, i2c, spi, services } = adapters;
+      adapters = absentHardware(NOT_STARTED);
+      const buses = [
+        { name: "spi", start: async () => {}, stop: () => spi.stop() },
+        { name: "i2c", start: async () => {}, stop: () => i2c.stop() },
+      ];
+      // PWM by software ends before the lines that it switches are gone.
+      await stopAll([gpio, pwm, ...services, ...buses]);
+    },
+  };
 }
 
 function headerFor(board: Board, { chip }: PinHardwareOptions, choice: DriverChoice): Header {

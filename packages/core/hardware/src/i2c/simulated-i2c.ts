@@ -1,6 +1,7 @@
 import type { SerialQueue } from "@pi-controller/runtime";
 import { hexByte, type I2cOperation, MeshError } from "@pi-controller/schema";
 import { deviceQueue } from "../device-queue.ts";
+import { setOrDelete, useUp } from "../simulated/faults.ts";
 import { type I2cDriver, noSuchBus } from "./i2c-driver.ts";
 
 export interface SimulatedI2cOptions {
@@ -37,21 +38,11 @@ export function simulatedI2c(
     return found;
   }
 
-  function answers(bus: number, address: number): boolean {
-    const { failing } = busOf(bus);
-    const left = failing.get(address) ?? 0;
-    if (left <= 1) failing.delete(address);
-    else failing.set(address, left - 1);
-    return left === 0;
-  }
+  const answers = (bus: number, address: number) => !useUp(busOf(bus).failing, address);
 
   return {
     control: {
-      plug(bus, address, device) {
-        const { devices } = busOf(bus);
-        if (device === null) devices.delete(address);
-        else devices.set(address, device);
-      },
+      plug: (bus, address, device) => setOrDelete(busOf(bus).devices, address, device),
       failNext: (bus, address, transfers) => void busOf(bus).failing.set(address, transfers),
     },
     buses: () => [...buses.keys()],

@@ -2,13 +2,13 @@ import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { hostname } from "node:os";
 import {
+  backgroundService,
   type Clock,
   Emitter,
   type Logger,
   lastingInterfaces,
   repeat,
   type Service,
-  type Timer,
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { type MachineNames, machineNames } from "./machine-names.ts";
@@ -24,50 +24,31 @@ interface Components {
 const INTERVAL_MS = 10_000;
 const NONE = machineNames({ hostName: "", mdnsName: undefined, searchDomains: [], interfaces: {} });
 
-export class MachineNamesWatch implements Service {
-  readonly name = "machine-names";
-  readonly #components: Components;
-  readonly #changes: Emitter<void>;
-  #current = NONE;
-  #timer: Timer | undefined;
-
-  constructor(components: Components) {
-    this.#components = components;
-    this.#changes = new Emitter((error) =>
-      components.logger.error({ error }, "A listener for this machine's names failed"),
-    );
-  }
-
-  async start(): Promise<void> {
-    const { clock, logger } = this.#components;
-    await this.#look();
-    this.#timer = repeat(
-      clock,
-      () => INTERVAL_MS,
-      () => this.#look(),
-      (error) => logger.error({ error }, "Looking for this machine's names failed"),
-    );
-  }
-
-  async stop(): Promise<void> {
-    this.#timer?.cancel();
-  }
-
+export interface MachineNamesWatch extends Service {
   /** As they were found last; none before the start. */
-  current(): MachineNames {
-    return this.#current;
+  current(): MachineNames;
+  observe(listener: () => void): Unsubscribe;
+}
+
+export function machineNamesWatch({ clock, logger, read = readMachineNames }: Components): MachineNamesWatch {
+  const changes = new Emitter<void>((error) =>
+    logger.error({ error }, "A listener for this machine's names failed"),
+  );
+  let current = NONE;
+
+  async function look(): Promise<void> {
+    const found = await read();
+    if (JSON.stringify(found) === JSON.stringify(current)) return;
+    current = found;
+    changes.emit();
   }
 
-  observe(listener: () => void): Unsubscribe {
-    return this.#changes.on(listener);
-  }
-
-  async #look(): Promise<void> {
-    const found = await (this.#components.read ?? readMachineNames)();
-    if (JSON.stringify(found) === JSON.stringify(this.#current)) return;
-    this.#current = found;
-    this.#changes.emit();
-  }
+  const service = backgroundService("machine-names", async (timers) => {
+    const onError = (error: unknown) => logger.error({ error }, "Looking for this machine's names failed");
+    await look();
+    timers.add(repeat(clock, () => INTERVAL_MS, look, onError));
+  });
+  return { ...service, current: () => current, observe: (listener) => changes.on(listener) };
 }
 
 /** Where Avahi answers programs that do without D-Bus: a line with a question, a line with the answer. */

@@ -8,7 +8,7 @@ import {
   decodeReport,
   decodeResponse,
   encodeCommand,
-  Pieces,
+  inPieces,
   REPORT_BYTES,
   RESPONSE_BYTES,
   type Report,
@@ -36,10 +36,8 @@ export class DaemonSocket {
   readonly #socket: Socket;
   readonly #deadline: SingleTimer;
   readonly #pending: Pending[] = [];
-  readonly #pieces: Pieces;
   /** Undefined on a connection of commands. */
   #onReports: ((reports: readonly Report[]) => void) | undefined;
-  #received: Report[] = [];
   #lost: MeshError | undefined;
   #onLost: (error: MeshError) => void = () => {};
 
@@ -71,18 +69,20 @@ export class DaemonSocket {
     this.#socket = socket;
     // On a connection of reports, too, the answer to the command that made it one comes first.
     const answers = () => this.#onReports === undefined || this.#pending.length > 0;
-    this.#pieces = new Pieces(
+    const received: Report[] = [];
+    const push = inPieces(
       () => (answers() ? RESPONSE_BYTES : REPORT_BYTES),
       (piece) => {
         if (answers()) this.#answer(piece);
-        else this.#received.push(decodeReport(piece));
+        else received.push(decodeReport(piece));
       },
     );
     const lose = (reason: string) =>
       this.#lose(new MeshError("UNAVAILABLE", `Lost the connection to ${where}: ${reason}`));
     socket.on("data", (chunk) => {
       try {
-        this.#receive(chunk);
+        push(chunk);
+        if (received.length > 0) this.#onReports?.(received.splice(0));
       } catch (error) {
         lose(errorMessage(error));
       }
@@ -128,14 +128,6 @@ export class DaemonSocket {
   close(): void {
     this.#onLost = () => {};
     this.#lose(new MeshError("UNAVAILABLE", "The connection to pigpiod was closed"));
-  }
-
-  #receive(chunk: Buffer): void {
-    this.#pieces.push(chunk);
-    if (this.#received.length === 0) return;
-    const reports = this.#received;
-    this.#received = [];
-    this.#onReports?.(reports);
   }
 
   #answer(piece: Buffer): void {

@@ -16,6 +16,8 @@ export interface PigpioHardwareOptions {
   readonly address: string;
 }
 
+const nowNs = () => process.hrtime.bigint();
+
 /**
  * A header through pigpio's daemon; I2C and SPI through the kernel. A daemon that is not there yet, as when a machine
  * starts, is looked for until it is; until then calls fail.
@@ -24,7 +26,11 @@ export function pigpioHardware(
   components: PigpioHardwareComponents,
   options: PigpioHardwareOptions,
 ): PinAdapters {
-  return adaptersOver(connectionTo(components, options, true), components, options);
+  const connection = new PigpioConnection(
+    { ...components, nowNs },
+    { address: options.address, waits: true },
+  );
+  return adaptersOver(connection, components, options);
 }
 
 /**
@@ -38,7 +44,7 @@ export async function pigpioHardwareIfThere(
   withinMs: number,
   signal: AbortSignal,
 ): Promise<PinAdapters | undefined> {
-  const connection = connectionTo(components, options, false);
+  const connection = new PigpioConnection({ ...components, nowNs }, { address: options.address });
   const starting = connection.start(signal).then(
     () => true,
     (error: unknown) => {
@@ -57,14 +63,6 @@ export async function pigpioHardwareIfThere(
       components.logger.debug({ error }, "The search for pigpiod did not end well");
     });
   return undefined;
-}
-
-function connectionTo(
-  components: PigpioHardwareComponents,
-  { address }: PigpioHardwareOptions,
-  waits: boolean,
-): PigpioConnection {
-  return new PigpioConnection({ ...components, nowNs: () => process.hrtime.bigint() }, { address, waits });
 }
 
 function adaptersOver(

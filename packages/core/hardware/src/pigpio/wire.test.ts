@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { command, commandError, decodeReport, decodeResponse, encodeCommand, Pieces } from "./wire.ts";
+import { command, commandError, decodeReport, decodeResponse, encodeCommand, inPieces } from "./wire.ts";
 
 // Bytes as in pigpio's description of its socket interface: numbers of 32 bits, low byte first.
 describe("pigpiod's protocol", () => {
@@ -53,12 +53,11 @@ describe("pieces of a stream", () => {
     const stream = Buffer.from(Array.from({ length: 48 }, (_, index) => index));
     for (let chunk = 1; chunk <= stream.length; chunk++) {
       const taken: string[] = [];
-      const pieces = new Pieces(
+      const push = inPieces(
         () => (taken.length === 0 ? 16 : 12),
         (piece) => taken.push(piece.toString("hex")),
       );
-      for (let from = 0; from < stream.length; from += chunk)
-        pieces.push(stream.subarray(from, from + chunk));
+      for (let from = 0; from < stream.length; from += chunk) push(stream.subarray(from, from + chunk));
       expect(taken).toEqual([
         stream.toString("hex", 0, 16),
         stream.toString("hex", 16, 28),

@@ -95,31 +95,25 @@ export function decodeReport(bytes: Buffer): Report {
   };
 }
 
-/** Cuts a stream into pieces, however it arrives; keeps less than one piece. */
-export class Pieces {
-  readonly #sizeOfNext: () => number;
-  readonly #take: (piece: Buffer) => void;
-  #rest: Buffer = Buffer.alloc(0);
-
-  /**
-   * @param sizeOfNext in bytes, asked before each piece
-   * @param take given each piece before the size of the next one is asked for
-   */
-  constructor(sizeOfNext: () => number, take: (piece: Buffer) => void) {
-    this.#sizeOfNext = sizeOfNext;
-    this.#take = take;
-  }
-
-  push(chunk: Buffer): void {
-    const all = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
+/**
+ * Cuts a stream into pieces, however it arrives; keeps less than one piece.
+ *
+ * @param sizeOfNext in bytes, asked before each piece
+ * @param take given each piece before the size of the next one is asked for
+ * @returns what takes the chunks of the stream
+ */
+export function inPieces(sizeOfNext: () => number, take: (piece: Buffer) => void): (chunk: Buffer) => void {
+  let rest: Buffer = Buffer.alloc(0);
+  return (chunk) => {
+    const all = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
     let from = 0;
-    for (let size = this.#sizeOfNext(); all.length - from >= size; size = this.#sizeOfNext()) {
+    for (let size = sizeOfNext(); all.length - from >= size; size = sizeOfNext()) {
       from += size;
-      this.#take(all.subarray(from - size, from));
+      take(all.subarray(from - size, from));
     }
     // Copied: what is left of a chunk would keep all of it in memory.
-    this.#rest = Buffer.from(all.subarray(from));
-  }
+    rest = Buffer.from(all.subarray(from));
+  };
 }
 
 /** What an error of pigpiod means (pigpio.h, "Error Codes"). */

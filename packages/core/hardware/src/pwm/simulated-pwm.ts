@@ -1,5 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import type { PwmPin } from "../header/header.ts";
+import { setOrDelete } from "../simulated/faults.ts";
 import type { PwmDriver, PwmSetting } from "./pwm-driver.ts";
 import { hardwareOutputs, PwmClaims } from "./pwm-rules.ts";
 
@@ -39,10 +40,7 @@ export function simulatedPwm(
     name: "simulated-pwm",
     control: {
       signalAt: (line) => signals.get(line) ?? null,
-      fail(line, reason) {
-        if (reason === null) failing.delete(line);
-        else failing.set(line, reason);
-      },
+      fail: (line, reason) => setOrDelete(failing, line, reason),
     },
     async start() {
       claims.start(outputs);

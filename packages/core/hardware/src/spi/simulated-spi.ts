@@ -1,5 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import { deviceQueue } from "../device-queue.ts";
+import { setOrDelete } from "../simulated/faults.ts";
 import { checkWholeWords, noSuchDevice, type SpiDriver } from "./spi-driver.ts";
 
 export interface SimulatedSpiDevice {
@@ -26,12 +27,7 @@ export function simulatedSpi(
   const failing = new Map<string, string>();
 
   return {
-    control: {
-      fail(device, reason) {
-        if (reason === null) failing.delete(device);
-        else failing.set(device, reason);
-      },
-    },
+    control: { fail: (device, reason) => setOrDelete(failing, device, reason) },
     devices: () => [...devices.keys()],
 
     async transact(device, settings, transfers) {

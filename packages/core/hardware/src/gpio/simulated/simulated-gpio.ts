@@ -1,6 +1,7 @@
-import type { Clock, Unsubscribe } from "@pi-controller/runtime";
+import type { Clock } from "@pi-controller/runtime";
 import { type Level, MeshError } from "@pi-controller/schema";
 import type { PowerUpPulls } from "../../header/header.ts";
+import { setOrDelete, useUp } from "../../simulated/faults.ts";
 import {
   allFeatures,
   type Edge,
@@ -8,7 +9,6 @@ import {
   idleInput,
   isAskedFor,
   type LineConfig,
-  type LineLevel,
   noOutput,
   noSuchLine,
   notStarted,
@@ -56,200 +56,158 @@ interface Line {
 
 /** GPIO that is not there. It moves with the clock and by its control, and does nothing by chance. */
 export function simulatedGpio(
-  components: { readonly clock: Clock },
+  { clock }: { readonly clock: Clock },
   options: SimulatedGpioOptions,
 ): GpioDriver & { readonly control: SimulatedPins } {
-  return new SimulatedGpio(components, options);
-}
-
-class SimulatedGpio implements GpioDriver {
-  readonly name = "simulated-gpio";
-  readonly features = allFeatures;
-  readonly control: SimulatedPins;
-  readonly #clock: Clock;
-  readonly #lineCount: number;
-  readonly #powerUpPulls: PowerUpPulls;
-  readonly #wires: Wires;
-  readonly #stimuli: Stimuli;
-  readonly #lines = new Map<number, Line>();
-  readonly #consumers = new Map<number, string>();
-  readonly #failing = new Map<number, number>();
-  readonly #losing = new Map<number, number>();
-  readonly #edges = new EdgeQueue();
-  readonly #listeners = new Set<(edges: readonly Edge[]) => void>();
-  #flushing = false;
-  #started = false;
+  const { lines: lineCount, powerUpPulls } = options;
+  const configured = new Map<number, Line>();
+  const consumers = new Map<number, string>();
+  const failing = new Map<number, number>();
+  const losing = new Map<number, number>();
+  const edges = new EdgeQueue();
+  const listeners = new Set<(edges: readonly Edge[]) => void>();
+  const pads = Array.from({ length: lineCount }, (_, line) => padOf(line, idleInput));
+  const wires = new Wires(pads, moved);
+  const stimuli = new Stimuli(clock, move);
+  let flushing = false;
+  let started = false;
   /** While a stimulus moves wires: when that fell due, which may be a moment ago. */
-  #movedAtMs: number | undefined;
+  let movedAtMs: number | undefined;
 
-  constructor({ clock }: { readonly clock: Clock }, { lines, powerUpPulls }: SimulatedGpioOptions) {
-    this.#clock = clock;
-    this.#lineCount = lines;
-    this.#powerUpPulls = powerUpPulls;
-    const pads = Array.from({ length: lines }, (_, line) => this.#padOf(line, idleInput));
-    this.#wires = new Wires(pads, (line, level) => this.#moved(line, level));
-    this.#stimuli = new Stimuli(clock, (line, level, atMs) => this.#move(line, level, atMs));
-    this.control = this.#makeControl();
+  function setUp(line: number, config: LineConfig): void {
+    // Before the pad changes: what that moves is no edge of the line as it was before.
+    letGo(line);
+    wires.setPad(line, padOf(line, config));
+    const onLevel = (level: Level) => addEdge(line, level, clock.monotonic());
+    const isDebounced = config.direction === "input" && config.debounceMs > 0;
+    const debounce = isDebounced ? new Debounce(clock, config.debounceMs, wires.level(line), onLevel) : null;
+    configured.set(line, { config, debounce });
   }
 
-  async start(): Promise<void> {
-    if (this.#started) return;
-    this.#started = true;
-    this.#stimuli.start();
+  function letGo(line: number): void {
+    configured.get(line)?.debounce?.stop();
+    configured.delete(line);
+    edges.forget(line);
   }
 
-  async stop(): Promise<void> {
-    this.#started = false;
-    this.#stimuli.stop();
-    for (const line of [...this.#lines.keys()]) this.#letGo(line);
-  }
-
-  async configure(lines: ReadonlyMap<number, LineConfig>): Promise<void> {
-    if (!this.#started) throw notStarted();
-    for (const line of lines.keys()) {
-      if (!(line >= 0 && line < this.#lineCount)) throw noSuchLine(line, this.#lineCount);
-      const consumer = this.#consumers.get(line);
-      if (consumer !== undefined && !this.#lines.has(line)) throw takenElsewhere(line, consumer);
-    }
-    for (const [line, config] of lines) this.#setUp(line, config);
-  }
-
-  async release(line: number, leave: "input" | "as-is"): Promise<void> {
-    if (!this.#lines.has(line)) return;
-    this.#letGo(line);
-    if (leave === "input") this.#wires.setPad(line, this.#padOf(line, idleInput));
-  }
-
-  async read(lines: readonly number[]): Promise<readonly Level[]> {
-    return lines.map((line) => {
-      const { config, debounce } = this.#taken(line);
-      return swappedWhen(config.activeLow, debounce?.level ?? this.#wires.level(line));
-    });
-  }
-
-  async write(levels: readonly LineLevel[]): Promise<void> {
-    for (const { line } of levels) {
-      if (this.#taken(line).config.direction !== "output") throw noOutput(line);
-      if (this.#failing.size > 0) this.#failWhenTold(line);
-    }
-    for (const { line, level } of levels) {
-      const { config } = this.#taken(line);
-      if (config.direction === "output") this.#wires.setPad(line, this.#padOf(line, config, level));
-    }
-  }
-
-  observe(listener: (edges: readonly Edge[]) => void): Unsubscribe {
-    const entry = (edges: readonly Edge[]) => listener(edges);
-    this.#listeners.add(entry);
-    return () => void this.#listeners.delete(entry);
-  }
-
-  #setUp(line: number, config: LineConfig): void {
-    this.#lines.get(line)?.debounce?.stop();
-    this.#edges.forget(line);
-    // Set up before the pad changes: what that moves is no edge of the line as it was before.
-    this.#lines.delete(line);
-    this.#wires.setPad(line, this.#padOf(line, config));
-    const debounce =
-      config.direction === "input" && config.debounceMs > 0
-        ? new Debounce(this.#clock, config.debounceMs, this.#wires.level(line), (level) =>
-            this.#edge(line, level, this.#clock.monotonic()),
-          )
-        : null;
-    this.#lines.set(line, { config, debounce });
-  }
-
-  #letGo(line: number): void {
-    this.#lines.get(line)?.debounce?.stop();
-    this.#lines.delete(line);
-    this.#edges.forget(line);
-  }
-
-  #padOf(line: number, config: LineConfig, level?: Level): Pad {
+  function padOf(line: number, config: LineConfig, level?: Level): Pad {
     if (config.direction === "input") {
-      const pull = config.pull === "power-up" ? (this.#powerUpPulls.get(line) ?? "none") : config.pull;
+      const pull = config.pull === "power-up" ? (powerUpPulls.get(line) ?? "none") : config.pull;
       return { direction: "input", pull };
     }
     const { drive, activeLow } = config;
     return { direction: "output", drive, level: swappedWhen(activeLow, level ?? config.level) };
   }
 
-  #taken(line: number): Line {
-    const taken = this.#lines.get(line);
-    if (taken === undefined) throw this.#started ? notTaken(line) : notStarted();
-    return taken;
-  }
-
-  #failWhenTold(line: number): void {
-    if (!useUp(this.#failing, line)) return;
-    throw new MeshError("UNAVAILABLE", `GPIO${line} cannot be written: its simulated hardware fails`);
+  function taken(line: number): Line {
+    const found = configured.get(line);
+    if (found === undefined) throw started ? notTaken(line) : notStarted();
+    return found;
   }
 
   /** Moves a wire from outside. */
-  #move(line: number, level: Level | null, atMs: number): void {
-    this.#movedAtMs = atMs;
-    this.#wires.setOutside(line, level);
-    this.#movedAtMs = undefined;
+  function move(line: number, level: Level | null, atMs: number): void {
+    movedAtMs = atMs;
+    wires.setOutside(line, level);
+    movedAtMs = undefined;
   }
 
-  #moved(line: number, level: Level): void {
-    const taken = this.#lines.get(line);
-    if (taken === undefined || taken.config.direction === "output") return;
-    if (taken.debounce !== null) taken.debounce.change(level);
-    else if (taken.config.edges !== "none") {
-      this.#edge(line, level, this.#movedAtMs ?? this.#clock.monotonic());
-    }
+  function moved(line: number, level: Level): void {
+    const found = configured.get(line);
+    if (found === undefined || found.config.direction === "output") return;
+    if (found.debounce !== null) found.debounce.change(level);
+    else if (found.config.edges !== "none") addEdge(line, level, movedAtMs ?? clock.monotonic());
   }
 
-  #edge(line: number, electrical: Level, atMs: number): void {
-    const config = this.#lines.get(line)?.config;
+  function addEdge(line: number, electrical: Level, atMs: number): void {
+    const config = configured.get(line)?.config;
     if (config?.direction !== "input") return;
     const level = swappedWhen(config.activeLow, electrical);
     if (!isAskedFor(config.edges, level)) return;
-    if (useUp(this.#losing, line)) {
-      this.#edges.lose(line);
+    if (useUp(losing, line)) {
+      edges.lose(line);
       return;
     }
-    this.#edges.add(line, level, atMs);
-    if (this.#flushing) return;
-    this.#flushing = true;
-    queueMicrotask(() => this.#flush());
+    edges.add(line, level, atMs);
+    if (flushing) return;
+    flushing = true;
+    queueMicrotask(flush);
   }
 
   /** Apart from what caused the edges, as edges of a real chip come. */
-  #flush(): void {
-    this.#flushing = false;
-    const edges = this.#edges.take();
-    if (edges.length === 0) return;
-    for (const listener of [...this.#listeners]) listener(edges);
+  function flush(): void {
+    flushing = false;
+    const waiting = edges.take();
+    if (waiting.length === 0) return;
+    for (const listener of [...listeners]) listener(waiting);
   }
 
-  #makeControl(): SimulatedPins {
-    return {
-      lines: this.#lineCount,
-      set: (line, level) => this.#stimuli.move(line, this.#wires.outside(line), level),
-      level: (line) => this.#wires.level(line),
-      connect: (line, other) => this.#wires.connect(line, other),
-      disconnect: (line, other) => this.#wires.disconnect(line, other),
-      bounce: (line, durationMs) => this.#stimuli.setBounce(line, durationMs),
-      square: (line, frequencyHz) => this.#stimuli.setSquare(line, frequencyHz),
-      failWrites: (line, times) => setOrDelete(this.#failing, line, times || null),
-      stick: (line, level) => this.#wires.setStuck(line, level),
-      loseEdges: (line, times) => setOrDelete(this.#losing, line, times || null),
-      take: (line, consumer) => setOrDelete(this.#consumers, line, consumer),
-    };
-  }
-}
+  return {
+    name: "simulated-gpio",
+    features: allFeatures,
+    control: {
+      lines: lineCount,
+      set: (line, level) => stimuli.move(line, wires.outside(line), level),
+      level: (line) => wires.level(line),
+      connect: (line, other) => wires.connect(line, other),
+      disconnect: (line, other) => wires.disconnect(line, other),
+      bounce: (line, durationMs) => stimuli.setBounce(line, durationMs),
+      square: (line, frequencyHz) => stimuli.setSquare(line, frequencyHz),
+      failWrites: (line, times) => setOrDelete(failing, line, times || null),
+      stick: (line, level) => wires.setStuck(line, level),
+      loseEdges: (line, times) => setOrDelete(losing, line, times || null),
+      take: (line, consumer) => setOrDelete(consumers, line, consumer),
+    },
 
-/** @returns whether there was one left */
-function useUp(counts: Map<number, number>, line: number): boolean {
-  const left = counts.get(line) ?? 0;
-  if (left === 0) return false;
-  setOrDelete(counts, line, left - 1 || null);
-  return true;
-}
+    async start() {
+      if (started) return;
+      started = true;
+      stimuli.start();
+    },
 
-function setOrDelete<T>(map: Map<number, T>, line: number, value: T | null): void {
-  if (value === null) map.delete(line);
-  else map.set(line, value);
+    async stop() {
+      started = false;
+      stimuli.stop();
+      for (const line of [...configured.keys()]) letGo(line);
+    },
+
+    async configure(lines) {
+      if (!started) throw notStarted();
+      for (const line of lines.keys()) {
+        if (!(line >= 0 && line < lineCount)) throw noSuchLine(line, lineCount);
+        const consumer = consumers.get(line);
+        if (consumer !== undefined && !configured.has(line)) throw takenElsewhere(line, consumer);
+      }
+      for (const [line, config] of lines) setUp(line, config);
+    },
+
+    async release(line, leave) {
+      if (!configured.has(line)) return;
+      letGo(line);
+      if (leave === "input") wires.setPad(line, padOf(line, idleInput));
+    },
+
+    async read(lines) {
+      return lines.map((line) => {
+        const { config, debounce } = taken(line);
+        return swappedWhen(config.activeLow, debounce?.level ?? wires.level(line));
+      });
+    },
+
+    async write(levels) {
+      for (const { line } of levels) {
+        if (taken(line).config.direction !== "output") throw noOutput(line);
+        if (failing.size > 0 && useUp(failing, line)) {
+          throw new MeshError("UNAVAILABLE", `GPIO${line} cannot be written: its simulated hardware fails`);
+        }
+      }
+      for (const { line, level } of levels) wires.setPad(line, padOf(line, taken(line).config, level));
+    },
+
+    observe(listener) {
+      const entry = (told: readonly Edge[]) => listener(told);
+      listeners.add(entry);
+      return () => void listeners.delete(entry);
+    },
+  };
 }

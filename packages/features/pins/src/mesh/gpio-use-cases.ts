@@ -1,11 +1,12 @@
 import { pollFeed } from "@pi-controller/procedures";
+import type { ReservationId } from "@pi-controller/schema";
 import type { GpioUseCases } from "../use-cases.ts";
 import { wantedChanges } from "./call-context.ts";
 import { DesiredValues } from "./desired-values.ts";
 import { HeardPins } from "./heard-pins.ts";
 import { limitSettings } from "./limit-settings.ts";
 import { nodeDescriptions } from "./node-descriptions.ts";
-import { NodeRouter } from "./node-router.ts";
+import { ownerOf } from "./owner-of.ts";
 import { pinOwner } from "./owner-procedures.ts";
 import { writeBatch, writePin } from "./pin-writes.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
@@ -14,36 +15,35 @@ import { stopRequests } from "./stop-requests.ts";
 
 /** The pins of all nodes as one: what is done with a pin, its owner is asked for. */
 export function gpioUseCases(components: GpioUseCaseComponents): GpioUseCases {
-  const { clock, feed, nodes, procedures } = components;
-  const { self } = components.network;
-  const router = new NodeRouter(components, { self });
+  const { clock, feed, procedures } = components;
+  const nodeOf = (id: ReservationId) => ownerOf(components, id);
   const desired = new DesiredValues(components);
-  const views = new ReservationViews({ ...components, router, desired, heard: new HeardPins({ clock }) });
+  const views = new ReservationViews({ ...components, desired, heard: new HeardPins({ clock }) });
+  const writing = { ...components, desired, nodeOf, views };
   return {
     list: (query, context) => views.list(query, context),
-    get: (id, context) => views.get(id, context),
+    get: async (id, context) => views.get(nodeOf(id), id, context),
     async reserve({ node, ...request }, context) {
       return views.ofOwner(node, await procedures.call(pinOwner.reserve, { node, request }, context));
     },
-    write: (id, write, context) =>
-      writePin({ clock, desired, nodes, procedures, router, views }, id, write, context),
-    batch: (batch, context) => writeBatch({ procedures, router }, batch, context),
+    write: (id, write, context) => writePin(writing, id, write, context),
+    batch: (batch, context) => writeBatch(writing, batch, context),
     async renew(id, renewal, context) {
-      return procedures.call(pinOwner.renew, { node: router.ownerOf(id), id, renewal }, context);
+      return procedures.call(pinOwner.renew, { node: nodeOf(id), id, renewal }, context);
     },
     async transfer(id, transfer, context) {
-      const node = router.ownerOf(id);
+      const node = nodeOf(id);
       return views.ofOwner(node, await procedures.call(pinOwner.transfer, { node, id, transfer }, context));
     },
     async release(id, { token = null, force }, context) {
-      const release = { node: router.ownerOf(id), id, token, force: force === "true" };
+      const release = { node: nodeOf(id), id, token, force: force === "true" };
       await procedures.call(pinOwner.release, release, context);
     },
     async i2c(id, transaction, context) {
-      return procedures.call(pinOwner.i2c, { node: router.ownerOf(id), id, transaction }, context);
+      return procedures.call(pinOwner.i2c, { node: nodeOf(id), id, transaction }, context);
     },
     async spi(id, transaction, context) {
-      return procedures.call(pinOwner.spi, { node: router.ownerOf(id), id, transaction }, context);
+      return procedures.call(pinOwner.spi, { node: nodeOf(id), id, transaction }, context);
     },
     async scan(node, bus, context) {
       const addresses = await procedures.call(pinOwner.scan, { node, bus }, context);

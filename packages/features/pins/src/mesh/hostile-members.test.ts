@@ -10,7 +10,7 @@ import { exchangeFixture, OWNER, recordOf, refusalOf, ULID } from "../testing/ex
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
 import { contextOf } from "../testing/test-users.ts";
 import { gpioUseCases } from "./gpio-use-cases.ts";
-import { NodeRouter } from "./node-router.ts";
+import { ownerOf } from "./owner-of.ts";
 
 let mesh: GpioMesh | undefined;
 afterEach(async () => {
@@ -82,9 +82,10 @@ describe("a hostile member", () => {
     }
     const [one, other] = twins;
     const id = reservationIdOf(one, ULID);
-    const routerWith = (claiming: readonly string[], self = "node-self") =>
-      new NodeRouter(
+    const ownerWith = (claiming: readonly string[], self = "node-self") =>
+      ownerOf(
         {
+          network: { self },
           nodes: { all: () => [one, other], nameOf: (node) => node },
           documents: {
             node: (node) => {
@@ -93,12 +94,12 @@ describe("a hostile member", () => {
             },
           },
         },
-        { self },
+        id,
       );
-    expect(routerWith([one]).ownerOf(id)).toBe(one);
-    expect(routerWith([other]).ownerOf(id)).toBe(other);
-    expect(() => routerWith([one, other]).ownerOf(id)).toThrow(/claim this reservation/);
-    expect(routerWith([one, other], one).ownerOf(id)).toBe(one);
+    expect(ownerWith([one])).toBe(one);
+    expect(ownerWith([other])).toBe(other);
+    expect(() => ownerWith([one, other])).toThrow(/claim this reservation/);
+    expect(ownerWith([one, other], one)).toBe(one);
   });
 
   it("shows none of another node's reservations as its own", async () => {

@@ -1,5 +1,5 @@
 import { demand } from "@pi-controller/procedures";
-import { type GpioQuota, type GpioQuotaView, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { reservationsIn } from "../collections.ts";
 import { usageOf } from "../ledger/limits.ts";
 import type { GpioUseCases } from "../use-cases.ts";
@@ -11,14 +11,7 @@ type Components = Pick<GpioUseCaseComponents, "documents" | "nodes" | "settings"
 
 /** What tenants may hold, and what nodes do by themselves: agreed by all, in the mesh document. */
 export function limitSettings({ documents, nodes, settings }: Components): LimitUseCases {
-  /** All records are gone through once, however many quotas there are. */
-  function viewsOf(quotas: readonly GpioQuota[]): readonly GpioQuotaView[] {
-    const recordsOf = Map.groupBy(
-      nodes.all().flatMap((node) => reservationsIn(documents.node(node), node)),
-      ({ namespace }) => namespace,
-    );
-    return quotas.map((quota) => ({ ...quota, used: usageOf(recordsOf.get(quota.namespace) ?? [], null) }));
-  }
+  const allRecords = () => nodes.all().flatMap((node) => reservationsIn(documents.node(node), node));
 
   return {
     /** Those that the requester may see. */
@@ -26,7 +19,10 @@ export function limitSettings({ documents, nodes, settings }: Components): Limit
       const access = { verb: "list", resource: "gpio-quotas" } as const;
       demand(requester, { ...access, namespace: { any: true } });
       const isShown = mayIn(requester, access);
-      return viewsOf(settings.quotas().filter(({ namespace }) => isShown(namespace)));
+      // All records are gone through once, however many quotas there are.
+      const recordsOf = Map.groupBy(allRecords(), ({ namespace }) => namespace);
+      const shown = settings.quotas().filter(({ namespace }) => isShown(namespace));
+      return shown.map((quota) => ({ ...quota, used: usageOf(recordsOf.get(quota.namespace) ?? [], null) }));
     },
 
     /**
@@ -36,9 +32,7 @@ export function limitSettings({ documents, nodes, settings }: Components): Limit
     async setQuota(quota, context) {
       demand(context.requester, { verb: "create", resource: "gpio-quotas" });
       await settings.setQuota(quota.namespace, quota, context);
-      const [view] = viewsOf([quota]);
-      if (view === undefined) throw new MeshError("INTERNAL", "A quota has no view");
-      return view;
+      return { ...quota, used: usageOf(allRecords(), quota.namespace) };
     },
 
     /** @throws MeshError NOT_FOUND */

@@ -19,10 +19,10 @@ it("tells what was written when another node never answers, within the caller's 
     return [{ id: node, observed: OBSERVED }];
   };
   const procedures = { call } as unknown as Procedures;
-  const router = { ownerOf: (id: string) => id };
+  const nodeOf = (id: string) => id;
   const writes = IDS.map((id) => ({ id, token: "1.1", value: { level: "high" } }));
   const context = contextOf("ada", { timeoutMs: 2_000 });
-  expect(await writeBatch({ procedures, router }, gpioBatchSchema.parse({ writes }), context)).toEqual({
+  expect(await writeBatch({ procedures, nodeOf }, gpioBatchSchema.parse({ writes }), context)).toEqual({
     results: [
       { id: IDS[0], ok: true, observed: OBSERVED, error: null },
       { id: IDS[1], ok: false, observed: null, error: { code: "DEADLINE_EXCEEDED", detail: "It is late" } },

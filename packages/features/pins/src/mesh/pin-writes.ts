@@ -6,19 +6,17 @@ import {
   type GpioWrite,
   MeshError,
   type NodeId,
-  type Observed,
   type ReservationId,
 } from "@pi-controller/schema";
 import type { PinWrite, WriteResult } from "../owner/pin-owner.ts";
 import { remaining, withTimeout } from "./call-context.ts";
 import type { DesiredValues } from "./desired-values.ts";
-import type { NodeRouter } from "./node-router.ts";
 import { pinOwner } from "./owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
 import type { ReservationViews } from "./reservation-views.ts";
 
-type Components = Pick<GpioUseCaseComponents, "procedures" | "nodes" | "clock"> & {
-  readonly router: NodeRouter;
+type Components = Pick<GpioUseCaseComponents, "procedures" | "network" | "nodes" | "clock"> & {
+  readonly nodeOf: (id: ReservationId) => NodeId;
   readonly views: ReservationViews;
   readonly desired: DesiredValues;
 };
@@ -30,8 +28,8 @@ export async function writePin(
   write: GpioWrite,
   context: CallContext,
 ): Promise<GpioView> {
-  const { clock, desired, nodes, procedures, router, views } = components;
-  const node = router.ownerOf(id);
+  const { clock, desired, network, nodeOf, nodes, procedures, views } = components;
+  const node = nodeOf(id);
   const left = remaining(context, clock);
   const { token, value, applyWithinMs } = write;
   // Some of the time is needed to leave the value for later.
@@ -40,7 +38,7 @@ export async function writePin(
   try {
     results = await procedures.call(pinOwner.write, { node, writes: [{ id, token, value }] }, mine);
   } catch (error) {
-    if (applyWithinMs === undefined || node === router.self || !isAway(error, nodes.stateOf(node)))
+    if (applyWithinMs === undefined || node === network.self || !isAway(error, nodes.stateOf(node)))
       throw error;
     const record = await desired.leave(id, node, write, applyWithinMs, left());
     return views.ofRecord(node, record);
@@ -50,21 +48,11 @@ export async function writePin(
   if (result === undefined) throw new MeshError("INTERNAL", "A write has no result");
   if ("error" in result) throw new MeshError(result.error.code, result.error.detail);
   await desired.withdraw(id, node);
-  return written(components, node, write, result, left);
-}
-
-/** What was written, without asking the owner again where it has told of the reservation. */
-async function written(
-  { clock, procedures, views }: Components,
-  node: NodeId,
-  { value }: GpioWrite,
-  { id, observed }: { readonly id: ReservationId; readonly observed: Observed },
-  left: () => CallContext,
-): Promise<GpioView> {
+  // What was written, without asking the owner again where it has told of the reservation.
   const record = views.recordOf(node, id);
   if (record !== undefined) {
-    const shown = record.keep ? { ...record, desired: { ...record.desired, ...value } } : record;
-    return views.ofWrite(node, shown, observed, new Date(clock.now()).toISOString());
+    const kept = record.keep ? { ...record, desired: { ...record.desired, ...value } } : record;
+    return views.ofWrite(node, kept, result.observed, new Date(clock.now()).toISOString());
   }
   const [owned] = await procedures.call(pinOwner.list, { node, ids: [id] }, left());
   if (owned === undefined)
@@ -81,7 +69,7 @@ const TIME_FRACTION = 0.9;
  * @returns one result each, in the order of the writes; never rejects for what one node or write ended with
  */
 export async function writeBatch(
-  { procedures, router }: Pick<Components, "procedures"> & { readonly router: Pick<NodeRouter, "ownerOf"> },
+  { nodeOf, procedures }: Pick<Components, "nodeOf" | "procedures">,
   { writes }: GpioBatch,
   context: CallContext,
 ): Promise<GpioBatchResult> {
@@ -89,7 +77,7 @@ export async function writeBatch(
   const groups = new Map<NodeId, { readonly index: number; readonly write: PinWrite }[]>();
   for (const [index, write] of writes.entries()) {
     try {
-      const owner = router.ownerOf(write.id);
+      const owner = nodeOf(write.id);
       groups.set(owner, [...(groups.get(owner) ?? []), { index, write }]);
     } catch (error) {
       results[index] = failed(write.id, error);

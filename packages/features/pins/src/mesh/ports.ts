@@ -7,11 +7,6 @@ import type { GpioEvents } from "../owner/components.ts";
 import type { ChangeFeed } from "../owner/reporting/change-ring.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
 
-export type GpioDocuments = Pick<Documents, "mesh" | "node">;
-
-/** The believable time in ms since 1970. @param node as that one has it, for what it is to judge */
-export type TrustedNow = (node?: NodeId) => number;
-
 /** What the use cases stand on. Each of them picks what it uses. */
 export interface GpioUseCaseComponents {
   /** By which owners are asked, wherever they are: see `ownerProcedures`. */
@@ -19,12 +14,13 @@ export interface GpioUseCaseComponents {
   /** Of this node's pins. */
   readonly feed: ChangeFeed;
   readonly network: Pick<Network, "self">;
-  readonly documents: GpioDocuments;
+  readonly documents: Pick<Documents, "mesh" | "node">;
   /** What all nodes go by. */
   readonly settings: AgreedSettings;
   readonly nodes: MeshNodes;
   readonly events: GpioEvents;
-  readonly now: TrustedNow;
+  /** The believable time in ms since 1970. @param node as that one has it, for what it is to judge */
+  readonly now: (node?: NodeId) => number;
   readonly clock: Clock;
   readonly logger: Logger;
 }

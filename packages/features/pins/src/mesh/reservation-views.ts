@@ -18,12 +18,10 @@ import { gpioOf, parseResource, resourceText } from "../resources/resource-text.
 import { mayIn, remaining, withTimeout } from "./call-context.ts";
 import type { DesiredValues } from "./desired-values.ts";
 import type { HeardPins } from "./heard-pins.ts";
-import type { NodeRouter } from "./node-router.ts";
 import { pinOwner } from "./owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
 
-type Components = Pick<GpioUseCaseComponents, "procedures" | "nodes" | "documents" | "clock"> & {
-  readonly router: NodeRouter;
+type Components = Pick<GpioUseCaseComponents, "procedures" | "network" | "nodes" | "documents" | "clock"> & {
   readonly desired: DesiredValues;
   readonly heard: HeardPins;
 };
@@ -70,20 +68,19 @@ export class ReservationViews {
     return { items: views, total, nextCursor };
   }
 
-  /** As `GpioUseCases.get`. */
-  async get(id: ReservationId, context: CallContext): Promise<GpioView> {
-    const { router } = this.#components;
-    const node = router.ownerOf(id);
-    const asked = node === router.self ? context : withTimeout(context, ONE_WITHIN_MS);
-    const found = await this.#askOwner(node, [id], asked).catch((error: unknown) => {
+  /** As `GpioUseCases.get`, once it is known whose reservation it is. */
+  async get(node: NodeId, id: ReservationId, context: CallContext): Promise<GpioView> {
+    const asked = node === this.#components.network.self ? context : withTimeout(context, ONE_WITHIN_MS);
+    try {
+      const owned = (await this.#askOwner(node, [id], asked)).get(id);
+      if (owned !== undefined) return this.ofOwner(node, owned);
+    } catch (error) {
       const record = this.recordOf(node, id);
       if (!(error instanceof MeshError) || record === undefined) throw error;
-      return this.#knownRecord(node, record, context);
-    });
-    if ("observed" in found) return found;
-    const owned = found.get(id);
-    if (owned === undefined) throw new MeshError("NOT_FOUND", `Reservation ${id} not found`);
-    return this.ofOwner(node, owned);
+      const access = { verb: "get", resource: "gpio", namespace: record.namespace, name: id } as const;
+      if (context.requester.refusal(access) === undefined) return this.ofRecord(node, record);
+    }
+    throw new MeshError("NOT_FOUND", `Reservation ${id} not found`);
   }
 
   /** As the owner tells it, now. */
@@ -124,14 +121,6 @@ export class ReservationViews {
     return reservationsIn(this.#components.documents.node(node), node);
   }
 
-  #knownRecord(node: NodeId, record: ReservationRecord, { requester }: CallContext): GpioView {
-    const { id: name, namespace } = record;
-    if (requester.refusal({ verb: "get", resource: "gpio", namespace, name }) !== undefined) {
-      throw new MeshError("NOT_FOUND", `Reservation ${record.id} not found`);
-    }
-    return this.ofRecord(node, record);
-  }
-
   async #askOwner(node: NodeId, ids: readonly ReservationId[], context: CallContext): Promise<OwnerAnswer> {
     const found = await this.#components.procedures.call(pinOwner.list, { node, ids }, context);
     return new Map(found.map((owned) => [owned.record.id, owned]));
@@ -169,7 +158,7 @@ export class ReservationViews {
   }
 }
 
-export interface Placed {
+interface Placed {
   readonly node: NodeId;
   readonly record: ReservationRecord;
 }
@@ -180,14 +169,14 @@ export interface Placed {
  * @throws MeshError INVALID_ARGUMENT naming `cursor` or `resource`
  */
 function pageOf(
-  all: Iterable<Placed>,
-  { node, namespace, resource, name, state, limit, cursor }: Omit<GpioQuery, "limit"> & { limit: number },
+  all: readonly Placed[],
+  { node, namespace, resource, name, state, limit, cursor }: GpioQuery,
 ): { readonly items: readonly Placed[]; readonly total: number; readonly nextCursor: string | null } {
   const canonical = resource === undefined ? undefined : canonicalResource(resource);
   if (cursor !== undefined && !reservationIdSchema.safeParse(cursor).success) {
     throw fieldError("Invalid query: cursor", "cursor", "must be the nextCursor of an earlier answer");
   }
-  const found = [...all].filter(
+  const found = all.filter(
     ({ node: owner, record }) =>
       (node === undefined || owner === node) &&
       (namespace === undefined || record.namespace === namespace) &&

@@ -8,7 +8,7 @@ import {
 } from "@pi-controller/hardware";
 import type { Implementation } from "@pi-controller/procedures";
 import type { Service, UnsyncedPage } from "@pi-controller/runtime";
-import type { Board, MeshError } from "@pi-controller/schema";
+import type { Board } from "@pi-controller/schema";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "./mesh/owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./mesh/ports.ts";
@@ -40,7 +40,7 @@ export interface PinsComponents
   readonly documents: Pick<Documents, "mesh" | "node" | "own" | "wasLost">;
 }
 
-export interface MemberPins {
+export interface MemberPins extends Pick<OwnPins, "expectRestart" | "suspend"> {
   /** For what this peer does by itself; all others ask for the procedures. */
   readonly useCases: GpioUseCases;
   /** This node's, in process. */
@@ -49,10 +49,6 @@ export interface MemberPins {
   /** Reads what the disk says of the pins: after the documents were opened, and before the network starts. */
   readonly disk: Service;
   readonly service: Service;
-  /** Makes outputs safe and refuses whatever is asked from now on, until the peer starts anew. */
-  suspend(reason: MeshError): Promise<void>;
-  /** The stop to come is the first half of a restart: values that are to be kept stay on their pins meanwhile. */
-  expectRestart(): void;
   /** Has the pins react to what the board suffers from. */
   onHardwareEvent(type: HardwareEventType): void;
   /** What outputs are stopped for since before the start, or since it: the end of that ends the stop. */

@@ -1,5 +1,6 @@
 import { ulidFactory } from "@pi-controller/runtime";
 import type { MeshError } from "@pi-controller/schema";
+import { stopsCollection } from "../collections.ts";
 import type { ResourceRules } from "../ledger/ledger.ts";
 import { boardRules } from "../resources/resource-rules.ts";
 import type { PinOwnerComponents, PinOwnerOptions } from "./components.ts";
@@ -12,10 +13,10 @@ import { leaseExpiry } from "./leases/expiry.ts";
 import { LeaseFile } from "./leases/lease-file.ts";
 import { leaseNotes, leaseSnapshot } from "./leases/lease-notes.ts";
 import { ownerQueue } from "./owner-queue.ts";
-import { OwnerService } from "./owner-service.ts";
+import { type OwnerService, ownerService } from "./owner-service.ts";
 import type { OwnerParts } from "./parts.ts";
 import { Records } from "./records/records.ts";
-import { sealedStops } from "./records/sealing.ts";
+import { Sealed } from "./records/sealing.ts";
 import { Registry } from "./registry.ts";
 import { ChangeRing } from "./reporting/change-ring.ts";
 import { budgetedEvents } from "./reporting/events.ts";
@@ -35,14 +36,15 @@ import { Pins } from "./writing/pins.ts";
  */
 export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptions): OwnerService {
   const components = { ...given, events: budgetedEvents(given) };
-  const { hardware, own, stored, settings, clock, logger, machineTime, trustedNow, events } = components;
+  const { hardware, own, seal, stored, settings, clock, logger, machineTime, trustedNow, events } =
+    components;
   const nextUlid = ulidFactory({ clock: { now: trustedNow }, random: components.random });
 
   const registry = new Registry();
   const queue = ownerQueue();
   const calls = new HardwareCalls({ clock });
   const records = new Records(components);
-  const stops = new StandingStops({ own, settings, stored, sealed: sealedStops(components) });
+  const stops = new StandingStops({ own, settings, stored, sealed: new Sealed(seal, stopsCollection) });
   const tokens = new Tokens(options);
   const feed = new ChangeRing(String(options.bootEpoch));
   const changes = new PinChanges({ registry, ring: feed, clock }, options);
@@ -93,5 +95,5 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
   };
 
   const repairs = ownerRepairs(parts);
-  return new OwnerService({ ...parts, feed, leases, expiry, repairs, newStopId: nextUlid });
+  return ownerService({ ...parts, feed, leases, expiry, repairs, newStopId: nextUlid });
 }

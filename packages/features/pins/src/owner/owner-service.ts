@@ -1,6 +1,5 @@
 import { within } from "@pi-controller/procedures";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
-import type { AlarmKind } from "./components.ts";
 import type { Expiry } from "./leases/expiry.ts";
 import type { LeaseFile } from "./leases/lease-file.ts";
 import { ownerRequests } from "./owner-requests.ts";
@@ -12,7 +11,7 @@ import type { Repairs } from "./restoring/repairs.ts";
 import { findGranted } from "./restoring/restoring.ts";
 import { EmergencyStops } from "./stopping/emergency-stops.ts";
 import { staysOverRestart } from "./stopping/safe-state.ts";
-import { type DesiredWatch, desiredWatch } from "./writing/desired-watch.ts";
+import { desiredWatch } from "./writing/desired-watch.ts";
 import { Writes } from "./writing/writes.ts";
 
 /** Longer than that a start waits neither for a measurement nor for a disk. */
@@ -28,143 +27,130 @@ interface OwnerServiceParts extends OwnerParts {
   readonly repairs: Repairs;
 }
 
-/** The life of the owner of this node's pins. */
-export class OwnerService implements Service {
-  readonly name = "pin-owner";
+/** The life of the owner of this node's pins. What an alarm does to outputs, the policy says. */
+export interface OwnerService extends Service, Pick<EmergencyStops, "onAlarm" | "stoppedFor"> {
   /** What can be asked of it: refused as UNAVAILABLE before the start and after the stop. */
   readonly owner: PinOwner;
   readonly changes: ChangeFeed;
-  readonly #parts: OwnerServiceParts;
-  readonly #emergency: EmergencyStops;
-  readonly #desired: DesiredWatch;
-  readonly #subscriptions = new Subscriptions();
-  #isStarted = false;
-  #isRestored = false;
-  #isReady = false;
-
-  constructor(parts: OwnerServiceParts) {
-    this.#parts = parts;
-    const writes = new Writes(parts);
-    // What was not read yet is not written over; the end of the start notes it.
-    const note = async () => (this.#isReady ? parts.notes.now() : undefined);
-    this.#emergency = new EmergencyStops({ ...parts, note });
-    this.#desired = desiredWatch(parts, writes);
-    this.owner = ownerRequests({
-      ...parts,
-      writes,
-      emergency: this.#emergency,
-      isReady: () => this.#isReady,
-    });
-    this.changes = parts.feed;
-  }
-
-  /** Whatever stops outputs is known before one is driven, and all that stands is restored before anything is asked. */
-  async start(signal: AbortSignal): Promise<void> {
-    signal.throwIfAborted();
-    const { settings, stops, hardware, changes, expiry } = this.#parts;
-    const reconciler = recordReconciler(this.#parts);
-    this.#isStarted = true;
-    const leases = await this.#loadLeases();
-    await this.#inTime("Checking the settings of all nodes", settings.settled());
-    stops.open(leases?.stops ?? []);
-    if (this.#emergency.heedsAlarms) {
-      const alarms = await this.#inTime("Measuring this machine", this.#parts.alarms());
-      for (const kind of alarms ?? []) this.#emergency.onAlarm(kind, true);
-    }
-    signal.throwIfAborted();
-    this.#subscriptions.add(hardware.gpio.observe((edges) => changes.edges(edges)));
-    await reconciler.start(leases);
-    this.#isRestored = true;
-    signal.throwIfAborted();
-    this.#subscriptions.add(reconciler.observe());
-    this.#isReady = true;
-    expiry.start();
-    this.#emergency.start(this.#subscriptions);
-    this.#desired.start();
-    this.#parts.queue
-      .always(() => this.#parts.onFreed())
-      .catch((error: unknown) => this.#parts.logger.warn({ error }, "Could not grant who waits in line"));
-    await this.#parts.notes.now();
-  }
-
   /**
    * In place of `start` and `stop`, for a node that may not use its pins: outputs that were granted go to their safe states.
    * After a start of the machine they would float.
    */
-  async makeSafe(signal: AbortSignal): Promise<void> {
-    signal.throwIfAborted();
-    this.#isStarted = true;
-    const leases = await this.#loadLeases();
-    const { stored } = this.#parts;
-    stored.read();
-    const granted = [...stored.reservations.values()].map(({ record }) => record);
-    findGranted(this.#parts, granted, leases);
-    await this.stop();
-  }
-
+  makeSafe(signal: AbortSignal): Promise<void>;
   /**
    * Outputs go to their safe states, since nobody looks after them from here on; their leases go on.
    *
    * @param options.comesBack the peer is only being restarted: see `staysOverRestart`
    */
-  async stop({ comesBack = false }: { readonly comesBack?: boolean } = {}): Promise<void> {
-    if (!this.#isStarted) return;
-    this.#isStarted = false;
-    this.#isReady = false;
-    const { expiry, repairs, queue, registry, safety, clock, logger } = this.#parts;
-    this.#subscriptions.end();
+  stop(options?: { readonly comesBack?: boolean }): Promise<void>;
+}
+
+export function ownerService(parts: OwnerServiceParts): OwnerService {
+  const { calls, changes, clock, expiry, hardware, leases, logger, machineTime, notes, onError } = parts;
+  const { queue, registry, repairs, safety, settings, stops, stored } = parts;
+  const subscriptions = new Subscriptions();
+  let isStarted = false;
+  let isRestored = false;
+  let isReady = false;
+  const writes = new Writes(parts);
+  // What was not read yet is not written over; the end of the start notes it.
+  const emergency = new EmergencyStops({ ...parts, note: async () => (isReady ? notes.now() : undefined) });
+  const desired = desiredWatch(parts, writes);
+
+  /** Whatever stops outputs is known before one is driven, and all that stands is restored before anything is asked. */
+  async function start(signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    const reconciler = recordReconciler(parts);
+    isStarted = true;
+    const noted = await loadLeases();
+    await inTime("Checking the settings of all nodes", settings.settled());
+    stops.open(noted?.stops ?? []);
+    if (emergency.heedsAlarms) {
+      const alarms = await inTime("Measuring this machine", parts.alarms());
+      for (const kind of alarms ?? []) emergency.onAlarm(kind, true);
+    }
+    signal.throwIfAborted();
+    subscriptions.add(hardware.gpio.observe((edges) => changes.edges(edges)));
+    await reconciler.start(noted);
+    isRestored = true;
+    signal.throwIfAborted();
+    subscriptions.add(reconciler.observe());
+    isReady = true;
+    expiry.start();
+    emergency.start(subscriptions);
+    desired.start();
+    queue
+      .always(parts.onFreed)
+      .catch((error: unknown) => onError(error, "Could not grant who waits in line"));
+    await notes.now();
+  }
+
+  async function makeSafe(signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    isStarted = true;
+    const noted = await loadLeases();
+    stored.read();
+    const granted = [...stored.reservations.values()].map(({ record }) => record);
+    findGranted(parts, granted, noted);
+    await stop();
+  }
+
+  async function stop({ comesBack = false } = {}): Promise<void> {
+    if (!isStarted) return;
+    isStarted = false;
+    isReady = false;
+    subscriptions.end();
     expiry.stop();
     repairs.stop();
     try {
-      const underWay = Promise.all([this.#desired.stop(), queue.drained()]);
+      const underWay = Promise.all([desired.stop(), queue.drained()]);
       await within(clock, STOP_TIMEOUT_MS, "What is under way at the pins", underWay);
     } catch (error) {
-      logger.warn({ error }, "Stopping without waiting any longer");
+      onError(error, "Stopping without waiting any longer");
     }
     // Also those whose leases are over, and that could not be made safe until now.
     const ended = registry.all().filter(({ phase, ownsHardware }) => phase === "ended" && ownsHardware);
-    const uptimeMs = this.#parts.machineTime.uptimeMs();
-    const driven = registry
-      .driven()
-      .filter((reservation) => !comesBack || !staysOverRestart(reservation, uptimeMs));
+    const uptimeMs = machineTime.uptimeMs();
+    const driven = registry.driven().filter((each) => !comesBack || !staysOverRestart(each, uptimeMs));
     const unsafe = await safety.makeSafe([...driven, ...ended], "ended");
     if (unsafe.length > 0) {
       const resources = unsafe.map(({ record }) => record.resource);
       logger.error({ resources }, "Pins are not in their safe state");
     }
-    this.#parts.calls.stop();
+    calls.stop();
     // What was not read in full does not take the place of what is written there.
-    if (this.#isRestored) await this.#parts.notes.now();
-    else this.#parts.notes.cancel();
-    await this.#parts.leases.close();
-  }
-
-  /** What the machine measures has become bad, or good again: what that does to outputs, the policy says. */
-  onAlarm(kind: AlarmKind, on: boolean): void {
-    this.#emergency.onAlarm(kind, on);
-  }
-
-  /** The alarms for which outputs are stopped now: their ends may end the stops. */
-  stoppedFor(): readonly AlarmKind[] {
-    return this.#emergency.stoppedFor();
+    if (isRestored) await notes.now();
+    else notes.cancel();
+    await leases.close();
   }
 
   /** @returns undefined for what fails or takes too long: the pins do not wait for it any longer */
-  async #inTime<T>(what: string, work: Promise<T>): Promise<T | undefined> {
+  async function inTime<T>(what: string, work: Promise<T>): Promise<T | undefined> {
     try {
-      return await within(this.#parts.clock, START_TIMEOUT_MS, what, work);
+      return await within(clock, START_TIMEOUT_MS, what, work);
     } catch (error) {
-      this.#parts.logger.warn({ error }, "Restoring the pins without something that may stop them");
+      onError(error, "Restoring the pins without something that may stop them");
       return undefined;
     }
   }
 
-  async #loadLeases(): ReturnType<LeaseFile["load"]> {
+  async function loadLeases(): ReturnType<LeaseFile["load"]> {
     try {
-      return await this.#parts.leases.load();
+      return await leases.load();
     } catch (error) {
-      this.#parts.logger.warn({ error }, "Could not read when leases end: what was granted counts");
+      onError(error, "Could not read when leases end: what was granted counts");
       return undefined;
     }
   }
+
+  return {
+    name: "pin-owner",
+    owner: ownerRequests({ ...parts, writes, emergency, isReady: () => isReady }),
+    changes: parts.feed,
+    start,
+    makeSafe,
+    stop,
+    onAlarm: (kind, on) => emergency.onAlarm(kind, on),
+    stoppedFor: () => emergency.stoppedFor(),
+  };
 }

@@ -19,7 +19,7 @@ export class ObeyedSettings {
 
   constructor(components: { readonly own: WritableDocument; readonly seal: Seal }) {
     this.#own = components.own;
-    this.#sealed = new Sealed(components, { of: settingsCollection });
+    this.#sealed = new Sealed(components.seal, settingsCollection);
   }
 
   get isRead(): boolean {

@@ -4,10 +4,10 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { reservationsCollection, stopsCollection } from "../../collections.ts";
 import { OwnerFixture, originOf, testSeal } from "../../testing/owner.fixture.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
-import { type Envelope, sealedReservations, sealedStops } from "./sealing.ts";
+import { type Envelope, Sealed } from "./sealing.ts";
 
-const sealed = sealedReservations({ seal: testSeal });
-const sealedAsStop = sealedStops({ seal: testSeal });
+const sealed = new Sealed(testSeal, reservationsCollection);
+const sealedAsStop = new Sealed(testSeal, stopsCollection);
 
 describe("what comes into the own document of a node from elsewhere", () => {
   let machine: OwnerFixture;

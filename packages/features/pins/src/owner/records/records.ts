@@ -1,7 +1,8 @@
 import type { Transaction, WritableDocument } from "@pi-controller/document";
 import type { ReservationId, ReservationRecord } from "@pi-controller/schema";
+import { reservationsCollection } from "../../collections.ts";
 import type { Reservation } from "../reservation.ts";
-import { type Genuine, type Seal, type Sealed, sealedReservations } from "./sealing.ts";
+import { type Genuine, type Seal, Sealed } from "./sealing.ts";
 
 /**
  * The reservations of this node on its disk. What it promises is on the disk when it resolves; throws as `transact`.
@@ -15,7 +16,7 @@ export class Records {
 
   constructor(components: { readonly own: WritableDocument; readonly seal: Seal }) {
     this.#own = components.own;
-    this.#sealed = sealedReservations(components);
+    this.#sealed = new Sealed(components.seal, reservationsCollection);
   }
 
   /** From now on this is what this node has written. */

@@ -36,10 +36,10 @@ export class Sealed<T extends { readonly id: string }> {
   /** By what the document returns, which is the same object for as long as the record is. */
   readonly #opened = new WeakMap<Envelope, Genuine<T> | "forged">();
 
-  constructor(components: { readonly seal: Seal }, options: { readonly of: CollectionDefinition<T> }) {
-    this.#seal = components.seal;
-    this.#schema = options.of.schema;
-    this.collection = { name: options.of.name, schema: envelopeSchema };
+  constructor(seal: Seal, of: CollectionDefinition<T>) {
+    this.#seal = seal;
+    this.#schema = of.schema;
+    this.collection = { name: of.name, schema: envelopeSchema };
   }
 
   /** @throws MeshError INVALID_ARGUMENT */
@@ -95,38 +95,25 @@ export class Sealed<T extends { readonly id: string }> {
   }
 }
 
-export function sealedReservations(components: { readonly seal: Seal }): Sealed<ReservationRecord> {
-  return new Sealed(components, { of: reservationsCollection });
-}
-
-export function sealedStops(components: { readonly seal: Seal }): Sealed<EmergencyStop> {
-  return new Sealed(components, { of: stopsCollection });
-}
-
-export interface StoredAtStartComponents {
-  readonly own: ReadonlyDocument;
-  readonly seal: Seal;
-}
-
 /**
  * What this node's own disk says of its pins. To be read before the network starts: what comes into the own document
  * from then on may be something old, which somebody kept.
  */
 export class StoredAtStart {
-  readonly #components: StoredAtStartComponents;
+  readonly #components: { readonly own: ReadonlyDocument; readonly seal: Seal };
   #reservations: ReadonlyMap<string, Genuine<ReservationRecord>> | undefined;
   #stops: ReadonlyMap<string, Genuine<EmergencyStop>> = new Map();
 
-  constructor(components: StoredAtStartComponents) {
+  constructor(components: { readonly own: ReadonlyDocument; readonly seal: Seal }) {
     this.#components = components;
   }
 
   /** Looks, the first time that it is called. The documents have to be open. */
   read(): void {
     if (this.#reservations !== undefined) return;
-    const { own } = this.#components;
-    this.#reservations = sealedReservations(this.#components).in(own);
-    this.#stops = sealedStops(this.#components).in(own);
+    const { own, seal } = this.#components;
+    this.#reservations = new Sealed(seal, reservationsCollection).in(own);
+    this.#stops = new Sealed(seal, stopsCollection).in(own);
   }
 
   get reservations(): ReadonlyMap<string, Genuine<ReservationRecord>> {

@@ -58,7 +58,6 @@ export function describeOwn(state: {
       reservation: place.gpio === null ? null : (registry.atLine(place.gpio)?.id ?? null),
     }),
   );
-  const { pinMilliamperes, totalMilliamperes, source } = header.limits;
   return {
     asOf,
     driver: hardware.kind,
@@ -68,7 +67,7 @@ export function describeOwn(state: {
     pwm: hardware.pwm.outputs().map(({ line, ...output }) => ({ gpio: line, ...output })),
     i2cBuses,
     spiDevices,
-    limits: { pinMilliamperes, totalMilliamperes, boardMilliwatts, source },
+    limits: { ...header.limits, boardMilliwatts },
     stops: [...stops],
   };
 }

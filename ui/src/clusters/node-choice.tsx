@@ -1,5 +1,5 @@
 import { listClusters } from "@pi-controller/clusters/contract";
-import type { NodeView } from "@pi-controller/schema";
+import { diskNames, type NodeView } from "@pi-controller/schema";
 import { StateBadge } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
 import { shortModel } from "../format/names.ts";
@@ -70,17 +70,10 @@ function describe({ board }: NodeView): string {
   const parts = [
     shortModel(board.model),
     formatBytes(board.memoryBytes),
-    root === undefined ? "" : diskNames[root.type],
+    root === undefined ? "" : shortDiskNames[root.type],
   ];
   return [...parts, board.simulated ? "simulated" : ""].filter(Boolean).join(", ");
 }
 
-const diskNames = {
-  "sd-card": "SD card",
-  emmc: "eMMC",
-  nvme: "NVMe",
-  ssd: "SSD",
-  hdd: "hard disk",
-  usb: "USB disk",
-  unknown: "",
-} as const;
+/** Short, as they stand in a line with other things. */
+const shortDiskNames = { ...diskNames, nvme: "NVMe", unknown: "" };

@@ -3,6 +3,7 @@ import { Button } from "../components/button.tsx";
 import { RequestFilter } from "../components/toolbar.tsx";
 import { formatDuration } from "../format/time.ts";
 import { ALL, asChoices, InlineSelect } from "../forms/fields.tsx";
+import { textsIn } from "../forms/filled-in.ts";
 import { query, replaceQuery } from "../route/location.ts";
 import { shortId, useNodes, useSession } from "../session/session-context.ts";
 import { eventTypeChoices, type FeedItem } from "./event-feed.ts";
@@ -18,11 +19,7 @@ interface Paused {
 
 export function EventsPage() {
   const { feed } = useSession();
-  const filter = {
-    type: query.value.get("type") ?? "",
-    node: query.value.get("node") ?? "",
-    correlation: query.value.get("correlation") ?? "",
-  };
+  const filter = textsIn(query.value, "type", "node", "correlation");
   const log = useEventLog(filter, PAGE_SIZE);
   const [paused, setPaused] = useState<Paused | null>(null);
   const waiting = paused === null ? 0 : feed.value.arrived - paused.arrived;

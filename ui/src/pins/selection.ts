@@ -1,6 +1,6 @@
 import type { GpioView, Holder, NodeId, NodeView, PrincipalView } from "@pi-controller/schema";
 import { compareText } from "../format/names.ts";
-import { filledIn } from "../forms/filled-in.ts";
+import { filledIn, textsIn } from "../forms/filled-in.ts";
 
 /** Nodes that may have pins, by name: where no peer runs there is nobody to ask. */
 export function nodesWithPins(nodes: readonly NodeView[]): readonly NodeView[] {
@@ -25,12 +25,8 @@ export interface ReservationFilter {
 
 /** As the address bar has it. */
 export function parseReservationFilter(query: URLSearchParams): ReservationFilter {
-  const state = query.get("state");
-  return {
-    node: query.get("node") ?? "",
-    namespace: query.get("namespace") ?? "",
-    state: state === "granted" || state === "waiting" ? state : "",
-  };
+  const { state, ...texts } = textsIn(query, "node", "namespace", "state");
+  return { ...texts, state: state === "granted" || state === "waiting" ? state : "" };
 }
 
 /** As the API takes it. */

@@ -1,5 +1,5 @@
 import type { AuditListQuery } from "@pi-controller/client";
-import { filledIn } from "../../forms/filled-in.ts";
+import { filledIn, textsIn } from "../../forms/filled-in.ts";
 
 /** What of an audit log is shown. Empty means all; of the node, the one that answers. */
 export interface AuditFilter {
@@ -21,11 +21,5 @@ export function queryOfFilter(filter: AuditFilter, cursor: string | null, limit:
 
 /** Reads the filter out of the query of the address bar. */
 export function auditFilterOf(query: URLSearchParams): AuditFilter {
-  const text = (name: string) => query.get(name) ?? "";
-  return {
-    node: text("node"),
-    actor: text("actor"),
-    outcome: text("outcome"),
-    correlation: text("correlation"),
-  };
+  return textsIn(query, "node", "actor", "outcome", "correlation");
 }

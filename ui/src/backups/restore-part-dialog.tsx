@@ -95,7 +95,7 @@ export function RestorePartDialog({ backup, onClose }: Properties) {
             state === "planned" ? (
               <Checkbox
                 key={name + change}
-                checked={!left.includes(name)}
+                value={!left.includes(name)}
                 onChange={() => setLeft(toggledIn(left, name))}
               >
                 <b>{name}</b> <small>{change}</small>

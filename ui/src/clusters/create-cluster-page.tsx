@@ -92,7 +92,7 @@ export function CreateClusterPage() {
                 {components.map(([name, label]) => (
                   <Checkbox
                     key={name}
-                    checked={!left.includes(name)}
+                    value={!left.includes(name)}
                     onChange={() => setLeft(toggledIn(left, name))}
                   >
                     {label}

@@ -78,7 +78,7 @@ export function FirewallDialog({ settings: before, nodes, everywhere, onDone, on
         name="ports"
       />
       <Checkbox
-        checked={nodePorts}
+        value={nodePorts}
         onChange={(checked) => {
           setNodePorts(checked);
           setPreviews(null);

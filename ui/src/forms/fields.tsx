@@ -192,15 +192,16 @@ export function PemField({ value, onInput, placeholder = "", ...frame }: Propert
 }
 
 interface CheckboxProperties {
-  readonly checked: boolean;
+  /** Whether it is ticked. */
+  readonly value: boolean;
   readonly onChange: (checked: boolean) => void;
   readonly children: ComponentChildren;
 }
 
-export function Checkbox({ checked, onChange, children }: CheckboxProperties) {
+export function Checkbox({ value, onChange, children }: CheckboxProperties) {
   return (
     <label class="choice choice-line">
-      <input type="checkbox" checked={checked} onChange={(event) => onChange(event.currentTarget.checked)} />
+      <input type="checkbox" checked={value} onChange={(event) => onChange(event.currentTarget.checked)} />
       <span>{children}</span>
     </label>
   );

@@ -113,7 +113,7 @@ function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
               keyboard, run <code>ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub</code> and compare the
               result.
             </p>
-            <Checkbox checked={isCompared} onChange={(checked) => setComparedKey(checked ? shownKey : null)}>
+            <Checkbox value={isCompared} onChange={(checked) => setComparedKey(checked ? shownKey : null)}>
               The machine shows the same key
             </Checkbox>
           </div>

@@ -28,7 +28,7 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
   const { client } = useSession();
   const held = useHeldHere();
   const submission = useSubmission();
-  const [draft, field, setDraft] = useDraft({
+  const [draft, field] = useDraft({
     ...emptyDraft,
     frequencyHz: String(frequencyFor(pwm)),
     waitSeconds: isTaken ? WAIT_SECONDS : "0",
@@ -40,7 +40,6 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
     else await held.reserve(request);
   };
   const isDriven = kind === "output" || kind === "pwm";
-  const form = { draft, field, onChange: setDraft } as const;
   return (
     <FormDialog
       title={isTaken ? `Wait for ${resource} of ${node.nodeName}` : `Reserve ${resource} of ${node.nodeName}`}
@@ -64,28 +63,26 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
           problem={submission.problemOf("mode") ?? submission.problemOf("mode.kind")}
         />
       )}
-      {kind === "output" && <OutputFields {...form} />}
-      {kind === "input" && <InputFields {...form} />}
-      {kind === "pwm" && <PwmFields {...form} pwm={pwm} />}
+      {kind === "output" && <OutputFields field={field} />}
+      {kind === "input" && <InputFields field={field} />}
+      {kind === "pwm" && <PwmFields field={field} pwm={pwm} />}
       <Field label="Name (optional)" {...field("name")} placeholder="garden-pump" />
       <Field label="Purpose (optional)" {...field("purpose")} placeholder="Waters the tomatoes" />
-      <LeaseFields {...form} isDriven={isDriven} powerUpPull={pin?.powerUpPull} />
+      <LeaseFields field={field} draft={draft} isDriven={isDriven} powerUpPull={pin?.powerUpPull} />
       {isTaken && (
         <Field label="Wait at most, in seconds" {...field("waitSeconds", "waitMs")} inputMode="numeric" />
       )}
-      <MoreFields {...form} isTaken={isTaken} isDriven={isDriven} />
+      <MoreFields field={field} isTaken={isTaken} isDriven={isDriven} />
     </FormDialog>
   );
 }
 
 /** What each part of the form of a reservation is given. */
 interface FormPart {
-  readonly draft: ReservationDraft;
-  readonly onChange: (draft: ReservationDraft) => void;
   readonly field: ReturnType<typeof fieldsOf<ReservationDraft>>;
 }
 
-function OutputFields({ draft, field, onChange }: FormPart) {
+function OutputFields({ field }: FormPart) {
   return (
     <>
       <SelectField
@@ -102,14 +99,12 @@ function OutputFields({ draft, field, onChange }: FormPart) {
           ["open-source", "high only (open-source)"],
         ]}
       />
-      <Checkbox checked={draft.activeLow} onChange={(activeLow) => onChange({ ...draft, activeLow })}>
-        Active low: high here means low on the wire
-      </Checkbox>
+      <Checkbox {...field("activeLow")}>Active low: high here means low on the wire</Checkbox>
     </>
   );
 }
 
-function InputFields({ draft, field, onChange }: FormPart) {
+function InputFields({ field }: FormPart) {
   return (
     <>
       <SelectField
@@ -137,15 +132,13 @@ function InputFields({ draft, field, onChange }: FormPart) {
         inputMode="numeric"
         hint="Ignores changes shorter than this. 0 reports every change."
       />
-      <Checkbox checked={draft.activeLow} onChange={(activeLow) => onChange({ ...draft, activeLow })}>
-        Active low: report low as high
-      </Checkbox>
+      <Checkbox {...field("activeLow")}>Active low: report low as high</Checkbox>
     </>
   );
 }
 
 /** The settings of PWM, with the ranges that the pin has. */
-function PwmFields({ draft, field, onChange, pwm }: FormPart & { readonly pwm: NodeGpio["pwm"] }) {
+function PwmFields({ field, pwm }: FormPart & { readonly pwm: NodeGpio["pwm"] }) {
   const ranges = pwm.map(
     ({ method, channel, minFrequencyHz, maxFrequencyHz }) =>
       `${method} (${channel}) from ${formatFrequency(minFrequencyHz)} to ${formatFrequency(maxFrequencyHz)}`,
@@ -177,26 +170,25 @@ function PwmFields({ draft, field, onChange, pwm }: FormPart & { readonly pwm: N
         {...field("dutyPercent", "mode.dutyCycle")}
         inputMode="numeric"
       />
-      <Checkbox checked={draft.inverted} onChange={(inverted) => onChange({ ...draft, inverted })}>
-        Inverted: the duty cycle is the time the pin is low
-      </Checkbox>
+      <Checkbox {...field("inverted")}>Inverted: the duty cycle is the time the pin is low</Checkbox>
     </>
   );
 }
 
 interface LeaseProperties extends FormPart {
+  readonly draft: ReservationDraft;
   readonly isDriven: boolean;
   readonly powerUpPull: HeaderPin["powerUpPull"];
 }
 
 /** For how long it is held, and what becomes of the pin after that. */
-function LeaseFields({ draft, field, onChange, isDriven, powerUpPull }: LeaseProperties) {
+function LeaseFields({ draft, field, isDriven, powerUpPull }: LeaseProperties) {
   return (
     <>
       <SelectField
         label="Duration"
         value={draft.isLease ? "lease" : "forever"}
-        onChange={(chosen) => onChange({ ...draft, isLease: chosen === "lease" })}
+        onChange={(chosen) => field("isLease").onChange(chosen === "lease")}
         choices={[
           ["lease", "while this page is open (lease, renewed automatically)"],
           ["forever", "until released"],
@@ -239,7 +231,7 @@ interface MoreFieldsProperties extends FormPart {
 }
 
 /** What most people leave as it is. It opens by itself when something in it is wrong. */
-function MoreFields({ draft, field, onChange, isTaken, isDriven }: MoreFieldsProperties) {
+function MoreFields({ field, isTaken, isDriven }: MoreFieldsProperties) {
   const { problemOf } = useProblems(undefined);
   const isWrong = hidden.some((field) => problemOf(field) !== undefined);
   return (
@@ -266,12 +258,8 @@ function MoreFields({ draft, field, onChange, isTaken, isDriven }: MoreFieldsPro
           inputMode="numeric"
           hint="From -100 to 100. Higher priorities come first in the queue."
         />
-        <Checkbox checked={draft.preemptible} onChange={(preemptible) => onChange({ ...draft, preemptible })}>
-          Users with a higher priority can take it
-        </Checkbox>
-        <Checkbox checked={draft.preempt} onChange={(preempt) => onChange({ ...draft, preempt })}>
-          Take it from a user with a lower priority, if they allow it
-        </Checkbox>
+        <Checkbox {...field("preemptible")}>Users with a higher priority can take it</Checkbox>
+        <Checkbox {...field("preempt")}>Take it from a user with a lower priority, if they allow it</Checkbox>
         {!isTaken && (
           <Field
             label="If it is in use, wait in the queue, in seconds"

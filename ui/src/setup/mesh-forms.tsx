@@ -133,7 +133,7 @@ export function RestoreForm() {
       />
       <Field label="Key of the emergency kit" {...field("key")} code placeholder="AGE-SECRET-KEY-1…" />
       <Field label="Admin of the mesh" {...field("userName")} autoComplete="username" />
-      <Checkbox checked={isForgotten} onChange={setForgotten}>
+      <Checkbox value={isForgotten} onChange={setForgotten}>
         The password is forgotten: choose a new one
       </Checkbox>
       {isForgotten ? (

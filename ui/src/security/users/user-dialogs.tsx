@@ -106,7 +106,7 @@ export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
       {user.self ? (
         <p class="hint">To change your own password, use the menu at the top: it keeps your API tokens.</p>
       ) : (
-        <Checkbox checked={resetting} onChange={setResetting}>
+        <Checkbox value={resetting} onChange={setResetting}>
           <b>Reset password</b> <span class="muted">Ends all sessions and API tokens of this user.</span>
         </Checkbox>
       )}
@@ -157,11 +157,7 @@ function RoleChoice({ chosen, onChange }: RoleChoiceProperties) {
     <fieldset class="roles">
       <legend>Roles</legend>
       {choices.map(({ name, description }) => (
-        <Checkbox
-          key={name}
-          checked={chosen.includes(name)}
-          onChange={() => onChange(toggledIn(chosen, name))}
-        >
+        <Checkbox key={name} value={chosen.includes(name)} onChange={() => onChange(toggledIn(chosen, name))}>
           <b>{name}</b> <span class="muted">{description}</span>
         </Checkbox>
       ))}

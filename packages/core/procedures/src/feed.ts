@@ -1,4 +1,4 @@
-import { type Clock, sleep, type Unsubscribe } from "@pi-controller/runtime";
+import { type Clock, sleep, sleepUntilWoken, type Unsubscribe } from "@pi-controller/runtime";
 import type { Batch, Poll } from "./procedure.ts";
 
 /**
@@ -39,26 +39,6 @@ export async function pollFeed<Change>(
     if (batch.changes.length > 0) continue;
     const leftMs = untilMs - clock.monotonic();
     if (leftMs <= 0) return { cursor, changes: [], coalesced: 0 };
-    await somethingNew(feed, leftMs, { clock, signal });
-  }
-}
-
-/** Waits for it, and no longer than that. */
-async function somethingNew(
-  feed: Pick<Feed<unknown>, "observe">,
-  timeoutMs: number,
-  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal | undefined },
-): Promise<void> {
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const abort = () => reject(signal?.reason as Error);
-  const timer = clock.setTimer(resolve, timeoutMs);
-  const unsubscribe = feed.observe(resolve);
-  signal?.addEventListener("abort", abort, { once: true });
-  try {
-    await promise;
-  } finally {
-    timer.cancel();
-    unsubscribe();
-    signal?.removeEventListener("abort", abort);
+    await sleepUntilWoken(clock, leftMs, (wake) => feed.observe(wake), signal);
   }
 }

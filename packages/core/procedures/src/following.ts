@@ -4,6 +4,7 @@ import {
   type Logger,
   type Random,
   sleep,
+  sleepUntilWoken,
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -116,25 +117,16 @@ export function follow<Change>(components: FollowingComponents<Change>, node: No
       greet();
       tell({ kind: "interrupted", interrupted: true, reason });
     }
-    await pause(backoffMs(attempts, BACKOFF, random));
+    await sleepUntilWoken(clock, backoffMs(attempts, BACKOFF, random), whenBack, signal);
   }
 
-  /** Waits, or until the node is there again. */
-  async function pause(durationMs: number): Promise<void> {
-    const back = new AbortController();
-    const stopWatching = nodes.observe((changed) => {
+  function whenBack(wake: () => void): Unsubscribe {
+    return nodes.observe((changed) => {
       if (changed !== node || nodes.stateOf(changed) !== "alive") return;
       // It may take a moment until it answers: it is asked as often as one that has just gone.
       attempts = 0;
-      back.abort();
+      wake();
     });
-    try {
-      await sleep(clock, durationMs, AbortSignal.any([signal, back.signal]));
-    } catch (error) {
-      if (!back.signal.aborted || signal.aborted) throw error;
-    } finally {
-      stopWatching();
-    }
   }
 
   function greet(): void {

@@ -1,4 +1,4 @@
-import type { Clock } from "@pi-controller/runtime";
+import { type Clock, unlessLate } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 
 /**
@@ -6,21 +6,14 @@ import { type ErrorCode, MeshError } from "@pi-controller/schema";
  *
  * @throws what `work` rejects with, or MeshError of the code, else UNAVAILABLE, after `timeoutMs`
  */
-export async function within<T>(
+export function within<T>(
   clock: Clock,
   timeoutMs: number,
   what: string,
   work: Promise<T>,
   code: ErrorCode = "UNAVAILABLE",
 ): Promise<T> {
-  const timedOut = Promise.withResolvers<never>();
-  const timer = clock.setTimer(
-    () => timedOut.reject(new MeshError(code, `${what} did not end within ${timeoutMs} ms`)),
-    timeoutMs,
-  );
-  try {
-    return await Promise.race([work, timedOut.promise]);
-  } finally {
-    timer.cancel();
-  }
+  return unlessLate(clock, timeoutMs, work, async () => {
+    throw new MeshError(code, `${what} did not end within ${timeoutMs} ms`);
+  });
 }

@@ -1,3 +1,5 @@
+import type { Unsubscribe } from "./emitter.ts";
+
 /** A timer that has been set. Cancelling one that fired, or twice, does nothing. */
 export interface Timer {
   cancel(): void;
@@ -33,6 +35,44 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
     }, delayMs);
     signal?.addEventListener("abort", onAbort, { once: true });
   });
+}
+
+/**
+ * As `sleep`, but ends early when it is woken.
+ *
+ * @param observe subscribes to what wakes it, for as long as it sleeps
+ */
+export async function sleepUntilWoken(
+  clock: Clock,
+  delayMs: number,
+  observe: (wake: () => void) => Unsubscribe,
+  signal?: AbortSignal,
+): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const timer = clock.setTimer(resolve, delayMs);
+  const unsubscribe = observe(resolve);
+  try {
+    await abortable(promise, signal);
+  } finally {
+    timer.cancel();
+    unsubscribe();
+  }
+}
+
+/** Waits for `work`, which goes on either way. After `timeoutMs` the result is that of `late` instead. */
+export async function unlessLate<T>(
+  clock: Clock,
+  timeoutMs: number,
+  work: Promise<T>,
+  late: () => Promise<T>,
+): Promise<T> {
+  const { promise, resolve } = Promise.withResolvers<T>();
+  const timer = clock.setTimer(() => resolve(late()), timeoutMs);
+  try {
+    return await Promise.race([work, promise]);
+  } finally {
+    timer.cancel();
+  }
 }
 
 /**

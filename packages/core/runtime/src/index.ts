@@ -1,5 +1,14 @@
 export { type BackoffOptions, backoffMs, pollPauseMs } from "./backoff.ts";
-export { abortable, type Clock, repeat, sleep, systemClock, type Timer } from "./clock.ts";
+export {
+  abortable,
+  type Clock,
+  repeat,
+  sleep,
+  sleepUntilWoken,
+  systemClock,
+  type Timer,
+  unlessLate,
+} from "./clock.ts";
 export { Emitter, type Unsubscribe } from "./emitter.ts";
 export { errorCode, errorMessage, toError } from "./errors.ts";
 export { ifThere, makeDirectory } from "./files.ts";

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { Documents, Transaction } from "@pi-controller/document";
 import type { Network } from "@pi-controller/mesh";
-import type { Clock } from "@pi-controller/runtime";
+import { type Clock, sleepUntilWoken } from "@pi-controller/runtime";
 import {
   type Labels,
   MeshError,
@@ -237,23 +237,15 @@ export function nodeRegistry(components: NodeRegistryComponents) {
   }
 
   async function joined(id: NodeId): Promise<NodeRecord> {
-    const { promise, resolve, reject } = Promise.withResolvers<NodeRecord>();
-    const look = () => {
-      const record = nodes().get(id);
-      if (record !== undefined) resolve(record);
-    };
-    const unsubscribe = nodes().observe(look);
-    look();
-    const timer = clock.setTimer(() => {
-      const message = `The node at this address (${id}) has not joined the mesh yet`;
-      reject(new MeshError("UNAVAILABLE", message, { retryAfterMs: JOIN_TIMEOUT_MS }));
-    }, JOIN_TIMEOUT_MS);
-    try {
-      return await promise;
-    } finally {
-      unsubscribe();
-      timer.cancel();
-    }
+    const whenThere = (wake: () => void) =>
+      nodes().observe(() => {
+        if (nodes().get(id) !== undefined) wake();
+      });
+    if (nodes().get(id) === undefined) await sleepUntilWoken(clock, JOIN_TIMEOUT_MS, whenThere);
+    const record = nodes().get(id);
+    if (record !== undefined) return record;
+    const message = `The node at this address (${id}) has not joined the mesh yet`;
+    throw new MeshError("UNAVAILABLE", message, { retryAfterMs: JOIN_TIMEOUT_MS });
   }
 
   /** A machine that is in the roster already, by its address or its MAC address, is that node. */

@@ -107,9 +107,9 @@ export class Connector implements Service {
     const nowMs = this.#components.clock.monotonic();
     for (const { peer } of network.status().connections) this.#connected.set(peer, nowMs);
     for (const join of this.#joins) {
-      join(running.signal).catch((error: unknown) =>
-        logger.error({ error }, "Joining the mesh was given up"),
-      );
+      join(running.signal).catch((error: unknown) => {
+        if (!running.signal.aborted) logger.error({ error }, "Joining the mesh was given up");
+      });
     }
     this.#passIn(0);
   }

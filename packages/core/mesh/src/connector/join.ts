@@ -84,7 +84,7 @@ const CHECK_INTERVAL_MS = 5_000;
  * Dials one place that an operator named, until the mesh knows who is there.
  *
  * @param isMember whether a peer is in the roster, from where the connector redials it
- * @returns the loop, which runs until its signal aborts
+ * @returns the loop, which runs until its signal aborts, and may reject with its reason then
  * @throws MeshError INVALID_ARGUMENT for what is no place to dial
  */
 export function joinLoop(
@@ -110,7 +110,7 @@ export function joinLoop(
           logger.warn({ target: text, reason }, `Cannot join the mesh through ${text} yet: ${reason}`);
         }
         lastReason = reason;
-        await pause(clock, backoffMs(failures, BACKOFF, random), signal);
+        await sleep(clock, backoffMs(failures, BACKOFF, random), signal);
       }
     }
   };
@@ -140,20 +140,12 @@ export function joinLoop(
   /** A peer that answered once but is neither connected nor in the roster may have been replaced. */
   async function whileKnown(peer: NodeId, signal: AbortSignal): Promise<void> {
     const isConnected = () => network.status().connections.some((connection) => connection.peer === peer);
-    do await pause(clock, CHECK_INTERVAL_MS, signal);
-    while (!signal.aborted && (isMember(peer) || isConnected()));
+    do await sleep(clock, CHECK_INTERVAL_MS, signal);
+    while (isMember(peer) || isConnected());
   }
 }
 
 /** As the system resolves names, `.local` ones included where it is set up for them. */
 export async function lookUpHost(host: string): Promise<readonly string[]> {
   return (await lookup(host, { all: true })).map(({ address }) => address);
-}
-
-async function pause(clock: Clock, durationMs: number, signal: AbortSignal): Promise<void> {
-  try {
-    await sleep(clock, durationMs, signal);
-  } catch (error) {
-    if (!signal.aborted) throw error;
-  }
 }

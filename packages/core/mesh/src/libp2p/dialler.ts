@@ -1,5 +1,5 @@
 import { multiaddr } from "@multiformats/multiaddr";
-import { abortable, type Clock, sleep } from "@pi-controller/runtime";
+import { abortable, type Clock, unlessLate } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../address-book.ts";
 import type { ConnectionGater } from "../gating/ports.ts";
@@ -11,6 +11,7 @@ import type { PeerLinks } from "./peer-links.ts";
 
 /** Each address gets its share of the time that is left, but no less than this. */
 const MIN_ADDRESS_TIMEOUT_MS = 250;
+const NO_ANSWER: DialResult = { outcome: "unreachable", reason: "no answer in time" };
 
 interface Components {
   readonly addressBook: AddressBook;
@@ -36,7 +37,7 @@ export function dialler({ addressBook, clock, gater, links, node, own }: Compone
     }
     const key = "peer" in target ? target.peer : target.addresses.join();
     const begun = underWay.get(key);
-    if (begun !== undefined) return within(begun, timeoutMs);
+    if (begun !== undefined) return unlessLate(clock, timeoutMs, begun, async () => NO_ANSWER);
     const dialling = dial(target, timeoutMs).finally(() => underWay.delete(key));
     underWay.set(key, dialling);
     return dialling;
@@ -99,18 +100,5 @@ export function dialler({ addressBook, clock, gater, links, node, own }: Compone
   function connectedTo(target: DialTarget): DialResult | undefined {
     const isConnected = "peer" in target && links.of(target.peer) !== undefined;
     return isConnected ? { outcome: "connected", peer: target.peer } : undefined;
-  }
-
-  async function within(dialling: Promise<DialResult>, timeoutMs: number): Promise<DialResult> {
-    const waited = new AbortController();
-    const late = sleep(clock, timeoutMs, waited.signal).then(
-      (): DialResult => ({ outcome: "unreachable", reason: "no answer in time" }),
-      (): Promise<DialResult> => dialling,
-    );
-    try {
-      return await Promise.race([dialling, late]);
-    } finally {
-      waited.abort();
-    }
   }
 }

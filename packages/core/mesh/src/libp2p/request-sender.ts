@@ -1,7 +1,7 @@
-import { abortable, type Clock } from "@pi-controller/runtime";
+import { type Clock, unlessLate } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { DialResult, RequestOptions } from "../network.ts";
-import { cancelled, checkRequest, notConnected, tooLate, unlessCancelled } from "../request-calls.ts";
+import { checkRequest, notConnected, tooLate, unlessCancelled } from "../request-calls.ts";
 import { explainDialError } from "./dial-plan.ts";
 import type { PeerLink } from "./peer-link.ts";
 import type { RequestCaller } from "./request-caller.ts";
@@ -48,16 +48,9 @@ async function callerOf(
   { timeoutMs, signal }: RequestOptions,
   endMs: number,
 ): Promise<RequestCaller> {
-  const deadline = new AbortController();
-  const timer = clock.setTimer(() => deadline.abort(), endMs - clock.monotonic());
-  const ends = signal === undefined ? deadline.signal : AbortSignal.any([deadline.signal, signal]);
-  try {
-    return await abortable(link.caller(), ends);
-  } catch (error) {
-    if (signal?.aborted) throw cancelled(method);
-    if (deadline.signal.aborted) throw tooLate(method, timeoutMs);
+  const opening = link.caller().catch((error: unknown) => {
     throw notConnected(link.peer, explainDialError(error).reason);
-  } finally {
-    timer.cancel();
-  }
+  });
+  const late = () => Promise.reject(tooLate(method, timeoutMs));
+  return unlessLate(clock, endMs - clock.monotonic(), unlessCancelled(opening, method, signal), late);
 }

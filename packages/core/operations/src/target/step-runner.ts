@@ -1,5 +1,4 @@
-import { within } from "@pi-controller/procedures";
-import { type Service, sleep } from "@pi-controller/runtime";
+import { type Service, sleep, unlessLate } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { OperationsComponents } from "../components.ts";
@@ -70,7 +69,7 @@ export class StepRunner implements Service {
 
   /** @throws MeshError INVALID_ARGUMENT for what is no step of this node; UNAVAILABLE while it stops */
   async answer(from: NodeId, request: StepRequest): Promise<StepAnswer> {
-    const { now, store } = this.#components;
+    const { clock, now, store } = this.#components;
     const operation = store.get(request.operation);
     if (operation === undefined) return refused("It has not heard of the operation yet");
     const step = operation.plan.steps.find(({ id }) => id === request.step);
@@ -89,7 +88,7 @@ export class StepRunner implements Service {
     if (!this.#isSettled(key, request)) {
       const task = this.#taskOf(operation, step, request, from);
       await this.#noteCoordinator(key, { term: request.term, node: from });
-      await this.#ended(task, request);
+      await unlessLate(clock, request.waitMs, task.ended, async () => {});
     }
     const outcome = this.#outcome(key);
     return outcome === undefined ? refused("It could not begin yet") : { kind: "outcome", outcome };
@@ -290,14 +289,6 @@ export class StepRunner implements Service {
 
   #outcome(key: string): StepOutcome | undefined {
     return this.#components.documents.own.collection(outcomesCollection).get(key);
-  }
-
-  async #ended({ ended }: Task, { waitMs }: StepRequest): Promise<void> {
-    try {
-      await within(this.#components.clock, waitMs, "The step", ended, "DEADLINE_EXCEEDED");
-    } catch (error) {
-      if (!(error instanceof MeshError && error.code === "DEADLINE_EXCEEDED")) throw error;
-    }
   }
 }
 

@@ -1,0 +1,42 @@
+import { describe, expect, it, vi } from "vitest";
+import { type Clock, sleepUntilWoken, unlessLate } from "./clock.ts";
+
+/** A clock whose one timer the test fires. */
+function handClock() {
+  const timer = { fire: () => {}, cancel: vi.fn() };
+  const setTimer: Clock["setTimer"] = (callback) => Object.assign(timer, { fire: callback });
+  return { timer, clock: { now: () => 0, monotonic: () => 0, setTimer } };
+}
+
+describe("sleepUntilWoken", () => {
+  it.each(["woken", "over", "aborted"])("leaves no timer or listener when it is %s", async (how) => {
+    const { clock, timer } = handClock();
+    const abort = new AbortController();
+    const unsubscribe = vi.fn();
+    const observe = (wake: () => void) => {
+      if (how === "woken") queueMicrotask(wake);
+      return unsubscribe;
+    };
+    const sleeping = sleepUntilWoken(clock, 100, observe, abort.signal);
+    if (how === "over") timer.fire();
+    if (how === "aborted") abort.abort("stopped");
+    expect(await sleeping.catch((error: unknown) => error)).toBe(how === "aborted" ? "stopped" : undefined);
+    expect(timer.cancel).toHaveBeenCalledOnce();
+    expect(unsubscribe).toHaveBeenCalledOnce();
+  });
+});
+
+describe("unlessLate", () => {
+  it("gives the result of work that ends in time, and cancels its timer", async () => {
+    const { clock, timer } = handClock();
+    expect(await unlessLate(clock, 100, Promise.resolve("done"), async () => "late")).toBe("done");
+    expect(timer.cancel).toHaveBeenCalledOnce();
+  });
+
+  it("ends as `late` does when the time is over", async () => {
+    const { clock, timer } = handClock();
+    const waiting = unlessLate(clock, 100, new Promise(() => {}), () => Promise.reject(new Error("late")));
+    timer.fire();
+    await expect(waiting).rejects.toThrow("late");
+  });
+});

@@ -76,12 +76,12 @@ export async function unlessLate<T>(
 }
 
 /**
- * Calls `callback` again and again, `intervalMs()` after the previous call has ended, so that a slow call
+ * Calls `callback` again and again, `intervalMs` after the previous call has ended, so that a slow call
  * never overlaps the next. `callback` must not throw; what it rejects with goes to `onError`.
  */
 export function repeat(
   clock: Clock,
-  intervalMs: () => number,
+  intervalMs: number | (() => number),
   callback: () => void | Promise<void>,
   onError: (error: unknown) => void,
 ): Timer {
@@ -89,7 +89,7 @@ export function repeat(
   let timer: Timer | undefined;
   const schedule = () => {
     if (!cancelled) {
-      timer = clock.setTimer(() => void run(), intervalMs());
+      timer = clock.setTimer(() => void run(), typeof intervalMs === "number" ? intervalMs : intervalMs());
     }
   };
   const run = async () => {

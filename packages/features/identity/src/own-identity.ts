@@ -71,10 +71,7 @@ export function ownIdentity(components: OwnIdentityComponents, contestPath: stri
     }
     const onError = (error: unknown) =>
       logger.warn({ error }, "Could not ask the other machine with this identity");
-    subscriptions.add(
-      duplicates.observe(look),
-      repeat(clock, () => ASK_INTERVAL_MS, askOthers, onError),
-    );
+    subscriptions.add(duplicates.observe(look), repeat(clock, ASK_INTERVAL_MS, askOthers, onError));
     look();
   }
 

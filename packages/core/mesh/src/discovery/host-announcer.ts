@@ -109,15 +109,9 @@ export function hostAnnouncer(components: TopicComponents, { mesh, self, urls }:
   };
   const { refresh, ...service } = topicService("host-announcer", components, topic, (subscriptions) => {
     if (mesh !== undefined) subscriptions.add(mesh.observe(refresh));
-    subscriptions.add(
-      clock.setTimer(refresh, LISTEN_MS),
-      repeat(
-        clock,
-        () => LOOK_INTERVAL_MS,
-        refresh,
-        (error) => logger.error({ error }, "Looking who answers for the mesh's host name failed"),
-      ),
-    );
+    const onError = (error: unknown) =>
+      logger.error({ error }, "Looking who answers for the mesh's host name failed");
+    subscriptions.add(clock.setTimer(refresh, LISTEN_MS), repeat(clock, LOOK_INTERVAL_MS, refresh, onError));
   });
   return service;
 

@@ -68,7 +68,7 @@ export function mdns(components: MdnsComponents, { port = MDNS_PORT }: MdnsOptio
       running = true;
       await rescan();
       const onError = (error: unknown) => logger.error({ error }, "Looking for network interfaces failed");
-      rescanning = repeat(clock, () => RESCAN_INTERVAL_MS, rescan, onError);
+      rescanning = repeat(clock, RESCAN_INTERVAL_MS, rescan, onError);
     },
     async stop() {
       running = false;

@@ -125,17 +125,10 @@ class Libp2pNetwork implements Network {
       { maxInboundStreams: MAX_REQUEST_STREAMS, maxOutboundStreams: MAX_REQUEST_STREAMS },
     );
     await startNode(node, this.#options.listen);
-    const keepAlive = repeat(
-      clock,
-      () => KEEP_ALIVE_INTERVAL_MS,
-      () => this.#tick(),
-      (error) => logger.error({ error }, "The keep-alive of the network failed"),
-    );
+    const onError = (error: unknown) => logger.error({ error }, "The keep-alive of the network failed");
+    this.#subscriptions.add(repeat(clock, KEEP_ALIVE_INTERVAL_MS, () => this.#tick(), onError));
     const dial = dialler({ ...this.#components, links, node, own: () => this.#addresses });
-    this.#subscriptions.add(
-      keepAlive,
-      gater.observe(() => this.#cutDisallowed()),
-    );
+    this.#subscriptions.add(gater.observe(() => this.#cutDisallowed()));
     this.#running = { node, links, overlay, dial };
     if (node.services.gossipsub !== undefined) this.#gossip?.attach(node.services.gossipsub);
     this.#cutDisallowed();

@@ -71,16 +71,10 @@ export function releasesFeature(
   const service: Service = {
     name: "K3s releases",
     async start() {
-      subscriptions.add(
-        official.serve(),
-        removeWithRecords(catalogue, components),
-        repeat(
-          clock,
-          () => TIDY_INTERVAL_MS,
-          () => dropOldFiles({ ...ports, catalogue, files }),
-          (error) => logger.warn({ error }, "Old files of K3s cannot be removed"),
-        ),
-      );
+      const tidy = () => dropOldFiles({ ...ports, catalogue, files });
+      const onError = (error: unknown) => logger.warn({ error }, "Old files of K3s cannot be removed");
+      subscriptions.add(official.serve(), removeWithRecords(catalogue, components));
+      subscriptions.add(repeat(clock, TIDY_INTERVAL_MS, tidy, onError));
     },
     async stop() {
       subscriptions.end();

@@ -1,4 +1,4 @@
-import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { encodeJson, readPayload } from "@pi-controller/mesh";
 import { MeshError, nodeIdSchema, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import { MAX_FILE_BYTES, type StoredFile } from "./file-store.ts";
@@ -30,7 +30,7 @@ export const heldListSchema = z.strictObject({
 export type HeldList = z.infer<typeof heldListSchema>;
 
 /** What a node has, and what it has heard of others. */
-const heldAnswerSchema = z.strictObject({
+export const heldAnswerSchema = z.strictObject({
   own: heldListSchema,
   others: z.array(heldListSchema.extend({ node: nodeIdSchema })).max(MAX_NODES),
 });
@@ -58,13 +58,10 @@ const ASK = 1;
 const askSchema = z.array(nodeIdSchema).min(1).max(MAX_ASKED);
 
 /** @throws MeshError INVALID_ARGUMENT */
-export function parseQuestion<Schema extends z.ZodType>(
-  schema: Schema,
-  payload: Uint8Array,
-): z.infer<Schema> {
-  const parsed = payload.byteLength <= MAX_QUESTION_BYTES ? schema.safeParse(decodeJson(payload)) : undefined;
-  if (parsed?.success !== true) throw new MeshError("INVALID_ARGUMENT", "That is no question about a file");
-  return parsed.data;
+export function parseQuestion<T>(schema: z.ZodType<T>, payload: Uint8Array): T {
+  const question = readPayload(schema, payload, MAX_QUESTION_BYTES);
+  if (question === undefined) throw new MeshError("INVALID_ARGUMENT", "That is no question about a file");
+  return question;
 }
 
 export function encodeReadAnswer(answer: ReadAnswer): Uint8Array {
@@ -80,8 +77,8 @@ export function encodeReadAnswer(answer: ReadAnswer): Uint8Array {
 export function decodeReadAnswer(payload: Uint8Array): ReadAnswer | undefined {
   const body = payload.subarray(1);
   if (payload[0] === CONTENT) return { content: body };
-  const ask = payload[0] === ASK ? askSchema.safeParse(decodeJson(body)) : undefined;
-  return ask?.success ? { ask: ask.data } : undefined;
+  const ask = payload[0] === ASK ? readPayload(askSchema, body) : undefined;
+  return ask && { ask };
 }
 
 export function encodePieces({ bytes, hashes }: PieceList): Uint8Array {
@@ -89,16 +86,9 @@ export function encodePieces({ bytes, hashes }: PieceList): Uint8Array {
 }
 
 /** @returns undefined for what cannot be the list of this file */
-export function decodePieces(payload: Uint8Array, file: StoredFile): PieceList | undefined {
-  const parsed = piecesAnswerSchema.safeParse(decodeJson(payload));
-  if (!parsed.success || parsed.data.bytes !== file.bytes) return undefined;
-  const hashes = Buffer.from(parsed.data.hashes, "base64");
-  return hashes.byteLength === pieceCount(file.bytes) * HASH_BYTES
-    ? { bytes: file.bytes, hashes }
-    : undefined;
-}
-
-/** @returns undefined for what is no list */
-export function decodeHeldAnswer(payload: Uint8Array): HeldAnswer | undefined {
-  return heldAnswerSchema.safeParse(decodeJson(payload)).data;
+export function decodePieces(payload: Uint8Array, { bytes }: StoredFile): PieceList | undefined {
+  const answer = readPayload(piecesAnswerSchema, payload);
+  if (answer?.bytes !== bytes) return undefined;
+  const hashes = Buffer.from(answer.hashes, "base64");
+  return hashes.byteLength === pieceCount(bytes) * HASH_BYTES ? { bytes, hashes } : undefined;
 }

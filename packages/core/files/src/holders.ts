@@ -1,12 +1,12 @@
-import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { encodeJson, readPayload } from "@pi-controller/mesh";
 import { SingleTimer, type Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
-  decodeHeldAnswer,
   HELD_METHOD,
   HELD_TOPIC,
   type HeldAnswer,
   type HeldList,
+  heldAnswerSchema,
   heldListSchema,
   MAX_FILES,
 } from "./file-messages.ts";
@@ -53,8 +53,8 @@ export class Holders {
       this.#announcement,
       network.handle(HELD_METHOD, async () => encodeJson(this.#answer())),
       gossip.subscribe(HELD_TOPIC, ({ from, payload }) => {
-        const list = heldListSchema.safeParse(decodeJson(payload));
-        if (list.success) this.#heard.set(from, { ...list.data, isFirstHand: true });
+        const list = readPayload(heldListSchema, payload);
+        if (list !== undefined) this.#heard.set(from, { ...list, isFirstHand: true });
       }),
       network.observe((event) => {
         if (event.kind === "connected") void this.#ask(event.peer);
@@ -100,7 +100,7 @@ export class Holders {
     const { logger, network } = this.#components;
     try {
       const payload = await network.request(peer, HELD_METHOD, new Uint8Array(), { timeoutMs: TIMEOUT_MS });
-      const answer = decodeHeldAnswer(payload);
+      const answer = readPayload(heldAnswerSchema, payload);
       if (answer !== undefined) this.#hear(peer, answer);
     } catch (error) {
       // A peer of an older version, or gone again.

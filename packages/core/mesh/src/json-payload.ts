@@ -1,3 +1,5 @@
+import type * as z from "zod";
+
 const encoder = new TextEncoder();
 /** Fatal: what is no UTF-8 is refused rather than repaired. */
 const decoder = new TextDecoder("utf-8", { fatal: true });
@@ -20,4 +22,13 @@ export function decodeJson(payload: Uint8Array): unknown {
     if (error instanceof SyntaxError || error instanceof TypeError) return undefined;
     throw error;
   }
+}
+
+/** @returns undefined for what is longer than `maxBytes`, no JSON, or not of that form */
+export function readPayload<T>(
+  schema: z.ZodType<T>,
+  payload: Uint8Array,
+  maxBytes = Infinity,
+): T | undefined {
+  return payload.byteLength > maxBytes ? undefined : schema.safeParse(decodeJson(payload)).data;
 }

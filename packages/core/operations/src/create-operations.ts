@@ -1,4 +1,4 @@
-import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { decodeJson, encodeJson, readPayload } from "@pi-controller/mesh";
 import { answeredWith, noAnswerOfIts, whileThere } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import { type NodeId, parseInput } from "@pi-controller/schema";
@@ -66,16 +66,12 @@ async function sendStep(
   signal: AbortSignal,
 ): Promise<StepAnswer> {
   const timeoutMs = request.waitMs + 5_000;
-  const answer = await whileThere(
-    nodes,
-    node,
-    (there) => network.request(node, STEP_METHOD, encodeJson(request), { timeoutMs, signal: there }),
-    signal,
-  ).catch((error: unknown) => {
+  const ask = (there: AbortSignal) =>
+    network.request(node, STEP_METHOD, encodeJson(request), { timeoutMs, signal: there });
+  const answer = await whileThere(nodes, node, ask, signal).catch((error: unknown) => {
     throw answeredWith(error, node);
   });
-  const parsed =
-    answer.byteLength > MAX_MESSAGE_BYTES ? undefined : stepAnswerSchema.safeParse(decodeJson(answer));
-  if (parsed?.success === true) return parsed.data;
+  const parsed = readPayload(stepAnswerSchema, answer, MAX_MESSAGE_BYTES);
+  if (parsed !== undefined) return parsed;
   throw noAnswerOfIts(nodes.nameOf(node));
 }

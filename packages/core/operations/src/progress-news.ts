@@ -1,4 +1,4 @@
-import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { encodeJson, readPayload } from "@pi-controller/mesh";
 import { RecentMap, SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
 import type { OperationsComponents } from "./components.ts";
 import type { OperationStore } from "./operation-store.ts";
@@ -32,7 +32,7 @@ export class ProgressNews {
   listen(): Unsubscribe {
     const { gossip, store } = this.#components;
     return gossip.subscribe(PROGRESS_TOPIC, ({ from, payload }) => {
-      const told = progressSchema.safeParse(decodeJson(payload)).data;
+      const told = readPayload(progressSchema, payload);
       if (told === undefined) return;
       const step = store.get(told.operation)?.plan.steps.find(({ id }) => id === told.step);
       // Only the node of a step speaks for it.

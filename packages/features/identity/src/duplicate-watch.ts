@@ -4,6 +4,7 @@ import {
   encodeJson,
   type Introduction,
   type Network,
+  readPayload,
   type SelfReportSigner,
 } from "@pi-controller/mesh";
 import { type Clock, type Logger, RecentMap, type Service, type Timer } from "@pi-controller/runtime";
@@ -89,8 +90,8 @@ export function duplicateWatch(components: DuplicateWatchComponents): DuplicateW
     const challenge = sightings.challengeFor(peer);
     const signs = duplicates.of(peer)?.signs;
     const reply = await ask(encodeJson({ kind: KIND, challenge, signs }));
-    const parsed = answerSchema.safeParse(decodeJson(reply));
-    const sign = parsed.success ? readSign(signer, peer, parsed.data.sign) : undefined;
+    const parsed = readPayload(answerSchema, reply);
+    const sign = parsed && readSign(signer, peer, parsed.sign);
     if (sign === undefined || sign.challenge !== challenge) {
       logger.debug({ peer }, "A peer answered something else than a sign of life");
       return;

@@ -1,7 +1,7 @@
 import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
 import { type StoredFile, type TransferOptions, throwIfCancelled } from "@pi-controller/files";
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
-import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { encodeJson, readPayload } from "@pi-controller/mesh";
 import { abortable, RecentMap, rendezvousOrder, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
@@ -60,11 +60,10 @@ export function officialFiles(components: OfficialFilesComponents): OfficialFile
   return {
     serve() {
       const unsubscribe = network.handle(OBTAIN_METHOD, async ({ payload }) => {
-        const question =
-          payload.byteLength <= 1_024 ? questionSchema.safeParse(decodeJson(payload)) : undefined;
-        if (question?.success !== true)
+        const question = readPayload(questionSchema, payload, 1_024);
+        if (question === undefined)
           throw new MeshError("INVALID_ARGUMENT", "This is not a file of a K3s release");
-        return encodeJson(await obtain(question.data));
+        return encodeJson(await obtain(question));
       });
       return () => {
         unsubscribe();
@@ -104,9 +103,9 @@ export function officialFiles(components: OfficialFilesComponents): OfficialFile
     try {
       for (;;) {
         const payload = await network.request(node, OBTAIN_METHOD, question, options);
-        const answer = answerSchema.safeParse(decodeJson(payload));
-        if (!answer.success) return undefined;
-        const { bytes, doneBytes, isHere } = answer.data;
+        const answer = readPayload(answerSchema, payload);
+        if (answer === undefined) return undefined;
+        const { bytes, doneBytes, isHere } = answer;
         if (isHere) return bytes === null ? undefined : { sha256, bytes };
         onProgress?.(doneBytes);
         await sleep(clock, ASK_AGAIN_MS, signal);

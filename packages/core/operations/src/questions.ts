@@ -1,5 +1,5 @@
-import { decodeJson, encodeJson, type IncomingRequest } from "@pi-controller/mesh";
-import { answeredWith, InFlight } from "@pi-controller/procedures";
+import { decodeJson, encodeJson, type IncomingRequest, InFlight } from "@pi-controller/mesh";
+import { answeredWith } from "@pi-controller/procedures";
 import { pollPauseMs, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import type { OperationsComponents } from "./components.ts";

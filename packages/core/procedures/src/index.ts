@@ -5,7 +5,6 @@ export type { StreamMessage, StreamReader } from "./following.ts";
 export { Idempotency, KEY_LIFETIME_MS, otherRequest, requestKeyOf } from "./idempotency.ts";
 export type { AuditedCall, CallAudit } from "./mesh/call-answerer.ts";
 export type { EarlierMethod } from "./mesh/call-message.ts";
-export { InFlight, type InFlightOptions } from "./mesh/in-flight.ts";
 export {
   answeredWith,
   expectMember,

@@ -9,6 +9,7 @@ import { type Clock, type Logger, limitedLogger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { Uint8ArrayList } from "uint8arraylist";
 import type { NetworkKeys } from "../gating/ports.ts";
+import { InFlight } from "../in-flight.ts";
 import { machineOf } from "./dial-plan.ts";
 import {
   answerCipher,
@@ -48,8 +49,13 @@ export function networkProtector(components: {
 }): ConnectionProtector {
   const { networkKeys } = components;
   const limited = limitedLogger(components, LOG_PERIOD_MS);
-  /** How many diallers of each machine have not sent their hello yet; none is kept at zero. */
-  const waitingAt = new Map<string, number>();
+  /** Diallers that have not sent their hello yet, by machine. */
+  const waiting = new InFlight({
+    perSender: MAX_WAITING_PER_HOST,
+    inAll: Infinity,
+    refusal: (host) =>
+      new MeshError("RESOURCE_EXHAUSTED", `Too many connections from ${host} wait for their first message`),
+  });
   return {
     /** @throws MeshError PERMISSION_DENIED for a dialler that knows no key; what libp2p throws when it is too slow */
     async protect(stream: MessageStream, options: AbortOptions = {}): Promise<MessageStream> {
@@ -84,7 +90,7 @@ export function networkProtector(components: {
     if (accepted.length === 0) return connection;
     const bytes = byteStream(connection, { maxBufferSize: HELLO_BYTES + MAX_EARLY_BYTES });
     const host = machineOf(connection.remoteAddr.toString());
-    const hello = await wait(host, () => readHello(bytes, signal));
+    const hello = await waiting.run(host, () => readHello(bytes, signal));
     const recognised = recogniseKey(hello, accepted);
     if (recognised === undefined) {
       limited.info({ host }, "Somebody without a key of this mesh was turned away");
@@ -97,24 +103,6 @@ export function networkProtector(components: {
     const fenced = new EncipheredConnection(connection, outgoing, (part) => recognised.cipher.update(part));
     bytes.unwrap();
     return fenced;
-  }
-
-  async function wait<T>(host: string, read: () => Promise<T>): Promise<T> {
-    const waiting = waitingAt.get(host) ?? 0;
-    if (waiting >= MAX_WAITING_PER_HOST) {
-      throw new MeshError(
-        "RESOURCE_EXHAUSTED",
-        `Too many connections from ${host} wait for their first message`,
-      );
-    }
-    waitingAt.set(host, waiting + 1);
-    try {
-      return await read();
-    } finally {
-      const left = (waitingAt.get(host) ?? 1) - 1;
-      if (left > 0) waitingAt.set(host, left);
-      else waitingAt.delete(host);
-    }
   }
 }
 

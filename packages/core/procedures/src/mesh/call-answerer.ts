@@ -1,4 +1,4 @@
-import { decodeJson, encodeJson, type IncomingRequest, type Network } from "@pi-controller/mesh";
+import { decodeJson, encodeJson, type IncomingRequest, InFlight, type Network } from "@pi-controller/mesh";
 import { type Clock, RateLimiter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError, type NodeId, parseInput, requireNoWait } from "@pi-controller/schema";
 import * as z from "zod";
@@ -14,7 +14,6 @@ import {
   FOR_ANOTHER_NODE,
   UNKNOWN_PROCEDURE,
 } from "./call-message.ts";
-import { InFlight } from "./in-flight.ts";
 
 /** What the audit log of this node is told of a call from another one. */
 export interface AuditedCall {

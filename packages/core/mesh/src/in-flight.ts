@@ -1,8 +1,10 @@
 import { MeshError } from "@pi-controller/schema";
 
-export interface InFlightOptions {
+interface InFlightOptions {
   readonly perSender: number;
   readonly inAll: number;
+  /** What `run` throws when there is no room; RESOURCE_EXHAUSTED with a time to try again when left out. */
+  readonly refusal?: (sender: string) => MeshError;
 }
 
 /** Counts what is under way, for each sender and in all, and lets no more in than there is room for. */
@@ -18,11 +20,8 @@ export class InFlight {
   /** @throws MeshError RESOURCE_EXHAUSTED when there is no room; what `work` throws */
   async run<T>(sender: string, work: () => Promise<T>): Promise<T> {
     const count = this.#counts.get(sender) ?? 0;
-    if (count >= this.#options.perSender || this.#all >= this.#options.inAll) {
-      throw new MeshError("RESOURCE_EXHAUSTED", "This node has too many such requests under way", {
-        retryAfterMs: 100,
-      });
-    }
+    const { inAll, perSender, refusal = tooMany } = this.#options;
+    if (count >= perSender || this.#all >= inAll) throw refusal(sender);
     this.#counts.set(sender, count + 1);
     this.#all++;
     try {
@@ -34,4 +33,9 @@ export class InFlight {
       else this.#counts.delete(sender);
     }
   }
+}
+
+function tooMany(): MeshError {
+  const message = "This node has too many such requests under way";
+  return new MeshError("RESOURCE_EXHAUSTED", message, { retryAfterMs: 100 });
 }

@@ -1,5 +1,5 @@
 import type { Clock, Logger } from "@pi-controller/runtime";
-import type { NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 
 /** What an action can use while it runs, at the node that its step names. */
@@ -58,4 +58,9 @@ export class StepFailure extends Error {
     this.advice = advice ?? null;
     this.retryable = retryable ?? false;
   }
+}
+
+/** What a machine or another node refuses is for people, and no defect. @returns any other error as it is */
+export function asStepFailure(error: unknown, advice?: string): unknown {
+  return error instanceof MeshError ? new StepFailure(error.message, { advice }, { cause: error }) : error;
 }

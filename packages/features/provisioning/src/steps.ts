@@ -1,9 +1,9 @@
 import type { PackageSource } from "@pi-controller/hosts/package";
-import { type StepAction, StepFailure, stepAction } from "@pi-controller/operations";
+import { asStepFailure, type StepAction, StepFailure, stepAction } from "@pi-controller/operations";
 import { type Clock, sleep } from "@pi-controller/runtime";
-import { MeshError, nodeIdSchema } from "@pi-controller/schema";
+import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { type InstallStep, installPeer, removePeer } from "./install-peer.ts";
+import { type InstallStep, installPeer, type PeerInstallation, removePeer } from "./install-peer.ts";
 import type { Logins, WithRoot } from "./logins.ts";
 import type { ProvisioningPorts } from "./ports.ts";
 
@@ -42,20 +42,18 @@ function installStep({ logins, mesh, packages, withRoot }: StepParts): StepActio
     async run({ login: id, name }, { report, signal }) {
       const login = logins.get(id);
       if (login?.joinToken === undefined) throw restarted(name);
-      const { joinToken } = login;
-      await explained(() =>
-        withRoot(login, (access) =>
-          installPeer(access, {
-            packageFor: (architecture) => packages.find(architecture),
-            joinToken,
-            onStep(step) {
-              // What was put there until now is taken away again.
-              signal.throwIfAborted();
-              report(...stages[step]);
-            },
-          }),
-        ),
-      );
+      const installation: PeerInstallation = {
+        packageFor: (architecture) => packages.find(architecture),
+        joinToken: login.joinToken,
+        onStep(step) {
+          // What was put there until now is taken away again.
+          signal.throwIfAborted();
+          report(...stages[step]);
+        },
+      };
+      await withRoot(login, (access) => installPeer(access, installation)).catch((error: unknown) => {
+        throw asStepFailure(error);
+      });
       login.hasInstalled = true;
     },
     async undo({ login: id, joinToken, name }) {
@@ -63,10 +61,9 @@ function installStep({ logins, mesh, packages, withRoot }: StepParts): StepActio
       logins.forget(id);
       // A member is not thrown out because somebody cancelled too late; and a peer that was there before stays.
       if (login?.hasInstalled !== true || mesh.joinedWith(joinToken) !== undefined) return;
-      await explained(
-        () => withRoot(login, removePeer),
-        `Pi-Controller is still installed on ${name}. ${REMOVE_BY_HAND}`,
-      );
+      await withRoot(login, removePeer).catch((error: unknown) => {
+        throw asStepFailure(error, `Pi-Controller is still installed on ${name}. ${REMOVE_BY_HAND}`);
+      });
     },
   });
 }
@@ -110,20 +107,16 @@ function removeStep({ logins, mesh, withRoot }: StepParts): StepAction {
       logins.forget(id);
       if (login?.revoker === undefined) throw restarted(name);
       const { revoker } = login;
-      let isRevoked = false;
-      const remove = () =>
-        withRoot(login, async (access) => {
-          report("Revoking the node", 0.2);
-          await mesh.revoke(node, revoker.password, revoker);
-          isRevoked = true;
-          report("Removing Pi-Controller", 0.5);
-          await removePeer(access);
-        });
-      await explained(remove, () =>
-        isRevoked
-          ? `${name} is revoked, but Pi-Controller is still installed there. ${REMOVE_BY_HAND}`
-          : undefined,
-      );
+      let advice: string | undefined;
+      await withRoot(login, async (access) => {
+        report("Revoking the node", 0.2);
+        await mesh.revoke(node, revoker.password, revoker);
+        advice = `${name} is revoked, but Pi-Controller is still installed there. ${REMOVE_BY_HAND}`;
+        report("Removing Pi-Controller", 0.5);
+        await removePeer(access);
+      }).catch((error: unknown) => {
+        throw asStepFailure(error, advice);
+      });
     },
   });
 }
@@ -133,18 +126,4 @@ function restarted(name: string): StepFailure {
     `This node was restarted during the installation, and no longer has the login for ${name}`,
     { advice: "Start the installation again: it continues from there." },
   );
-}
-
-/** What a machine refuses is for people, and no defect. */
-async function explained(
-  act: () => Promise<unknown>,
-  advice?: string | (() => string | undefined),
-): Promise<void> {
-  try {
-    await act();
-  } catch (error) {
-    if (!(error instanceof MeshError)) throw error;
-    const text = typeof advice === "function" ? advice() : advice;
-    throw new StepFailure(error.message, { advice: text }, { cause: error });
-  }
 }

@@ -93,14 +93,10 @@ export function releasesFeature(
         await beginImport(adding, version, context);
         return { transfers: [...transfers.list()] };
       }),
-      implement(confirmRelease, async ({ version, hashes }, context) => {
-        await catalogue.confirm(version, hashes, context);
-        return null;
-      }),
-      implement(deleteRelease, async ({ version }) => {
-        await catalogue.delete(version);
-        return null;
-      }),
+      implement(confirmRelease, ({ version, hashes }, context) =>
+        catalogue.confirm(version, hashes, context),
+      ),
+      implement(deleteRelease, ({ version }) => catalogue.delete(version)),
     ],
     uploads: [
       implementUpload(uploadReleaseFile, (input, file, context) => takeUpload(adding, input, file, context)),

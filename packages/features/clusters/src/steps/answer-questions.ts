@@ -73,7 +73,8 @@ export function answerQuestions(components: NodeComponents): readonly Unsubscrib
     }),
     answer(questions.serverHealth, async ({ cluster }) => {
       const { kubeName } = ownServer(cluster);
-      return { problem: await serverProblem(host, { kubeName, network: settingsOf(cluster).network }) };
+      const problem = await serverProblem(host, { kubeName, network: settingsOf(cluster).network });
+      return { problem: problem ?? null };
     }),
   ];
 

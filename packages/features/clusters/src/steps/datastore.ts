@@ -30,8 +30,7 @@ const moveInput = z.object({
 });
 
 /** Has the one server of a cluster move its data from SQLite to etcd, so that others can join. K3s knows no way back. */
-export function moveToEtcd(components: StepComponents) {
-  const { host, k3s } = components;
+export function moveToEtcd({ host, k3s }: StepComponents) {
   return stepAction({
     name: "clusters.move-to-etcd",
     input: moveInput,
@@ -43,7 +42,7 @@ export function moveToEtcd(components: StepComponents) {
       await host.startK3s();
       await k3s.untilReady(context, () => k3s.lookAtOwnServer(record, version));
       // A copy that broke off leaves K3s with an empty database, and it says nothing (k3s-io/k3s issue 3231).
-      if ((await withSteadyKube(components, context, identityOf)) !== record.dataIdentity) {
+      if ((await withSteadyKube(host, context, identityOf)) !== record.dataIdentity) {
         throw new StepFailure("K3s has started with an empty database instead of this cluster's data", {
           advice: `The data is safe in the snapshot ${snapshot} on this node: restore it before you continue.`,
         });

@@ -1,10 +1,10 @@
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
-import { KubeError, withKube } from "@pi-controller/kube";
-import { type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
+import { withKube } from "@pi-controller/kube";
+import { asStepFailure, type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
 import { MeshError, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterIdSchema } from "../contract/index.ts";
-import { takeOverNodes } from "../kube/kube-nodes.ts";
+import { takeOverNodes, whyNoAnswer } from "../kube/kube-nodes.ts";
 import type { OpenedCluster } from "../ports.ts";
 import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
 import type { StepComponents } from "./run-k3s.ts";
@@ -76,7 +76,8 @@ export function restoreCluster({ backups, clock, host, k3s, own }: StepComponent
         await host.startK3s();
       }
       const lookAt = async () =>
-        (await missingKubelet(record.kubeName, startedMs)) ?? k3s.lookAtOwnServer(record, version);
+        (await missingKubelet(record.kubeName, startedMs).catch(whyNoAnswer)) ??
+        k3s.lookAtOwnServer(record, version);
       await k3s.untilReady(context, lookAt);
       await k3s.becomeMember(cluster, context);
       await backups().forget(backup);
@@ -87,13 +88,8 @@ export function restoreCluster({ backups, clock, host, k3s, own }: StepComponent
   });
 
   async function missingKubelet(kubeName: string, sinceMs: number): Promise<string | undefined> {
-    try {
-      const isThere = await withKube(host, (kube) => takeOverNodes(kube, kubeName, sinceMs));
-      return isThere ? undefined : "Kubernetes has not heard of this node yet";
-    } catch (error) {
-      if (error instanceof KubeError || error instanceof MeshError) return error.message;
-      throw error;
-    }
+    const isThere = await withKube(host, (kube) => takeOverNodes(kube, kubeName, sinceMs));
+    return isThere ? undefined : "Kubernetes has not heard of this node yet";
   }
 }
 
@@ -112,7 +108,7 @@ async function open(
       error.code === "RESOURCE_EXHAUSTED"
         ? "Free some space on this node, or choose another one as the server."
         : "Restore an earlier backup, or upload this one again; make sure that the nodes that have it are on.";
-    throw new StepFailure(error.message, { advice }, { cause: error });
+    throw asStepFailure(error, advice);
   }
   if (data.cluster === cluster) return data;
   await data.release();

@@ -19,7 +19,7 @@ const inputSchema = z.object({
 const FORGET_WITHIN_MS = 60_000;
 
 /** Has this node join a cluster as what it was prepared for. Its token comes from a server, for this alone. */
-export function joinCluster({ clock, host, k3s, own }: StepComponents) {
+export function joinCluster({ host, k3s, own }: StepComponents) {
   return stepAction({
     name: "clusters.join",
     input: inputSchema,
@@ -55,13 +55,10 @@ export function joinCluster({ clock, host, k3s, own }: StepComponents) {
 
   async function haveForgotten(record: KubeNodeRecord, servers: readonly NodeId[], context: StepContext) {
     const { cluster, kubeName, role } = record;
-    await waitUntil(
-      async () => {
-        const answer = await askFirst(context, servers, questions.forgetNode, { cluster, kubeName, role });
-        return answer?.isGone ? undefined : `Cluster ${cluster.id} does not release this node`;
-      },
-      { clock, signal: context.signal, timeoutMs: FORGET_WITHIN_MS },
-      "Make sure that its servers are on and ready, then remove the node.",
-    );
+    const advice = "Make sure that its servers are on and ready, then remove the node.";
+    await waitUntil(context, FORGET_WITHIN_MS, advice, async () => {
+      const answer = await askFirst(context, servers, questions.forgetNode, { cluster, kubeName, role });
+      return answer?.isGone ? undefined : `Cluster ${cluster.id} does not release this node`;
+    });
   }
 }

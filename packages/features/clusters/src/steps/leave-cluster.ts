@@ -19,23 +19,22 @@ const drainInput = nodeInput.extend({
 const LEAVE_ETCD_WITHIN_MS = 120_000;
 
 /** Moves the pods of a node elsewhere. Runs at a server; undone, it gives the node back to Kubernetes. */
-export function drainNode(components: StepComponents) {
-  const { clock } = components;
+export function drainNode({ host }: StepComponents) {
   return stepAction({
     name: "clusters.drain",
     input: drainInput,
     run: ({ kubeName, timeoutMs, loneMayStay }, context) =>
-      withSteadyKube(components, context, async (kube) => {
+      withSteadyKube(host, context, async (kube) => {
         const node = await findKubeNode(kube, kubeName);
         if (node === undefined) return;
         await cordon(kube, node, context.operation);
         const look = () => stillThere(kube, { kubeName, loneMayStay }, context);
         const advice =
           "Check what blocks them: usually a PodDisruptionBudget, or a lack of space on other nodes.";
-        await waitUntil(look, { clock, signal: context.signal, timeoutMs }, advice);
+        await waitUntil(context, timeoutMs, advice, look);
       }),
     undo: ({ kubeName }, context) =>
-      withSteadyKube(components, context, (kube) => uncordon(kube, kubeName, context.operation)),
+      withSteadyKube(host, context, (kube) => uncordon(kube, kubeName, context.operation)),
   });
 }
 
@@ -61,30 +60,28 @@ function listOf(names: readonly string[]): string {
 }
 
 /** Lets pods run on a node again that this operation has drained. */
-export function undrainNode(components: StepComponents) {
+export function undrainNode({ host }: StepComponents) {
   return stepAction({
     name: "clusters.undrain",
     input: nodeInput,
     run: ({ kubeName }, context) =>
-      withSteadyKube(components, context, (kube) => uncordon(kube, kubeName, context.operation)),
+      withSteadyKube(host, context, (kube) => uncordon(kube, kubeName, context.operation)),
   });
 }
 
 /** Takes a node out of etcd and out of Kubernetes, in this order. Runs at another server. */
-export function forgetNode(components: StepComponents) {
-  const { clock } = components;
+export function forgetNode({ host }: StepComponents) {
   return stepAction({
     name: "clusters.forget-node",
     input: nodeInput.extend({ role: clusterRoleSchema }),
     run: ({ kubeName, role }, context) =>
-      withSteadyKube(components, context, async (kube) => {
-        const look = async () => {
+      withSteadyKube(host, context, async (kube) => {
+        const advice = "Make sure that the other servers are ready, then try again.";
+        await waitUntil(context, LEAVE_ETCD_WITHIN_MS, advice, async () => {
           const node = await findKubeNode(kube, kubeName);
           const isOut = role === "agent" || node === undefined || (await leaveEtcd(kube, node));
           return isOut ? undefined : `etcd has not removed ${kubeName}`;
-        };
-        const advice = "Make sure that the other servers are ready, then try again.";
-        await waitUntil(look, { clock, signal: context.signal, timeoutMs: LEAVE_ETCD_WITHIN_MS }, advice);
+        });
         await deleteKubeNode(kube, kubeName);
       }),
   });

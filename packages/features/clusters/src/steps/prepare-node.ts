@@ -7,7 +7,7 @@ import { clusterRoleSchema, type NodeFinding } from "../contract/index.ts";
 import { type ClusterKey, clusterKeySchema, clustersCollection } from "../records.ts";
 import { CLOCK_TOLERANCE_MS, findObstacles, K3S_PORTS } from "../survey/find-obstacles.ts";
 import { askFirst, questions } from "./questions.ts";
-import { bringFiles, type StepComponents } from "./run-k3s.ts";
+import { explainFiles, type StepComponents } from "./run-k3s.ts";
 
 /** A Pi is back within a minute; the disk check of a large one takes longer. */
 const REBOOT_WITHIN_MS = 600_000;
@@ -124,7 +124,7 @@ export function fetchFiles({ host, k3s, releases }: StepComponents) {
             totalBytes === undefined ? undefined : Math.min(1, doneBytes / totalBytes),
           ),
       };
-      await bringFiles(() => releases.provide(version, architecture, options));
+      await releases.provide(version, architecture, options).catch(explainFiles);
       if (install === undefined) return;
       k3s.recordOf(install);
       await k3s.install(version, context);

@@ -1,5 +1,5 @@
 import type { HostFacts } from "@pi-controller/hosts";
-import { type StepContext, StepFailure } from "@pi-controller/operations";
+import { asStepFailure, type StepContext, StepFailure } from "@pi-controller/operations";
 import { type ErrorCode, MeshError, type NodeId } from "@pi-controller/schema";
 import { identityOf, serverProblem } from "../kube/kube-nodes.ts";
 import type { OwnKubeNode } from "../own-kube-node.ts";
@@ -66,11 +66,11 @@ export class K3sOfNode {
   async install(version: string, context: StepContext): Promise<void> {
     const { host, releases } = this.#components;
     const { architecture } = await host.facts();
-    await bringFiles(async () => {
-      const files = await releases.provide(version, architecture, { signal: context.signal });
-      context.report(`Installing K3s ${version}`);
-      await host.installK3s(files);
-    });
+    const files = await releases
+      .provide(version, architecture, { signal: context.signal })
+      .catch(explainFiles);
+    context.report(`Installing K3s ${version}`);
+    await host.installK3s(files).catch(explainFiles);
   }
 
   /** Writes K3s' configuration, and what others need to know of it. */
@@ -126,23 +126,20 @@ export class K3sOfNode {
     const { clock, host, tellHealth } = this.#components;
     let failingSinceMs: number | undefined;
     context.report("Waiting until Kubernetes is ready on this node");
-    await waitUntil(
-      async () => {
-        const { state, reason } = await host.k3s();
-        if (state === "running") {
-          failingSinceMs = undefined;
-          return lookAt();
-        }
-        if (state !== "failed") return "K3s has not started";
-        failingSinceMs ??= clock.monotonic();
-        if (clock.monotonic() - failingSinceMs >= FAILING_FOR_MS) {
-          throw new StepFailure(`K3s does not start: ${reason ?? "reason unknown"}`);
-        }
-        return "K3s does not start";
-      },
-      { clock, signal: context.signal, timeoutMs: READY_WITHIN_MS },
-      "Look at its log with journalctl -u k3s -u k3s-agent on this node.",
-    );
+    const advice = "Look at its log with journalctl -u k3s -u k3s-agent on this node.";
+    await waitUntil(context, READY_WITHIN_MS, advice, async () => {
+      const { state, reason } = await host.k3s();
+      if (state === "running") {
+        failingSinceMs = undefined;
+        return lookAt();
+      }
+      if (state !== "failed") return "K3s has not started";
+      failingSinceMs ??= clock.monotonic();
+      if (clock.monotonic() - failingSinceMs >= FAILING_FOR_MS) {
+        throw new StepFailure(`K3s does not start: ${reason ?? "reason unknown"}`);
+      }
+      return "K3s does not start";
+    });
     // What was wrong while it started is over; the next look by itself may be two minutes away.
     await tellHealth();
   }
@@ -152,7 +149,7 @@ export class K3sOfNode {
     const { documents, host } = this.#components;
     const settings = documents.mesh.collection(clustersCollection).get(cluster.id);
     if (settings?.uid !== cluster.uid) return `This node has not heard of the cluster ${cluster.id} yet`;
-    return (await serverProblem(host, { kubeName, network: settings.network, version })) ?? undefined;
+    return serverProblem(host, { kubeName, network: settings.network, version });
   }
 
   /** What keeps this node from being ready with a version. A server looks itself; an agent asks one of `servers`. */
@@ -175,7 +172,7 @@ export class K3sOfNode {
   async becomeMember(cluster: ClusterKey, context: StepContext): Promise<void> {
     const record = this.recordOf(cluster);
     const dataIdentity =
-      record.role === "server" ? await withSteadyKube(this.#components, context, identityOf) : null;
+      record.role === "server" ? await withSteadyKube(this.#components.host, context, identityOf) : null;
     await this.#components.own.put({ ...record, state: "member", dataIdentity });
   }
 }
@@ -189,13 +186,8 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   UNAVAILABLE: "See that the nodes that have the files of this version are on, then start again.",
 };
 
-/** Does something with K3s' files. @throws StepFailure that says what to do when they cannot be had or written */
-export async function bringFiles<T>(work: () => Promise<T>): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    const advice = error instanceof MeshError ? ADVICE[error.code] : undefined;
-    if (!(error instanceof MeshError) || advice === undefined) throw error;
-    throw new StepFailure(error.message, { advice }, { cause: error });
-  }
+/** For when K3s' files cannot be had or written. @throws StepFailure that says what to do; any other error as it is */
+export function explainFiles(error: unknown): never {
+  const advice = error instanceof MeshError ? ADVICE[error.code] : undefined;
+  throw advice === undefined ? error : asStepFailure(error, advice);
 }

@@ -20,7 +20,7 @@ const inputSchema = z.object({
 const GATE_WITHIN_MS = 5 * 60_000;
 
 /** Puts another version of K3s on this node. Its pods run on meanwhile. */
-export function upgradeNode({ clock, host, k3s, nodes }: StepComponents) {
+export function upgradeNode({ host, k3s, nodes }: StepComponents) {
   return stepAction({
     name: "clusters.upgrade",
     input: inputSchema,
@@ -53,7 +53,8 @@ export function upgradeNode({ clock, host, k3s, nodes }: StepComponents) {
   async function passGate(cluster: ClusterKey, servers: readonly NodeId[], context: StepContext) {
     if (servers.length === 0) return;
     context.report("Waiting for the other servers to be ready");
-    const look = async () => {
+    const advice = "Nothing was changed on this node. Fix that server, then start the upgrade again.";
+    await waitUntil(context, GATE_WITHIN_MS, advice, async () => {
       for (const node of servers) {
         const problem = await ask(context, node, questions.serverHealth, { cluster }).then(
           (health) => health.problem,
@@ -62,9 +63,7 @@ export function upgradeNode({ clock, host, k3s, nodes }: StepComponents) {
         if (problem !== null) return `The server ${nodes.nameOf(node)} has a problem: ${problem}`;
       }
       return undefined;
-    };
-    const advice = "Nothing was changed on this node. Fix that server, then start the upgrade again.";
-    await waitUntil(look, { clock, signal: context.signal, timeoutMs: GATE_WITHIN_MS }, advice);
+    });
   }
 
   async function goBack(

@@ -1,14 +1,8 @@
 import { type KubeClient, KubeError, withKube } from "@pi-controller/kube";
 import { type StepContext, StepFailure } from "@pi-controller/operations";
-import { type Clock, pollPauseMs, sleep } from "@pi-controller/runtime";
+import { pollPauseMs, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { ClustersComponents } from "../ports.ts";
-
-export interface WaitOptions {
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
-  readonly timeoutMs: number;
-}
 
 /**
  * Looks again and again until something is as it should be.
@@ -17,9 +11,10 @@ export interface WaitOptions {
  * @throws StepFailure of the last thing that was missing when the time is over; the signal's reason
  */
 export async function waitUntil(
-  look: () => Promise<string | undefined>,
-  { clock, signal, timeoutMs }: WaitOptions,
+  { clock, signal }: StepContext,
+  timeoutMs: number,
   advice: string,
+  look: () => Promise<string | undefined>,
 ): Promise<void> {
   const startedMs = clock.monotonic();
   for (;;) {
@@ -46,8 +41,8 @@ const AWAY_FOR_MS = 5 * 60_000;
  * @throws StepFailure when the API refuses, or stays away
  */
 export async function withSteadyKube<T>(
-  { clock, host }: Pick<ClustersComponents, "clock" | "host">,
-  { signal }: Pick<StepContext, "signal">,
+  host: ClustersComponents["host"],
+  { clock, signal }: StepContext,
   work: (kube: KubeClient) => Promise<T>,
 ): Promise<T> {
   const startedMs = clock.monotonic();

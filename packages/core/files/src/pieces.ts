@@ -1,6 +1,7 @@
 import { createHash, webcrypto } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
+import { readAt } from "@pi-controller/runtime";
 import { throwIfCancelled } from "./file-store.ts";
 
 /**
@@ -38,16 +39,8 @@ export async function isPiece(list: PieceList, piece: number, content: Uint8Arra
 }
 
 /** @returns fewer bytes than a piece has where the file ends before */
-export async function readPiece(file: FileHandle, bytes: number, piece: number): Promise<Uint8Array> {
-  const content = Buffer.allocUnsafeSlow(pieceLength(bytes, piece));
-  let done = 0;
-  while (done < content.byteLength) {
-    const position = piece * PIECE_BYTES + done;
-    const { bytesRead } = await file.read(content, done, content.byteLength - done, position);
-    if (bytesRead === 0) break;
-    done += bytesRead;
-  }
-  return content.subarray(0, done);
+export function readPiece(file: FileHandle, bytes: number, piece: number): Promise<Uint8Array> {
+  return readAt(file, piece * PIECE_BYTES, pieceLength(bytes, piece));
 }
 
 /** The hash of all that is put in, in steps that let others have their turn. */

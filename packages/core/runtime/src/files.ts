@@ -1,4 +1,5 @@
 import { mkdirSync, statSync } from "node:fs";
+import type { FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 
 /** What is read of a file, or undefined where there is none. @throws whatever else goes wrong */
@@ -7,6 +8,18 @@ export async function ifThere<T>(reading: Promise<T>): Promise<T | undefined> {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
     throw error;
   });
+}
+
+/** @returns `bytes` of a file from `position` on, in memory of their own; fewer where it ends before */
+export async function readAt(file: FileHandle, position: number, bytes: number): Promise<Buffer> {
+  const content = Buffer.allocUnsafeSlow(bytes);
+  let done = 0;
+  while (done < bytes) {
+    const { bytesRead } = await file.read(content, done, bytes - done, position + done);
+    if (bytesRead === 0) break;
+    done += bytesRead;
+  }
+  return content.subarray(0, done);
 }
 
 /**

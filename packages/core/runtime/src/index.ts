@@ -11,7 +11,7 @@ export {
 } from "./clock.ts";
 export { Emitter, type Unsubscribe } from "./emitter.ts";
 export { errorCode, errorMessage, toError } from "./errors.ts";
-export { ifThere, makeDirectory } from "./files.ts";
+export { ifThere, makeDirectory, readAt } from "./files.ts";
 export { type Logger, LogLimiter, limitedLogger, silentLogger } from "./logger.ts";
 export { lastingInterfaces, passingAddresses, plainAddress, senderOf } from "./network-addresses.ts";
 export type { NodeClock, NodeClockStatus, TimeBasis } from "./node-clock.ts";

@@ -3,8 +3,9 @@ import { createReadStream } from "node:fs";
 import { access, mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
-import { errorCode, errorMessage } from "@pi-controller/runtime";
+import { errorCode, errorMessage, readAt } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { MAX_TEXT_BYTES, type RootAccess, type SourceFile, unfinished } from "../root-access.ts";
 import { runProgram } from "./run-program.ts";
@@ -54,40 +55,25 @@ export function localFiles({
   return {
     async read(path) {
       try {
-        await using file = await open(join(root, path), "r");
-        // Files in /proc say that they are empty: so read until nothing comes.
-        const chunks: Buffer[] = [];
-        for (let length = 0; length < MAX_TEXT_BYTES; ) {
-          const { buffer, bytesRead } = await file.read(Buffer.alloc(65_536));
-          if (bytesRead === 0) break;
-          chunks.push(buffer.subarray(0, bytesRead));
-          length += bytesRead;
-        }
-        return Buffer.concat(chunks).toString("utf8");
+        // Files in /proc say that they are empty: a stream reads until nothing comes.
+        const content = await buffer(createReadStream(join(root, path), { end: MAX_TEXT_BYTES - 1 }));
+        return content.toString("utf8");
       } catch (error) {
         if (errorCode(error) === "ENOENT" || errorCode(error) === "ENOTDIR") return undefined;
         throw fileErrorOf(error, path);
       }
     },
 
-    async exists(path) {
-      return access(join(root, path)).then(
+    exists: (path) =>
+      access(join(root, path)).then(
         () => true,
         () => false,
-      );
-    },
+      ),
 
     async readPart(path, offset, bytes) {
       try {
         await using file = await open(join(root, path), "r");
-        const part = Buffer.alloc(bytes);
-        let length = 0;
-        while (length < bytes) {
-          const { bytesRead } = await file.read(part, length, bytes - length, offset + length);
-          if (bytesRead === 0) break;
-          length += bytesRead;
-        }
-        return part.subarray(0, length);
+        return await readAt(file, offset, bytes);
       } catch (error) {
         throw fileErrorOf(error, path);
       }
@@ -114,13 +100,10 @@ export function localFiles({
       }
     },
 
-    async remove(path) {
-      try {
-        await rm(join(root, path), { recursive: true, force: true });
-      } catch (error) {
+    remove: (path) =>
+      rm(join(root, path), { recursive: true, force: true }).catch((error: unknown) => {
         throw fileErrorOf(error, path);
-      }
-    },
+      }),
 
     write: (path, text, mode) => replace(root, path, mode, Readable.from([Buffer.from(text)])),
     copyIn: async (source, target, mode) => replace(root, target, mode, openSource(source), source.sha256),

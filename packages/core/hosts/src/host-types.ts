@@ -52,15 +52,15 @@ export const hostFactsSchema = z.object({
 });
 export type HostFacts = z.infer<typeof hostFactsSchema>;
 
+export const sourceFileSchema = z.strictObject({ path: z.string(), sha256: sha256Schema });
+
 /** Files on the caller's machine. */
 export const k3sFilesSchema = z.strictObject({
   version: k3sVersionSchema,
-  program: z.strictObject({ path: z.string(), sha256: sha256Schema }),
+  program: sourceFileSchema,
   /** The images that K3s starts with; without them it needs the internet. */
-  images: z
-    .strictObject({
-      path: z.string(),
-      sha256: sha256Schema,
+  images: sourceFileSchema
+    .extend({
       fileName: z
         .string()
         .regex(
@@ -93,7 +93,7 @@ export interface K3sSnapshotPart {
 export const k3sRestoreSchema = z.strictObject({
   datastore: k3sDatastoreSchema,
   /** On the caller's machine: the database of SQLite, or a snapshot of etcd. */
-  file: z.strictObject({ path: z.string(), sha256: sha256Schema }),
+  file: sourceFileSchema,
 });
 export type K3sRestore = z.infer<typeof k3sRestoreSchema>;
 

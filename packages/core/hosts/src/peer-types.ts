@@ -1,5 +1,5 @@
-import { sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
+import { sourceFileSchema } from "./host-types.ts";
 
 /** As Debian has them (deb-version(7)). */
 export const packageVersionSchema = z
@@ -59,8 +59,6 @@ export const installedPeerSchema = z.object({
 });
 export type InstalledPeer = z.infer<typeof installedPeerSchema>;
 
-const packageFileSchema = z.strictObject({ path: z.string(), sha256: sha256Schema });
-
 const trialSchema = z.strictObject({
   /** Chosen by the caller, who finds the upgrade by it again. */
   id: upgradeIdSchema,
@@ -71,9 +69,9 @@ const trialSchema = z.strictObject({
 
 export const peerUpgradeSchema = trialSchema.extend({
   version: packageVersionSchema,
-  package: packageFileSchema,
+  package: sourceFileSchema,
   /** That of the version which is installed now; null when the machine has it (`hasPackage`). */
-  before: packageFileSchema.nullable(),
+  before: sourceFileSchema.nullable(),
 });
 export type PeerUpgrade = z.infer<typeof peerUpgradeSchema>;
 

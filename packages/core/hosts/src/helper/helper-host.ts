@@ -12,8 +12,8 @@ import { systemProtection } from "../acts/system-protection.ts";
 import { installedPeer } from "../acts/upgrade-peer.ts";
 import { installedSystem } from "../acts/upgrade-system.ts";
 import type { Host } from "../host.ts";
-import type { K3sFiles } from "../host-types.ts";
 import { localAccess } from "../local/local-access.ts";
+import type { SourceFile } from "../root-access.ts";
 import {
   type Act,
   type Answer,
@@ -36,7 +36,7 @@ export interface HelperHostOptions {
 const SILENT_MS = 900_000;
 const NO_ACCESS = "This peer has no access to the root helper: it must run in the group pi-controller";
 
-type Files = Readonly<Partial<Record<Upload, string | undefined>>>;
+type Files = Readonly<Partial<Record<Upload, SourceFile | null>>>;
 
 /** This machine, by its root helper. */
 export function helperHost({ socket = HELPER_SOCKET, access = localAccess() }: HelperHostOptions = {}): Host {
@@ -47,19 +47,16 @@ export function helperHost({ socket = HELPER_SOCKET, access = localAccess() }: H
   return {
     ...(passedOn as Pick<Host, Act>),
     facts: (ports = []) => ask("facts", ports),
-    installK3s: (files) => ask("installK3s", ...withoutPaths(files)),
+    installK3s({ program, images, ...files }) {
+      const named = { program: byName("program", program), images: byName("images", images) };
+      return ask("installK3s", { ...files, ...named }, { program, images });
+    },
     restoreK3s: ({ file, ...saved }) =>
-      ask("restoreK3s", { ...saved, file: { ...file, path: "data" satisfies Upload } }, { data: file.path }),
-    upgradePeer: ({ before, ...upgrade }) =>
-      ask(
-        "upgradePeer",
-        {
-          ...upgrade,
-          package: { ...upgrade.package, path: "package" satisfies Upload },
-          before: before && { ...before, path: "before" satisfies Upload },
-        },
-        { package: upgrade.package.path, before: before?.path },
-      ),
+      ask("restoreK3s", { ...saved, file: byName("data", file) }, { data: file }),
+    upgradePeer({ package: file, before, ...upgrade }) {
+      const named = { package: byName("package", file), before: byName("before", before) };
+      return ask("upgradePeer", { ...upgrade, ...named }, { package: file, before });
+    },
     // Everybody may read these: that starts no helper.
     firewall: () => firewallState(access),
     sharesAddress: () => sharesAddress(access),
@@ -70,16 +67,8 @@ export function helperHost({ socket = HELPER_SOCKET, access = localAccess() }: H
 }
 
 /** The helper learns of no path: it asks for the files by name. */
-function withoutPaths(files: K3sFiles): [K3sFiles, Files] {
-  const { program, images } = files;
-  return [
-    {
-      ...files,
-      program: { ...program, path: "program" satisfies Upload },
-      images: images && { ...images, path: "images" satisfies Upload },
-    },
-    { program: program.path, images: images?.path },
-  ];
+function byName(name: Upload, file: SourceFile | null): SourceFile | null {
+  return file && { ...file, path: name };
 }
 
 async function askHelper(path: string, act: Act, args: readonly unknown[], files: Files): Promise<unknown> {
@@ -94,7 +83,7 @@ async function askHelper(path: string, act: Act, args: readonly unknown[], files
         const { code, message, fields } = answer.error;
         throw new MeshError(code, message, fields === undefined ? {} : { fields });
       }
-      await sendFile(socket, files[answer.send] ?? "");
+      await sendFile(socket, files[answer.send]?.path ?? "");
     }
   } catch (error) {
     if (error instanceof MeshError) throw error;

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 
 /** A program that still runs after its SIGTERM for so long is killed. */
 const STOP_WITHIN_S = 10;
@@ -38,31 +38,27 @@ export function startKept(
   env: Readonly<Record<string, string>>,
   onLine: (line: string) => void,
 ): KeptProcess {
-  const child: ChildProcess = spawn("/bin/sh", ["-c", KEEPER, "sh", ...command], {
-    env,
-    cwd: "/",
-    stdio: "pipe",
-  });
+  const child = spawn("/bin/sh", ["-c", KEEPER, "sh", ...command], { env, cwd: "/", stdio: "pipe" });
   for (const stream of [child.stdout, child.stderr]) {
     let rest = "";
-    stream?.setEncoding("utf8").on("data", (text: string) => {
+    stream.setEncoding("utf8").on("data", (text: string) => {
       const lines = (rest + text).split("\n");
       rest = (lines.pop() ?? "").slice(-10_000);
       lines.forEach(onLine);
     });
   }
-  child.stdin?.on("error", () => undefined);
+  child.stdin.on("error", () => undefined);
   const ended = new Promise<number>((resolve) => {
     child.on("error", () => resolve(127));
     child.on("exit", (code) => {
-      child.stdin?.destroy();
+      child.stdin.destroy();
       resolve(code ?? 128);
     });
   });
   return {
     ended,
     async stop() {
-      child.stdin?.end();
+      child.stdin.end();
       await ended;
     },
   };

@@ -4,7 +4,12 @@ import { MeshError } from "@pi-controller/schema";
 import { CARD_UNIT } from "../acts/system-protection.ts";
 import type { ProgramResult, RootAccess } from "../root-access.ts";
 import { takeCardSettings } from "./simulated-card.ts";
-import { parseUnit, SimulatedSocket, SimulatedUnit, type UnitComponents } from "./simulated-unit.ts";
+import {
+  type SimulatedSocket,
+  SimulatedUnit,
+  simulatedSocket,
+  type UnitComponents,
+} from "./simulated-unit.ts";
 
 const UNITS = "/etc/systemd/system";
 /** Units that start with the machine are linked here. */
@@ -124,14 +129,10 @@ export class SimulatedSystemd {
 
   /** One that was opened already is opened anew: its units may have been changed. */
   async #openSocket(name: string): Promise<void> {
-    const { files, logger, root } = this.#components;
+    const { logger, root } = this.#components;
     await this.#closeSocket(name);
-    const read = async (unit: string) => (await files.read(`${UNITS}/${unit}`)) ?? "";
-    const socket = new SimulatedSocket({
-      root,
-      socketUnit: await read(name),
-      serviceUnit: await read(name.replace(/\.socket$/, ".service")),
-    });
+    const service = name.replace(/\.socket$/, ".service");
+    const socket = simulatedSocket(root, await this.#read(name), await this.#read(service));
     this.#sockets.set(name, socket);
     await socket.open().catch((error: unknown) => {
       logger.warn({ error, name }, "A socket of the simulated machine cannot be opened");
@@ -143,18 +144,17 @@ export class SimulatedSystemd {
     this.#sockets.delete(name);
   }
 
+  async #read(name: string): Promise<string> {
+    return (await this.#components.files.read(`${UNITS}/${name}`)) ?? "";
+  }
+
   #link(name: string): string {
     return join(this.#components.root, WANTED, name);
   }
 
   #unit(name: string): SimulatedUnit {
-    const known = this.#units.get(name);
-    if (known !== undefined) return known;
-    const { files } = this.#components;
-    const unit = new SimulatedUnit({
-      ...this.#components,
-      readUnit: async () => parseUnit((await files.read(`${UNITS}/${name}`)) ?? ""),
-    });
+    const unit =
+      this.#units.get(name) ?? new SimulatedUnit({ ...this.#components, readUnit: () => this.#read(name) });
     this.#units.set(name, unit);
     return unit;
   }

@@ -13,26 +13,8 @@ export interface LoggedLine {
   readonly text: string;
 }
 
-/** What is read of a unit's file. */
-export interface UnitFile {
-  readonly command: readonly string[];
-  readonly restartDelayMs: number | null;
-  /** Says when it is ready. */
-  readonly notifies: boolean;
-}
-
-/** Understands what the units have that this product writes (systemd.service(5)). */
-export function parseUnit(text: string): UnitFile {
-  const setting = (name: string) => settingOf(text, name);
-  return {
-    command: setting("ExecStart")?.split(/\s+/) ?? [],
-    restartDelayMs:
-      setting("Restart") === "always" ? Number.parseFloat(setting("RestartSec") ?? "0.1") * 1_000 : null,
-    notifies: setting("Type") === "notify",
-  };
-}
-
-export function settingOf(unit: string, name: string): string | undefined {
+/** Of the text of a unit that this product writes (systemd.service(5)). */
+function settingOf(unit: string, name: string): string | undefined {
   return new RegExp(`^${name}=(.*)$`, "m").exec(unit)?.[1]?.trim();
 }
 
@@ -41,7 +23,8 @@ export interface UnitComponents {
   readonly logger: Logger;
   /** Starts what the unit's file says, as it is now. */
   start(command: readonly string[], onLine: (line: string) => void): Promise<KeptProcess>;
-  readUnit(): Promise<UnitFile>;
+  /** The text of its file. */
+  readUnit(): Promise<string>;
   /** Whether a program that says when it is ready has done so. */
   isReady(): Promise<boolean>;
 }
@@ -99,8 +82,9 @@ export class SimulatedUnit {
     const { clock, logger } = this.#components;
     try {
       while (!signal.aborted) {
-        const { command, restartDelayMs, notifies } = await this.#components.readUnit();
-        this.#waitsForReadiness = notifies;
+        const unit = await this.#components.readUnit();
+        const command = settingOf(unit, "ExecStart")?.split(/\s+/) ?? [];
+        this.#waitsForReadiness = settingOf(unit, "Type") === "notify";
         this.#process = await this.#components.start(command, (line) => this.#write(line));
         // Stopped while it was being started.
         if (signal.aborted) await this.#process.stop();
@@ -109,12 +93,12 @@ export class SimulatedUnit {
         if (signal.aborted) return;
         logger.warn({ command, exitCode }, "A program of the simulated machine has ended");
         this.#write(`Main process exited, code=exited, status=${exitCode}`);
-        if (restartDelayMs === null) {
+        if (settingOf(unit, "Restart") !== "always") {
           this.#failed = exitCode !== 0;
           return;
         }
         this.#waitsForRestart = true;
-        await sleep(clock, restartDelayMs, signal);
+        await sleep(clock, Number.parseFloat(settingOf(unit, "RestartSec") ?? "0.1") * 1_000, signal);
         this.#waitsForRestart = false;
         this.restarts++;
       }
@@ -137,52 +121,45 @@ export class SimulatedUnit {
   }
 }
 
-/** A socket unit whose service is `systemd-socket-proxyd`. */
-export class SimulatedSocket {
-  /** On this computer. */
-  readonly #path: string;
-  /** Where connections are passed on to. */
-  readonly #target: string;
-  readonly #connections = new Set<Socket>();
-  readonly #server = createServer((incoming) => this.#pass(incoming));
+export interface SimulatedSocket {
+  open(): Promise<void>;
+  close(): Promise<void>;
+}
 
-  /** @param root folder that the machine takes for `/` */
-  constructor(unit: { readonly root: string; readonly socketUnit: string; readonly serviceUnit: string }) {
-    this.#path = join(unit.root, settingOf(unit.socketUnit, "ListenStream") ?? "");
-    this.#target = settingOf(unit.serviceUnit, "ExecStart")?.split(/\s+/).at(-1) ?? "";
-  }
-
-  async open(): Promise<void> {
-    const directory = dirname(this.#path);
-    await mkdir(directory, { recursive: true });
-    await rm(this.#path, { force: true });
-    // A socket's path has 107 bytes at most, which is soon too few below a machine's root.
-    await using short = await open(directory);
-    const path = `/proc/self/fd/${short.fd}/${basename(this.#path)}`;
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once("error", reject).listen(path, resolve);
-    });
-  }
-
-  async close(): Promise<void> {
-    for (const connection of this.#connections) connection.destroy();
-    await new Promise((resolve) => this.#server.close(resolve));
-    await rm(this.#path, { force: true });
-  }
-
-  #pass(incoming: Socket): void {
-    const outgoing = connect(this.#target);
-    for (const [one, other] of [
-      [incoming, outgoing],
-      [outgoing, incoming],
-    ] as const) {
-      this.#connections.add(one);
-      one.pipe(other);
-      one.on("error", () => other.destroy());
-      one.on("close", () => {
-        this.#connections.delete(one);
-        other.destroy();
+/** A socket unit whose service is `systemd-socket-proxyd`. @param root folder that the machine takes for `/` */
+export function simulatedSocket(root: string, socketUnit: string, serviceUnit: string): SimulatedSocket {
+  const path = join(root, settingOf(socketUnit, "ListenStream") ?? "");
+  const target = settingOf(serviceUnit, "ExecStart")?.split(/\s+/).at(-1) ?? "";
+  const connections = new Set<Socket>();
+  const server = createServer((incoming) => {
+    const outgoing = connect(target);
+    pass(incoming, outgoing);
+    pass(outgoing, incoming);
+  });
+  return {
+    async open() {
+      await mkdir(dirname(path), { recursive: true });
+      await rm(path, { force: true });
+      // A socket's path has 107 bytes at most, which is soon too few below a machine's root.
+      await using short = await open(dirname(path));
+      await new Promise<void>((resolve, reject) => {
+        server.once("error", reject).listen(`/proc/self/fd/${short.fd}/${basename(path)}`, resolve);
       });
-    }
+    },
+    async close() {
+      for (const connection of connections) connection.destroy();
+      await new Promise((resolve) => server.close(resolve));
+      await rm(path, { force: true });
+    },
+  };
+
+  function pass(one: Socket, other: Socket): void {
+    connections.add(one);
+    one.pipe(other);
+    one.on("error", () => other.destroy());
+    one.on("close", () => {
+      connections.delete(one);
+      other.destroy();
+    });
   }
 }

@@ -105,9 +105,15 @@ export class SshConnection {
     }, timeoutMs);
     this.#client.once("close", gone);
     const started = this.#start(commandLine(words), (channel) => {
-      collect(channel, resolve, () => {
+      const tooMuch = () =>
         reject(new MeshError("INTERNAL", `${words[0]} writes more than expected on the machine`));
+      const stdout = collectOutput(channel, tooMuch);
+      const stderr = collectOutput(channel.stderr, tooMuch);
+      let exitCode = 128;
+      channel.on("exit", (code: number | null) => {
+        exitCode = code ?? 128;
       });
+      channel.on("close", () => resolve({ exitCode, stdout: stdout(), stderr: stderr() }));
     });
     try {
       const channel = await Promise.race([started, promise.then(() => started)]);
@@ -144,22 +150,6 @@ export class SshConnection {
   close(): void {
     this.#client.end();
   }
-}
-
-function collect(
-  channel: ClientChannel,
-  onEnd: (result: ProgramResult) => void,
-  onTooMuch: () => void,
-): void {
-  const stdout = collectOutput(channel, onTooMuch);
-  const stderr = collectOutput(channel.stderr, onTooMuch);
-  let exitCode = 128;
-  channel.on("exit", (code: number | null) => {
-    exitCode = code ?? 128;
-  });
-  channel.on("close", () => {
-    onEnd({ exitCode, stdout: stdout(), stderr: stderr() });
-  });
 }
 
 async function feed(channel: ClientChannel, input: Input): Promise<void> {

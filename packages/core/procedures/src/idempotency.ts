@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import type { Clock } from "@pi-controller/runtime";
 import { fieldError, type MeshError } from "@pi-controller/schema";
@@ -38,7 +38,7 @@ export class Idempotency {
   ): Promise<T> {
     const key = requestKeyOf(origin);
     if (key === null) return run();
-    const fingerprint = createHash("sha256").update(canonicalJson(request)).digest("base64");
+    const fingerprint = hash("sha256", canonicalJson(request), "base64");
     const nowMs = this.#clock.monotonic();
     this.#forget(nowMs);
     const earlier = this.#runs.get(key);
@@ -70,7 +70,7 @@ export class Idempotency {
 export function requestKeyOf({ requester, idempotencyKey }: CallOrigin): string | null {
   if (idempotencyKey === undefined) return null;
   const user = requester.userId ?? `name:${requester.userName}`;
-  return createHash("sha256").update(`${user}\0${idempotencyKey}`).digest("hex");
+  return hash("sha256", `${user}\0${idempotencyKey}`);
 }
 
 /**
@@ -78,9 +78,7 @@ export function requestKeyOf({ requester, idempotencyKey }: CallOrigin): string 
  * calls again, at whichever peer.
  */
 export function nestedKey(key: string, call: { readonly name: string; readonly input: unknown }): string {
-  return createHash("sha256")
-    .update(`${key}\0${canonicalJson(call)}`)
-    .digest("hex");
+  return hash("sha256", `${key}\0${canonicalJson(call)}`);
 }
 
 /** The key was used for something else already. */

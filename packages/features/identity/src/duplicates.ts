@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import { canonicalJson, defineCollection, type WritableDocument } from "@pi-controller/document";
 import type { SelfReportSigner } from "@pi-controller/mesh";
@@ -219,6 +219,5 @@ export const dismissedMachinesCollection = defineCollection({
 
 /** What an admin signs who decides it. @returns SHA-256 as 64 hexadecimal digits */
 export function dismissalDigest({ run, node, keep, decidedAt }: Omit<Dismissal, "signature">): string {
-  const signed = canonicalJson({ kind: "dismissed machine", run, node, keep, decidedAt });
-  return createHash("sha256").update(signed).digest("hex");
+  return hash("sha256", canonicalJson({ kind: "dismissed machine", run, node, keep, decidedAt }));
 }

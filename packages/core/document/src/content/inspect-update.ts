@@ -70,9 +70,10 @@ export function inspectUpdate(bytes: Uint8Array, context: InspectionContext): In
   }
   if (!hasNews) return { verdict: "known" };
   if (!canIntegrate(decoded.structs, known)) return malformed("its structs wait for each other");
+  if (!overlaps) return { verdict: "fit", update: bytes, clocks };
   // Structs that are here already are cut off: Yjs splits half-known ones, with less care than we need.
-  const update = overlaps ? Y.diffUpdate(bytes, encodeClocks(clocks.keys(), known)) : bytes;
-  return { verdict: "fit", update, clocks };
+  const held = new Map([...clocks.keys()].map((client) => [client, known(client)]));
+  return { verdict: "fit", update: Y.diffUpdate(bytes, Y.encodeStateVector(held)), clocks };
 }
 
 /** From where to where an update has what a client wrote; undefined when it has nothing of that. */
@@ -143,17 +144,6 @@ function structProblem(struct: Decoded["structs"][number], context: InspectionCo
 
 function isKey(text: string): boolean {
   return text.length >= 1 && text.length <= MAX_KEY_LENGTH;
-}
-
-function encodeClocks(clients: Iterable<number>, clockOf: (client: number) => number): Uint8Array {
-  const encoder = new Y.UpdateEncoderV1();
-  const clocks = [...clients].map((client) => [client, clockOf(client)] as const);
-  encoder.writeLen(clocks.length);
-  for (const [client, clock] of clocks) {
-    encoder.writeClient(client);
-    encoder.writeLen(clock);
-  }
-  return encoder.toUint8Array();
 }
 
 function malformed(reason: string): Inspection {

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { FeatureContext } from "@pi-controller/feature";
-import { MeshFileStore } from "@pi-controller/files";
+import { meshFileStore } from "@pi-controller/files";
 import type { WearWatch } from "@pi-controller/hardware";
 import { PackageSource } from "@pi-controller/hosts/package";
 import type { Api } from "@pi-controller/http";
@@ -52,7 +52,7 @@ export function openShared(member: Member) {
     trust,
   } = member;
   const importDirectory = config.importDir === "" ? join(config.dataDir, IMPORT) : config.importDir;
-  const files = new MeshFileStore(
+  const files = meshFileStore(
     {
       ...component("files"),
       network,

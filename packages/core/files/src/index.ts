@@ -6,4 +6,4 @@ export {
   type TransferOptions,
   throwIfCancelled,
 } from "./file-store.ts";
-export { MeshFileStore } from "./mesh-file-store.ts";
+export { meshFileStore } from "./mesh-file-store.ts";

@@ -14,7 +14,7 @@ import {
 
 const MEGABYTE = 1024 * 1024;
 
-describe("MeshFileStore", () => {
+describe("meshFileStore", () => {
   let mesh: FilesMesh;
   beforeEach(() => {
     mesh = new FilesMesh();

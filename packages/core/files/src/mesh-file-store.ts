@@ -1,17 +1,14 @@
-import { abortable, type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { abortable, type Service, Subscriptions } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
 import { diskError } from "./disk-error.ts";
 import { Download } from "./download.ts";
 import { FileDirectory, missing } from "./file-directory.ts";
 import { serveFiles } from "./file-server.ts";
 import {
-  type ExpectedFile,
-  type FileRoom,
   type FileStore,
   type MeshFileStoreComponents,
   progressOf,
   type StoredFile,
-  type TransferOptions,
   throwIfCancelled,
 } from "./file-store.ts";
 import { Holders } from "./holders.ts";
@@ -34,125 +31,108 @@ interface Transfer {
 }
 
 /** The files of this node, given to and taken from other members. */
-export class MeshFileStore implements FileStore, Service {
-  readonly name = "large files";
-  readonly #components: MeshFileStoreComponents;
-  readonly #directory: FileDirectory;
-  readonly #holders: Holders;
-  readonly #transfers = new Map<string, Transfer>();
-  readonly #needs = new Set<(file: StoredFile) => boolean>();
-  readonly #subscriptions = new Subscriptions();
+export function meshFileStore(
+  components: MeshFileStoreComponents,
+  options: MeshFileStoreOptions,
+): FileStore & Service {
+  const directory: FileDirectory = new FileDirectory(
+    { ...components, onLost: () => holders.announce() },
+    options,
+  );
+  const holders = new Holders({ ...components, own: () => directory.list() }, options);
+  const transfers = new Map<string, Transfer>();
+  const needs = new Set<(file: StoredFile) => boolean>();
+  const subscriptions = new Subscriptions();
+  const has = (sha256: string) => directory.get(sha256) !== undefined;
+  return {
+    name: "large files",
+    has,
+    pathOf,
+    remove,
+    list: () => directory.list(),
+    room: () => directory.room(),
+    holders: (sha256) => [...(has(sha256) ? [components.network.self] : []), ...holders.of(sha256)],
 
-  constructor(components: MeshFileStoreComponents, options: MeshFileStoreOptions) {
-    this.#components = components;
-    this.#directory = new FileDirectory({ ...components, onLost: () => this.#holders.announce() }, options);
-    this.#holders = new Holders({ ...components, own: () => this.#directory.list() }, options);
-  }
+    async start() {
+      await directory.open();
+      const coming = (sha256: string) => transfers.get(sha256)?.download.coming();
+      subscriptions.add(...serveFiles({ ...components, directory, coming }));
+      holders.start(subscriptions);
+      if (directory.list().length > 0) holders.announce();
+    },
 
-  async start(): Promise<void> {
-    await this.#directory.open();
-    const coming = (sha256: string) => this.#transfers.get(sha256)?.download.coming();
-    this.#subscriptions.add(...serveFiles({ ...this.#components, directory: this.#directory, coming }));
-    this.#holders.start(this.#subscriptions);
-    if (this.#directory.list().length > 0) this.#holders.announce();
-  }
+    async stop() {
+      subscriptions.end();
+      directory.close();
+      const ending = [...transfers.values()];
+      for (const { cancel } of ending) cancel.abort(new MeshError("CANCELLED", "The peer stops"));
+      await Promise.allSettled(ending.map(({ done }) => done));
+    },
 
-  async stop(): Promise<void> {
-    this.#subscriptions.end();
-    this.#directory.close();
-    const ending = [...this.#transfers.values()];
-    for (const { cancel } of ending) cancel.abort(new MeshError("CANCELLED", "The peer stops"));
-    await Promise.allSettled(ending.map(({ done }) => done));
-  }
+    async add(...given) {
+      const file = await directory.add(...given);
+      holders.announce();
+      return file;
+    },
 
-  has(sha256: string): boolean {
-    return this.#directory.get(sha256) !== undefined;
-  }
-
-  pathOf(sha256: string): string {
-    if (!this.has(sha256)) throw missing(sha256);
-    return this.#directory.pathOf(sha256);
-  }
-
-  list(): readonly StoredFile[] {
-    return this.#directory.list();
-  }
-
-  holders(sha256: string): readonly NodeId[] {
-    const others = this.#holders.of(sha256);
-    return this.has(sha256) ? [this.#components.network.self, ...others] : others;
-  }
-
-  async add(
-    content: AsyncIterable<Uint8Array>,
-    expected: ExpectedFile,
-    options: TransferOptions,
-  ): Promise<StoredFile> {
-    const file = await this.#directory.add(content, expected, options);
-    this.#holders.announce();
-    return file;
-  }
-
-  async fetch(file: StoredFile, { onProgress, signal }: TransferOptions): Promise<string> {
-    throwIfCancelled(signal);
-    if (!(await this.#directory.check(file.sha256, signal))) {
-      await this.#transfer(file, progressOf(this.#components.clock, onProgress), signal);
-    }
-    return this.pathOf(file.sha256);
-  }
-
-  async *read(
-    file: StoredFile,
-    { signal }: Pick<TransferOptions, "signal">,
-  ): AsyncGenerator<Uint8Array, void, undefined> {
-    const { bytes, sha256 } = file;
-    if (this.#directory.get(sha256)?.bytes !== bytes) {
-      yield* this.#download(file).read(signal);
-      return;
-    }
-    for (let piece = 0; piece < pieceCount(bytes); piece++) {
+    async fetch(file, { onProgress, signal }) {
       throwIfCancelled(signal);
-      yield await this.#directory.read(sha256, piece);
-    }
+      if (!(await directory.check(file.sha256, signal))) {
+        await transferHere(file, progressOf(components.clock, onProgress), signal);
+      }
+      return pathOf(file.sha256);
+    },
+
+    async *read(file, { signal }) {
+      const { bytes, sha256 } = file;
+      if (directory.get(sha256)?.bytes !== bytes) {
+        yield* downloadOf(file).read(signal);
+        return;
+      }
+      for (let piece = 0; piece < pieceCount(bytes); piece++) {
+        throwIfCancelled(signal);
+        yield await directory.read(sha256, piece);
+      }
+    },
+
+    keep(isNeeded) {
+      // Its own function each time: two features may bring the same.
+      const need = (file: StoredFile) => isNeeded(file);
+      needs.add(need);
+      return () => void needs.delete(need);
+    },
+
+    async trim(maxBytes, isNeeded) {
+      const others = directory.list().filter((file) => ![isNeeded, ...needs].some((need) => need(file)));
+      let bytes = others.reduce((sum, file) => sum + file.bytes, 0);
+      const removed: StoredFile[] = [];
+      for (const file of others) {
+        if (bytes <= maxBytes) break;
+        await remove(file.sha256);
+        bytes -= file.bytes;
+        removed.push(file);
+      }
+      return removed;
+    },
+  };
+
+  function pathOf(sha256: string): string {
+    if (!has(sha256)) throw missing(sha256);
+    return directory.pathOf(sha256);
   }
 
-  async remove(sha256: string): Promise<void> {
-    await this.#directory.remove(sha256);
-    this.#holders.announce();
-  }
-
-  room(): Promise<FileRoom> {
-    return this.#directory.room();
-  }
-
-  keep(isNeeded: (file: StoredFile) => boolean): Unsubscribe {
-    // Its own function each time: two features may bring the same.
-    const need = (file: StoredFile) => isNeeded(file);
-    this.#needs.add(need);
-    return () => void this.#needs.delete(need);
-  }
-
-  async trim(maxBytes: number, isNeeded: (file: StoredFile) => boolean): Promise<readonly StoredFile[]> {
-    const needs = [isNeeded, ...this.#needs];
-    const others = this.#directory.list().filter((file) => !needs.some((need) => need(file)));
-    let bytes = others.reduce((sum, file) => sum + file.bytes, 0);
-    const removed: StoredFile[] = [];
-    for (const file of others) {
-      if (bytes <= maxBytes) break;
-      await this.remove(file.sha256);
-      bytes -= file.bytes;
-      removed.push(file);
-    }
-    return removed;
+  async function remove(sha256: string): Promise<void> {
+    await directory.remove(sha256);
+    holders.announce();
   }
 
   /** One transfer a file, however many wait for it; it ends when nobody does any more. */
-  async #transfer(
+  async function transferHere(
     file: StoredFile,
     onProgress: (doneBytes: number) => void,
     signal: AbortSignal,
   ): Promise<void> {
-    const transfer = this.#transfers.get(file.sha256) ?? this.#begin(file);
+    const transfer = transfers.get(file.sha256) ?? begin(file);
     // Its own function each time: the same listener may wait twice.
     const listener = (doneBytes: number) => onProgress(doneBytes);
     transfer.listeners.add(listener);
@@ -164,20 +144,20 @@ export class MeshFileStore implements FileStore, Service {
     } finally {
       transfer.listeners.delete(listener);
       if (transfer.listeners.size === 0) {
-        this.#transfers.delete(file.sha256);
+        transfers.delete(file.sha256);
         transfer.cancel.abort();
       }
     }
   }
 
-  #begin(file: StoredFile): Transfer {
+  function begin(file: StoredFile): Transfer {
     const listeners = new Set<(doneBytes: number) => void>();
     const cancel = new AbortController();
-    const download = this.#download(file, (doneBytes) => {
+    const download = downloadOf(file, (doneBytes) => {
       for (const listener of listeners) listener(doneBytes);
     });
     const done = download.run(cancel.signal).then(
-      () => this.#holders.announce(),
+      () => holders.announce(),
       (error: unknown) => {
         throw diskError(error);
       },
@@ -185,12 +165,11 @@ export class MeshFileStore implements FileStore, Service {
     // Also when nobody waits any more.
     done.catch(() => {});
     const transfer = { download, done, cancel, listeners };
-    this.#transfers.set(file.sha256, transfer);
+    transfers.set(file.sha256, transfer);
     return transfer;
   }
 
-  #download(file: StoredFile, onProgress: (doneBytes: number) => void = () => {}): Download {
-    const components = { ...this.#components, directory: this.#directory, holders: this.#holders };
-    return new Download(components, file, onProgress);
+  function downloadOf(file: StoredFile, onProgress: (doneBytes: number) => void = () => {}): Download {
+    return new Download({ ...components, directory, holders }, file, onProgress);
   }
 }

@@ -6,12 +6,12 @@ import { AddressBook, type Gossip, type Network } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import type { StoredFile, TransferOptions } from "../file-store.ts";
-import { MeshFileStore } from "../mesh-file-store.ts";
+import { meshFileStore } from "../mesh-file-store.ts";
 
 export interface FilesNode {
   readonly id: string;
   readonly path: string;
-  readonly store: MeshFileStore;
+  readonly store: ReturnType<typeof meshFileStore>;
   readonly network: Network;
   readonly gossip: Gossip;
 }
@@ -32,7 +32,7 @@ export class FilesMesh {
     const addressBook = new AddressBook();
     const { gossip, network } = this.#hub.createPeer(id, { addressBook, logger: silentLogger });
     const counted = this.#counted(network);
-    const store = new MeshFileStore(
+    const store = meshFileStore(
       {
         clock: this.#clock,
         logger: silentLogger,
@@ -44,7 +44,7 @@ export class FilesMesh {
       },
       { path: directory, bootEpoch: 1, reservedBytes: 0 },
     );
-    await store.start();
+    await store.start(new AbortController().signal);
     await network.start(new AbortController().signal);
     const node = { id, path: directory, store, network, gossip, addressBook };
     for (const other of this.#nodes.values()) {

@@ -3,11 +3,11 @@ import { answeredWith, noAnswerOfIts, whileThere } from "@pi-controller/procedur
 import type { Service } from "@pi-controller/runtime";
 import { type NodeId, parseInput } from "@pi-controller/schema";
 import type { OperationsComponents } from "./components.ts";
-import { Coordinators } from "./coordinator/coordinators.ts";
+import { coordinators } from "./coordinator/coordinators.ts";
 import type { OperationsOptions } from "./coordinator/drive.ts";
 import { meshOperations } from "./mesh-operations.ts";
 import { OperationStore } from "./operation-store.ts";
-import { ProgressNews } from "./progress-news.ts";
+import { progressNews } from "./progress-news.ts";
 import { Questions } from "./questions.ts";
 import { StepRunner } from "./target/step-runner.ts";
 import type { Operations } from "./use-cases.ts";
@@ -36,9 +36,9 @@ export function createOperations(
   const { self } = network;
   const parts = { ...components, store: new OperationStore(documents) };
   const questions = new Questions(parts);
-  const progress = new ProgressNews(parts);
+  const progress = progressNews(parts);
   const runner = new StepRunner({ ...parts, questions, progress }, { self });
-  const coordinators = new Coordinators(
+  const coordinating = coordinators(
     {
       ...parts,
       alive: () => nodes.all().filter((id) => id === self || nodes.stateOf(id) === "alive"),
@@ -55,8 +55,7 @@ export function createOperations(
     encodeJson(await runner.answer(from, parseInput(stepRequestSchema, decodeJson(payload), "step"))),
   );
   network.handle(ASK_METHOD, (request) => questions.answer(request));
-  progress.listen();
-  return { useCases, services: [runner, coordinators] };
+  return { useCases, services: [runner, coordinating] };
 }
 
 async function sendStep(

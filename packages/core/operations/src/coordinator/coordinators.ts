@@ -23,88 +23,67 @@ const KEPT_MS = 30 * 24 * 3_600_000;
 const MAX_KEPT = 200;
 
 /** Carries on the operations that fall to this peer. */
-export class Coordinators implements Service {
-  readonly name = "operation coordinator";
-  readonly #components: CoordinatorsComponents;
-  readonly #options: CoordinatorsOptions;
-  readonly #drives = new Map<
-    string,
-    { readonly drive: Drive; readonly abort: AbortController; ended: Promise<void> }
-  >();
-  readonly #leastTerms = new Map<string, number>();
-  readonly #subscriptions = new Subscriptions();
-  #isRunning = false;
+export function coordinators(components: CoordinatorsComponents, options: CoordinatorsOptions): Service {
+  const { clock, forget, logger, nodes, now, store } = components;
+  const { self } = options;
+  const drives = new Map<string, { drive: Drive; abort: AbortController; ended: Promise<void> }>();
+  const leastTerms = new Map<string, number>();
+  const subscriptions = new Subscriptions();
+  let isRunning = false;
+  return { name: "operation coordinator", start, stop };
 
-  constructor(components: CoordinatorsComponents, options: CoordinatorsOptions) {
-    this.#components = components;
-    this.#options = options;
-  }
-
-  async start(): Promise<void> {
-    const { clock, logger, nodes, store } = this.#components;
+  async function start(): Promise<void> {
     // Not fatal: others then leave this peer out.
-    await store.takePart(this.#options.self).catch((error: unknown) => {
+    await store.takePart(self).catch((error: unknown) => {
       logger.warn({ error }, "Others cannot be told that this peer takes part in operations");
     });
     const begin = () => {
-      this.#isRunning = true;
-      this.#subscriptions.add(
-        nodes.observe(() => this.#check()),
+      isRunning = true;
+      subscriptions.add(
+        nodes.observe(check),
         ...store.observe((ids) => {
-          for (const id of ids) this.#drives.get(id)?.drive.wake();
-          this.#check();
+          for (const id of ids) drives.get(id)?.drive.wake();
+          check();
         }),
       );
-      this.#check();
+      check();
     };
-    this.#subscriptions.add(
+    const warn = (message: string) => (error: unknown) => logger.warn({ error }, message);
+    subscriptions.add(
       clock.setTimer(begin, START_MS),
-      repeat(
-        clock,
-        () => LOOK_INTERVAL_MS,
-        async () => this.#check(),
-        (error) => logger.warn({ error }, "Operations could not be looked at"),
-      ),
-      repeat(
-        clock,
-        () => TIDY_INTERVAL_MS,
-        () => this.#tidy(),
-        (error) => logger.warn({ error }, "Old operations could not be forgotten"),
-      ),
+      repeat(clock, LOOK_INTERVAL_MS, async () => check(), warn("Operations could not be looked at")),
+      repeat(clock, TIDY_INTERVAL_MS, tidy, warn("Old operations could not be forgotten")),
     );
   }
 
-  async stop(): Promise<void> {
-    this.#isRunning = false;
-    this.#subscriptions.end();
-    const drives = [...this.#drives.values()];
-    for (const { abort } of drives) abort.abort(new MeshError("CANCELLED", "The peer stops"));
-    await Promise.all(drives.map(({ ended }) => ended));
+  async function stop(): Promise<void> {
+    isRunning = false;
+    subscriptions.end();
+    const ending = [...drives.values()];
+    for (const { abort } of ending) abort.abort(new MeshError("CANCELLED", "The peer stops"));
+    await Promise.all(ending.map(({ ended }) => ended));
   }
 
   /** Takes over what is this peer's now, and leaves what is another's. */
-  #check(): void {
-    if (!this.#isRunning) return;
-    const { store } = this.#components;
-    const alive = this.#components.alive();
+  function check(): void {
+    if (!isRunning) return;
+    const alive = components.alive();
     for (const operation of store.all()) {
-      const driven = this.#drives.get(operation.id);
-      if (driven === undefined && !this.#needsWork(operation, alive)) continue;
-      const isMine = this.#isMine(operation, alive);
-      if (isMine && driven === undefined) this.#begin(operation);
+      const driven = drives.get(operation.id);
+      if (driven === undefined && !needsWork(operation, alive)) continue;
+      const isMine = isOwn(operation, alive);
+      if (isMine && driven === undefined) takeOver(operation);
       if (!isMine) driven?.abort.abort(new MeshError("CANCELLED", "Another peer coordinates the operation"));
     }
   }
 
   /** Of those that are alive, one that takes part coordinates it. */
-  #isMine(operation: StoredOperation, alive: readonly NodeId[]): boolean {
-    const { self } = this.#options;
-    const able = alive.filter((id) => id === self || this.#components.store.takesPart(id, operation));
+  function isOwn(operation: StoredOperation, alive: readonly NodeId[]): boolean {
+    const able = alive.filter((id) => id === self || store.takesPart(id, operation));
     return electCoordinator(operation.id, able) === self;
   }
 
-  #needsWork(operation: StoredOperation, alive: readonly NodeId[]): boolean {
-    const { now, store } = this.#components;
+  function needsWork(operation: StoredOperation, alive: readonly NodeId[]): boolean {
     const { createdAt, id, plan } = operation;
     const run = store.run(id);
     const end = run?.end ?? null;
@@ -114,39 +93,37 @@ export class Coordinators implements Service {
     return left.some(({ node }) => alive.includes(node));
   }
 
-  #begin(operation: StoredOperation): void {
-    const { clock, logger } = this.#components;
+  function takeOver(operation: StoredOperation): void {
     const { id } = operation;
     const abort = new AbortController();
-    const leastTerm = this.#leastTerms.get(id) ?? 0;
-    const drive = new Drive(this.#components, operation, { ...this.#options, leastTerm });
+    const leastTerm = leastTerms.get(id) ?? 0;
+    const drive = new Drive(components, operation, { ...options, leastTerm });
     const work = async () => {
       try {
         const higherTerm = await drive.run(abort.signal);
-        if (higherTerm === undefined) this.#leastTerms.delete(id);
-        else this.#leastTerms.set(id, higherTerm);
+        if (higherTerm === undefined) leastTerms.delete(id);
+        else leastTerms.set(id, higherTerm);
       } catch (error) {
         if (!abort.signal.aborted)
           logger.warn({ error, operation: id }, "An operation could not be coordinated");
       }
-      this.#drives.delete(id);
+      drives.delete(id);
       // Not at once: what stopped it would stop it again.
-      if (this.#isRunning) clock.setTimer(() => this.#check(), AGAIN_MS);
+      if (isRunning) clock.setTimer(check, AGAIN_MS);
     };
-    // Listed before the work begins, which may write, and so have `#check` look at this list.
+    // Listed before the work begins, which may write, and so have `check` look at this list.
     const driven = { drive, abort, ended: Promise.resolve() };
-    this.#drives.set(id, driven);
+    drives.set(id, driven);
     driven.ended = work();
   }
 
-  async #tidy(): Promise<void> {
-    const { alive, forget, now, store } = this.#components;
+  async function tidy(): Promise<void> {
     const ended = store.all().filter(({ id }) => hasEnded(store.run(id)));
     const isOld = ({ createdAt }: StoredOperation) => now() - Date.parse(createdAt) > KEPT_MS;
     const old = ended.filter((operation, index) => isOld(operation) || index < ended.length - MAX_KEPT);
-    const members = alive();
+    const members = components.alive();
     for (const operation of old) {
-      if (this.#isMine(operation, members)) await store.remove(operation.id);
+      if (isOwn(operation, members)) await store.remove(operation.id);
     }
     await forget(24 * 3_600_000);
   }

@@ -28,7 +28,7 @@ import { createNode, type Node, type NodeOptions, protocolPrefix, startNode } fr
 import { explainDialError, isLoopback, machineOf } from "./dial-plan.ts";
 import { type Dial, dialler } from "./dialler.ts";
 import { libp2pGater } from "./libp2p-gater.ts";
-import { GossipOverlay, Libp2pGossip } from "./libp2p-gossip.ts";
+import { GossipOverlay, type Libp2pGossip, libp2pGossip } from "./libp2p-gossip.ts";
 import { closeConnection, KEEP_ALIVE_INTERVAL_MS, type PeerLink } from "./peer-link.ts";
 import { PeerLinks } from "./peer-links.ts";
 import { answerRequests } from "./request-answerer.ts";
@@ -271,7 +271,7 @@ export function libp2pNetwork(
   options: NodeOptions,
 ): { readonly network: Network; readonly gossip: Gossip; inventory(): NetworkInventory } {
   const self = peerIdFromPrivateKey(components.privateKey).toString();
-  const gossip = new Libp2pGossip(components, self, options.meshName);
+  const gossip = libp2pGossip(components, self, options.meshName);
   const network = new Libp2pNetwork({ ...components, gossip }, self, options);
   return { network, gossip, inventory: () => network.inventory() };
 }

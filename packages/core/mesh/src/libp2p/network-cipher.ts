@@ -58,10 +58,6 @@ export function answerCipher(
   return cipherOf(derive(networkKey, salt, "pi-controller fence, listener to dialler", KEY_BYTES));
 }
 
-export function newSalt(): Uint8Array {
-  return randomBytes(SALT_BYTES);
-}
-
 function diallerSecrets(
   networkKey: Uint8Array,
   salt: Uint8Array,

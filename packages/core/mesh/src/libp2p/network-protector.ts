@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import type {
   AbortOptions,
   ConnectionProtector,
@@ -16,7 +17,6 @@ import {
   beginCipher,
   HELLO_BYTES,
   type NetworkCipher,
-  newSalt,
   recogniseKey,
   SALT_BYTES,
 } from "./network-cipher.ts";
@@ -96,7 +96,7 @@ export function networkProtector(components: {
       limited.info({ host }, "Somebody without a key of this mesh was turned away");
       throw new MeshError("PERMISSION_DENIED", "The dialler does not have a key of this mesh");
     }
-    const listenerSalt = newSalt();
+    const listenerSalt = randomBytes(SALT_BYTES);
     connection.send(listenerSalt);
     const diallerSalt = hello.subarray(0, SALT_BYTES);
     const outgoing = answerCipher(recognised.networkKey, diallerSalt, listenerSalt);

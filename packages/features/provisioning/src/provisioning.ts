@@ -1,7 +1,7 @@
 // What people ask for. All that takes long is an operation.
 import type { FeatureContext } from "@pi-controller/feature";
 import type { fetchHostKey } from "@pi-controller/hosts/ssh";
-import type { OperationPlan, Operations } from "@pi-controller/operations";
+import type { OperationPlan, Operations, PlannedStep } from "@pi-controller/operations";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { Provisioning as Answer, DeprovisionInput, ProvisionInput } from "./contract/index.ts";
@@ -44,30 +44,17 @@ export async function provision(
   demand(context.requester, access);
   const { password, ...login } = loginOf(machine, input, input.hostKey);
   const made = await mesh.createJoinToken(`Installation on ${machine.name}`, password, context);
-  const ids = { login: parts.newId(), node: machine.id, name: machine.name, joinToken: made.id };
-  const step = { node: machines.self, input: ids };
+  const title = `Install Pi-Controller on ${machine.name}`;
   return start(parts, context, {
     machine,
     login: { ...login, joinToken: made.token },
     kind: "nodes.provision",
-    title: `Install Pi-Controller on ${machine.name}`,
+    title,
     access,
-    loginId: ids.login,
+    input: { joinToken: made.id },
     steps: [
-      {
-        ...step,
-        id: "install",
-        action: "provisioning.install",
-        title: `Install Pi-Controller on ${machine.name} over SSH`,
-        after: [],
-      },
-      {
-        ...step,
-        id: "join",
-        action: "provisioning.join",
-        title: `Wait for ${machine.name} to join the mesh`,
-        after: ["install"],
-      },
+      { id: "install", action: "provisioning.install", title: `${title} over SSH` },
+      { id: "join", action: "provisioning.join", title: `Wait for ${machine.name} to join the mesh` },
     ],
   });
 }
@@ -94,24 +81,14 @@ export async function deprovision(
   if (input.hostKey === undefined) return hostKeyOf(parts, machine, input.port, context);
   const { password, ...login } = loginOf(machine, input, input.hostKey);
   const { correlationId, requester } = context;
-  const ids = { login: parts.newId(), node: machine.id, name: machine.name };
+  const title = `Revoke ${machine.name} and remove Pi-Controller over SSH`;
   return start(parts, context, {
     machine,
     login: { ...login, revoker: { requester, correlationId, password } },
     kind: "nodes.deprovision",
     title: `Remove Pi-Controller from ${machine.name}`,
     access,
-    loginId: ids.login,
-    steps: [
-      {
-        id: "remove",
-        node: machines.self,
-        action: "provisioning.remove",
-        input: ids,
-        title: `Revoke ${machine.name} and remove Pi-Controller over SSH`,
-        after: [],
-      },
-    ],
+    steps: [{ id: "remove", action: "provisioning.remove", title }],
   });
 }
 
@@ -125,23 +102,35 @@ async function hostKeyOf(
   return { hostKey: await fetchHostKey({ address: addressOf(machine), port }, withinMs), operation: null };
 }
 
-/** An operation with one machine, and the login that its steps know by `loginId`. */
-interface MachinePlan extends Pick<OperationPlan, "kind" | "title" | "access" | "steps"> {
+/** An operation with one machine. */
+interface MachinePlan extends Pick<OperationPlan, "kind" | "title" | "access"> {
   readonly machine: MachineView;
-  readonly loginId: string;
   readonly login: Login;
+  /** What all steps get beside the machine and the id of the login. */
+  readonly input?: object;
+  /** They run at this node, one after the other. */
+  readonly steps: readonly Pick<PlannedStep, "id" | "action" | "title">[];
 }
 
 async function start(
-  { logins, operations }: ProvisioningParts,
+  { logins, machines, newId, operations }: ProvisioningParts,
   context: CallContext,
-  { machine, loginId, login, ...plan }: MachinePlan,
+  { machine, login, input, ...plan }: MachinePlan,
 ): Promise<Answer> {
+  const loginId = newId();
+  const steps = plan.steps.map((step, index) => ({
+    ...step,
+    node: machines.self,
+    input: { login: loginId, node: machine.id, name: machine.name, ...input },
+    after: plan.steps.slice(0, index).map(({ id }) => id),
+  }));
   // Before the first step can look for it.
   logins.keep(loginId, login);
   try {
     const subject = { type: "node", id: machine.id };
-    return started(await operations.start({ ...plan, subject, remarks: [], onFailure: "undo" }, context));
+    return started(
+      await operations.start({ ...plan, steps, subject, remarks: [], onFailure: "undo" }, context),
+    );
   } catch (error) {
     logins.forget(loginId);
     throw error;

@@ -40,96 +40,91 @@ const STALL_MS = 60_000;
 const LOOK_AGAIN_MS = 50;
 const DEFAULT_RETRY_MS = 100;
 
+export interface Download {
+  /** What is there so far, for others. */
+  coming(): ComingFile | undefined;
+  /** @throws MeshError as `FileStore.fetch` */
+  run(signal: AbortSignal): Promise<void>;
+  /** The pieces in their order, a few at a time, in memory alone. @throws MeshError as `FileStore.read` */
+  read(signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined>;
+}
+
 /**
  * Gets one file from other nodes. The hashes of its pieces are only another node's word until the file is whole: then
  * its own hash says whether they were right. If not, another node is asked for them, and what fits is kept.
  */
-export class Download {
-  readonly #components: DownloadComponents;
-  readonly #file: StoredFile;
-  readonly #onProgress: (doneBytes: number) => void;
-  #part: PartFile | undefined;
+export function fileDownload(
+  components: DownloadComponents,
+  file: StoredFile,
+  onProgress: (doneBytes: number) => void,
+): Download {
+  const { clock, directory, holders, logger, network, random } = components;
+  const { bytes, sha256 } = file;
+  let coming: PartFile | undefined;
+  return {
+    coming: () => coming,
 
-  constructor(components: DownloadComponents, file: StoredFile, onProgress: (doneBytes: number) => void) {
-    this.#components = components;
-    this.#file = file;
-    this.#onProgress = onProgress;
-  }
-
-  /** What is there so far, for others. */
-  coming(): ComingFile | undefined {
-    return this.#part;
-  }
-
-  /** @throws MeshError as `FileStore.fetch` */
-  async run(signal: AbortSignal): Promise<void> {
-    const { directory, logger } = this.#components;
-    const { bytes, sha256 } = this.#file;
-    const liars = new Set<NodeId>();
-    for (;;) {
-      const { node, pieces } = await this.#askPieces(liars, signal);
-      const part = await PartFile.open(`${directory.pathOf(sha256)}.part`, pieces, signal);
-      try {
-        await directory.checkRoom(bytes - part.doneBytes);
-        this.#part = part;
-        const isComplete = await this.#collect(part, this.#sources(part.missing()), signal);
-        if (isComplete && (await part.finish(signal)) === sha256) {
-          await directory.adopt(part.path, this.#file, pieces);
-          return;
+    async run(signal) {
+      const liars = new Set<NodeId>();
+      for (;;) {
+        const { node, pieces } = await askPieces(liars, signal);
+        const part = await PartFile.open(`${directory.pathOf(sha256)}.part`, pieces, signal);
+        try {
+          await directory.checkRoom(bytes - part.doneBytes);
+          coming = part;
+          const isComplete = await collect(part, sourcesOf(part.missing()), signal);
+          if (isComplete && (await part.finish(signal)) === sha256) {
+            await directory.adopt(part.path, file, pieces);
+            return;
+          }
+        } finally {
+          coming = undefined;
+          await part.close();
         }
-      } finally {
-        this.#part = undefined;
-        await part.close();
+        logger.warn({ sha256, node }, "A node gave hashes that are not those of the file");
+        liars.add(node);
       }
-      logger.warn({ sha256, node }, "A node gave hashes that are not those of the file");
-      liars.add(node);
-    }
-  }
+    },
 
-  /** The pieces in their order, a few at a time, in memory alone. @throws MeshError as `FileStore.read` */
-  async *read(signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
-    const { holders, logger } = this.#components;
-    const { bytes, sha256 } = this.#file;
-    const { node, pieces } = await this.#askPieces(new Set(), signal);
-    const sources = this.#sources([]);
-    const whole = new SlowHash();
-    const count = pieceCount(bytes);
-    for (let first = 0; first < count; first += PARALLEL) {
-      const next = Array.from({ length: Math.min(PARALLEL, count - first) }, (_, index) => first + index);
-      const found = new Map<number, Uint8Array>();
-      sources.want(next);
-      const part = {
-        pieces,
-        doneBytes: first * PIECE_BYTES,
-        write: async (piece: number, content: Uint8Array) => void found.set(piece, content),
-      };
-      if (!(await this.#collect(part, sources, signal))) throw damaged(sha256);
-      for (const piece of next) {
-        const content = found.get(piece) as Uint8Array;
-        await whole.update(content);
-        if (piece === count - 1 && whole.digest() !== sha256) {
-          logger.warn({ sha256, node }, "A node gave hashes that are not those of the file");
-          // The next attempt asks another one.
-          holders.forget(node, sha256);
-          throw damaged(sha256);
+    async *read(signal) {
+      const { node, pieces } = await askPieces(new Set(), signal);
+      const sources = sourcesOf([]);
+      const whole = new SlowHash();
+      const count = pieceCount(bytes);
+      for (let first = 0; first < count; first += PARALLEL) {
+        const next = Array.from({ length: Math.min(PARALLEL, count - first) }, (_, index) => first + index);
+        const found = new Map<number, Uint8Array>();
+        sources.want(next);
+        const part = {
+          pieces,
+          doneBytes: first * PIECE_BYTES,
+          write: async (piece: number, content: Uint8Array) => void found.set(piece, content),
+        };
+        if (!(await collect(part, sources, signal))) throw damaged(sha256);
+        for (const piece of next) {
+          const content = found.get(piece) as Uint8Array;
+          await whole.update(content);
+          if (piece === count - 1 && whole.digest() !== sha256) {
+            logger.warn({ sha256, node }, "A node gave hashes that are not those of the file");
+            // The next attempt asks another one.
+            holders.forget(node, sha256);
+            throw damaged(sha256);
+          }
+          yield content;
         }
-        yield content;
       }
-    }
-  }
+    },
+  };
 
-  #sources(pieces: readonly number[]): PieceSources {
-    const { holders, random } = this.#components;
-    return new PieceSources({ random, holders: () => holders.of(this.#file.sha256) }, pieces);
+  function sourcesOf(pieces: readonly number[]): PieceSources {
+    return new PieceSources({ random, holders: () => holders.of(sha256) }, pieces);
   }
 
   /** @throws MeshError NOT_FOUND, UNAVAILABLE, DATA_LOSS */
-  async #askPieces(
+  async function askPieces(
     liars: ReadonlySet<NodeId>,
     signal: AbortSignal,
   ): Promise<{ readonly node: NodeId; readonly pieces: PieceList }> {
-    const { clock, holders, network } = this.#components;
-    const { sha256 } = this.#file;
     const startedAtMs = clock.monotonic();
     for (;;) {
       throwIfCancelled(signal);
@@ -138,7 +133,7 @@ export class Download {
         try {
           const options = { timeoutMs: TIMEOUT_MS, signal };
           const answer = await network.request(node, PIECES_METHOD, encodeJson({ sha256 }), options);
-          const pieces = decodePieces(answer, this.#file);
+          const pieces = decodePieces(answer, file);
           if (pieces !== undefined) return { node, pieces };
           holders.forget(node, sha256);
         } catch (error) {
@@ -159,28 +154,27 @@ export class Download {
   }
 
   /** @returns false when nobody is left who gives what the hashes say, so that those may be wrong */
-  async #collect(part: CollectedPart, sources: PieceSources, signal: AbortSignal): Promise<boolean> {
-    const { clock } = this.#components;
+  async function collect(part: CollectedPart, sources: PieceSources, signal: AbortSignal): Promise<boolean> {
     const failure = new AbortController();
     const ends = AbortSignal.any([signal, failure.signal]);
     let underWay = 0;
     let lastPieceAtMs = clock.monotonic();
-    this.#onProgress(part.doneBytes);
+    onProgress(part.doneBytes);
     const work = async (): Promise<void> => {
       while (!sources.isEmpty || underWay > 0) {
         throwIfCancelled(ends);
         const next = sources.next(clock.monotonic());
         if (next === undefined) {
           if (underWay === 0 && sources.isExhausted) return;
-          if (clock.monotonic() - lastPieceAtMs > STALL_MS) throw silent(this.#file.sha256);
+          if (clock.monotonic() - lastPieceAtMs > STALL_MS) throw silent(sha256);
           await sleep(clock, LOOK_AGAIN_MS, ends).catch(() => throwIfCancelled(ends));
           continue;
         }
         underWay += 1;
         try {
-          if (await this.#ask(part, sources, next.wanted, next.node, ends)) {
+          if (await ask(part, sources, next.wanted, next.node, ends)) {
             lastPieceAtMs = clock.monotonic();
-            this.#onProgress(part.doneBytes);
+            onProgress(part.doneBytes);
           }
         } finally {
           underWay -= 1;
@@ -197,15 +191,13 @@ export class Download {
   }
 
   /** Asks one node for one piece. @returns whether it is here now */
-  async #ask(
+  async function ask(
     part: CollectedPart,
     sources: PieceSources,
     wanted: WantedPiece,
     node: NodeId,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const { clock, holders, network, random } = this.#components;
-    const { sha256 } = this.#file;
     const { asked, piece } = wanted;
     let payload: Uint8Array;
     try {
@@ -230,7 +222,7 @@ export class Download {
       return false;
     }
     if (answer === undefined || !(await isPiece(part.pieces, piece, answer.content))) {
-      this.#components.logger.warn({ sha256, piece, node }, "A node gave a damaged piece of a file");
+      logger.warn({ sha256, piece, node }, "A node gave a damaged piece of a file");
       sources.wrong(wanted, node);
       return false;
     }

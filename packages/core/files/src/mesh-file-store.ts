@@ -1,7 +1,7 @@
 import { abortable, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { diskError } from "./disk-error.ts";
-import { Download } from "./download.ts";
+import { type Download, fileDownload } from "./download.ts";
 import { FileDirectory, missing } from "./file-directory.ts";
 import { serveFiles } from "./file-server.ts";
 import {
@@ -11,7 +11,7 @@ import {
   type StoredFile,
   throwIfCancelled,
 } from "./file-store.ts";
-import { Holders } from "./holders.ts";
+import { fileHolders } from "./holders.ts";
 import { pieceCount } from "./pieces.ts";
 
 export interface MeshFileStoreOptions {
@@ -39,7 +39,7 @@ export function meshFileStore(
     { ...components, onLost: () => holders.announce() },
     options,
   );
-  const holders = new Holders({ ...components, own: () => directory.list() }, options);
+  const holders = fileHolders({ ...components, own: () => directory.list() }, options.bootEpoch);
   const transfers = new Map<string, Transfer>();
   const needs = new Set<(file: StoredFile) => boolean>();
   const subscriptions = new Subscriptions();
@@ -69,8 +69,8 @@ export function meshFileStore(
       await Promise.allSettled(ending.map(({ done }) => done));
     },
 
-    async add(...given) {
-      const file = await directory.add(...given);
+    async add(content, expected, transfer) {
+      const file = await directory.add(content, expected, transfer);
       holders.announce();
       return file;
     },
@@ -170,6 +170,6 @@ export function meshFileStore(
   }
 
   function downloadOf(file: StoredFile, onProgress: (doneBytes: number) => void = () => {}): Download {
-    return new Download({ ...components, directory, holders }, file, onProgress);
+    return fileDownload({ ...components, directory, holders }, file, onProgress);
   }
 }

@@ -1,7 +1,14 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Documents, Transaction } from "@pi-controller/document";
 import type { Network } from "@pi-controller/mesh";
-import { type Clock, type Logger, type Service, Subscriptions, sleep } from "@pi-controller/runtime";
+import {
+  abortable,
+  type Clock,
+  type Logger,
+  type Service,
+  Subscriptions,
+  unlessLate,
+} from "@pi-controller/runtime";
 import type { Announcement, Board, NodeRecord } from "@pi-controller/schema";
 import { announcementsCollection, boardsCollection, nodesCollection } from "./collections.ts";
 import { handOver, registeredAt, uniqueNodeName } from "./entries.ts";
@@ -52,7 +59,6 @@ export function selfRegistration(
   const { network, documents, events, clock, logger } = components;
   const subscriptions = new Subscriptions();
   const stopped = new AbortController();
-  const whenStopped = Promise.withResolvers<void>();
   const now = () => new Date(clock.now()).toISOString();
   const ownRecord = () => documents.mesh.collection(nodesCollection).get(network.self);
   let work: Promise<void> = Promise.resolve();
@@ -75,7 +81,6 @@ export function selfRegistration(
   async function stop(): Promise<void> {
     subscriptions.end();
     stopped.abort();
-    whenStopped.resolve();
     await work;
   }
 
@@ -91,27 +96,17 @@ export function selfRegistration(
   /** One thing at a time: two corrections under way would both see the record missing. */
   function enqueue(task: () => Promise<void>): void {
     const { signal } = stopped;
-    work = work.then(() => {
-      if (signal.aborted) return undefined;
-      const done = task().catch((error: unknown) => {
-        if (signal.aborted) return;
-        logger.error({ error }, "Could not save this node's entry in the list of nodes");
-      });
+    work = work.then(async () => {
+      if (signal.aborted) return;
       // A peer may have to wait long before its first write, and must not stop as late as that.
-      return Promise.race([done, whenStopped.promise]);
+      await abortable(task(), signal).catch((error: unknown) => {
+        if (!signal.aborted) logger.error({ error }, "Could not save this node's entry in the list of nodes");
+      });
     });
   }
 
-  async function waitForRoster(): Promise<void> {
-    const waiting = new AbortController();
-    const signal = AbortSignal.any([waiting.signal, stopped.signal]);
-    await Promise.race([
-      documents.synced,
-      sleep(clock, WAIT_FOR_ROSTER_MS, signal).catch(() => {
-        // Either the roster came first, or the peer stops: nothing more to wait for.
-      }),
-    ]);
-    waiting.abort();
+  function waitForRoster(): Promise<void> {
+    return unlessLate(clock, WAIT_FOR_ROSTER_MS, abortable(documents.synced, stopped.signal), async () => {});
   }
 
   function tellStarted(): void {

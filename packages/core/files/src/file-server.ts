@@ -1,4 +1,4 @@
-import type { IncomingRequest, Network } from "@pi-controller/mesh";
+import { type IncomingRequest, InFlight, type Network } from "@pi-controller/mesh";
 import type { Clock, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type FileDirectory, missing } from "./file-directory.ts";
@@ -49,7 +49,9 @@ export interface FileServerComponents {
 export function serveFiles(components: FileServerComponents): readonly Unsubscribe[] {
   const { clock, coming, directory, network } = components;
   const takenByFile = new Map<string, Taken>();
-  let reads = 0;
+  const refusal = () =>
+    new MeshError("RESOURCE_EXHAUSTED", "The node gives files to others", { retryAfterMs: 100 });
+  const reads = new InFlight({ perSender: MAX_READS, inAll: MAX_READS, refusal });
   return [
     network.handle(PIECES_METHOD, async ({ payload }) => {
       const { sha256 } = parseQuestion(piecesQuestionSchema, payload);
@@ -63,20 +65,16 @@ export function serveFiles(components: FileServerComponents): readonly Unsubscri
     const takers = takersOf(question);
     const others = [...takers].filter((node) => node !== from && !question.asked.includes(node));
     if (others.length >= COPIES) return encodeReadAnswer({ ask: others.slice(0, COPIES) });
-    if (reads >= MAX_READS) {
-      throw new MeshError("RESOURCE_EXHAUSTED", "The node gives files to others", { retryAfterMs: 100 });
-    }
-    reads += 1;
-    // Before it is read: a node that asks meanwhile is sent to this one.
-    takers.add(from);
-    try {
-      return encodeReadAnswer({ content: await contentOf(question) });
-    } catch (error) {
-      takers.delete(from);
-      throw error;
-    } finally {
-      reads -= 1;
-    }
+    return reads.run(from, async () => {
+      // Before it is read: a node that asks meanwhile is sent to this one.
+      takers.add(from);
+      try {
+        return encodeReadAnswer({ content: await contentOf(question) });
+      } catch (error) {
+        takers.delete(from);
+        throw error;
+      }
+    });
   }
 
   async function contentOf({ sha256, piece }: ReadQuestion): Promise<Uint8Array> {

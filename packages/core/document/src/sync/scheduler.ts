@@ -39,12 +39,9 @@ export class SyncScheduler {
   start(): void {
     const { clock, random, logger } = this.#components;
     this.#abort = new AbortController();
-    this.#timer = repeat(
-      clock,
-      () => jitter(random, INTERVAL_MS, SPREAD),
-      () => this.requestAny(0),
-      (error) => logger.error({ error }, "Could not plan an exchange of documents"),
-    );
+    const intervalMs = () => jitter(random, INTERVAL_MS, SPREAD);
+    const onError = (error: unknown) => logger.error({ error }, "Could not plan an exchange of documents");
+    this.#timer = repeat(clock, intervalMs, () => this.requestAny(0), onError);
   }
 
   async stop(): Promise<void> {

@@ -1,9 +1,9 @@
 import type { Documents } from "@pi-controller/document";
-import type { MembershipChange } from "@pi-controller/mesh";
+import type { Membership, MembershipChange } from "@pi-controller/mesh";
 import { backgroundService, type Clock, type Logger, type Service } from "@pi-controller/runtime";
 import type { MembershipState, NodeId } from "@pi-controller/schema";
 import { nodesCollection } from "./collections.ts";
-import type { EventsPort, MembershipPort } from "./ports.ts";
+import type { EventsPort } from "./ports.ts";
 
 /** Members lost within this time of each other are taken to be lost for one reason. */
 const SAME_CAUSE_MS = 15_000;
@@ -51,7 +51,7 @@ export function detectPartition(
 }
 
 export interface MeshWatchComponents {
-  readonly membership: Pick<MembershipPort, "member" | "members" | "observe">;
+  readonly membership: Pick<Membership, "member" | "members" | "observe">;
   readonly documents: Pick<Documents, "mesh">;
   readonly events: EventsPort;
   readonly clock: Pick<Clock, "now" | "monotonic">;

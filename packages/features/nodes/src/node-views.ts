@@ -1,8 +1,7 @@
 import type { Documents } from "@pi-controller/document";
-import type { MemberView, Network } from "@pi-controller/mesh";
+import type { Membership, MemberView, Network } from "@pi-controller/mesh";
 import type { Clock } from "@pi-controller/runtime";
 import {
-  type Membership,
   type MetricsSample,
   type NodeId,
   type NodeMachine,
@@ -11,20 +10,21 @@ import {
   type RemoteValue,
   remoteValue,
 } from "@pi-controller/schema";
+import type { MetricsExchange } from "@pi-controller/telemetry";
 import {
   announcementsCollection,
   boardsCollection,
   displayNamesCollection,
   nodesCollection,
 } from "./collections.ts";
-import { isListed, type MembershipPort, type MembersPort, type MetricsPort } from "./ports.ts";
+import { isListed, type MembersPort } from "./ports.ts";
 
 export interface NodeViewsComponents {
   readonly network: Pick<Network, "self">;
   readonly documents: Pick<Documents, "mesh" | "node">;
   readonly members: Pick<MembersPort, "has">;
-  readonly membership: Pick<MembershipPort, "member">;
-  readonly metrics: Pick<MetricsPort, "last" | "staleAfterMs">;
+  readonly membership: Pick<Membership, "member">;
+  readonly metrics: Pick<MetricsExchange, "last" | "staleAfterMs">;
   readonly clock: Clock;
   /** By how many ms a node's own clock is behind, negative when ahead; 0 when it is right or not known. */
   readonly clockBehindByMs: (id: NodeId) => number;
@@ -86,7 +86,7 @@ export function nodeViews(components: NodeViewsComponents): NodeViews {
   return { all, view, metrics: metricsOf };
 }
 
-function membershipOf(member: MemberView | undefined): Membership {
+function membershipOf(member: MemberView | undefined): NodeView["membership"] {
   if (member === undefined) return { state: "unknown", since: null, incarnation: 0, bootEpoch: 0 };
   return {
     state: member.state,

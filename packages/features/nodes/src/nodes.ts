@@ -1,5 +1,5 @@
 import type { Documents } from "@pi-controller/document";
-import type { Discovery, Network } from "@pi-controller/mesh";
+import type { Discovery, Membership, Network } from "@pi-controller/mesh";
 import {
   type MembershipState,
   type MeshView,
@@ -13,6 +13,7 @@ import {
   type NodeUpdate,
   type NodeView,
 } from "@pi-controller/schema";
+import type { MetricsExchange } from "@pi-controller/telemetry";
 import { revisionOf } from "./entries.ts";
 import type { Partition } from "./mesh-watch.ts";
 import { listNodes } from "./node-list.ts";
@@ -23,13 +24,12 @@ import {
   type RequestContext,
 } from "./node-registry.ts";
 import { type NodeViews, type NodeViewsComponents, nodeViews } from "./node-views.ts";
-import type { MembershipPort, MetricsPort } from "./ports.ts";
 
 export interface NodesComponents extends NodeRegistryComponents, NodeViewsComponents {
   readonly network: Pick<Network, "self" | "dial" | "status">;
   readonly documents: Pick<Documents, "mesh" | "node" | "status">;
-  readonly membership: Pick<MembershipPort, "member" | "localHealth">;
-  readonly metrics: Pick<MetricsPort, "last" | "history" | "staleAfterMs">;
+  readonly membership: Pick<Membership, "member" | "localHealth">;
+  readonly metrics: Pick<MetricsExchange, "last" | "history" | "staleAfterMs">;
   readonly discovery: Pick<Discovery, "status"> | undefined;
   readonly partition: () => Partition | undefined;
   /** Members that do not know this node. */

@@ -1,7 +1,6 @@
-import type { Membership } from "@pi-controller/mesh";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId, NodeRecord } from "@pi-controller/schema";
-import type { Events, MetricsExchange } from "@pi-controller/telemetry";
+import type { Events } from "@pi-controller/telemetry";
 
 /** Who belongs to the mesh, as verified by the provider of this port; what the documents say is no proof. */
 export interface MembersPort {
@@ -17,12 +16,5 @@ export interface MembersPort {
 export function isListed({ id, kind }: NodeRecord, members: Pick<MembersPort, "has">): boolean {
   return kind === "manual" || members.has(id);
 }
-
-export type MembershipPort = Pick<
-  Membership,
-  "member" | "members" | "setRoster" | "forget" | "observe" | "localHealth"
->;
-
-export type MetricsPort = Pick<MetricsExchange, "last" | "history" | "forget" | "staleAfterMs">;
 
 export type EventsPort = Pick<Events, "emit">;

@@ -1,16 +1,17 @@
 import type { Documents } from "@pi-controller/document";
-import type { AddressBook } from "@pi-controller/mesh";
+import type { AddressBook, Membership } from "@pi-controller/mesh";
 import { backgroundService, type Logger, type Service } from "@pi-controller/runtime";
 import type { Announcement, NodeId } from "@pi-controller/schema";
+import type { MetricsExchange } from "@pi-controller/telemetry";
 import { announcementsCollection, nodesCollection } from "./collections.ts";
-import { isListed, type MembershipPort, type MembersPort, type MetricsPort } from "./ports.ts";
+import { isListed, type MembersPort } from "./ports.ts";
 
 export interface RosterComponents {
   readonly documents: Pick<Documents, "mesh" | "forgetNode">;
   readonly members: MembersPort;
-  readonly membership: Pick<MembershipPort, "setRoster" | "forget">;
+  readonly membership: Pick<Membership, "setRoster" | "forget">;
   readonly addressBook: Pick<AddressBook, "replace" | "remove">;
-  readonly metrics: Pick<MetricsPort, "forget">;
+  readonly metrics: Pick<MetricsExchange, "forget">;
   readonly logger: Logger;
 }
 

@@ -28,14 +28,8 @@ export function runProgram(
     for (const stream of [child.stdin, child.stdout, child.stderr]) stream.destroy();
     reject(error);
   };
-  const timer = setTimeout(() => {
-    fail(
-      new MeshError(
-        "DEADLINE_EXCEEDED",
-        `${program} took longer than ${timeoutMs / 1_000} s on this machine`,
-      ),
-    );
-  }, timeoutMs);
+  const late = `${program} took longer than ${timeoutMs / 1_000} s on this machine`;
+  const timer = setTimeout(() => fail(new MeshError("DEADLINE_EXCEEDED", late)), timeoutMs);
   const tooMuch = () =>
     fail(new MeshError("INTERNAL", `${program} writes more than expected on this machine`));
   const stdout = collectOutput(child.stdout, tooMuch);

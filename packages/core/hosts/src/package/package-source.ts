@@ -79,14 +79,8 @@ export class PackageSource implements Service {
 
   /** What this node itself was installed from. @throws MeshError FAILED_PRECONDITION when that was no package */
   installed(): Promise<SourceFile> {
-    const { directory } = this.#options;
-    const pack = async () => {
-      await rm(directory, { recursive: true, force: true });
-      await mkdir(directory, { recursive: true, mode: 0o700 });
-      return packInstalled(directory);
-    };
     if (this.#packed === undefined) {
-      const packed = pack();
+      const packed = packInstalled(this.#options.directory);
       this.#packed = packed;
       packed.catch(() => {
         if (this.#packed === packed) this.#packed = undefined;
@@ -114,10 +108,12 @@ const PACK_WITHIN_MS = 600_000;
  * Packs the Debian package again that this peer was installed from, for other machines of its architecture: so none of
  * them needs the internet.
  *
- * @param folder where the package is put; the caller removes it
+ * @param folder made anew for the package; the caller removes it
  * @throws MeshError FAILED_PRECONDITION when this peer does not come from a package
  */
 async function packInstalled(folder: string): Promise<SourceFile> {
+  await rm(folder, { recursive: true, force: true });
+  await mkdir(folder, { recursive: true, mode: 0o700 });
   const status = await query(["--status", PACKAGE]);
   const files = (await query(["--listfiles", PACKAGE]))
     .split("\n")

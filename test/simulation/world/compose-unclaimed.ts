@@ -2,6 +2,7 @@ import { AddressBook } from "@pi-controller/mesh";
 import type { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { type Random, type Service, silentLogger } from "@pi-controller/runtime";
 import { type JoinTokenSecret, UnclaimedNode } from "@pi-controller/trust";
+import { testCost } from "@pi-controller/trust/testing";
 import { BUILD_MS, NAME } from "./compose-peer.ts";
 import type { LocalNetwork } from "./local-network.ts";
 import type { SimulatedApis } from "./simulated-apis.ts";
@@ -59,7 +60,7 @@ export function composeUnclaimed(machine: SimulatedMachine, context: UnclaimedCo
         save: async (lockOuts) => void (card.lockOuts = lockOuts),
       },
       forgetSecrets: async () => void (card.joinToken = undefined),
-      hasher: { derive: () => Promise.reject(new Error("Nobody makes a mesh here")) },
+      hasher: { cost: testCost, derive: () => Promise.reject(new Error("Nobody makes a mesh here")) },
       createRoot: () => Promise.reject(new Error("Nobody makes a mesh here")),
       store: async (meshId, envelopes) => {
         if (machine.unclaimed?.node === unclaimed) trustDisk.create(meshId, envelopes).close();

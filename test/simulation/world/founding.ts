@@ -34,7 +34,7 @@ export async function found(members: number, nowMs: number): Promise<Founding> {
   const [first] = nodes;
   if (first === undefined) throw new RangeError("A mesh has a member at least");
   const founded = await newMesh(
-    { hasher: new PasswordHasher({ clock: systemClock() }) },
+    { hasher: new PasswordHasher({ clock: systemClock() }, { cost: testCost }) },
     {
       meshName: "simulated",
       userName: "ada",
@@ -44,7 +44,6 @@ export async function found(members: number, nowMs: number): Promise<Founding> {
       node: first.key,
       nowMs,
     },
-    testCost,
   );
   const { authority, meshSecret } = founded;
   const issuedAt = new Date(nowMs).toISOString();

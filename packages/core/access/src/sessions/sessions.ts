@@ -9,12 +9,11 @@ import {
 import {
   type AuthorityKey,
   credentialOf,
+  type Hasher,
   type Keyring,
   type LoginLimit,
   type NodeKey,
   openAuthority,
-  type PasswordCost,
-  type PasswordHasher,
   type RequestOrigin,
   type Trust,
   type UserKey,
@@ -42,7 +41,7 @@ export interface SessionsComponents {
   readonly logger: Logger;
   readonly trust: Pick<Trust, "view" | "observe" | "sign" | "publish" | "nextVersion" | "now">;
   readonly keyring: Keyring;
-  readonly hasher: Pick<PasswordHasher, "derive">;
+  readonly hasher: Hasher;
   readonly store: SessionStore;
   readonly limit: LoginLimit;
   readonly nodeKey: Pick<NodeKey, "node" | "sign" | "signer">;
@@ -52,23 +51,16 @@ export interface SessionsComponents {
   readonly onAuthorityUnlocked?: (authority: AuthorityKey) => Promise<void>;
 }
 
-export interface SessionsOptions {
-  /** What it costs to check a password that is set here; as `defaultPasswordCost` when left out. */
-  readonly passwordCost?: PasswordCost;
-}
-
 /** Logins on this node. They end when the mesh says so: as soon as its statements arrive. */
 export class Sessions implements Service {
   readonly name = "logins";
   readonly #components: SessionsComponents;
-  readonly #options: SessionsOptions;
   /** Work with the authority that a login has left behind. */
   readonly #unlocked = new Set<Promise<void>>();
   #unsubscribe: Unsubscribe | undefined;
 
-  constructor(components: SessionsComponents, options: SessionsOptions = {}) {
+  constructor(components: SessionsComponents) {
     this.#components = components;
-    this.#options = options;
   }
 
   /** The store must have been started. */
@@ -178,8 +170,7 @@ export class Sessions implements Service {
     // Limited as a login is: a stolen session must not help to guess its user's password.
     const key = await this.#unlock({ id: principal.userId }, principal.userName, password, address);
     const { user, seed } = key;
-    const { passwordCost } = this.#options;
-    const envelope = await credentialOf({ signer: trust, hasher }, user, seed, newPassword, passwordCost);
+    const envelope = await credentialOf({ signer: trust, hasher }, user, seed, newPassword);
     const current = store.get(principal.credentialId);
     // Renewed first: all others end in the moment in which the credential is published.
     if (current !== undefined && current.userId === user.id) {

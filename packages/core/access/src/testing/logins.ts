@@ -37,28 +37,25 @@ export interface TestLogins {
 
 /** All that logins on one node need, put together as a peer does it; with cheap passwords. */
 export async function testLogins(trust: Trust, clock: Clock, nodeKey: NodeKey): Promise<TestLogins> {
-  const hasher = new PasswordHasher({ clock });
+  const hasher = new PasswordHasher({ clock }, { cost: testCost });
   const keyring = limitedKeyring({ clock, keyring: passwordKeyring({ trust, hasher }) });
   const logger = silentLogger;
   const store = new SessionStore({ clock, trust, logger }, { ...defaultSessionOptions, file: ":memory:" });
   const limit = new AddressLimit({ clock });
   const locked: string[] = [];
   const unlocked: AuthorityKey[] = [];
-  const sessions = new Sessions(
-    {
-      clock,
-      logger,
-      trust,
-      keyring: passwordKeyring({ trust, hasher }),
-      hasher,
-      store,
-      limit: new LoginLimit({ clock }),
-      nodeKey,
-      onLoginLocked: ({ userName }) => void locked.push(userName),
-      onAuthorityUnlocked: async (authority) => void unlocked.push(authority),
-    },
-    { passwordCost: testCost },
-  );
+  const sessions = new Sessions({
+    clock,
+    logger,
+    trust,
+    keyring: passwordKeyring({ trust, hasher }),
+    hasher,
+    store,
+    limit: new LoginLimit({ clock }),
+    nodeKey,
+    onLoginLocked: ({ userName }) => void locked.push(userName),
+    onAuthorityUnlocked: async (authority) => void unlocked.push(authority),
+  });
   await store.start();
   await sessions.start();
   return {
@@ -94,7 +91,6 @@ export async function addAdmin({ trust, hasher, authority }: TestMesh): Promise<
     { signer: trust, hasher },
     { ...user, createdMs: trust.now() },
     authority,
-    testCost,
   );
   await trust.publish(envelopes);
 }

@@ -7,14 +7,7 @@ import {
   signingKey,
   signWith,
 } from "@pi-controller/trust";
-import {
-  TEST_PASSWORD,
-  type TestMesh,
-  testCost,
-  testMesh,
-  testNode,
-  testSeed,
-} from "@pi-controller/trust/testing";
+import { TEST_PASSWORD, type TestMesh, testMesh, testNode, testSeed } from "@pi-controller/trust/testing";
 import { SignJWT } from "jose";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { acting, addAdmin, origin, type TestLogins, testLogins } from "../testing/logins.ts";
@@ -208,7 +201,6 @@ describe("a JWT of a session", () => {
       ada(),
       "a forgotten password",
       mesh.authority,
-      testCost,
     );
     await mesh.trust.publish(envelopes);
     expect(await reason(verify(token))).toContain("signature");

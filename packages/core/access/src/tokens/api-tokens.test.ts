@@ -1,6 +1,6 @@
 import type { MeshError } from "@pi-controller/schema";
 import { newUser } from "@pi-controller/trust";
-import { TEST_PASSWORD, type TestMesh, testCost, testMesh, testNode } from "@pi-controller/trust/testing";
+import { TEST_PASSWORD, type TestMesh, testMesh, testNode } from "@pi-controller/trust/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { acting, origin, type TestLogins, testLogins } from "../testing/logins.ts";
 import type { Acting } from "../use-cases.ts";
@@ -25,7 +25,6 @@ beforeEach(async () => {
       createdMs: mesh.clock.now(),
     },
     mesh.authority,
-    testCost,
   );
   await mesh.trust.publish(envelopes);
   ada = await as("ada", TEST_PASSWORD);

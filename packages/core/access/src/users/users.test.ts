@@ -1,7 +1,7 @@
 import { seededRandom, shuffle } from "@pi-controller/runtime";
 import type { MeshError, UserChange, UserCreation } from "@pi-controller/schema";
 import { overdueStatements, type StatementOf, type Trust } from "@pi-controller/trust";
-import { TEST_PASSWORD, type TestMesh, testCost, testMesh } from "@pi-controller/trust/testing";
+import { TEST_PASSWORD, type TestMesh, testMesh } from "@pi-controller/trust/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { acting, origin, type TestLogins, testLogins } from "../testing/logins.ts";
 import type { Acting, Principal } from "../use-cases.ts";
@@ -32,15 +32,12 @@ afterEach(async () => {
 async function side(trust: Trust): Promise<Side> {
   const logins = await testLogins(trust, mesh.clock, mesh.node.key);
   const changes: string[] = [];
-  const users = new Users(
-    {
-      trust,
-      keyring: logins.keyring,
-      hasher: logins.hasher,
-      onUserChanged: ({ userName, change }) => void changes.push(`${userName}: ${change}`),
-    },
-    { passwordCost: testCost },
-  );
+  const users = new Users({
+    trust,
+    keyring: logins.keyring,
+    hasher: logins.hasher,
+    onUserChanged: ({ userName, change }) => void changes.push(`${userName}: ${change}`),
+  });
   const made = { logins, users, changes };
   sides.push(made);
   return made;

@@ -12,11 +12,10 @@ import {
   type AuthorityKey,
   authorityStatement,
   type Envelope,
+  type Hasher,
   type Keyring,
   keepersOf,
   newUser,
-  type PasswordCost,
-  type PasswordHasher,
   resetUser,
   type StatementOf,
   type Trust,
@@ -38,17 +37,12 @@ import {
 export interface UsersComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "nextVersion" | "now">;
   readonly keyring: Pick<Keyring, "unlockAuthority">;
-  readonly hasher: Pick<PasswordHasher, "derive">;
+  readonly hasher: Hasher;
   /** Told of what was changed, in words. */
   readonly onUserChanged?: (
     changed: { readonly userName: string; readonly change: string },
     acting: Acting,
   ) => void;
-}
-
-export interface UsersOptions {
-  /** What it costs to check a password that is set here; as `defaultPasswordCost` when left out. */
-  readonly passwordCost?: PasswordCost;
 }
 
 const MAX_USERS = 500;
@@ -65,12 +59,10 @@ type User = StatementOf<"user">;
  */
 export class Users {
   readonly #components: UsersComponents;
-  readonly #options: UsersOptions;
   readonly #serial = new SerialQueue();
 
-  constructor(components: UsersComponents, options: UsersOptions = {}) {
+  constructor(components: UsersComponents) {
     this.#components = components;
-    this.#options = options;
   }
 
   list(acting: Acting): readonly UserView[] {
@@ -106,7 +98,6 @@ export class Users {
           { signer: trust, hasher },
           { ...fields, password: newPassword },
           authority,
-          this.#options.passwordCost,
         );
         return this.#publish(key.user, envelopes, authority);
       });
@@ -165,8 +156,7 @@ export class Users {
     const { trust, hasher } = this.#components;
     if (newPassword !== undefined) {
       const components = { signer: trust, hasher };
-      const { passwordCost } = this.#options;
-      const { envelopes, key } = await resetUser(components, user, newPassword, authority, passwordCost);
+      const { envelopes, key } = await resetUser(components, user, newPassword, authority);
       return this.#publish(key.user, envelopes, authority);
     }
     const { version: _version, issuedAt: _issuedAt, ...draft } = user;

@@ -20,7 +20,7 @@ export {
   verifySignature,
 } from "./ed25519.ts";
 export { fromBase64Url, toBase64Url, utf8 } from "./encoding.ts";
-export { equalBytes, newSalt, type PasswordCost, PasswordHasher } from "./password.ts";
+export { equalBytes, type Hasher, newSalt, PasswordHasher } from "./password.ts";
 export {
   joinTokenSigningKey,
   type NodeKey,

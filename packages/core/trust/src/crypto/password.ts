@@ -25,13 +25,19 @@ export interface PasswordKeys {
 
 /** Works passwords out, one at a time: each takes much memory and a core for a good part of a second. */
 export class PasswordHasher {
+  /** What it costs to check a password that is set here. */
+  readonly cost: PasswordCost;
   readonly #clock: Pick<Clock, "monotonic">;
   readonly #queue: SerialQueue;
   /** How long the last one took; a guess before the first. */
   #lastMs = 500;
 
   /** @param options.maxWaiting how many may wait for their turn */
-  constructor({ clock }: { readonly clock: Pick<Clock, "monotonic"> }, { maxWaiting } = { maxWaiting: 8 }) {
+  constructor(
+    { clock }: { readonly clock: Pick<Clock, "monotonic"> },
+    { maxWaiting = 8, cost = defaultPasswordCost } = {},
+  ) {
+    this.cost = cost;
     this.#clock = clock;
     const refusal = () => {
       const retryAfterMs = Math.ceil((maxWaiting + 1) * this.#lastMs);
@@ -56,6 +62,8 @@ export class PasswordHasher {
     return { verifier: new Uint8Array(verifier), wrapKey: new Uint8Array(bytes.subarray(HALF_BYTES)) };
   }
 }
+
+export type Hasher = Pick<PasswordHasher, "cost" | "derive">;
 
 function argon2id(password: string, salt: Uint8Array, cost: PasswordCost): Promise<Buffer> {
   const parameters = {

@@ -56,11 +56,11 @@ async function unclaimedMachine(name: string, joinToken?: JoinTokenSecret): Prom
       clock,
       logger: silentLogger,
       secrets: { setupCode: newSetupCode(), joinToken },
-      hasher: new PasswordHasher({ clock }),
+      hasher: new PasswordHasher({ clock }, { cost: testCost }),
       createRoot: async () => ({ certificatePem: "PEM", privateKeyPkcs8: new Uint8Array(138).fill(3) }),
       store: async (meshId, envelopes) => TrustStore.create(dataDirectory, meshId, envelopes).close(),
     },
-    { dataDirectory, name, board: "Pi", buildDateMs: TEST_BUILD_MS, passwordCost: testCost },
+    { dataDirectory, name, board: "Pi", buildDateMs: TEST_BUILD_MS },
   );
   await unclaimed.start();
   closing.push(
@@ -82,7 +82,7 @@ async function serveEnrolment({ key }: Machine, trust: Trust, discovery: TestDis
   const enrolment = createEnrolment({
     ...withoutEffect,
     trust,
-    keyring: passwordKeyring({ trust, hasher: new PasswordHasher({ clock }) }),
+    keyring: passwordKeyring({ trust, hasher: new PasswordHasher({ clock }, { cost: testCost }) }),
     nodeKey: key,
     secrets: await knownSecrets(trust, key),
     clock,

@@ -24,7 +24,7 @@ import type { StatementOf } from "../statements/statements.ts";
 import { DirectNetwork } from "../testing/direct-network.ts";
 import { actingAs, knownSecrets, password, TestDiscovery, withoutEffect } from "../testing/enrolment.ts";
 import { type Ask, type HostileAttempt, hostileAttempts, type Loot } from "../testing/hostile-attempts.ts";
-import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testMesh } from "../testing/mesh.ts";
+import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testCost, testMesh } from "../testing/mesh.ts";
 import { type TestNode, testNode, testSeed } from "../testing/nodes.ts";
 import { createEnrolment } from "./member/enrolment.ts";
 import { UnclaimedNode } from "./pending/unclaimed-node.ts";
@@ -96,7 +96,7 @@ function unclaimedNode(network: DirectNetwork | Network, clock: VirtualClock, to
       clock,
       logger: silentLogger,
       secrets: { setupCode: newSetupCode(), joinToken: token },
-      hasher: { derive: () => Promise.reject(new Error("no passwords here")) },
+      hasher: { cost: testCost, derive: () => Promise.reject(new Error("no passwords here")) },
       createRoot: () => Promise.reject(new Error("no mesh is made here")),
       store: async (meshId) => void stored.push(meshId),
     },

@@ -18,7 +18,7 @@ async function addUser(
 ): Promise<BuiltUser> {
   const { trust, hasher, authority } = mesh;
   const wanted = { name, roles, oidcSubject: null, password: `password of ${name}`, createdMs };
-  const built = await newUser({ signer: trust, hasher }, wanted, authority, testCost);
+  const built = await newUser({ signer: trust, hasher }, wanted, authority);
   await trust.publish(built.envelopes);
   return built;
 }
@@ -90,9 +90,7 @@ describe("passwordKeyring", () => {
     const { trust, hasher, keyring } = mesh;
     const before = await keyring.unlockUser({ userName: "ada" }, TEST_PASSWORD);
     const components = { signer: trust, hasher };
-    await trust.publish([
-      await credentialOf(components, before.user, before.seed, "another horse", testCost),
-    ]);
+    await trust.publish([await credentialOf(components, before.user, before.seed, "another horse")]);
     const after = await keyring.unlockUser({ userName: "ada" }, "another horse");
     expect(after.seed).toEqual(before.seed);
     expect(after.sign(new Uint8Array(1))).toEqual(before.sign(new Uint8Array(1)));
@@ -126,13 +124,7 @@ describe("passwordKeyring", () => {
     const { trust, hasher, authority, keyring } = mesh;
     const grace = await addUser("grace", ["admin"]);
     await share();
-    const reset = await resetUser(
-      { signer: trust, hasher },
-      grace.key.user,
-      "forgotten",
-      authority,
-      testCost,
-    );
+    const reset = await resetUser({ signer: trust, hasher }, grace.key.user, "forgotten", authority);
     await trust.publish(reset.envelopes);
     const { id } = grace.key.user;
     await expect(keyring.unlockAuthority(id, "forgotten")).rejects.toMatchObject({ code: "DATA_LOSS" });

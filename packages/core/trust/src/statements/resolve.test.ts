@@ -4,7 +4,7 @@ import { publicKeyOfSeed } from "../crypto/ed25519.ts";
 import { toBase64Url } from "../crypto/encoding.ts";
 import { joinTokenSigningKey, signingKey } from "../crypto/signing-keys.ts";
 import type { UserKey } from "../keys.ts";
-import { TEST_START_MS, type TestMesh, testCost, testMesh } from "../testing/mesh.ts";
+import { TEST_START_MS, type TestMesh, testMesh } from "../testing/mesh.ts";
 import { type TestNode, testNode, testSeed } from "../testing/nodes.ts";
 import { newUser } from "./building/users.ts";
 import { resolve } from "./resolve.ts";
@@ -43,7 +43,7 @@ beforeAll(async () => {
     password: "another horse",
     createdMs: TEST_START_MS,
   };
-  const built = await newUser(components, wanted, authority, testCost);
+  const built = await newUser(components, wanted, authority);
   bob = built.key;
   bobEnvelopes = built.envelopes;
   base = [...mesh.founded.envelopes, ...bobEnvelopes, sign(token(), [authority])];

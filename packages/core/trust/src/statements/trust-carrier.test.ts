@@ -1,6 +1,5 @@
 import { pick, type Random, randomInteger, seededRandom } from "@pi-controller/runtime";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { testCost } from "../testing/mesh.ts";
 import { testNode } from "../testing/nodes.ts";
 import { type FixturePeer, TrustFixture } from "../testing/peers.ts";
 import { resetUser } from "./building/users.ts";
@@ -145,7 +144,7 @@ describe("statements in the mesh document", () => {
     const one = fixture.peer(0);
     const { trust, authority, hasher } = fixture.mesh;
     const before = authority.user.user;
-    const reset = await resetUser({ signer: trust, hasher }, before, "new password", authority, testCost);
+    const reset = await resetUser({ signer: trust, hasher }, before, "new password", authority);
     const [user, credential] = reset.envelopes;
     await fixture.finish(records(one).put(`credential/${before.id}`, credential));
     await fixture.run(500);

@@ -81,7 +81,7 @@ export interface CertificateMesh {
 /** @param startMs wall clock; Node's TLS goes by the real one */
 export async function certificateMesh(startMs = START_MS): Promise<CertificateMesh> {
   const clock = new VirtualClock(startMs);
-  const hasher = new PasswordHasher({ clock: systemClock() });
+  const hasher = new PasswordHasher({ clock: systemClock() }, { cost: testCost });
   const first = testNode("first");
   const root = await createRoot("home", startMs);
   const founded = await newMesh(
@@ -95,7 +95,6 @@ export async function certificateMesh(startMs = START_MS): Promise<CertificateMe
       node: first.key,
       nowMs: startMs,
     },
-    testCost,
   );
   const store = TrustStore.create(temporaryDirectory(), founded.meshId, founded.envelopes);
   const trust = Trust.load({ store, clock, logger: silentLogger }, { buildDateMs: startMs });

@@ -137,7 +137,7 @@ export class EnrolmentFixture {
         clock: this.clock,
         logger: silentLogger,
         secrets: { setupCode: options.setupCode ?? newSetupCode(), joinToken: options.joinToken },
-        hasher: { derive: () => Promise.reject(new Error("no passwords here")) },
+        hasher: { cost: testCost, derive: () => Promise.reject(new Error("no passwords here")) },
         createRoot: () => Promise.reject(new Error("no mesh is made here")),
         store: async (meshId, envelopes) => TrustStore.create(directory, meshId, envelopes).close(),
         ...options.components,
@@ -147,7 +147,6 @@ export class EnrolmentFixture {
         name: index,
         board: "Pi",
         buildDateMs: TEST_BUILD_MS,
-        passwordCost: testCost,
         ...(options.knockAt === undefined ? {} : { knockAt: options.knockAt }),
       },
     );

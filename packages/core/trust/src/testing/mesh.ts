@@ -36,7 +36,7 @@ export interface TestMesh {
 /** @param index which node is its first member; see `testNode` */
 export async function testMesh(index: number | string = 0): Promise<TestMesh> {
   const clock = new VirtualClock(TEST_START_MS);
-  const hasher = new PasswordHasher({ clock: systemClock() });
+  const hasher = new PasswordHasher({ clock: systemClock() }, { cost: testCost });
   const node = testNode(index);
   const founded = await newMesh(
     { hasher },
@@ -49,7 +49,6 @@ export async function testMesh(index: number | string = 0): Promise<TestMesh> {
       node: node.key,
       nowMs: TEST_START_MS,
     },
-    testCost,
   );
   const opened: { trust: Trust; directory: string }[] = [];
   const open = (envelopes: FoundedMesh["envelopes"], with_: Clock): Trust => {

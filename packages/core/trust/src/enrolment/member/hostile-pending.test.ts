@@ -7,7 +7,7 @@ import { newSetupCode, parseJoinToken, toBase64Url } from "../../crypto/index.ts
 import { wipePaths } from "../../files/secret-files.ts";
 import { DirectNetwork } from "../../testing/direct-network.ts";
 import { actingAs, knownSecrets, TestDiscovery, withoutEffect } from "../../testing/enrolment.ts";
-import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testMesh } from "../../testing/mesh.ts";
+import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testCost, testMesh } from "../../testing/mesh.ts";
 import { testNode } from "../../testing/nodes.ts";
 import { UnclaimedNode } from "../pending/unclaimed-node.ts";
 import { createEnrolment } from "./enrolment.ts";
@@ -49,7 +49,7 @@ async function startPending(clock: VirtualClock, joinToken?: string): Promise<vo
         setupCode: newSetupCode(),
         joinToken: joinToken === undefined ? undefined : parseJoinToken(joinToken),
       },
-      hasher: { derive: () => Promise.reject(new Error("no passwords here")) },
+      hasher: { cost: testCost, derive: () => Promise.reject(new Error("no passwords here")) },
       createRoot: () => Promise.reject(new Error("no mesh is made here")),
       store: async (meshId) => void stored.push(meshId),
     },

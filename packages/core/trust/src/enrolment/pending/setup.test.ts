@@ -35,13 +35,13 @@ function setupWith(components: Partial<SetupComponents> = {}): Setup {
       logger: silentLogger,
       limits: new AttemptLimits({ clock, logger: silentLogger, store }),
       binding: new MeshBinding(),
-      hasher: new PasswordHasher({ clock: systemClock() }),
+      hasher: new PasswordHasher({ clock: systemClock() }, { cost: testCost }),
       createRoot: async () => ({ certificatePem: "PEM", privateKeyPkcs8: rootKey }),
       store: async (meshId, envelopes) => void stored.push({ meshId, envelopes }),
       onCreated() {},
       ...components,
     },
-    { setupCode, name: "pi-new", buildDateMs: TEST_BUILD_MS, passwordCost: testCost },
+    { setupCode, name: "pi-new", buildDateMs: TEST_BUILD_MS },
   );
 }
 

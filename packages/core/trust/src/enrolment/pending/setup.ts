@@ -3,9 +3,8 @@ import type { SetupRequest, SetupResult } from "@pi-controller/schema";
 import {
   equalBytes,
   fingerprintOf,
+  type Hasher,
   type NodeKey,
-  type PasswordCost,
-  type PasswordHasher,
   parseSetupCode,
   utf8,
 } from "../../crypto/index.ts";
@@ -22,7 +21,7 @@ export interface SetupComponents {
   readonly logger: Logger;
   readonly limits: AttemptLimits;
   readonly binding: MeshBinding;
-  readonly hasher: Pick<PasswordHasher, "derive">;
+  readonly hasher: Hasher;
   /** Makes the X.509 root of a mesh. */
   readonly createRoot: (
     meshName: string,
@@ -42,7 +41,6 @@ export interface SetupOptions {
   readonly name: string;
   /** When this program was made, in ms since 1970: it is not earlier. */
   readonly buildDateMs: number;
-  readonly passwordCost?: PasswordCost | undefined;
 }
 
 /** Somebody's wish to make a mesh of this node. */
@@ -71,7 +69,7 @@ export interface Setup extends Omit<SetupUseCases, "restore"> {
 export function createSetup(components: SetupComponents, options: SetupOptions): Setup {
   const { binding, clock, createRoot, hasher, limits, logger, nodeKey, onCreated, signFirst, store } =
     components;
-  const { buildDateMs, name, passwordCost, setupCode } = options;
+  const { buildDateMs, name, setupCode } = options;
 
   return {
     status(origin) {
@@ -122,7 +120,7 @@ export function createSetup(components: SetupComponents, options: SetupOptions):
       const rooted = { rootCertificate: root.certificatePem, rootKey: root.privateKeyPkcs8 };
       const nowMs = Math.max(clock.now(), buildDateMs);
       const wanted = { meshName, meshDisplayName, userName, password, ...rooted, node: nodeKey, nowMs };
-      const mesh = await newMesh({ hasher }, wanted, passwordCost);
+      const mesh = await newMesh({ hasher }, wanted);
       try {
         await store(mesh.meshId, [...mesh.envelopes, ...((await signFirst?.(mesh)) ?? [])]);
         return mesh.meshId;

@@ -1,8 +1,7 @@
 import {
+  type Hasher,
   type NodeKey,
   newSeed,
-  type PasswordCost,
-  type PasswordHasher,
   publicKeyOfSeed,
   signingKey,
   toBase64Url,
@@ -60,17 +59,15 @@ export interface Foundation {
 /**
  * Founds a mesh: its authority, its first admin and its first member.
  *
- * @param cost of checking the admin's password
  * @throws MeshError INVALID_ARGUMENT for a name that is none; RESOURCE_EXHAUSTED when too many passwords wait
  */
 export async function newMesh(
-  { hasher }: { readonly hasher: Pick<PasswordHasher, "derive"> },
+  { hasher }: { readonly hasher: Hasher },
   { userName, password, ...mesh }: NewMesh,
-  cost?: PasswordCost,
 ): Promise<FoundedMesh> {
   const { authority, complete, signer } = newFoundation(mesh);
   const admin = { name: userName, roles: ["admin"], oidcSubject: null, password, createdMs: mesh.nowMs };
-  const { envelopes, key } = await newUser({ signer, hasher }, admin, authority, cost);
+  const { envelopes, key } = await newUser({ signer, hasher }, admin, authority);
   return complete(key, [key.user], envelopes);
 }
 

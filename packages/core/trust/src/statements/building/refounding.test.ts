@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { toBase64Url } from "../../crypto/encoding.ts";
 import { newSeed } from "../../crypto/tokens.ts";
-import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testCost, testMesh } from "../../testing/mesh.ts";
+import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testMesh } from "../../testing/mesh.ts";
 import { testNode } from "../../testing/nodes.ts";
 import { passwordKeyring } from "../keyring.ts";
 import { verifyAll } from "../view.ts";
@@ -23,7 +23,7 @@ describe("a mesh that is founded anew", () => {
       password: OTHER_PASSWORD,
       createdMs: 0,
     };
-    const { envelopes, key } = await newUser({ signer: trust, hasher }, bob, authority, testCost);
+    const { envelopes, key } = await newUser({ signer: trust, hasher }, bob, authority);
     const role = { kind: "role" as const, name: "gardener", description: "", rules: [], deleted: false };
     const tokenOf = (user: typeof key, id: string) =>
       trust.sign(
@@ -48,19 +48,15 @@ describe("a mesh that is founded anew", () => {
 
   const next = testNode("next");
   const refound = (restorer: Restorer) =>
-    refoundMesh(
-      mesh,
-      {
-        meshName: "home",
-        rootCertificate: "PEM",
-        rootKey: new Uint8Array(138),
-        node: next.key,
-        nowMs: TEST_START_MS,
-        saved: verifySaved(savedStatements(mesh.trust), mesh.trust.meshId, mesh.node.node),
-        restorer,
-      },
-      testCost,
-    );
+    refoundMesh(mesh, {
+      meshName: "home",
+      rootCertificate: "PEM",
+      rootKey: new Uint8Array(138),
+      node: next.key,
+      nowMs: TEST_START_MS,
+      saved: verifySaved(savedStatements(mesh.trust), mesh.trust.meshId, mesh.node.node),
+      restorer,
+    });
 
   it("has the same users, with the passwords and tokens that they had, and is another mesh", async () => {
     const { envelopes, meshId } = await refound(ADA);

@@ -1,5 +1,5 @@
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
-import type { PasswordCost, PasswordHasher } from "../../crypto/index.ts";
+import type { Hasher } from "../../crypto/index.ts";
 import type { UserKey } from "../../keys.ts";
 import { passwordKeyring } from "../keyring.ts";
 import { claimedKey } from "../signed-statement.ts";
@@ -64,9 +64,8 @@ export function verifySaved(envelopes: readonly unknown[], meshId: string, maker
  * @throws MeshError INVALID_ARGUMENT naming `userName` or `password`; RESOURCE_EXHAUSTED when too many passwords wait
  */
 export async function refoundMesh(
-  { hasher }: { readonly hasher: Pick<PasswordHasher, "derive"> },
+  { hasher }: { readonly hasher: Hasher },
   { restorer, saved, ...mesh }: NewFoundation & { readonly restorer: Restorer; readonly saved: VerifiedMesh },
-  cost?: PasswordCost,
 ): Promise<RefoundedMesh> {
   const { view } = saved;
   const before = adminOf(saved, restorer.userName);
@@ -77,7 +76,7 @@ export async function refoundMesh(
   let admin: UserKey | undefined;
   for (const user of view.users.values()) {
     if (user.id === before.id && restorer.isNewPassword) {
-      const reset = await resetUser({ signer, hasher }, fresh(user), restorer.password, authority, cost);
+      const reset = await resetUser({ signer, hasher }, fresh(user), restorer.password, authority);
       envelopes.push(...reset.envelopes);
       admin = reset.key;
       users.set(user.id, reset.key.user);
@@ -117,7 +116,7 @@ function adminOf({ view }: VerifiedMesh, userName: string): StatementOf<"user"> 
 }
 
 async function unlock(
-  components: { readonly hasher: Pick<PasswordHasher, "derive"> },
+  components: { readonly hasher: Hasher },
   { view }: VerifiedMesh,
   { userName, password }: Restorer,
 ): Promise<UserKey> {

@@ -1,11 +1,6 @@
 import { newUserId } from "../../crypto/codes.ts";
 import { toBase64Url } from "../../crypto/encoding.ts";
-import {
-  defaultPasswordCost,
-  newSalt,
-  type PasswordCost,
-  type PasswordHasher,
-} from "../../crypto/password.ts";
+import { type Hasher, newSalt } from "../../crypto/password.ts";
 import { userKeysOf } from "../../crypto/signing-keys.ts";
 import { seal } from "../../crypto/symmetric.ts";
 import { newSeed } from "../../crypto/tokens.ts";
@@ -32,14 +27,12 @@ export interface BuiltUser {
 /**
  * A new user with their credential.
  *
- * @param cost of checking their password
  * @throws MeshError as `credentialOf`
  */
 export function newUser(
   components: CredentialComponents,
   { name, displayName, roles, oidcSubject, password, createdMs }: NewUser,
   authority: SigningKey,
-  cost?: PasswordCost,
 ): Promise<BuiltUser> {
   const fields = {
     kind: "user" as const,
@@ -52,7 +45,7 @@ export function newUser(
     deleted: false,
     oidcSubject,
   };
-  return withNewKeys(components, fields, password, authority, cost);
+  return withNewKeys(components, fields, password, authority);
 }
 
 /**
@@ -66,10 +59,9 @@ export function resetUser(
   user: StatementOf<"user">,
   password: string,
   authority: SigningKey,
-  cost?: PasswordCost,
 ): Promise<BuiltUser> {
   const { version: _, issuedAt: __, ...fields } = user;
-  return withNewKeys(components, fields, password, authority, cost);
+  return withNewKeys(components, fields, password, authority);
 }
 
 async function withNewKeys(
@@ -77,7 +69,6 @@ async function withNewKeys(
   fields: Omit<StatementOf<"user">, "version" | "issuedAt" | "signingKey" | "boxKey">,
   password: string,
   authority: SigningKey,
-  cost: PasswordCost | undefined,
 ): Promise<BuiltUser> {
   const seed = newSeed();
   const keys = userKeysOf(fields.id, seed);
@@ -85,13 +76,13 @@ async function withNewKeys(
   const boxKey = toBase64Url(keys.box.publicKey);
   const envelope = components.signer.sign({ ...fields, signingKey, boxKey }, [authority]);
   const user = JSON.parse(envelope.statement) as StatementOf<"user">;
-  const credential = await credentialOf(components, user, seed, password, cost);
+  const credential = await credentialOf(components, user, seed, password);
   return { envelopes: [envelope, credential], key: unsealedUser(user, seed) };
 }
 
 export interface CredentialComponents {
   readonly signer: StatementSigner;
-  readonly hasher: Pick<PasswordHasher, "derive">;
+  readonly hasher: Hasher;
 }
 
 /** What a user's seed is sealed as. */
@@ -111,9 +102,9 @@ export async function credentialOf(
   user: StatementOf<"user">,
   seed: Uint8Array,
   password: string,
-  cost: PasswordCost = defaultPasswordCost,
 ): Promise<Envelope> {
   const salt = newSalt();
+  const { cost } = hasher;
   const keys = await hasher.derive(password, salt, cost);
   const credential = {
     kind: "credential",

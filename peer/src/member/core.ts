@@ -36,12 +36,13 @@ import type { Service, UnsyncedPage } from "@pi-controller/runtime";
 import type { Board, NodeId } from "@pi-controller/schema";
 import { type EventLog, Events, MetricsExchange } from "@pi-controller/telemetry";
 import {
+  createTrustNews,
   type MeshSecrets,
   type NodeKey,
   secretRollover,
   type Trust,
   TrustCarrier,
-  TrustNews,
+  type TrustNews,
   userByName,
 } from "@pi-controller/trust";
 import type { Component } from "../create-peer.ts";
@@ -166,7 +167,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     { recover: options.recover },
   );
   const carrier = new TrustCarrier({ ...component("trust"), trust, document: documents.mesh });
-  const news = new TrustNews({ trust, network });
+  const news = createTrustNews({ trust, network });
   const rollover = secretRollover({
     ...component("trust"),
     trust,

@@ -6,15 +6,15 @@ import {
   authorize,
   CredentialAuthenticator,
   certificateUseCases,
+  createEvidence,
+  createOidcLogins,
+  createSessions,
   defaultSessionOptions,
-  Evidence,
   Intents,
-  OidcLogins,
   type OidcOptions,
   parseOidcOptions,
   type SecurityUseCases,
   SessionStore,
-  Sessions,
   sessionStatus,
   TerminalLogins,
   Users,
@@ -36,9 +36,9 @@ import {
   NodeCertificates,
   type NodeKey,
   type NodeNames,
-  overdueStatements,
   PasswordHasher,
   passwordKeyring,
+  publishOverdue,
   revocationInquiry,
   type Trust,
   type TrustNews,
@@ -120,9 +120,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
   const signCertificates = (key: AuthorityKey) => certifyWaiting(certifier, key);
   /** What has waited for the authority to be unsealed: little or nothing, most of the time. */
   const catchUp = async (key: AuthorityKey) => {
-    const { contested, newest } = components.secrets;
-    const overdue = await overdueStatements(trust, trust.view, key, newest, contested);
-    if (overdue.length > 0) await trust.publish(overdue);
+    await publishOverdue(trust, components.secrets, key);
     await signCertificates(key);
   };
   const store = new SessionStore(
@@ -134,7 +132,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
       absoluteMs: config.sessionDays * DAY_MS,
     },
   );
-  const sessions = new Sessions({
+  const sessions = createSessions({
     ...component("sessions"),
     trust,
     // Limited by name and address where a login is made.
@@ -153,7 +151,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     sessions: store,
     node,
   });
-  const evidence = new Evidence({ ...component("sessions"), trust, store, nodeKey, authenticator });
+  const evidence = createEvidence({ ...component("sessions"), trust, store, nodeKey, authenticator });
   const auditLog = new AuditLog(
     { ...component("audit"), now: () => trust.now() },
     {
@@ -182,7 +180,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     sessions,
     evidence,
     intents: new Intents({ trust, store, nodeKey }),
-    oidc: new OidcLogins({ ...component("sessions"), trust, store }, { node, provider }),
+    oidc: createOidcLogins({ ...component("sessions"), trust, store }, { node, provider }),
     users: new Users({
       trust,
       keyring,

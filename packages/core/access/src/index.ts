@@ -3,7 +3,7 @@ export { CredentialAuthenticator } from "./authentication/authenticator.ts";
 export { needsLogin, principalView, sessionStatus } from "./authentication/principal.ts";
 export { authorize } from "./authorize.ts";
 export { certificateUseCases } from "./certificates/certificate-use-cases.ts";
-export { OidcLogins } from "./oidc/oidc.ts";
+export { createOidcLogins } from "./oidc/oidc.ts";
 export { type OidcOptions, parseOidcOptions } from "./oidc/provider.ts";
 export {
   earlierAuditMethod,
@@ -12,9 +12,9 @@ export {
   securityProcedures,
 } from "./procedures.ts";
 export { defaultSessionOptions, SessionStore } from "./sessions/session-store.ts";
-export { Sessions } from "./sessions/sessions.ts";
+export { createSessions } from "./sessions/sessions.ts";
 export { ApiTokens } from "./tokens/api-tokens.ts";
-export { Evidence } from "./tokens/evidence.ts";
+export { createEvidence } from "./tokens/evidence.ts";
 export { firstIntents, Intents } from "./tokens/intents.ts";
 export { TerminalLogins } from "./tokens/terminal-logins.ts";
 export type * from "./use-cases.ts";

@@ -86,9 +86,9 @@ export interface SecurityUseCases {
   readonly authenticator: PublicPart<CredentialAuthenticator>;
   readonly authorize: Authorize;
   readonly sessions: Omit<Sessions, keyof Service>;
-  readonly evidence: PublicPart<Evidence>;
+  readonly evidence: Evidence;
   readonly intents: PublicPart<Intents>;
-  readonly oidc: PublicPart<OidcLogins>;
+  readonly oidc: OidcLogins;
   readonly users: PublicPart<Users>;
   readonly apiTokens: Omit<ApiTokens, "register">;
   readonly terminalLogins: PublicPart<TerminalLogins>;

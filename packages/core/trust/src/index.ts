@@ -40,6 +40,7 @@ export {
   authorityStatement,
   keepersOf,
   overdueStatements,
+  publishOverdue,
 } from "./statements/building/authority.ts";
 export { type FoundedMesh, newMesh } from "./statements/building/mesh.ts";
 export { type MeshSecret, meshSecretStatements } from "./statements/building/mesh-secrets.ts";
@@ -55,6 +56,6 @@ export { coSign, signStatement } from "./statements/signed-statement.ts";
 export * from "./statements/statements.ts";
 export { Trust } from "./statements/trust.ts";
 export { TrustCarrier, trustCollection } from "./statements/trust-carrier.ts";
-export { TrustNews } from "./statements/trust-news.ts";
+export { createTrustNews, type TrustNews } from "./statements/trust-news.ts";
 export { TrustStore } from "./statements/trust-store.ts";
 export type { TrustView } from "./statements/view.ts";

@@ -12,7 +12,7 @@ import {
   type TestProvider,
   testProvider,
 } from "../testing/oidc-provider.ts";
-import { OidcLogins, PendingLogins } from "./oidc.ts";
+import { createOidcLogins, type OidcLogins, PendingLogins } from "./oidc.ts";
 import { type OidcOptions, parseOidcOptions } from "./provider.ts";
 
 let provider: TestProvider;
@@ -50,7 +50,7 @@ function make(options: Partial<OidcOptions> = {}): OidcLogins {
     label: "The Works",
     ...options,
   });
-  return new OidcLogins(
+  return createOidcLogins(
     { clock: mesh.clock, logger: silentLogger, trust: mesh.trust, store: here.store },
     { node: mesh.node.node, provider: parsed },
   );
@@ -181,7 +181,7 @@ describe("OidcLogins, with a real provider", () => {
 describe("OidcLogins, without one", () => {
   it("says that there is none where none is set up", async () => {
     const components = { clock: mesh.clock, logger: silentLogger, trust: mesh.trust, store: here.store };
-    const none = new OidcLogins(components, { node: mesh.node.node, provider: undefined });
+    const none = createOidcLogins(components, { node: mesh.node.node, provider: undefined });
     expect((await failure(none.begin(origin(), CALLBACK_URL))).code).toBe("UNIMPLEMENTED");
   });
 

@@ -4,7 +4,7 @@ import type { RequestOrigin, StatementOf, Trust } from "@pi-controller/trust";
 import * as z from "zod";
 import type { SessionStore } from "../sessions/session-store.ts";
 import { type BegunSession, beginSession } from "../sessions/sessions.ts";
-import { type IdentityClaims, type OidcOptions, OidcProvider } from "./provider.ts";
+import { createOidcProvider, type IdentityClaims, type OidcOptions, type OidcProvider } from "./provider.ts";
 
 export interface OidcLoginsComponents {
   readonly clock: Pick<Clock, "monotonic">;
@@ -25,66 +25,62 @@ const BEGIN_LIMIT = { perSecond: 0.2, burst: 10, maxSenders: 1_024 };
 
 const rolesSchema = z.union([z.array(z.string()), z.string().transform((role) => [role])]);
 
+export type OidcLogins = ReturnType<typeof createOidcLogins>;
+
 /**
  * Logins through the node's OpenID provider, for users that an admin has linked to their account there. They are good
  * for this node alone and unseal nothing: no password of ours was there to do it.
  */
-export class OidcLogins {
-  readonly #components: OidcLoginsComponents;
-  readonly #options: OidcLoginsOptions;
-  readonly #provider: OidcProvider | undefined;
-  readonly #pending: PendingLogins;
-  readonly #begun = new RateLimiter(BEGIN_LIMIT);
+export function createOidcLogins(components: OidcLoginsComponents, options: OidcLoginsOptions) {
+  const { clock, trust } = components;
+  const { node } = options;
+  const { label = "", roleClaim } = options.provider ?? {};
+  const configured = options.provider && createOidcProvider(components, options.provider);
+  const pending = new PendingLogins(components);
+  const begun = new RateLimiter(BEGIN_LIMIT);
 
-  constructor(components: OidcLoginsComponents, options: OidcLoginsOptions) {
-    this.#components = components;
-    this.#options = options;
-    this.#pending = new PendingLogins(components);
-    if (options.provider !== undefined) this.#provider = new OidcProvider(components, options.provider);
-  }
+  return {
+    /** @returns where to send the browser. @throws MeshError UNIMPLEMENTED when there is no provider, UNAVAILABLE */
+    async begin(
+      origin: RequestOrigin,
+      callbackUrl: string,
+    ): Promise<{ readonly location: string; readonly state: string }> {
+      const provider = requireProvider();
+      const waitMs = begun.take(senderOf(origin.address), clock.monotonic());
+      requireNoWait(waitMs, "Too many logins from this address");
+      const { location, state, login } = await provider.begin(callbackUrl);
+      pending.add(state, login);
+      return { location, state };
+    },
 
-  /** @returns where to send the browser. @throws MeshError UNIMPLEMENTED when there is no provider, UNAVAILABLE */
-  async begin(
-    origin: RequestOrigin,
-    callbackUrl: string,
-  ): Promise<{ readonly location: string; readonly state: string }> {
-    const provider = this.#require();
-    const waitMs = this.#begun.take(senderOf(origin.address), this.#components.clock.monotonic());
-    requireNoWait(waitMs, "Too many logins from this address");
-    const { location, state, login } = await provider.begin(callbackUrl);
-    this.#pending.add(state, login);
-    return { location, state };
-  }
+    /** @param state as `begin` made it, from the browser's cookie */
+    async complete(
+      { url, state }: { readonly url: string; readonly state: string },
+      origin: RequestOrigin,
+    ): Promise<BegunSession> {
+      const provider = requireProvider();
+      const login = pending.take(state);
+      if (login === undefined) {
+        throw new MeshError(
+          "UNAUTHENTICATED",
+          "The login took too long, or was started in another browser: try again",
+        );
+      }
+      if (!URL.canParse(url, login.callbackUrl))
+        throw new MeshError("INVALID_ARGUMENT", "This is no address");
+      const { search } = new URL(url, login.callbackUrl);
+      const claims = await provider.complete(search, state, login);
+      const user = userOf(claims.sub);
+      const credentialVersion = trust.view.credentials.get(user.id)?.version ?? 0;
+      const who = { node, userId: user.id, userVersion: user.version, credentialVersion };
+      const roles = rolesOf(user, claims);
+      return beginSession(components, { ...who, roles, via: "oidc", delegation: null }, origin);
+    },
+  };
 
-  /** @param state as `begin` made it, from the browser's cookie */
-  async complete(
-    { url, state }: { readonly url: string; readonly state: string },
-    origin: RequestOrigin,
-  ): Promise<BegunSession> {
-    const provider = this.#require();
-    const login = this.#pending.take(state);
-    if (login === undefined) {
-      throw new MeshError(
-        "UNAUTHENTICATED",
-        "The login took too long, or was started in another browser: try again",
-      );
-    }
-    if (!URL.canParse(url, login.callbackUrl)) throw new MeshError("INVALID_ARGUMENT", "This is no address");
-    const { search } = new URL(url, login.callbackUrl);
-    const claims = await provider.complete(search, state, login);
-    const user = this.#userOf(claims.sub);
-    const credentialVersion = this.#components.trust.view.credentials.get(user.id)?.version ?? 0;
-    const who = { node: this.#options.node, userId: user.id, userVersion: user.version, credentialVersion };
-    const roles = this.#rolesOf(user, claims);
-    return beginSession(this.#components, { ...who, roles, via: "oidc", delegation: null }, origin);
-  }
-
-  #userOf(subject: string): StatementOf<"user"> {
-    const linked = [...this.#components.trust.view.users.values()].filter(
-      ({ oidcSubject }) => oidcSubject === subject,
-    );
+  function userOf(subject: string): StatementOf<"user"> {
+    const linked = [...trust.view.users.values()].filter(({ oidcSubject }) => oidcSubject === subject);
     const [user] = linked;
-    const label = this.#options.provider?.label ?? "";
     if (user === undefined || linked.length > 1) {
       const found = user === undefined ? "no user" : "more than one user";
       throw new MeshError(
@@ -98,17 +94,16 @@ export class OidcLogins {
   }
 
   /** What the provider leaves of a user's roles; null for all of them. */
-  #rolesOf(user: StatementOf<"user">, claims: IdentityClaims): string[] | null {
-    const { roleClaim, label } = this.#options.provider ?? {};
+  function rolesOf(user: StatementOf<"user">, claims: IdentityClaims): string[] | null {
     if (roleClaim === undefined) return null;
     const named = rolesSchema.safeParse(claims[roleClaim]);
     const roles = user.roles.filter((role) => named.success && named.data.includes(role));
     if (roles.length > 0) return roles;
-    throw new MeshError("PERMISSION_DENIED", `${label ?? ""} allows none of your roles in this mesh`);
+    throw new MeshError("PERMISSION_DENIED", `${label} allows none of your roles in this mesh`);
   }
 
-  #require(): OidcProvider {
-    if (this.#provider !== undefined) return this.#provider;
+  function requireProvider(): OidcProvider {
+    if (configured !== undefined) return configured;
     throw new MeshError("UNIMPLEMENTED", "This node has no OpenID provider");
   }
 }

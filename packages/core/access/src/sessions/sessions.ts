@@ -1,4 +1,4 @@
-import type { Clock, Logger, Service, Unsubscribe } from "@pi-controller/runtime";
+import { type Clock, type Logger, Subscriptions } from "@pi-controller/runtime";
 import {
   type Jwt,
   type LoginRequest,
@@ -51,147 +51,134 @@ export interface SessionsComponents {
   readonly onAuthorityUnlocked?: (authority: AuthorityKey) => Promise<void>;
 }
 
+export type Sessions = ReturnType<typeof createSessions>;
+
 /** Logins on this node. They end when the mesh says so: as soon as its statements arrive. */
-export class Sessions implements Service {
-  readonly name = "logins";
-  readonly #components: SessionsComponents;
+export function createSessions(components: SessionsComponents) {
+  const { hasher, keyring, limit, logger, nodeKey, onAuthorityUnlocked, onLoginLocked, store, trust } =
+    components;
   /** Work with the authority that a login has left behind. */
-  readonly #unlocked = new Set<Promise<void>>();
-  #unsubscribe: Unsubscribe | undefined;
+  const unlocked = new Set<Promise<void>>();
+  const subscriptions = new Subscriptions();
 
-  constructor(components: SessionsComponents) {
-    this.#components = components;
-  }
+  return {
+    name: "logins",
 
-  /** The store must have been started. */
-  async start(): Promise<void> {
-    this.#unsubscribe = this.#components.trust.observe(() => this.#endVoid());
-    this.#endVoid();
-  }
+    /** The store must have been started. */
+    async start(): Promise<void> {
+      subscriptions.add(trust.observe(endVoid));
+      endVoid();
+    },
 
-  async stop(): Promise<void> {
-    this.#unsubscribe?.();
-    this.#unsubscribe = undefined;
-    await Promise.all(this.#unlocked);
-  }
+    async stop(): Promise<void> {
+      subscriptions.end();
+      await Promise.all(unlocked);
+    },
 
-  /** @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED (locked out, with `retryAfterMs`) */
-  async login({ userName, password }: LoginRequest, origin: RequestOrigin): Promise<BegunSession> {
-    const { nodeKey, trust } = this.#components;
-    // As of now: a password that is changed while this one is worked out makes this login void.
-    const { view } = trust;
-    const name = userName.trim().toLowerCase();
-    const key = await this.#unlock({ userName: name }, name, password, origin.address);
-    const { id: userId, version: userVersion } = key.user;
-    const credentialVersion = view.credentials.get(userId)?.version ?? 0;
-    const delegation = this.#delegate(key, credentialVersion);
-    const versions = { userVersion, credentialVersion };
-    const login = {
-      node: nodeKey.node,
-      userId,
-      ...versions,
-      via: "password",
-      roles: null,
-      delegation,
-    } as const;
-    const begun = beginSession(this.#components, login, origin);
-    this.#useAuthority(key);
-    return begun;
-  }
+    /** @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED (locked out, with `retryAfterMs`) */
+    async login({ userName, password }: LoginRequest, origin: RequestOrigin): Promise<BegunSession> {
+      // As of now: a password that is changed while this one is worked out makes this login void.
+      const { view } = trust;
+      const name = userName.trim().toLowerCase();
+      const key = await unlock({ userName: name }, name, password, origin.address);
+      const { id: userId, version: userVersion } = key.user;
+      const credentialVersion = view.credentials.get(userId)?.version ?? 0;
+      const delegation = delegate(key, credentialVersion);
+      const who = { node: nodeKey.node, userId, userVersion, credentialVersion };
+      const begun = beginSession(components, { ...who, via: "password", roles: null, delegation }, origin);
+      useAuthority(key);
+      return begun;
+    },
 
-  async logout(secret: string): Promise<void> {
-    const { store } = this.#components;
-    const session = store.find(secret, false);
-    if (session !== undefined) store.end([session.id]);
-  }
+    async logout(secret: string): Promise<void> {
+      const session = store.find(secret, false);
+      if (session !== undefined) store.end([session.id]);
+    },
 
-  /**
-   * Whether there is a user of this name: for the audit log alone, which says whose login failed, but must not keep
-   * what may be a password in the wrong field.
-   */
-  knows(userName: string): boolean {
-    return userByName(this.#components.trust.view, userName.trim().toLowerCase()) !== undefined;
-  }
+    /**
+     * Whether there is a user of this name: for the audit log alone, which says whose login failed, but must not keep
+     * what may be a password in the wrong field.
+     */
+    knows(userName: string): boolean {
+      return userByName(trust.view, userName.trim().toLowerCase()) !== undefined;
+    },
 
-  /** One's own sessions on this node; with the right to list sessions, everybody's. */
-  list(acting: Acting, all: boolean): readonly SessionView[] {
-    const { store } = this.#components;
-    const now = nowOf(this.#components);
-    return store
-      .list()
-      .filter(({ userId }) => all || userId === acting.principal.userId)
-      .toSorted((one, other) => other.times.usedMs - one.times.usedMs)
-      .map((session) => this.#viewOf(session, now, acting));
-  }
+    /** One's own sessions on this node; with the right to list sessions, everybody's. */
+    list(acting: Acting, all: boolean): readonly SessionView[] {
+      const now = nowOf(components);
+      return store
+        .list()
+        .filter(({ userId }) => all || userId === acting.principal.userId)
+        .toSorted((one, other) => other.times.usedMs - one.times.usedMs)
+        .map((session) => viewOf(session, now, acting));
+    },
 
-  /** @throws MeshError NOT_FOUND when there is none of one's own, or at all */
-  async end(id: string, acting: Acting, all: boolean): Promise<void> {
-    const { store } = this.#components;
-    const { userId, via } = acting.principal;
-    const session = store.get(id);
-    if (session === undefined || !(all || session.userId === userId)) {
-      throw new MeshError("NOT_FOUND", "Session not found on this node");
-    }
-    // A token whose scope was narrowed must not throw its user out wherever they are logged in.
-    if (!all && via !== "session" && via !== "oidc") {
-      throw new MeshError(
-        "PERMISSION_DENIED",
-        "Log in to end your sessions: this credential has no permission to delete sessions",
-      );
-    }
-    store.end([id]);
-  }
+    /** @throws MeshError NOT_FOUND when there is none of one's own, or at all */
+    async end(id: string, acting: Acting, all: boolean): Promise<void> {
+      const { userId, via } = acting.principal;
+      const session = store.get(id);
+      if (session === undefined || !(all || session.userId === userId)) {
+        throw new MeshError("NOT_FOUND", "Session not found on this node");
+      }
+      // A token whose scope was narrowed must not throw its user out wherever they are logged in.
+      if (!all && via !== "session" && via !== "oidc") {
+        throw new MeshError(
+          "PERMISSION_DENIED",
+          "Log in to end your sessions: this credential has no permission to delete sessions",
+        );
+      }
+      store.end([id]);
+    },
 
-  /** @param credentials as presented with this very request. @throws MeshError PERMISSION_DENIED for what cannot be turned into one */
-  async jwt(acting: Acting, credentials: PresentedCredentials): Promise<Jwt> {
-    const { source, facts } = jwtSource(acting, credentials, this.#components);
-    return makeJwt(source, facts);
-  }
+    /** @param credentials as presented with this very request. @throws MeshError PERMISSION_DENIED for what cannot be turned into one */
+    async jwt(acting: Acting, credentials: PresentedCredentials): Promise<Jwt> {
+      const { source, facts } = jwtSource(acting, credentials, components);
+      return makeJwt(source, facts);
+    },
 
-  /** For an emergency stop at any other node, and nothing else. @throws MeshError PERMISSION_DENIED without a session */
-  async stopPass(acting: Acting, credentials: PresentedCredentials): Promise<Jwt> {
-    const { source, facts } = jwtSource(acting, credentials, this.#components);
-    if (source.via !== "session") {
-      throw new MeshError(
-        "PERMISSION_DENIED",
-        "An API token already works on all nodes: it does not need a stop pass",
-      );
-    }
-    return makeUserJwt(stopPass, source, facts);
-  }
+    /** For an emergency stop at any other node, and nothing else. @throws MeshError PERMISSION_DENIED without a session */
+    async stopPass(acting: Acting, credentials: PresentedCredentials): Promise<Jwt> {
+      const { source, facts } = jwtSource(acting, credentials, components);
+      if (source.via !== "session") {
+        throw new MeshError(
+          "PERMISSION_DENIED",
+          "An API token already works on all nodes: it does not need a stop pass",
+        );
+      }
+      return makeUserJwt(stopPass, source, facts);
+    },
 
-  /** @throws MeshError UNAUTHENTICATED */
-  async changePassword({ password, newPassword }: PasswordChange, acting: Acting): Promise<void> {
-    const { trust, hasher, store } = this.#components;
-    const { principal, address } = acting;
-    if (principal.userId === null) {
-      throw new MeshError("PERMISSION_DENIED", "Change your password at the OpenID provider");
-    }
-    // Limited as a login is: a stolen session must not help to guess its user's password.
-    const key = await this.#unlock({ id: principal.userId }, principal.userName, password, address);
-    const { user, seed } = key;
-    const envelope = await credentialOf({ signer: trust, hasher }, user, seed, newPassword);
-    const current = store.get(principal.credentialId);
-    // Renewed first: all others end in the moment in which the credential is published.
-    if (current !== undefined && current.userId === user.id) {
-      const credentialVersion = trust.nextVersion(`credential/${user.id}`);
-      const delegation = current.delegation === null ? null : this.#delegate(key, credentialVersion);
-      store.renew(current.id, { credentialVersion, delegation });
-    }
-    try {
-      await trust.publish([envelope]);
-    } catch (error) {
-      if (current !== undefined) {
-        const { credentialVersion, delegation } = current;
+    /** @throws MeshError UNAUTHENTICATED */
+    async changePassword({ password, newPassword }: PasswordChange, acting: Acting): Promise<void> {
+      const { principal, address } = acting;
+      if (principal.userId === null) {
+        throw new MeshError("PERMISSION_DENIED", "Change your password at the OpenID provider");
+      }
+      // Limited as a login is: a stolen session must not help to guess its user's password.
+      const key = await unlock({ id: principal.userId }, principal.userName, password, address);
+      const { user, seed } = key;
+      const envelope = await credentialOf({ signer: trust, hasher }, user, seed, newPassword);
+      const current = store.get(principal.credentialId);
+      // Renewed first: all others end in the moment in which the credential is published.
+      if (current !== undefined && current.userId === user.id) {
+        const credentialVersion = trust.nextVersion(`credential/${user.id}`);
+        const delegation = current.delegation === null ? null : delegate(key, credentialVersion);
         store.renew(current.id, { credentialVersion, delegation });
       }
-      throw error;
-    }
-  }
+      try {
+        await trust.publish([envelope]);
+      } catch (error) {
+        if (current !== undefined) {
+          const { credentialVersion, delegation } = current;
+          store.renew(current.id, { credentialVersion, delegation });
+        }
+        throw error;
+      }
+    },
+  };
 
-  #viewOf(session: Session, now: Now, acting: Acting): SessionView {
+  function viewOf(session: Session, now: Now, acting: Acting): SessionView {
     const { id, node, userId, via, address, userAgent, times } = session;
-    const { store, trust } = this.#components;
     const ends = endsAt(times, store.limits, now);
     return {
       id,
@@ -209,13 +196,12 @@ export class Sessions implements Service {
     };
   }
 
-  async #unlock(
+  async function unlock(
     name: Parameters<Keyring["unlockUser"]>[0],
     userName: string,
     password: string,
     address: string,
   ): Promise<UserKey> {
-    const { limit, keyring, onLoginLocked, trust } = this.#components;
     const attempt = limit.attempt(address, userName);
     if ("retryAfterMs" in attempt) {
       const { retryAfterMs } = attempt;
@@ -235,8 +221,7 @@ export class Sessions implements Service {
     }
   }
 
-  #delegate(key: UserKey, credentialVersion: number): string {
-    const { trust, nodeKey, store } = this.#components;
+  function delegate(key: UserKey, credentialVersion: number): string {
     const { id, version: userVersion } = key.user;
     const exp = Math.floor((trust.now() + store.limits.absoluteMs) / 1_000);
     const iss = trust.view.meshId;
@@ -244,8 +229,7 @@ export class Sessions implements Service {
   }
 
   /** In the background: a login does not wait for work that is done for others. */
-  #useAuthority(key: UserKey): void {
-    const { onAuthorityUnlocked, trust, logger } = this.#components;
+  function useAuthority(key: UserKey): void {
     if (onAuthorityUnlocked === undefined) return;
     const work = (async () => {
       const authority = await openAuthority(key, trust.view);
@@ -258,13 +242,12 @@ export class Sessions implements Service {
       .catch((error: unknown) =>
         logger.warn({ error }, "What waited for an admin's login could not be done."),
       )
-      .finally(() => this.#unlocked.delete(work));
-    this.#unlocked.add(work);
+      .finally(() => unlocked.delete(work));
+    unlocked.add(work);
   }
 
   /** Ends the sessions of those who were disabled, reset or removed, or have another password; all on a revoked node. */
-  #endVoid(): void {
-    const { store, trust, nodeKey } = this.#components;
+  function endVoid(): void {
     const { view } = trust;
     const isMember = view.members.has(nodeKey.node);
     const ended = store.list().filter((session) => !isMember || !loginHolds(session, view));

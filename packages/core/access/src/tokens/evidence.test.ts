@@ -3,7 +3,7 @@ import { TEST_PASSWORD, type TestMesh, testMesh, testNode } from "@pi-controller
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { principalOfUnixUser } from "../authentication/principal.ts";
 import { acting, addAdmin, origin, type TestLogins, testLogins } from "../testing/logins.ts";
-import { Evidence } from "./evidence.ts";
+import { createEvidence, type Evidence } from "./evidence.ts";
 import { Intents } from "./intents.ts";
 import { EVIDENCE_TYPE } from "./jws.ts";
 import { makeUserJwt } from "./user-jwt.ts";
@@ -16,7 +16,7 @@ const THERE = testNode(1).key;
 beforeEach(async () => {
   mesh = await testMesh();
   here = await testLogins(mesh.trust, mesh.clock, mesh.node.key);
-  evidence = new Evidence({ ...here, clock: mesh.clock, nodeKey: mesh.node.key });
+  evidence = createEvidence({ ...here, clock: mesh.clock, nodeKey: mesh.node.key });
 });
 afterEach(async () => {
   for (const other of others.splice(0)) await other.dispose();
@@ -30,7 +30,7 @@ const others: TestLogins[] = [];
 async function elsewhere(nodeKey: NodeKey) {
   const logins = await testLogins(mesh.another(), mesh.clock, nodeKey);
   others.push(logins);
-  return { logins, evidence: new Evidence({ ...logins, clock: mesh.clock, nodeKey }) };
+  return { logins, evidence: createEvidence({ ...logins, clock: mesh.clock, nodeKey }) };
 }
 
 const login = () => here.sessions.login({ userName: "ada", password: TEST_PASSWORD }, origin());

@@ -38,71 +38,66 @@ interface Kept<Value> {
 /** When a clock was set by more than this, evidence for its node is made anew. */
 const SET_MS = 30_000;
 
+export type Evidence = ReturnType<typeof createEvidence>;
+
 /**
  * What peers show each other as proof of who asks: like a JWT, but it names the one node that may believe it, as a node that
  * turned hostile must not speak for its users elsewhere, and is no bearer token (RFC 8725 sections 3.9 and 3.11). One that was
  * made is shown again, and one that was verified believed again, for as long as it is good and nothing has changed in the
  * mesh: signatures cost more than all else.
  */
-export class Evidence {
-  readonly #components: EvidenceComponents;
-  readonly #limit: AddressLimit;
-  readonly #made = new RecentMap<string, Kept<string>>(MAX_KEPT);
-  readonly #verified = new RecentMap<string, Kept<Principal>>(MAX_KEPT);
-  #view: TrustView | undefined;
+export function createEvidence(components: EvidenceComponents) {
+  const { authenticator, nodeKey, trust } = components;
+  const limit = new AddressLimit(components, { policy: LIMIT });
+  const made = new RecentMap<string, Kept<string>>(MAX_KEPT);
+  const verified = new RecentMap<string, Kept<Principal>>(MAX_KEPT);
+  let keptView: TrustView | undefined;
 
-  constructor(components: EvidenceComponents) {
-    this.#components = components;
-    this.#limit = new AddressLimit(components, { policy: LIMIT });
-  }
+  return {
+    /**
+     * @param credentials as presented with this very request
+     * @param audience who is to believe it
+     * @throws MeshError PERMISSION_DENIED for credentials that are good for this node alone
+     */
+    async of(acting: Acting, credentials: PresentedCredentials, audience: NodeId): Promise<string> {
+      const { via, credentialId } = acting.principal;
+      const key = `${via} ${credentialId} ${audience}`;
+      const { view, nowMs } = fresh();
+      const aheadByMs = trust.clock.nowAt(audience) - nowMs;
+      const kept = made.get(key);
+      const isGood = kept !== undefined && nowMs < kept.untilMs;
+      const isSameClock = Math.abs(aheadByMs - (kept?.aheadByMs ?? 0)) <= SET_MS;
+      // A stream goes on asking with a principal whose session may have ended.
+      if (isGood && isSameClock && authenticator.stillValid(acting.principal)) return kept.value;
+      const { source, facts } = jwtSource(acting, credentials, components);
+      // Only that node is to believe it, and judges by its own clock.
+      const theirs = { ...facts, nowMs: facts.nowMs + aheadByMs };
+      const { token, expiresAt } = makeUserJwt(evidence, source, theirs, { aud: audience });
+      const untilMs = Date.parse(expiresAt) - aheadByMs - LEFT_MS;
+      if (view === keptView) made.set(key, { value: token, untilMs, aheadByMs });
+      return token;
+    },
 
-  /**
-   * @param credentials as presented with this very request
-   * @param audience who is to believe it
-   * @throws MeshError PERMISSION_DENIED for credentials that are good for this node alone
-   */
-  async of(acting: Acting, credentials: PresentedCredentials, audience: NodeId): Promise<string> {
-    const { trust, authenticator } = this.#components;
-    const { via, credentialId } = acting.principal;
-    const key = `${via} ${credentialId} ${audience}`;
-    const { nowMs } = this.#fresh();
-    const aheadByMs = trust.clock.nowAt(audience) - nowMs;
-    const kept = this.#made.get(key);
-    const isGood = kept !== undefined && nowMs < kept.untilMs;
-    const isSameClock = Math.abs(aheadByMs - (kept?.aheadByMs ?? 0)) <= SET_MS;
-    // A stream goes on asking with a principal whose session may have ended.
-    if (isGood && isSameClock && authenticator.stillValid(acting.principal)) return kept.value;
-    const { view } = trust;
-    const { source, facts } = jwtSource(acting, credentials, this.#components);
-    // Only that node is to believe it, and judges by its own clock.
-    const theirs = { ...facts, nowMs: facts.nowMs + aheadByMs };
-    const { token, expiresAt } = makeUserJwt(evidence, source, theirs, { aud: audience });
-    const untilMs = Date.parse(expiresAt) - aheadByMs - LEFT_MS;
-    if (view === this.#view) this.#made.set(key, { value: token, untilMs, aheadByMs });
-    return token;
-  }
+    /**
+     * @param from the peer that brings it, and has made it: what is limited has to be limited for each of them
+     * @throws MeshError UNAUTHENTICATED when it proves nothing, or something to another node
+     */
+    async verify(text: string, from: NodeId): Promise<Principal> {
+      const { view, nowMs } = fresh();
+      const key = hash("sha256", `${from} ${text}`, "base64url");
+      const kept = verified.get(key);
+      if (kept !== undefined && nowMs < kept.untilMs) return kept.value;
+      const principal = await limit.guard(from, TOO_MANY, () => principalOf(text, from, view, nowMs));
+      // What was verified with a view that has passed meanwhile is good for this request alone.
+      const untilMs = principal.expiresAt === null ? nowMs : Date.parse(principal.expiresAt);
+      if (view === keptView) verified.set(key, { value: principal, untilMs });
+      return principal;
+    },
+  };
 
-  /**
-   * @param from the peer that brings it, and has made it: what is limited has to be limited for each of them
-   * @throws MeshError UNAUTHENTICATED when it proves nothing, or something to another node
-   */
-  async verify(text: string, from: NodeId): Promise<Principal> {
-    const { view, nowMs } = this.#fresh();
-    const key = hash("sha256", `${from} ${text}`, "base64url");
-    const kept = this.#verified.get(key);
-    if (kept !== undefined && nowMs < kept.untilMs) return kept.value;
-    const principal = await this.#limit.guard(from, TOO_MANY, () =>
-      this.#principalOf(text, from, view, nowMs),
-    );
-    // What was verified with a view that has passed meanwhile is good for this request alone.
-    const untilMs = principal.expiresAt === null ? nowMs : Date.parse(principal.expiresAt);
-    if (view === this.#view) this.#verified.set(key, { value: principal, untilMs });
-    return principal;
-  }
-
-  async #principalOf(text: string, from: NodeId, view: TrustView, nowMs: number): Promise<Principal> {
+  async function principalOf(text: string, from: NodeId, view: TrustView, nowMs: number): Promise<Principal> {
     const jwt = await verifyUserJwt(evidence, text, view, nowMs);
-    if (jwt.payload.aud !== this.#components.nodeKey.node) {
+    if (jwt.payload.aud !== nodeKey.node) {
       throw new MeshError("UNAUTHENTICATED", "The evidence of who asks is for another node");
     }
     if (jwt.payload["node"] !== from) {
@@ -114,13 +109,12 @@ export class Evidence {
   }
 
   /** With what was kept of an earlier view forgotten. */
-  #fresh(): { readonly view: TrustView; readonly nowMs: number } {
-    const { trust } = this.#components;
+  function fresh(): { readonly view: TrustView; readonly nowMs: number } {
     const { view } = trust;
-    if (view !== this.#view) {
-      this.#view = view;
-      this.#made.clear();
-      this.#verified.clear();
+    if (view !== keptView) {
+      keptView = view;
+      made.clear();
+      verified.clear();
     }
     return { view, nowMs: trust.now() };
   }

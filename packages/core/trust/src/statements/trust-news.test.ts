@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { TrustFixture } from "../testing/peers.ts";
 import { revocationStatements } from "./building/revocation.ts";
-import { TrustNews } from "./trust-news.ts";
+import { createTrustNews } from "./trust-news.ts";
 
 const fixtures: TrustFixture[] = [];
 afterEach(async () => {
@@ -15,7 +15,7 @@ async function withoutCarriers(
 ): Promise<TrustFixture> {
   const fixture = await TrustFixture.create(size);
   fixtures.push(fixture);
-  for (const { network, trust } of fixture.peers) await new TrustNews({ network, trust }).start();
+  for (const { network, trust } of fixture.peers) await createTrustNews({ network, trust }).start();
   if (links === undefined) await fixture.connectAll();
   else for (const [one, other] of links) await fixture.connect(fixture.peer(one), fixture.peer(other));
   for (const { carrier } of fixture.peers) await carrier.stop();
@@ -73,7 +73,7 @@ describe("TrustNews", () => {
       trust.sign({ kind: "role", name, description: "", rules: [], deleted: false }, [authority]),
     );
     for (const role of roles) await fixture.finish(trust.publish([role]));
-    const news = new TrustNews({ network: fixture.peer(0).network, trust });
+    const news = createTrustNews({ network: fixture.peer(0).network, trust });
     await fixture.finish(news.spread(roles.slice(0, 1)));
     expect([...fixture.peer(1).trust.view.roles.keys()]).toEqual(["gardener"]);
   });

@@ -1,5 +1,5 @@
 import { decodeJson, encodeJson, type Network } from "@pi-controller/mesh";
-import { type Service, Subscriptions } from "@pi-controller/runtime";
+import { Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { claimedKey } from "./signed-statement.ts";
@@ -21,58 +21,56 @@ const TELL_WITHIN_MS = 500;
 
 const newsSchema = z.object({ envelopes: z.array(envelopeSchema).max(MAX_ENVELOPES) });
 
+export type TrustNews = ReturnType<typeof createTrustNews>;
+
 /**
  * Tells other peers what was stated here last, and waits until one of them has it: for what cannot wait for the
  * document to be exchanged, as a revocation, or anything on a node that is about to be gone.
  */
-export class TrustNews implements Service {
-  readonly name = "trust news";
-  readonly #components: TrustNewsComponents;
-  #published: readonly string[] = [];
-  readonly #subscriptions = new Subscriptions();
+export function createTrustNews({ network, trust }: TrustNewsComponents) {
+  const subscriptions = new Subscriptions();
+  let published: readonly string[] = [];
 
-  constructor(components: TrustNewsComponents) {
-    this.#components = components;
-  }
+  return {
+    name: "trust news",
+    spread,
 
-  async start(): Promise<void> {
-    const { network, trust } = this.#components;
-    this.#subscriptions.add(
-      network.handle(METHOD, async ({ from, payload }) => {
-        const { envelopes } = parseInput(newsSchema, decodeJson(payload), "news of the trust");
-        const { accepted } = await trust.merge(envelopes);
-        // The document may be slow, or so full of junk that it takes nothing: a peer that the author does not reach hears
-        // of it all the same. Each member passes it on once, when it is new to it, and with it what came with it:
-        // without the entries that no longer stand on the revoked node, others would be cut off.
-        if (accepted.some(isRevocation)) void this.#passOn(envelopes, from);
-        return new Uint8Array();
-      }),
-      trust.onPublish(async (keys) => {
-        this.#published = keys;
-        // Where links are new or broken the document may take seconds, which a thief would use.
-        if (keys.some(isRevocation)) await this.spread();
-      }),
-    );
-  }
+    async start(): Promise<void> {
+      subscriptions.add(
+        network.handle(METHOD, async ({ from, payload }) => {
+          const { envelopes } = parseInput(newsSchema, decodeJson(payload), "news of the trust");
+          const { accepted } = await trust.merge(envelopes);
+          // The document may be slow, or so full of junk that it takes nothing: a peer that the author does not reach hears
+          // of it all the same. Each member passes it on once, when it is new to it, and with it what came with it:
+          // without the entries that no longer stand on the revoked node, others would be cut off.
+          if (accepted.some(isRevocation)) void passOn(envelopes, from);
+          return new Uint8Array();
+        }),
+        trust.onPublish(async (keys) => {
+          published = keys;
+          // Where links are new or broken the document may take seconds, which a thief would use.
+          if (keys.some(isRevocation)) await spread();
+        }),
+      );
+    },
 
-  async stop(): Promise<void> {
-    this.#subscriptions.end();
-  }
+    async stop(): Promise<void> {
+      subscriptions.end();
+    },
 
-  /** Tells one peer of statements, if it is connected. Resolves soon, whether it has them or not. */
-  async tell(peer: NodeId, envelopes: readonly Envelope[]): Promise<void> {
-    const { network } = this.#components;
-    if (!network.status().connections.some((connection) => connection.peer === peer)) return;
-    await network
-      .request(peer, METHOD, encodeNews(envelopes), { timeoutMs: TELL_WITHIN_MS })
-      .catch((error: unknown) => {
-        if (!(error instanceof MeshError)) throw error;
-      });
-  }
+    /** Tells one peer of statements, if it is connected. Resolves soon, whether it has them or not. */
+    async tell(peer: NodeId, envelopes: readonly Envelope[]): Promise<void> {
+      if (!network.status().connections.some((connection) => connection.peer === peer)) return;
+      await network
+        .request(peer, METHOD, encodeNews(envelopes), { timeoutMs: TELL_WITHIN_MS })
+        .catch((error: unknown) => {
+          if (!(error instanceof MeshError)) throw error;
+        });
+    },
+  };
 
   /** Never rejects. */
-  async #passOn(envelopes: readonly Envelope[], from: NodeId): Promise<void> {
-    const { network, trust } = this.#components;
+  async function passOn(envelopes: readonly Envelope[], from: NodeId): Promise<void> {
     const keys = envelopes.flatMap((envelope) => claimedKey(envelope) ?? []);
     // First what matters most: of a long list the end is left to the document.
     const inOrder = keys.sort((one, other) => rankOf(one) - rankOf(other));
@@ -87,10 +85,7 @@ export class TrustNews implements Service {
    *
    * @param envelopes what was published last, when left out
    */
-  async spread(
-    envelopes: readonly Envelope[] = this.#components.trust.envelopes(this.#published),
-  ): Promise<void> {
-    const { network } = this.#components;
+  async function spread(envelopes: readonly Envelope[] = trust.envelopes(published)): Promise<void> {
     const payload = encodeNews(envelopes);
     const told = network
       .status()

@@ -1,8 +1,8 @@
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { AuthorityKey } from "../../keys.ts";
-import { overdueStatements } from "../../statements/building/authority.ts";
-import { type MeshSecret, meshSecretStatement } from "../../statements/building/mesh-secrets.ts";
+import { publishOverdue } from "../../statements/building/authority.ts";
+import { meshSecretStatement } from "../../statements/building/mesh-secrets.ts";
 import { claimedKey } from "../../statements/signed-statement.ts";
 import {
   type Envelope,
@@ -18,13 +18,6 @@ import type { Contact, Contacts } from "./contacts.ts";
 import type { EnrolmentComponents } from "./enrolment.ts";
 import { admit } from "./exchange.ts";
 import type { PendingList } from "./pending-list.ts";
-
-/** What this node knows of the mesh secrets: `MeshSecrets`. */
-export interface KnownSecrets {
-  readonly newest: MeshSecret | undefined;
-  /** Whether others have another one of the same epoch. */
-  readonly contested: boolean;
-}
 
 /** What approval and joining by token both work with. */
 export interface AdmitterComponents extends EnrolmentComponents {
@@ -42,53 +35,55 @@ export interface AdmissionInput {
   readonly signer: SigningKey;
 }
 
+export type Admission = ReturnType<typeof createAdmission>;
+
 /**
  * Enters nodes among the members: on this peer's disk and in the document of the mesh before the node itself hears
  * of it, so that a node that takes itself for a member is one. One at a time, so that an entry that is there
  * already is found, and an interrupted admission goes on where it was.
  */
-export class Admission {
-  readonly #components: EnrolmentComponents;
-  readonly #turns = new SerialQueue();
+export function createAdmission({ logger, nodeKey, secrets, spread, trust }: EnrolmentComponents) {
+  const turns = new SerialQueue();
 
-  constructor(components: EnrolmentComponents) {
-    this.#components = components;
-  }
+  return {
+    /**
+     * @returns whether the node was no member before
+     * @throws MeshError when the statements are not good; FAILED_PRECONDITION when this node is no member itself any more
+     */
+    enter(input: AdmissionInput): Promise<boolean> {
+      return turns.run(async () => {
+        const { node, application } = input;
+        checkMember();
+        // An entry for other keys is of a life before, which the node has forgotten.
+        const known = trust.view.members.get(node);
+        const entry = known?.boxKey === application.boxKey ? undefined : input.entry();
+        const member = entry === undefined ? known : memberSchema.parse(JSON.parse(entry.statement));
+        const envelopes = entry === undefined ? [] : [entry];
+        if (member !== undefined) envelopes.push(...(await secretFor(member, input.signer, entry)));
+        if (envelopes.length > 0) {
+          await trust.publish(envelopes);
+          // The new member cannot spread this itself: only peers that know it let it in. This node may be gone in a moment.
+          await spread(envelopes);
+        }
+        await enterRequest(node, application.certificateRequest);
+        return entry !== undefined;
+      });
+    },
 
-  /**
-   * @returns whether the node was no member before
-   * @throws MeshError when the statements are not good; FAILED_PRECONDITION when this node is no member itself any more
-   */
-  enter(input: AdmissionInput): Promise<boolean> {
-    return this.#turns.run(async () => {
-      const { trust } = this.#components;
-      const { node, application } = input;
-      this.#checkMember();
-      // An entry for other keys is of a life before, which the node has forgotten.
-      const known = trust.view.members.get(node);
-      const entry = known?.boxKey === application.boxKey ? undefined : input.entry();
-      const member = entry === undefined ? known : memberSchema.parse(JSON.parse(entry.statement));
-      const envelopes = entry === undefined ? [] : [entry];
-      if (member !== undefined) envelopes.push(...(await this.#secretFor(member, input.signer, entry)));
-      if (envelopes.length > 0) {
-        await trust.publish(envelopes);
-        // The new member cannot spread this itself: only peers that know it let it in. This node may be gone in a moment.
-        await this.#components.spread(envelopes);
-      }
-      await this.#enterRequest(node, application.certificateRequest);
-      return entry !== undefined;
-    });
-  }
+    /** Tells a node that was entered that it is a member, if this one still is. @throws MeshError as `enter` and `admit` */
+    complete(contact: Contact, conversation: Conversation): Promise<void> {
+      checkMember();
+      return admit(contact, conversation, bundleFor(contact.pending, trust.envelopes()));
+    },
 
-  /** Tells a node that was entered that it is a member, if this one still is. @throws MeshError as `enter` and `admit` */
-  complete(contact: Contact, conversation: Conversation): Promise<void> {
-    this.#checkMember();
-    return admit(contact, conversation, bundleFor(contact.pending, this.#components.trust.envelopes()));
-  }
+    /** As `publishOverdue`, in its turn. */
+    catchUp(authority: AuthorityKey): Promise<void> {
+      return turns.run(() => publishOverdue(trust, secrets, authority));
+    },
+  };
 
   /** @throws MeshError FAILED_PRECONDITION when this node was revoked or has left: nobody would hear of it from here */
-  #checkMember(): void {
-    const { nodeKey, trust } = this.#components;
+  function checkMember(): void {
     if (trust.view.members.has(nodeKey.node)) return;
     throw new MeshError(
       "FAILED_PRECONDITION",
@@ -96,22 +91,11 @@ export class Admission {
     );
   }
 
-  /** Signs whatever else has waited for the authority to be unsealed: little or nothing, most of the time. */
-  catchUp(authority: AuthorityKey): Promise<void> {
-    return this.#turns.run(async () => {
-      const { secrets, trust } = this.#components;
-      const { newest, contested } = secrets;
-      const overdue = await overdueStatements(trust, trust.view, authority, newest, contested);
-      if (overdue.length > 0) await trust.publish(overdue);
-    });
-  }
-
-  async #secretFor(
+  async function secretFor(
     member: StatementOf<"member">,
     signer: SigningKey,
     entry: Envelope | undefined,
   ): Promise<Envelope[]> {
-    const { secrets, trust } = this.#components;
     const secret = secrets.newest;
     if (secret === undefined) {
       throw new MeshError("FAILED_PRECONDITION", "This node does not have the secret of the mesh yet");
@@ -122,8 +106,7 @@ export class Admission {
   }
 
   /** A request that is no good keeps nobody out: the node makes another one later. */
-  async #enterRequest(node: NodeId, request: Envelope | null): Promise<void> {
-    const { logger, trust } = this.#components;
+  async function enterRequest(node: NodeId, request: Envelope | null): Promise<void> {
     if (request === null) return;
     try {
       if (claimedKey(request) !== `certificate-request/${node}`) {

@@ -17,11 +17,12 @@ import type {
 } from "@pi-controller/schema";
 import type { NodeKey } from "../../crypto/index.ts";
 import { type AuthorityKey, type Keyring, unlockUser } from "../../keys.ts";
+import type { KnownSecrets } from "../../statements/building/authority.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import type { Trust } from "../../statements/trust.ts";
 import type { TrustView } from "../../statements/view.ts";
 import type { ActingUser, RequestOrigin } from "../use-cases.ts";
-import { Admission, type KnownSecrets } from "./admission.ts";
+import { createAdmission } from "./admission.ts";
 import { approve, type NodeWish } from "./approvals.ts";
 import { createContacts } from "./contacts.ts";
 import { createJoinToken, isGoodJoinToken, listJoinTokens, revokeJoinToken } from "./join-tokens.ts";
@@ -122,7 +123,7 @@ export interface Enrolment extends Service {
 export function createEnrolment(components: EnrolmentComponents): Enrolment {
   const { aliveMembers, discovery, events, keyring, nodeKey, trust } = components;
   const pending = new PendingList(components);
-  const admission = new Admission(components);
+  const admission = createAdmission(components);
   const admitter = { ...components, pending, admission, contacts: createContacts(components) };
   // Contacts of its own: made-up nodes that claim to carry a token must keep no person waiting.
   const tokenAdmission = createTokenAdmission({ ...admitter, contacts: createContacts(components) });

@@ -3,6 +3,7 @@ import { type BoxContext, sealTo } from "../../crypto/box.ts";
 import { fromBase64Url } from "../../crypto/encoding.ts";
 import { type AuthorityKey, packAuthority } from "../../keys.ts";
 import type { Box, Envelope, StatementOf, StatementSigner, UserId } from "../statements.ts";
+import type { Trust } from "../trust.ts";
 import type { TrustView } from "../view.ts";
 import { type MeshSecret, meshSecretStatements, newestEpoch, nextMeshSecret } from "./mesh-secrets.ts";
 
@@ -57,6 +58,23 @@ export async function authorityStatement(
 /** Whether some keeper cannot open the authority, as after a partition in which two admins made others admins. */
 function lacksKeepers(view: Pick<TrustView, "users" | "authorityBoxes">): boolean {
   return keepersOf(view).some(({ id }) => view.authorityBoxes?.boxes[id] === undefined);
+}
+
+/** What this node knows of the mesh secrets: `MeshSecrets`. */
+export interface KnownSecrets {
+  readonly newest: MeshSecret | undefined;
+  /** Whether others have another one of the same epoch. */
+  readonly contested: boolean;
+}
+
+/** Signs and publishes what has waited for the authority to be unsealed: see `overdueStatements`. */
+export async function publishOverdue(
+  trust: Trust,
+  secrets: KnownSecrets,
+  authority: AuthorityKey,
+): Promise<void> {
+  const overdue = await overdueStatements(trust, trust.view, authority, secrets.newest, secrets.contested);
+  if (overdue.length > 0) await trust.publish(overdue);
 }
 
 /**

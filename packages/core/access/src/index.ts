@@ -2,7 +2,7 @@ export { AuditLog } from "./audit/audit-log.ts";
 export { CredentialAuthenticator } from "./authentication/authenticator.ts";
 export { needsLogin, principalView, sessionStatus } from "./authentication/principal.ts";
 export { authorize } from "./authorize.ts";
-export { certificateUseCases } from "./certificates/certificate-use-cases.ts";
+export { type CertificateUseCases, certificateUseCases } from "./certificates/certificate-use-cases.ts";
 export { createOidcLogins } from "./oidc/oidc.ts";
 export { type OidcOptions, parseOidcOptions } from "./oidc/provider.ts";
 export {

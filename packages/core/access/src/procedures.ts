@@ -1,13 +1,14 @@
 import {
-  type CallContext,
+  type Answer,
   type EarlierMethod,
   type Implementation,
   implement,
+  type ProcedureDefinition,
   type Requester,
 } from "@pi-controller/procedures";
 import { type Access, type Inventory, MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
 import * as contract from "./contract/index.ts";
-import { listAuditRecords } from "./contract/index.ts";
 import type { Acting, Authorize, PresentedCredentials, SecurityUseCases } from "./use-cases.ts";
 
 export interface SecurityProceduresComponents {
@@ -23,67 +24,44 @@ export interface SecurityProceduresComponents {
 export function securityProcedures(components: SecurityProceduresComponents): readonly Implementation[] {
   const { apiTokens, audit, certificates, enrolment, sessions, terminalLogins, users } = components.security;
   return [
-    implement(contract.changePassword, (change, context) => sessions.changePassword(change, by(context))),
-    implement(contract.createJwt, (_, context) => sessions.jwt(by(context), credentialsOf(context))),
-    implement(contract.createStopPass, (_, context) =>
-      sessions.stopPass(by(context), credentialsOf(context)),
+    local(contract.changePassword, (change, by) => sessions.changePassword(change, by)),
+    local(contract.createJwt, (_, by, { credentials }) => sessions.jwt(by, credentials)),
+    local(contract.createStopPass, (_, by, { credentials }) => sessions.stopPass(by, credentials)),
+    local(contract.listSessions, ({ all }, by) => ({ items: [...sessions.list(by, all === "true")] })),
+    local(contract.endSession, ({ id }, by, requester) =>
+      sessions.end(id, by, requester.refusal({ verb: "delete", resource: "sessions" }) === undefined),
     ),
-    implement(contract.listSessions, ({ all }, context) => ({
-      items: [...sessions.list(by(context), all === "true")],
-    })),
-    implement(contract.endSession, ({ id }, context) => {
-      const mayEndAll = context.requester.refusal({ verb: "delete", resource: "sessions" }) === undefined;
-      return sessions.end(id, by(context), mayEndAll);
-    }),
-    implement(contract.listApiTokens, ({ all }, context) => ({
-      items: [...apiTokens.list(by(context), all === "true")],
-    })),
-    implement(contract.createApiToken, (request, context) => apiTokens.create(request, by(context))),
-    implement(contract.revokeApiToken, ({ id, ...confirmation }, context) =>
-      apiTokens.revoke(id, confirmation, by(context)),
-    ),
-    implement(contract.findTerminalLogin, (code, context) => terminalLogins.find(code, by(context))),
-    implement(contract.approveTerminalLogin, (approval, context) =>
-      terminalLogins.approve(approval, by(context)),
-    ),
-    implement(contract.listUsers, (_, context) => ({ items: [...users.list(by(context))] })),
-    implement(contract.createUser, (creation, context) => users.create(creation, by(context))),
-    implement(contract.getUser, ({ id }, context) => users.get(id, by(context))),
-    implement(contract.updateUser, ({ id, ...change }, context) => users.change(id, change, by(context))),
-    implement(contract.removeUser, ({ id, ...confirmation }, context) =>
-      users.remove(id, confirmation, by(context)),
-    ),
+    local(contract.listApiTokens, ({ all }, by) => ({ items: [...apiTokens.list(by, all === "true")] })),
+    local(contract.createApiToken, (request, by) => apiTokens.create(request, by)),
+    local(contract.revokeApiToken, ({ id, ...confirmation }, by) => apiTokens.revoke(id, confirmation, by)),
+    local(contract.findTerminalLogin, (code, by) => terminalLogins.find(code, by)),
+    local(contract.approveTerminalLogin, (approval, by) => terminalLogins.approve(approval, by)),
+    local(contract.listUsers, (_, by) => ({ items: [...users.list(by)] })),
+    local(contract.createUser, (creation, by) => users.create(creation, by)),
+    local(contract.getUser, ({ id }, by) => users.get(id, by)),
+    local(contract.updateUser, ({ id, ...change }, by) => users.change(id, change, by)),
+    local(contract.removeUser, ({ id, ...confirmation }, by) => users.remove(id, confirmation, by)),
     implement(contract.listRoles, () => ({ items: [...users.roles()] })),
-    implement(contract.putRole, ({ name, ...change }, context) => users.putRole(name, change, by(context))),
-    implement(contract.removeRole, ({ name, ...confirmation }, context) =>
-      users.removeRole(name, confirmation, by(context)),
-    ),
+    local(contract.putRole, ({ name, ...change }, by) => users.putRole(name, change, by)),
+    local(contract.removeRole, ({ name, ...confirmation }, by) => users.removeRole(name, confirmation, by)),
     implement(contract.listPendingNodes, () => ({ items: [...enrolment.pending()] })),
     implement(contract.lookUpPendingNode, (lookup) => enrolment.lookUp(lookup)),
-    implement(contract.approveNode, ({ id, ...approval }, context) =>
-      enrolment.approve(id, approval, by(context)),
-    ),
+    local(contract.approveNode, ({ id, ...approval }, by) => enrolment.approve(id, approval, by)),
     implement(contract.listJoinTokens, () => ({ items: [...enrolment.joinTokens()] })),
-    implement(contract.createJoinToken, (request, context) =>
-      enrolment.createJoinToken(request, by(context)),
+    local(contract.createJoinToken, (request, by) => enrolment.createJoinToken(request, by)),
+    local(contract.revokeJoinToken, ({ id, ...confirmation }, by) =>
+      enrolment.revokeJoinToken(id, confirmation, by),
     ),
-    implement(contract.revokeJoinToken, ({ id, ...confirmation }, context) =>
-      enrolment.revokeJoinToken(id, confirmation, by(context)),
-    ),
-    implement(contract.revokeNode, ({ id, ...request }, context) =>
-      enrolment.revoke(id, request, by(context)),
-    ),
-    implement(contract.leaveMesh, (confirmation, context) => enrolment.leave(confirmation, by(context))),
+    local(contract.revokeNode, ({ id, ...request }, by) => enrolment.revoke(id, request, by)),
+    local(contract.leaveMesh, (confirmation, by) => enrolment.leave(confirmation, by)),
     implement(contract.listCertificates, () => certificates.list()),
-    implement(contract.renewCertificate, (_, context) => certificates.renew(by(context))),
-    implement(contract.listClientCertificates, ({ all }, context) => ({
-      items: [...certificates.clientCertificates(by(context), all === "true")],
+    local(contract.renewCertificate, () => certificates.renew()),
+    local(contract.listClientCertificates, ({ all }, by) => ({
+      items: [...certificates.clientCertificates(by, all === "true")],
     })),
-    implement(contract.issueClientCertificate, (request, context) =>
-      certificates.issueClientCertificate(request, by(context)),
-    ),
-    implement(contract.revokeClientCertificate, ({ fingerprint, ...confirmation }, context) =>
-      certificates.revokeClientCertificate(fingerprint, confirmation, by(context)),
+    local(contract.issueClientCertificate, (request, by) => certificates.issueClientCertificate(request, by)),
+    local(contract.revokeClientCertificate, ({ fingerprint, ...confirmation }, by) =>
+      certificates.revokeClientCertificate(fingerprint, confirmation, by),
     ),
     implement(
       contract.listAuditRecords,
@@ -94,8 +72,20 @@ export function securityProcedures(components: SecurityProceduresComponents): re
   ];
 }
 
-const by = (context: CallContext): Acting => localRequesterOf(context).acting;
-const credentialsOf = (context: CallContext) => localRequesterOf(context).credentials;
+/** As `implement`, for what takes a login at this node: a call that another node forwarded is refused, as the login is there. */
+function local<Input extends z.ZodObject, Output extends z.ZodType>(
+  definition: ProcedureDefinition<Input, Output>,
+  run: (
+    input: z.infer<Input>,
+    by: Acting,
+    requester: LocalRequester,
+  ) => Answer<Output> | Promise<Answer<Output>>,
+): Implementation {
+  return implement(definition, (input, { requester }) => {
+    if (requester instanceof LocalRequester) return run(input, requester.acting, requester);
+    throw new MeshError("PERMISSION_DENIED", "This takes a login at the node that does it");
+  });
+}
 
 /** Somebody who talks to this very node, with the login that they have shown to it. */
 export class LocalRequester implements Requester {
@@ -118,18 +108,12 @@ export class LocalRequester implements Requester {
   }
 }
 
-/** @throws MeshError PERMISSION_DENIED for a call that another node forwarded: the login is on that node */
-function localRequesterOf({ requester }: Pick<CallContext, "requester">): LocalRequester {
-  if (requester instanceof LocalRequester) return requester;
-  throw new MeshError("PERMISSION_DENIED", "This takes a login at the node that does it");
-}
-
 /** How the first releases ask for the audit logs of other nodes. */
 export const earlierAuditMethod: EarlierMethod = {
   name: "audit.query",
-  standsFor: (procedure) => procedure === listAuditRecords.name,
+  standsFor: (procedure) => procedure === contract.listAuditRecords.name,
   callOf: ({ jwt, query }, node) => ({
-    procedure: listAuditRecords.name,
+    procedure: contract.listAuditRecords.name,
     input: { ...(query as object), node },
     evidence: jwt,
     correlationId: "",

@@ -1,19 +1,9 @@
 import type { Service } from "@pi-controller/runtime";
-import type {
-  Access,
-  AuditRecord,
-  CertificateList,
-  ClientCertificateRequest,
-  ClientCertificateView,
-  Confirmation,
-  NewClientCertificate,
-  PrincipalView,
-  Rule,
-  SessionStatus,
-} from "@pi-controller/schema";
+import type { Access, AuditRecord, PrincipalView, Rule, SessionStatus } from "@pi-controller/schema";
 import type { Enrolment, RequestOrigin, UserId } from "@pi-controller/trust";
 import type { AuditLog } from "./audit/audit-log.ts";
 import type { CredentialAuthenticator } from "./authentication/authenticator.ts";
+import type { CertificateUseCases } from "./certificates/certificate-use-cases.ts";
 import type { OidcLogins } from "./oidc/oidc.ts";
 import type { Sessions } from "./sessions/sessions.ts";
 import type { ApiTokens } from "./tokens/api-tokens.ts";
@@ -58,20 +48,6 @@ export interface Acting extends RequestOrigin {
 
 /** The one decision. @returns undefined when allowed, else why not, for people */
 export type Authorize = (principal: Principal, access: Access) => string | undefined;
-
-export interface CertificateUseCases {
-  list(): CertificateList;
-  /** Of the mesh: PEM. */
-  rootCertificate(): string;
-  /** Renews this node's leaf now. */
-  renew(acting: Acting): Promise<CertificateList>;
-  /** Certificates that programs of users prove themselves with: those of the acting user, or all; newest first. */
-  clientCertificates(acting: Acting, all: boolean): readonly ClientCertificateView[];
-  /** Certifies a key for a user. @throws MeshError INVALID_ARGUMENT naming `request` or `userId`, UNAUTHENTICATED, PERMISSION_DENIED */
-  issueClientCertificate(request: ClientCertificateRequest, acting: Acting): Promise<NewClientCertificate>;
-  /** @throws MeshError NOT_FOUND, UNAUTHENTICATED, PERMISSION_DENIED */
-  revokeClientCertificate(fingerprint: string, confirmation: Confirmation, acting: Acting): Promise<void>;
-}
 
 export type AuditEntry = Pick<
   AuditRecord,

@@ -99,4 +99,4 @@ export function implement<Input extends z.ZodObject, Output extends z.ZodType>(
   };
 }
 
-type Answer<Output extends z.ZodType> = Output extends z.ZodNull ? null | void : z.input<Output>;
+export type Answer<Output extends z.ZodType> = Output extends z.ZodNull ? null | void : z.input<Output>;

@@ -96,7 +96,7 @@ describe("the list of certificates", () => {
     const mesh = await certificateMesh();
     const { useCases } = await start(mesh);
     const before = useCases.list().items.at(-1)?.fingerprint;
-    const after = (await useCases.renew(actingAs(mesh))).items.at(-1)?.fingerprint;
+    const after = (await useCases.renew()).items.at(-1)?.fingerprint;
     expect(after).not.toBe(before);
   });
 });

@@ -4,6 +4,7 @@ import {
   type CertificateView,
   type ClientCertificateRequest,
   type ClientCertificateView,
+  type Confirmation,
   MeshError,
   type NewClientCertificate,
   type NodeId,
@@ -23,7 +24,7 @@ import {
   waitingRequests,
 } from "@pi-controller/trust";
 import { credentialState } from "../authentication/principal.ts";
-import type { Acting, CertificateUseCases } from "../use-cases.ts";
+import type { Acting } from "../use-cases.ts";
 import { withOwnAuthority } from "../users/user-rules.ts";
 
 export interface CertificateUseCaseComponents {
@@ -36,15 +37,87 @@ export interface CertificateUseCaseComponents {
   readonly signCertificates: (authority: AuthorityKey) => Promise<void>;
 }
 
+type ClientCertificate = StatementOf<"client-certificate">;
+
+export type CertificateUseCases = ReturnType<typeof certificateUseCases>;
+
 /** @param options.hsts whether browsers are told to ask over TLS alone */
 export function certificateUseCases(
   components: CertificateUseCaseComponents,
   options: { readonly hsts: boolean },
-): CertificateUseCases {
-  const { certificates, node, trust } = components;
+) {
+  const { certificates, keyring, logger, node, signCertificates, trust } = components;
   /** Of a thousand nodes: reading them all takes a Pi a second. */
   const known = new WeakMap<StatementOf<"certificate">, CertificateFacts>();
-  const list = (): CertificateList => {
+
+  return {
+    list,
+    /** Of the mesh: PEM. */
+    rootCertificate: (): string => trust.view.rootCertificate,
+    /** Renews this node's leaf now. */
+    async renew(): Promise<CertificateList> {
+      await certificates.renew();
+      return list();
+    },
+    /** Certificates that programs of users prove themselves with: those of the acting user, or all; newest first. */
+    clientCertificates: (acting: Acting, all: boolean): readonly ClientCertificateView[] =>
+      [...trust.view.clientCertificates.values()]
+        .filter(({ user }) => all || user === acting.principal.userId)
+        .toSorted((one, other) => other.createdAt.localeCompare(one.createdAt))
+        .map(clientViewOf),
+    /** Certifies a key for a user. @throws MeshError INVALID_ARGUMENT naming `request` or `userId`, UNAUTHENTICATED, PERMISSION_DENIED */
+    async issueClientCertificate(
+      request: ClientCertificateRequest,
+      acting: Acting,
+    ): Promise<NewClientCertificate> {
+      const user = trust.view.users.get(request.userId);
+      if (user === undefined || user.disabled) {
+        const message = "The user does not exist or is disabled";
+        throw new MeshError("INVALID_ARGUMENT", message, { fields: [{ field: "userId", message }] });
+      }
+      const key = await readRequest(request.request);
+      return withAuthorityThenWaiting(acting, request.password, async (authority) => {
+        const { buildCertificate } = await import("@pi-controller/trust/x509");
+        const root = rootIssuer(trust.view, authority);
+        const nowMs = trust.now();
+        const subject = { commonName: user.name, key, days: request.expiresInDays };
+        const { pem, fingerprint, notAfterMs } = readCertificate(
+          buildCertificate(clientTemplate(subject, root, nowMs), root),
+        );
+        const at = new Date(nowMs).toISOString();
+        const statement: ClientCertificate = {
+          kind: "client-certificate",
+          // No other certificate has its fingerprint.
+          version: 1,
+          issuedAt: at,
+          fingerprint,
+          user: user.id,
+          name: request.name,
+          createdAt: at,
+          expiresAt: new Date(notAfterMs).toISOString(),
+          revoked: false,
+        };
+        await trust.publish([trust.sign(statement, [authority])]);
+        return { ...clientViewOf(statement), certificate: pem + trust.view.rootCertificate };
+      });
+    },
+    /** @throws MeshError NOT_FOUND, UNAUTHENTICATED, PERMISSION_DENIED */
+    revokeClientCertificate: (
+      fingerprint: string,
+      { password }: Confirmation,
+      acting: Acting,
+    ): Promise<void> =>
+      withAuthorityThenWaiting(acting, password, async (authority) => {
+        const certificate = trust.view.clientCertificates.get(fingerprint);
+        if (certificate === undefined) throw new MeshError("NOT_FOUND", "Client certificate not found");
+        if (certificate.revoked) return;
+        const version = trust.nextVersion(`client-certificate/${fingerprint}`);
+        const issuedAt = new Date(trust.now()).toISOString();
+        await trust.publish([trust.sign({ ...certificate, version, issuedAt, revoked: true }, [authority])]);
+      }),
+  };
+
+  function list(): CertificateList {
     const { view } = trust;
     const { leaf, authority: issuer, renewsAtMs } = certificates.served();
     const authorities = [...view.certificates.values()].map((statement) => {
@@ -62,30 +135,32 @@ export function certificateUseCases(
       waiting: waitingRequests(view).map((request) => request.node),
       hsts: options.hsts,
     };
-  };
-  return {
-    list,
-    rootCertificate: () => trust.view.rootCertificate,
-    async renew() {
-      await certificates.renew();
-      return list();
-    },
-    clientCertificates: (acting, all) =>
-      [...trust.view.clientCertificates.values()]
-        .filter(({ user }) => all || user === acting.principal.userId)
-        .toSorted((one, other) => other.createdAt.localeCompare(one.createdAt))
-        .map((certificate) => clientViewOf(certificate, trust)),
-    issueClientCertificate: (request, acting) => issue(components, request, acting),
-    revokeClientCertificate: (fingerprint, { password }, acting) =>
-      withAuthorityThenWaiting(components, acting, password, async (authority) => {
-        const certificate = trust.view.clientCertificates.get(fingerprint);
-        if (certificate === undefined) throw new MeshError("NOT_FOUND", "Client certificate not found");
-        if (certificate.revoked) return;
-        const version = trust.nextVersion(`client-certificate/${fingerprint}`);
-        const issuedAt = new Date(trust.now()).toISOString();
-        await trust.publish([trust.sign({ ...certificate, version, issuedAt, revoked: true }, [authority])]);
-      }),
-  };
+  }
+
+  /** Unseals the authority for some work, and then has it sign the nodes' certificates that wait for it. */
+  function withAuthorityThenWaiting<T>(
+    acting: Acting,
+    password: string,
+    work: (authority: AuthorityKey) => Promise<T>,
+  ): Promise<T> {
+    return withOwnAuthority(keyring, acting, password, async (authority) => {
+      const result = await work(authority);
+      try {
+        await signCertificates(authority);
+      } catch (error) {
+        // What was asked for is done, and shown once.
+        logger.error({ error }, "The certificates that waited could not be signed");
+      }
+      return result;
+    });
+  }
+
+  function clientViewOf(certificate: ClientCertificate): ClientCertificateView {
+    const { fingerprint, name, user: userId, createdAt, expiresAt } = certificate;
+    const userName = trust.view.users.get(userId)?.name ?? userId;
+    const state = credentialState(certificate, trust.view, trust.now());
+    return { fingerprint, name, userId, userName, createdAt, expiresAt, state };
+  }
 }
 
 function viewOf(
@@ -104,75 +179,4 @@ function viewOf(
     notAfter: new Date(notAfterMs).toISOString(),
     renewsAt: null,
   };
-}
-
-type ClientCertificate = StatementOf<"client-certificate">;
-
-async function issue(
-  components: CertificateUseCaseComponents,
-  request: ClientCertificateRequest,
-  acting: Acting,
-): Promise<NewClientCertificate> {
-  const { trust } = components;
-  const user = trust.view.users.get(request.userId);
-  if (user === undefined || user.disabled) throw noSuchUser();
-  const key = await readRequest(request.request);
-  return withAuthorityThenWaiting(components, acting, request.password, async (authority) => {
-    const { buildCertificate } = await import("@pi-controller/trust/x509");
-    const root = rootIssuer(trust.view, authority);
-    const nowMs = trust.now();
-    const subject = { commonName: user.name, key, days: request.expiresInDays };
-    const { pem, fingerprint, notAfterMs } = readCertificate(
-      buildCertificate(clientTemplate(subject, root, nowMs), root),
-    );
-    const at = new Date(nowMs).toISOString();
-    const statement: ClientCertificate = {
-      kind: "client-certificate",
-      // No other certificate has its fingerprint.
-      version: 1,
-      issuedAt: at,
-      fingerprint,
-      user: user.id,
-      name: request.name,
-      createdAt: at,
-      expiresAt: new Date(notAfterMs).toISOString(),
-      revoked: false,
-    };
-    await trust.publish([trust.sign(statement, [authority])]);
-    return { ...clientViewOf(statement, trust), certificate: pem + trust.view.rootCertificate };
-  });
-}
-
-/** Unseals the authority for some work, and then has it sign the nodes' certificates that wait for it. */
-function withAuthorityThenWaiting<T>(
-  components: CertificateUseCaseComponents,
-  acting: Acting,
-  password: string,
-  work: (authority: AuthorityKey) => Promise<T>,
-): Promise<T> {
-  return withOwnAuthority(components.keyring, acting, password, async (authority) => {
-    const result = await work(authority);
-    try {
-      await components.signCertificates(authority);
-    } catch (error) {
-      // What was asked for is done, and shown once.
-      components.logger.error({ error }, "The certificates that waited could not be signed");
-    }
-    return result;
-  });
-}
-
-function clientViewOf(
-  certificate: ClientCertificate,
-  trust: Pick<Trust, "view" | "now">,
-): ClientCertificateView {
-  const { fingerprint, name, user: userId, createdAt, expiresAt } = certificate;
-  const userName = trust.view.users.get(userId)?.name ?? userId;
-  const state = credentialState(certificate, trust.view, trust.now());
-  return { fingerprint, name, userId, userName, createdAt, expiresAt, state };
-}
-
-function noSuchUser(): MeshError {
-  const message = "The user does not exist or is disabled";
-  return new MeshError("INVALID_ARGUMENT", message, { fields: [{ field: "userId", message }] });
 }

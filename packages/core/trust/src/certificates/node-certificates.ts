@@ -1,8 +1,9 @@
 import { createPublicKey, type KeyObject } from "node:crypto";
 import {
   type Clock,
+  Emitter,
   type Logger,
-  LogLimiter,
+  limitedLogger,
   repeat,
   SerialQueue,
   type Service,
@@ -14,9 +15,23 @@ import { MESH_HOST_NAME, MeshError, type NodeId } from "@pi-controller/schema";
 import { signStatement } from "../statements/signed-statement.ts";
 import type { Envelope, SigningKey, StatementOf } from "../statements/statements.ts";
 import type { Trust } from "../statements/trust.ts";
-import { type CertificateFiles, loadAuthorityKey } from "./certificate-files.ts";
+import {
+  type CertificateFiles,
+  keepLeaf,
+  loadAuthorityKey,
+  loadLeaf,
+  type ServedLeaf,
+} from "./certificate-files.ts";
 import { type CertificateNames, isEmpty, isSameNames, normalNames } from "./certificate-names.ts";
-import { LeafKeeper, type LeafSituation, renewalTimeMs } from "./leaf-keeper.ts";
+import {
+  type LeafContent,
+  type LeafSituation,
+  makeLeaf,
+  planLeaf,
+  renewalTimeMs,
+  stateOf,
+  targetOf,
+} from "./leaves.ts";
 import { type CertificateFacts, readCertificate } from "./read-certificate.ts";
 
 /** What this node is called, as of now. */
@@ -77,8 +92,9 @@ export class NodeCertificates implements Service {
   readonly name = "node-certificates";
   readonly #components: NodeCertificatesComponents;
   readonly #options: NodeCertificatesOptions;
-  readonly #keeper: LeafKeeper;
-  readonly #limiter: LogLimiter;
+  readonly #changes: Emitter<void>;
+  readonly #limitedLogger: Logger;
+  #served: ServedLeaf | undefined;
   #authorityKey: KeyObject | undefined;
   /** Verifying is not for every look. */
   #judged:
@@ -93,21 +109,19 @@ export class NodeCertificates implements Service {
   constructor(components: NodeCertificatesComponents, options: NodeCertificatesOptions) {
     this.#components = components;
     this.#options = options;
-    this.#limiter = new LogLimiter(components.clock, LOG_PERIOD_MS);
+    this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
     this.#soon = new SingleTimer(components.clock, () => this.#check());
-    this.#keeper = new LeafKeeper({
-      files: options,
-      logger: components.logger,
-      onRenewed: ({ notAfterMs }) => components.onRenewed?.(new Date(notAfterMs).toISOString()),
-    });
+    this.#changes = new Emitter((error) =>
+      components.logger.error({ error }, "A listener for certificates failed"),
+    );
   }
 
   /** @throws MeshError FAILED_PRECONDITION when files cannot be read or written, DATA_LOSS when the key is damaged */
   async start(): Promise<void> {
     const { clock, names, membership } = this.#components;
     this.#authorityKey = await loadAuthorityKey(this.#options);
-    await this.#keeper.load();
-    await this.#keeper.update(this.#situation());
+    this.#served = await loadLeaf(this.#options);
+    await this.#updateLeaf();
     this.#subscriptions.add(names.observe(() => this.#soon.set(NAMES_DELAY_MS)));
     if (membership !== undefined) this.#subscriptions.add(membership.trust.observe(() => this.#check()));
     const intervalMs = this.#options.checkIntervalMs ?? CHECK_INTERVAL_MS;
@@ -129,7 +143,7 @@ export class NodeCertificates implements Service {
 
   /** All PEM. @throws MeshError FAILED_PRECONDITION before the start */
   secureContext(): { readonly key: string; readonly cert: string; readonly ca?: string } {
-    const served = this.#keeper.served;
+    const served = this.#served;
     if (served === undefined) throw notStarted();
     const { membership } = this.#components;
     return {
@@ -141,19 +155,22 @@ export class NodeCertificates implements Service {
 
   /** Calls back when another certificate is served. */
   observe(listener: () => void): Unsubscribe {
-    return this.#keeper.observe(listener);
+    return this.#changes.on(listener);
   }
 
   /** @throws MeshError FAILED_PRECONDITION before the start */
   served(): ServedCertificates {
-    const served = this.#keeper.served;
+    const served = this.#served;
     if (served === undefined) throw notStarted();
     return { leaf: served.leaf, authority: served.authority, renewsAtMs: renewalTimeMs(served.leaf) };
   }
 
   /** Makes a new leaf now. @throws MeshError FAILED_PRECONDITION when it cannot be written */
   renew(): Promise<void> {
-    return this.#queue.run(async () => this.#keeper.renew(this.#situation()));
+    return this.#queue.run(async () => {
+      const situation = this.#situation();
+      await this.#replaceLeaf(situation, targetOf(stateOf(situation, this.#served)));
+    });
   }
 
   /** Resolves when all that is under way has ended. */
@@ -199,17 +216,30 @@ export class NodeCertificates implements Service {
     this.#queue
       .run(async () => {
         this.#checkWaits = false;
-        await this.#keeper.update(this.#situation());
+        await this.#updateLeaf();
         await this.#askWhenDue();
       })
-      .catch((error: unknown) => {
-        this.#limiter.limit("check", (suppressed) =>
-          this.#components.logger.error(
-            { error, suppressed },
-            "The certificate could not be kept up to date",
-          ),
-        );
-      });
+      .catch((error: unknown) =>
+        this.#limitedLogger.error({ error }, "The certificate could not be kept up to date"),
+      );
+  }
+
+  /** Makes a new leaf if one is due. @throws MeshError FAILED_PRECONDITION when it cannot be kept; it is served even so */
+  async #updateLeaf(): Promise<void> {
+    const situation = this.#situation();
+    const plan = planLeaf(stateOf(situation, this.#served));
+    if (plan === undefined) return;
+    this.#components.logger.info({ ...plan }, "Making a certificate");
+    await this.#replaceLeaf(situation, plan);
+  }
+
+  async #replaceLeaf(situation: LeafSituation, target: LeafContent): Promise<void> {
+    const isFirst = this.#served === undefined;
+    const served = await makeLeaf(situation, target);
+    this.#served = served;
+    this.#changes.emit();
+    if (!isFirst) this.#components.onRenewed?.(new Date(served.leaf.notAfterMs).toISOString());
+    await keepLeaf(this.#options, served);
   }
 
   async #askWhenDue(): Promise<void> {
@@ -253,7 +283,7 @@ export class NodeCertificates implements Service {
   }
 
   #authority(): CertificateFacts | undefined {
-    const { membership, logger } = this.#components;
+    const { membership } = this.#components;
     if (membership === undefined) return undefined;
     const { view } = membership.trust;
     const statement = view.certificates.get(membership.node);
@@ -263,12 +293,8 @@ export class NodeCertificates implements Service {
     }
     const { authority } = this.#judged;
     if (typeof authority !== "string") return authority;
-    this.#limiter.limit("authority", () =>
-      logger.warn(
-        { reason: authority },
-        "The certificate that the mesh has issued to this node is of no use",
-      ),
-    );
+    const message = "The certificate that the mesh has issued to this node is of no use";
+    this.#limitedLogger.warn({ reason: authority }, message);
     return undefined;
   }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type LeafState, planLeaf, renewalTimeMs } from "./leaf-keeper.ts";
+import { type LeafState, planLeaf, renewalTimeMs } from "./leaves.ts";
 
 const DAY_MS = 24 * 3_600_000;
 const NOW_MS = Date.UTC(2026, 0, 15);

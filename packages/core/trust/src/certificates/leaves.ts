@@ -1,13 +1,5 @@
 import { createPublicKey, type KeyObject } from "node:crypto";
-import { Emitter, type Logger, type Unsubscribe } from "@pi-controller/runtime";
-import {
-  type CertificateFiles,
-  keepLeaf,
-  loadLeaf,
-  newKeyPair,
-  pemOf,
-  type ServedLeaf,
-} from "./certificate-files.ts";
+import { newKeyPair, pemOf, type ServedLeaf } from "./certificate-files.ts";
 import {
   type CertificateNames,
   isEmpty,
@@ -20,13 +12,6 @@ import { leafTemplate } from "./profiles.ts";
 import { type CertificateFacts, readCertificate } from "./read-certificate.ts";
 import type { Issuer } from "./x509-builder.ts";
 
-interface Components {
-  readonly files: CertificateFiles;
-  readonly logger: Logger;
-  /** One took the place of another. */
-  readonly onRenewed: (leaf: CertificateFacts) => void;
-}
-
 export interface LeafSituation {
   readonly nowMs: number;
   readonly nodeName: string;
@@ -35,57 +20,8 @@ export interface LeafSituation {
   readonly authorityKey: KeyObject;
 }
 
-/** The certificate that this node serves now, on disk and in memory. */
-export class LeafKeeper {
-  readonly #components: Components;
-  readonly #changes: Emitter<void>;
-  #served: ServedLeaf | undefined;
-
-  constructor(components: Components) {
-    this.#components = components;
-    this.#changes = new Emitter((error) =>
-      components.logger.error({ error }, "A listener for certificates failed"),
-    );
-  }
-
-  get served(): ServedLeaf | undefined {
-    return this.#served;
-  }
-
-  observe(listener: () => void): Unsubscribe {
-    return this.#changes.on(listener);
-  }
-
-  /** Takes the one from the disk, when there is one. @throws MeshError as `readPrivateFile` */
-  async load(): Promise<void> {
-    this.#served = await loadLeaf(this.#components.files);
-  }
-
-  /** Makes a new one if one is due. @throws MeshError FAILED_PRECONDITION when it cannot be kept; it is served even so */
-  async update(situation: LeafSituation): Promise<void> {
-    const plan = planLeaf(stateOf(situation, this.#served));
-    if (plan === undefined) return;
-    this.#components.logger.info({ ...plan }, "Making a certificate");
-    await this.#replace(situation, plan);
-  }
-
-  /** Makes a new one at once. @throws MeshError as `update` */
-  async renew(situation: LeafSituation): Promise<void> {
-    await this.#replace(situation, targetOf(stateOf(situation, this.#served)));
-  }
-
-  async #replace(situation: LeafSituation, target: LeafContent): Promise<void> {
-    const { files, onRenewed } = this.#components;
-    const isFirst = this.#served === undefined;
-    const served = await makeLeaf(situation, target);
-    this.#served = served;
-    this.#changes.emit();
-    if (!isFirst) onRenewed(served.leaf);
-    await keepLeaf(files, served);
-  }
-}
-
-async function makeLeaf(situation: LeafSituation, { kind, names }: LeafContent): Promise<ServedLeaf> {
+/** A new key, and a certificate for it. */
+export async function makeLeaf(situation: LeafSituation, { kind, names }: LeafContent): Promise<ServedLeaf> {
   const { buildCertificate } = await import("./x509-builder.ts");
   const { privateKey, publicKey } = newKeyPair();
   const { nodeName, nowMs, authority, authorityKey } = situation;
@@ -102,7 +38,10 @@ async function makeLeaf(situation: LeafSituation, { kind, names }: LeafContent):
   return { key: pemOf(privateKey), leaf, authority: bySelf ? undefined : authority };
 }
 
-function stateOf({ nowMs, names, authority }: LeafSituation, served: ServedLeaf | undefined): LeafState {
+export function stateOf(
+  { nowMs, names, authority }: LeafSituation,
+  served: ServedLeaf | undefined,
+): LeafState {
   const leaf = served && { leaf: { ...served.leaf, authority: served.authority?.fingerprint ?? null } };
   const own = authority && { authority: { ...authority, permitted: normalNames(authority.names) } };
   return { nowMs, names, ...leaf, ...own };
@@ -128,7 +67,7 @@ export interface LeafState {
   };
 }
 
-interface LeafContent {
+export interface LeafContent {
   readonly kind: "leaf" | "self-signed";
   /** Besides the loopback. */
   readonly names: CertificateNames;
@@ -158,7 +97,7 @@ export interface LeafTarget extends LeafContent {
   readonly authority: string | null;
 }
 
-function targetOf({ nowMs, names, authority }: LeafState): LeafTarget {
+export function targetOf({ nowMs, names, authority }: LeafState): LeafTarget {
   const selfSigned = { kind: "self-signed", names, authority: null } as const;
   if (authority === undefined || nowMs >= authority.notAfterMs) return selfSigned;
   const covered = {

@@ -10,7 +10,7 @@ import {
 import {
   type Clock,
   type Logger,
-  LogLimiter,
+  limitedLogger,
   repeat,
   type Service,
   SingleTimer,
@@ -71,7 +71,7 @@ export class AuditLog implements Service {
   readonly #options: AuditLogOptions;
   readonly #file: DatabaseFile;
   readonly #retention: AuditRetention;
-  readonly #limiter: LogLimiter;
+  readonly #limitedLogger: Logger;
   readonly #watch: ChainWatch;
   #store: AuditStore | undefined;
   #waiting: Waiting[] = [];
@@ -86,7 +86,7 @@ export class AuditLog implements Service {
     this.#options = options;
     this.#file = { path: options.file, name: "audit log" };
     this.#retention = { ...defaultAuditRetention, ...options.retention };
-    this.#limiter = new LogLimiter(components.clock, LOG_PERIOD_MS);
+    this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
     this.#writeTimer = new SingleTimer(components.clock, () => this.#flush());
     this.#watch = new ChainWatch({
       clock: components.clock,
@@ -204,9 +204,7 @@ export class AuditLog implements Service {
       const upTo = store.anchor().sequence + BLOCK;
       if (store.head().sequence - upTo < this.#retention.minRecords) throw error;
       store.cut(upTo);
-      this.#limiter.limit("room", () =>
-        this.#components.logger.warn({ upTo }, "No room for audit records; the oldest were deleted"),
-      );
+      this.#limitedLogger.warn({ upTo }, "No room for audit records; the oldest were deleted");
       store.append(records);
     }
   }
@@ -231,10 +229,7 @@ export class AuditLog implements Service {
 
   #refused(error: unknown, message: string): void {
     const failure = describeFailure(error, this.#file);
-    const { lost } = this.#counters;
-    this.#limiter.limit(message, (suppressed) =>
-      this.#components.logger.error({ error: failure, suppressed, lost }, message),
-    );
+    this.#limitedLogger.error({ error: failure, lost: this.#counters.lost }, message);
   }
 
   #openOrReplace(): AuditStore {

@@ -36,10 +36,6 @@ export type StoredSession = Omit<Session, "times" | "delegation"> & StoredTimes;
 export class SessionDatabase {
   readonly #database: DatabaseSync;
 
-  private constructor(database: DatabaseSync) {
-    this.#database = database;
-  }
-
   /**
    * Opens the file, for this process alone; nobody else may read it. A damaged one is deleted: all that is lost is
    * that people have to log in again.
@@ -47,14 +43,14 @@ export class SessionDatabase {
    * @param onDamage told before it is deleted
    * @throws MeshError as `describeFailure`, or when a newer version wrote it
    */
-  static open(path: string, onDamage: (error: unknown) => void): SessionDatabase {
+  constructor(path: string, onDamage: (error: unknown) => void) {
     const file = { path, name: "database of sessions" };
-    const open = () => openDatabase(file, tables, (database) => new SessionDatabase(database));
+    const open = () => openDatabase(file, tables, (database) => database);
     const replace = (damage: unknown) => {
       onDamage(damage);
       removeFiles(path);
     };
-    return describingFailures(file, () => openOrReplace(open, replace));
+    this.#database = describingFailures(file, () => openOrReplace(open, replace));
   }
 
   close(): void {

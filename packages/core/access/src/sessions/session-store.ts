@@ -68,7 +68,7 @@ export class SessionStore implements Service {
   /** @throws MeshError when the file cannot be used */
   async start(): Promise<void> {
     const { logger } = this.#components;
-    this.#database = SessionDatabase.open(this.#options.file, (error) => {
+    this.#database = new SessionDatabase(this.#options.file, (error) => {
       logger.warn(
         { error, file: this.#options.file },
         "The file of sessions is damaged; all have to log in again.",

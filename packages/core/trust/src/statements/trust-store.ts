@@ -59,16 +59,15 @@ export class TrustStore {
   readonly #file: DatabaseFile;
   readonly #refusal: MeshError | undefined;
 
-  private constructor(
-    database: DatabaseSync,
-    file: DatabaseFile,
-    meshId: string,
-    refusal: MeshError | undefined,
-  ) {
-    this.#refusal = refusal;
+  private constructor(database: DatabaseSync, file: DatabaseFile, refusal: MeshError | undefined) {
+    const row = meshRowSchema.safeParse(database.prepare("SELECT id FROM mesh").get());
+    if (!row.success) {
+      throw new MeshError("DATA_LOSS", `The trust database ${file.path} does not say which mesh it is of`);
+    }
+    this.meshId = row.data.id;
     this.#database = database;
     this.#file = file;
-    this.meshId = meshId;
+    this.#refusal = refusal;
   }
 
   /**
@@ -112,20 +111,15 @@ export class TrustStore {
 
   static #openFile(path: string, refusal?: MeshError): TrustStore {
     const file = trustFile(path);
-    const read = (database: DatabaseSync) => {
-      const row = meshRowSchema.safeParse(database.prepare("SELECT id FROM mesh").get());
-      if (row.success) return new TrustStore(database, file, row.data.id, refusal);
-      throw new MeshError("DATA_LOSS", `The trust database ${path} does not say which mesh it is of`);
-    };
+    const read = (database: DatabaseSync) => new TrustStore(database, file, refusal);
     return describingFailures(file, () => openDatabase(file, trustTables, read));
   }
 
   /** Everything that is held; what does not verify any more is for the caller to find. */
   statements(): StoredStatements {
-    const rows = this.#guard(() => this.#database.prepare("SELECT key, envelope FROM envelopes").all());
     const statements: SignedStatement[] = [];
     const damaged: string[] = [];
-    for (const row of z.array(envelopeRowSchema).parse(rows)) {
+    for (const row of this.#rows(envelopeRowSchema, "SELECT key, envelope FROM envelopes")) {
       try {
         statements.push(readEnvelope(JSON.parse(row.envelope)));
       } catch (error) {
@@ -150,8 +144,7 @@ export class TrustStore {
 
   /** The last time that was written; 0 when none was. */
   lastSeenMs(): number {
-    const row = this.#guard(() => this.#database.prepare("SELECT last_seen_ms FROM clock").get());
-    return clockRowSchema.parse(row ?? { last_seen_ms: 0 }).last_seen_ms;
+    return this.#rows(clockRowSchema, "SELECT last_seen_ms FROM clock LIMIT 1")[0]?.last_seen_ms ?? 0;
   }
 
   rememberTime(nowMs: number): void {
@@ -162,10 +155,7 @@ export class TrustStore {
   }
 
   secrets(): readonly StoredSecret[] {
-    const rows = this.#guard(() =>
-      this.#database.prepare("SELECT epoch, sealed FROM secrets ORDER BY epoch DESC").all(),
-    );
-    return z.array(secretRowSchema).parse(rows);
+    return this.#rows(secretRowSchema, "SELECT epoch, sealed FROM secrets ORDER BY epoch DESC");
   }
 
   /** Replaces all that are kept. */
@@ -181,12 +171,12 @@ export class TrustStore {
     if (this.#database.isOpen) this.#database.close();
   }
 
-  #guard<T>(read: () => T): T {
-    return describingFailures(this.#file, read);
+  #rows<Row>(schema: z.ZodType<Row>, query: string): Row[] {
+    return z.array(schema).parse(describingFailures(this.#file, () => this.#database.prepare(query).all()));
   }
 
   #inTransaction(work: () => void): void {
-    this.#guard(() => inTransaction(this.#database, work));
+    describingFailures(this.#file, () => inTransaction(this.#database, work));
   }
 }
 

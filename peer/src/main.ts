@@ -85,11 +85,7 @@ async function runPeer(config: Config, { leave }: { readonly leave: boolean }): 
     logger.info({}, "This peer has left the mesh and erased its data");
     process.exit(0);
   }
-  const peer = await createPeer(config, environment, fail).catch((error: unknown) => {
-    fail(error);
-    return undefined;
-  });
-  if (peer === undefined) return;
+  const peer = await createPeer(config, environment, fail).catch(fail);
 
   const onSignal = (signal: NodeJS.Signals) => {
     if (stopping !== undefined) {
@@ -125,7 +121,7 @@ async function runPeer(config: Config, { leave }: { readonly leave: boolean }): 
     if (stopping === undefined) fail(error);
   }
 
-  function fail(error: unknown): void {
+  function fail(error: unknown): never {
     // What is expected to go wrong says how to mend it; where in the code it was found would only hide that.
     const fields = error instanceof MeshError ? { code: error.code } : { error };
     logger.error(fields, `The peer cannot start: ${errorMessage(error)}`);

@@ -33,7 +33,7 @@ import {
   type UserEvidence,
 } from "@pi-controller/procedures";
 import type { Service, UnsyncedPage } from "@pi-controller/runtime";
-import type { Board, NodeId } from "@pi-controller/schema";
+import type { Board, EventData, EventType, NodeId } from "@pi-controller/schema";
 import { type EventLog, Events, MetricsExchange } from "@pi-controller/telemetry";
 import {
   createTrustNews,
@@ -51,7 +51,8 @@ import { sealOf } from "./own-seal.ts";
 import { trustUpkeep } from "./trust-upkeep.ts";
 
 /** What a member stands on: its identity, what it keeps, and the ways to others. */
-export interface MemberCoreComponents<Security extends CoreSecurity, Each extends Feature> {
+export interface MemberCoreComponents<Security extends CoreSecurity, Each extends Feature>
+  extends Pick<NodesComponents, "isPending" | "machinesOf" | "toMultiaddrs" | "unknownTo"> {
   readonly component: Component;
   readonly nodeKey: NodeKey;
   /** This node's identity, in the form that libp2p has it in. */
@@ -72,10 +73,6 @@ export interface MemberCoreComponents<Security extends CoreSecurity, Each extend
   /** Who may do what, once the parts that it stands on are there. */
   readonly security: (parts: CoreParts) => Security;
   readonly features: (parts: FeatureParts<Security>) => readonly Each[];
-  readonly isPending: NodesComponents["isPending"];
-  readonly machinesOf?: NodesComponents["machinesOf"];
-  readonly unknownTo?: NodesComponents["unknownTo"];
-  readonly toMultiaddrs: NodesComponents["toMultiaddrs"];
   /** Where this peer's API answers, once it does. */
   readonly apiUrls: () => readonly string[];
 }
@@ -109,7 +106,7 @@ export interface CoreSecurity {
   readonly evidence: UserEvidence;
   /** Of what other nodes' users have asked of this one. */
   readonly callAudit: CallAudit;
-  /** Before anything listens. */
+  /** What is on the disk, and what proves this node to others: before anything listens. */
   readonly early: readonly Service[];
   /** What needs all else. */
   readonly late: readonly Service[];
@@ -184,6 +181,10 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     },
     { self },
   );
+  const ownEvents = {
+    emit: <Type extends EventType>(type: Type, data: EventData<Type>, correlationId?: string) =>
+      void events.emit(type, { node: self, data, correlationId }),
+  };
   const metricsGossip = directGossip({
     ...component("metrics"),
     network,
@@ -222,7 +223,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     { ...component("mesh"), membership, documents, events, nameOf: (id) => roster.nameOf(id) },
     { self },
   );
-  const { isPending, toMultiaddrs } = components;
+  const { isPending, machinesOf, toMultiaddrs, unknownTo } = components;
   const nodes: NodeUseCases = createNodes(
     {
       ...component("roster"),
@@ -236,8 +237,8 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
       isPending,
       clockBehindByMs: (id) => (id === self ? trust.clock.status().behindByMs : trust.clock.behindByMsOf(id)),
       partition: () => watch.partition(),
-      machinesOf: components.machinesOf,
-      unknownTo: components.unknownTo,
+      machinesOf,
+      unknownTo,
       toMultiaddrs,
     },
     { version, bootEpoch, startedAtMs, name },
@@ -271,9 +272,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
         const user = userByName(trust.view, userName);
         return user === undefined || user.disabled ? undefined : { userId: user.id };
       },
-      events: {
-        emit: (type, data, correlationId) => void events.emit(type, { node: self, data, correlationId }),
-      },
+      events: ownEvents,
       evidence: security.evidence,
       signer: components.signer,
       seal: sealOf(components.privateKey),
@@ -289,9 +288,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     documents,
     nodes: meshNodes,
     evidence: security.evidence,
-    events: {
-      emit: (type, data, correlationId) => void events.emit(type, { node: self, data, correlationId }),
-    },
+    events: ownEvents,
     now: () => trust.now(),
     action: (name) => actions.get(name),
   });

@@ -1,6 +1,5 @@
 import type { AddressBook, Membership } from "@pi-controller/mesh";
 import type { NodeUseCases, Roster } from "@pi-controller/nodes";
-import type { Events } from "@pi-controller/telemetry";
 import {
   createEnrolment,
   type Enrolment,
@@ -10,24 +9,9 @@ import {
 
 /** What enrolment needs of the other parts of a member; the rest is its own. */
 export interface MemberEnrolmentComponents
-  extends Pick<
-    EnrolmentComponents,
-    | "trust"
-    | "secrets"
-    | "keyring"
-    | "nodeKey"
-    | "clock"
-    | "random"
-    | "logger"
-    | "discovery"
-    | "openPendingNetwork"
-    | "signCertificates"
-    | "wipe"
-    | "onGone"
-  > {
+  extends Omit<EnrolmentComponents, "aliveMembers" | "enterNode" | "nameOf" | "spread" | "tellBeforeCut"> {
   readonly addressBook: AddressBook;
   readonly membership: Pick<Membership, "members">;
-  readonly events: Events;
   readonly roster: Pick<Roster, "nameOf">;
   readonly nodes: Pick<NodeUseCases, "admit">;
   readonly news: TrustNews;
@@ -35,11 +19,9 @@ export interface MemberEnrolmentComponents
 
 /** Who comes into the mesh and who goes, connected with the other parts of a member. */
 export function createMemberEnrolment(components: MemberEnrolmentComponents): Enrolment {
-  const { addressBook, events, membership, news, nodeKey, nodes, roster, trust } = components;
+  const { addressBook, membership, news, nodeKey, nodes, roster } = components;
   return createEnrolment({
     ...components,
-    trust,
-    events: { emit: (type, event) => void events.emit(type, event) },
     aliveMembers: () => [
       nodeKey.node,
       ...[...membership.members().values()].filter(({ state }) => state === "alive").map(({ id }) => id),

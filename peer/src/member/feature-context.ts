@@ -15,12 +15,12 @@ import type { OwnHost } from "../machine/host.ts";
 import { isReady } from "../network/is-ready.ts";
 import type { Ports } from "../stage.ts";
 import { ACCEPTED, FILES, IMPORT, PACKING } from "../storage/data-directory.ts";
-import type { CoreSecurity, FeatureParts } from "./core.ts";
+import type { FeatureParts } from "./core.ts";
 import type { MemberSecurity } from "./security.ts";
 import { AcceptedSignatures, userSignatures } from "./user-signatures.ts";
 
 /** All parts of a member that its features are made of. */
-export interface Member extends FeatureParts<CoreSecurity & MemberSecurity> {
+export interface Member extends FeatureParts<MemberSecurity> {
   readonly config: Config;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly bootEpoch: number;
@@ -29,8 +29,6 @@ export interface Member extends FeatureParts<CoreSecurity & MemberSecurity> {
   readonly identity: IdentityFeature;
   /** What this peer has written into its log lately. */
   readonly recentLog: RecentLines;
-  /** By which people reach this node. */
-  readonly hostNames: () => readonly string[];
   /** The API is made of the features, so it and the two below can be asked only once the member is started. */
   readonly api: () => Api;
   readonly apiUrls: () => readonly string[];
@@ -39,18 +37,7 @@ export interface Member extends FeatureParts<CoreSecurity & MemberSecurity> {
 
 /** Opens what all features share. @returns with it the context of a feature, by the name under which that logs */
 export function openShared(member: Member) {
-  const {
-    bootEpoch,
-    component,
-    config,
-    documents,
-    gossip,
-    host,
-    knownNodes: nodes,
-    network,
-    security,
-    trust,
-  } = member;
+  const { component, config, documents, gossip, host, knownNodes: nodes, network, security, trust } = member;
   const importDirectory = config.importDir === "" ? join(config.dataDir, IMPORT) : config.importDir;
   const files = meshFileStore(
     {
@@ -60,7 +47,7 @@ export function openShared(member: Member) {
       isMember: (node) => trust.view.members.has(node),
       isAlive: (node) => nodes.isAlive(node),
     },
-    { path: join(config.dataDir, FILES), bootEpoch },
+    { path: join(config.dataDir, FILES), bootEpoch: member.bootEpoch },
   );
   const packages = new PackageSource({ importDirectory, directory: join(config.dataDir, PACKING) });
   const accepted = new AcceptedSignatures(join(config.dataDir, ACCEPTED), component("peer").logger);
@@ -83,7 +70,7 @@ export function openShared(member: Member) {
     isSimulated: isSimulated(config),
     packages,
     apiUrl: () => member.api().url(),
-    hostNames: member.hostNames,
+    hostNames: () => security.ownHostNames(),
     isReady,
   });
   return { context, files, importDirectory, packages };

@@ -19,12 +19,13 @@ import {
   TerminalLogins,
   Users,
 } from "@pi-controller/access";
-import type { AddressBook, Membership, Network, PendingDiscovery } from "@pi-controller/mesh";
-import type { NodeUseCases, Roster } from "@pi-controller/nodes";
+import type { Feature } from "@pi-controller/feature";
+import { machineNamesWatch } from "@pi-controller/hardware/names";
+import type { Network } from "@pi-controller/mesh";
+import { announcementsCollection, nodesCollection } from "@pi-controller/nodes";
 import type { CallContext } from "@pi-controller/procedures";
-import { decodeTyped, errorMessage, type Service, withoutQuotes } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { Events } from "@pi-controller/telemetry";
+import { decodeTyped, errorMessage, Subscriptions, withoutQuotes } from "@pi-controller/runtime";
+import { MESH_HOST_NAME, MeshError, type NodeId } from "@pi-controller/schema";
 import {
   type ActingUser,
   type AuthorityKey,
@@ -32,53 +33,49 @@ import {
   type Enrolment,
   LoginLimit,
   limitedKeyring,
-  type MeshSecrets,
   NodeCertificates,
-  type NodeKey,
   type NodeNames,
+  namesOfNode,
   PasswordHasher,
   passwordKeyring,
   publishOverdue,
   revocationInquiry,
-  type Trust,
-  type TrustNews,
   unlockUser,
-  type Witness,
   withAuthority,
 } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
 import type { StageContext } from "../create-peer.ts";
-import { createMemberEnrolment } from "./enrolment.ts";
+import { knockOriginsOf } from "../network/addresses.ts";
+import { openPendingNetwork } from "../network/pending-network.ts";
+import { reachableNames } from "../network/reachable-names.ts";
+import { markForgetting } from "../storage/data-directory.ts";
+import type { CoreParts, CoreSecurity } from "./core.ts";
+import { createMemberEnrolment, type MemberEnrolmentComponents } from "./enrolment.ts";
+import { callAudit, userEvidence } from "./user-evidence.ts";
+import { witnessesOf } from "./witnesses.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
-export interface MemberSecurityComponents {
+export interface MemberSecurityComponents
+  extends CoreParts,
+    Pick<
+      MemberEnrolmentComponents,
+      "addressBook" | "discovery" | "nodeKey" | "onGone" | "secrets" | "trust"
+    > {
   readonly context: StageContext;
-  readonly trust: Trust;
-  readonly nodeKey: NodeKey;
   readonly network: Network;
-  readonly addressBook: AddressBook;
-  readonly membership: Pick<Membership, "members">;
-  readonly events: Events;
-  readonly roster: Roster;
-  readonly news: TrustNews;
-  readonly secrets: MeshSecrets;
-  readonly names: NodeNames;
-  readonly sharedAddresses: () => readonly string[];
-  readonly pendingDiscovery: PendingDiscovery | undefined;
-  /** Members out of reach; see `RevocationInquiry`. */
-  readonly witnesses: () => readonly Witness[];
-  readonly nodes: NodeUseCases;
-  /** A started network that speaks to one pending node. */
-  readonly openPendingNetwork: () => Promise<Network>;
-  /** See `EnrolmentComponents`. */
-  readonly wipe: () => Promise<void>;
-  readonly onGone: (reason: "left" | "revoked") => void;
+  /** Once the member is put together. */
+  readonly features: () => readonly Feature[];
 }
 
-export interface MemberSecurity {
+export interface MemberSecurity extends CoreSecurity {
   readonly useCases: SecurityUseCases;
+  readonly names: NodeNames;
+  /** All by which this node is asked for. */
+  hostNames(): readonly string[];
+  /** Those that no other node answers for. */
+  ownHostNames(): readonly string[];
   readonly certificates: NodeCertificates;
   readonly enrolment: Enrolment;
   /** Members that do not know this node; see `RevocationInquiry`. */
@@ -87,26 +84,36 @@ export interface MemberSecurity {
   confirm(password: string, context: CallContext): Promise<void>;
   /** Has the authority of the mesh sign, for an admin. @throws MeshError UNAUTHENTICATED, PERMISSION_DENIED */
   signAsMesh(bytes: Uint8Array, password: string, context: CallContext): Promise<Uint8Array>;
-  /** What is on the disk, and what proves this node to others: before anything listens. */
-  readonly early: readonly Service[];
-  /** What needs all else. */
-  readonly late: readonly Service[];
 }
 
 /** Who may do what on a member, put together. */
 export function createMemberSecurity(config: Config, components: MemberSecurityComponents): MemberSecurity {
-  const { events, names, nodeKey, roster, trust } = components;
-  const { component } = components.context;
+  const { documents, events, features, membership, network, nodeKey, roster, trust } = components;
+  const { component, keys } = components.context;
   const { node } = nodeKey;
+  const machineNames = machineNamesWatch(component("network"));
+  const reachable = () => reachableNames(config, machineNames.current());
+  const sharedAddresses = () => features().flatMap((feature) => feature.sharedAddresses?.() ?? []);
+  const names: NodeNames = {
+    nodeName: () => roster.nameOf(node) ?? config.name,
+    certificateNames() {
+      const { dnsNames, ipAddresses } = reachable();
+      return namesOfNode(names.nodeName(), { dnsNames, ipAddresses: [...sharedAddresses(), ...ipAddresses] });
+    },
+    observe(listener) {
+      const subscriptions = new Subscriptions();
+      subscriptions.add(
+        machineNames.observe(listener),
+        documents.mesh.collection(nodesCollection).observe(listener),
+      );
+      return () => subscriptions.end();
+    },
+  };
   const hasher = new PasswordHasher(component("users"));
   const passwords = passwordKeyring({ trust, hasher });
   const keyring = limitedKeyring({ ...component("users"), keyring: passwords });
-  const certifier = {
-    ...component("certificates"),
-    trust,
-    nodeName: (id: NodeId) => roster.nameOf(id),
-    sharedAddresses: components.sharedAddresses,
-  };
+  const nameOf = (id: NodeId) => roster.nameOf(id);
+  const certifier = { ...component("certificates"), trust, nodeName: nameOf, sharedAddresses };
   const certificates = new NodeCertificates(
     {
       ...component("certificates"),
@@ -115,7 +122,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
       membership: { node, key: nodeKey, trust },
       onRenewed: (expiresAt) => events.emit("security.certificate.renewed", { node, data: { expiresAt } }),
     },
-    { directory: config.dataDir, keys: components.context.keys },
+    { directory: config.dataDir, keys },
   );
   const signCertificates = (key: AuthorityKey) => certifyWaiting(certifier, key);
   /** What has waited for the authority to be unsealed: little or nothing, most of the time. */
@@ -164,19 +171,29 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     ...components,
     ...component("enrolment"),
     keyring,
-    discovery: components.pendingDiscovery,
+    openPendingNetwork: () => openPendingNetwork(component("network")),
+    wipe: () => markForgetting(config.dataDir),
     signCertificates,
   });
+  const joinOrigins = knockOriginsOf(config.join, config.port);
   const inquiry = revocationInquiry({
     ...component("enrolment"),
     trust,
     nodeKey,
-    witnesses: components.witnesses,
+    witnesses: () =>
+      witnessesOf({
+        self: node,
+        members: trust.view.members.keys(),
+        connected: network.status().connections.map(({ peer }) => peer),
+        stateOf: (id) => membership.member(id)?.state,
+        apiUrlsOf: (id) => documents.mesh.collection(announcementsCollection).get(id)?.apiUrls ?? [],
+        joinOrigins,
+      }),
   });
   const apiTokens = new ApiTokens({ trust, keyring }, { node });
   const useCases: SecurityUseCases = {
     authenticator,
-    authorize: (principal, access) => authorize(principal, access, (id) => roster.nameOf(id)),
+    authorize: (principal, access) => authorize(principal, access, nameOf),
     sessions,
     evidence,
     intents: new Intents({ trust, store, nodeKey }),
@@ -197,22 +214,30 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     ),
     audit: auditLog,
     status: (principal) =>
-      sessionStatus(principal, {
-        trust,
-        node,
-        nodeName: names.nodeName(),
-        oidcLabel: provider?.label,
-      }),
+      sessionStatus(principal, { trust, node, nodeName: names.nodeName(), oidcLabel: provider?.label }),
   };
   return {
     useCases,
+    evidence: userEvidence(useCases, features),
+    callAudit: callAudit(useCases),
+    names,
+    // A name that the mesh has certified stays this node's, whatever it is called since: see `reviewRequest`.
+    hostNames: () =>
+      [names.certificateNames(), reachable(), certificates.served().leaf.names].flatMap(
+        ({ dnsNames }) => dnsNames,
+      ),
+    ownHostNames: () =>
+      [...reachable().dnsNames, ...names.certificateNames().dnsNames].filter(
+        (name) => name !== MESH_HOST_NAME,
+      ),
     certificates,
     enrolment,
     unknownTo: () => inquiry.unknownTo(),
     confirm: (password, context) => unlockUser(keyring, actingUser(context), password),
     signAsMesh: (bytes, password, context) =>
       withAuthority(keyring, actingUser(context), password, async (authority) => authority.sign(bytes)),
-    early: [auditLog, store, certificates],
+    // Finding the machine's names takes mDNS a second: after the pins, which float until then, and before the certificates.
+    early: [machineNames, auditLog, store, certificates],
     late: [sessions, enrolment, inquiry],
   };
 }
@@ -240,10 +265,7 @@ function readSecret(file: string): string {
   try {
     return withoutQuotes(decodeTyped(readFileSync(file)));
   } catch (error) {
-    const reason = errorMessage(error);
-    throw new MeshError(
-      "FAILED_PRECONDITION",
-      `Cannot read the file ${file} (oidc-client-secret-file): ${reason}`,
-    );
+    const message = `Cannot read the file ${file} (oidc-client-secret-file): ${errorMessage(error)}`;
+    throw new MeshError("FAILED_PRECONDITION", message);
   }
 }

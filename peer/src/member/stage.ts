@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { levelStore } from "@pi-controller/document";
+import type { Feature } from "@pi-controller/feature";
 import {
   type DescriptorStore,
   hardwareMonitor,
@@ -9,7 +10,6 @@ import {
   systemdStore,
   wearWatch,
 } from "@pi-controller/hardware";
-import { machineNamesWatch } from "@pi-controller/hardware/names";
 import { type Api, createApi, type PeerProtocol } from "@pi-controller/http";
 import {
   AddressBook,
@@ -20,16 +20,13 @@ import {
   pendingDiscovery,
 } from "@pi-controller/mesh";
 import { libp2pNetwork, loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
-import { announcementsCollection, nodesCollection } from "@pi-controller/nodes";
 import type { PinMachine } from "@pi-controller/pins";
 import { type Service, startAll, stopAll, unsyncedPageFile } from "@pi-controller/runtime";
-import { type Board, MESH_HOST_NAME, type MeshError, type StorageProblem } from "@pi-controller/schema";
+import { type Board, type MeshError, type StorageProblem } from "@pi-controller/schema";
 import { defaultRetention, EventLog, publishIntervalMs } from "@pi-controller/telemetry";
 import {
   MeshSecrets,
   memberGater,
-  type NodeNames,
-  namesOfNode,
   nodeKeyOf,
   selfReportSigner,
   Trust,
@@ -44,25 +41,23 @@ import { createMachine } from "../machine/board.ts";
 import { createHost } from "../machine/host.ts";
 import { machineTime } from "../machine/machine-time.ts";
 import { comesBack } from "../machine/systemd.ts";
-import { apiUrlsOf, knockOriginsOf, multiaddrOf, resolveAddress, tcpPortOf } from "../network/addresses.ts";
+import { apiUrlsOf, multiaddrOf, portOf, portsOf, resolveAddress } from "../network/addresses.ts";
 import { apiOptions } from "../network/api-options.ts";
 import { createMulticast } from "../network/multicast.ts";
-import { isPendingAt, openPendingNetwork } from "../network/pending-network.ts";
-import { listensOn, meshHosts, reachableNames } from "../network/reachable-names.ts";
+import { isPendingAt } from "../network/pending-network.ts";
+import { listensOn, meshHosts } from "../network/reachable-names.ts";
 import type { Ports, Stage, StageEnd } from "../stage.ts";
 import { nextBootEpoch } from "../storage/boot-epoch.ts";
-import { DOCUMENT_CLOCKS, DOCUMENTS, GPIO_LEASES, markForgetting } from "../storage/data-directory.ts";
+import { DOCUMENT_CLOCKS, DOCUMENTS, GPIO_LEASES } from "../storage/data-directory.ts";
 import { refusingWrites } from "../storage/disk-problem.ts";
 import { enrolmentSecretsOptions } from "../unclaimed/stage.ts";
 import { buildDateMs } from "../version.ts";
-import { type CoreParts, createMemberCore } from "./core.ts";
+import { createMemberCore } from "./core.ts";
 import { healthOf, type Phase, storageProblem } from "./health.ts";
 import { hostMeshOf } from "./host-mesh.ts";
 import { contested, createMemberIdentity } from "./identity.ts";
 import { createMemberSecurity } from "./security.ts";
-import { callAudit, userEvidence } from "./user-evidence.ts";
 import { userSocketOf } from "./user-socket.ts";
-import { witnessesOf } from "./witnesses.ts";
 
 /** systemd-timesyncd(8) touches it whenever a time server has set the clock. */
 const SYNCHRONISED_FILE = "/run/systemd/timesync/synchronized";
@@ -129,6 +124,7 @@ export async function createMemberStage(
     config.port === 0 && phase === "starting"
       ? []
       : apiUrlsOf(apiAddresses(), config.port || portOf(api.url()));
+  const ports = (): Ports => portsOf(api, network, config);
   const identity = createMemberIdentity(
     {
       ...component("enrolment"),
@@ -161,7 +157,6 @@ export async function createMemberStage(
   );
   const { network, gossip } = links;
   identity.serve(network);
-  const machineNames = machineNamesWatch(component("network"));
   const multicast = createMulticast(config, component);
   const discovery =
     multicast &&
@@ -202,7 +197,6 @@ export async function createMemberStage(
     machine,
     emit: (data) => core.events.emit("storage.wear.high", { node: self, data }),
   });
-  const joinOrigins = knockOriginsOf(config.join, config.port);
   const core = createMemberCore(
     {
       component,
@@ -224,7 +218,19 @@ export async function createMemberStage(
       eventLog,
       board,
       pinMachine: pinMachineOf(config, machine, { ...component("gpio"), store: systemdStore(env) }),
-      security: secure,
+      security: (parts) =>
+        createMemberSecurity(config, {
+          ...parts,
+          context,
+          trust,
+          nodeKey,
+          network,
+          addressBook,
+          secrets,
+          discovery: pending,
+          features: (): readonly Feature[] => core.features,
+          onGone: (reason) => ended.resolve({ kind: "gone", reason }),
+        }),
       features: (parts) =>
         createFeatures({
           ...parts,
@@ -235,7 +241,6 @@ export async function createMemberStage(
           wear,
           identity,
           recentLog: log.recent,
-          hostNames: ownHostNames,
           api: () => api,
           apiUrls,
           ports,
@@ -272,10 +277,7 @@ export async function createMemberStage(
       health: () => healthOf(health, phase),
       security: {
         ...security.useCases,
-        status: (principal) => ({
-          ...security.useCases.status(principal),
-          storage: storageProblem(health),
-        }),
+        status: (principal) => ({ ...security.useCases.status(principal), storage: storageProblem(health) }),
       },
       downloads: core.features.flatMap(({ downloads = [] }) => downloads),
       uploads: core.features.flatMap(({ uploads = [] }) => uploads),
@@ -284,7 +286,7 @@ export async function createMemberStage(
       tls: security.certificates,
     },
     {
-      ...apiOptions(config, { version, hostNames }),
+      ...apiOptions(config, { version, hostNames: () => security.hostNames() }),
       userSocket: userSocketOf(config, env["RUNTIME_DIRECTORY"], log.component("api")),
     },
   );
@@ -294,9 +296,7 @@ export async function createMemberStage(
     // The pins ask the machine how it is before they are driven.
     ...machineServices,
     ...core.services,
-    ...(multicast === undefined ? [] : [multicast]),
-    ...(discovery === undefined ? [] : [discovery]),
-    ...(pending === undefined ? [] : [pending]),
+    ...[multicast, discovery, pending].filter((service) => service !== undefined),
     ...ownHost.services,
     ...core.lateServices,
     api,
@@ -355,102 +355,12 @@ export async function createMemberStage(
     ports,
   };
 
-  function ports(): Ports {
-    return {
-      port: portOf(api.url()),
-      meshPort: tcpPortOf(network.status().addresses[0]) ?? config.meshPort,
-    };
-  }
-
   function peerProtocols(): readonly PeerProtocol[] {
     const { methods, topics } = links.inventory();
     return [
       ...methods.map((name) => ({ protocol: "request", name, access: "member" }) as const),
       ...topics.map((name) => ({ protocol: "gossip", name, access: "member" }) as const),
     ];
-  }
-
-  /** A name that the mesh has certified stays this node's, whatever it is called since: see `reviewRequest`. */
-  function hostNames(): readonly string[] {
-    const { names, certificates } = security;
-    return [
-      ...names.certificateNames().dnsNames,
-      ...reachableNames(config, machineNames.current()).dnsNames,
-      ...certificates.served().leaf.names.dnsNames,
-    ];
-  }
-
-  function ownHostNames(): readonly string[] {
-    return [
-      ...reachableNames(config, machineNames.current()).dnsNames,
-      ...security.names.certificateNames().dnsNames,
-    ].filter((name) => name !== MESH_HOST_NAME);
-  }
-
-  function sharedAddresses(): readonly string[] {
-    return core.features.flatMap((feature) => feature.sharedAddresses?.() ?? []);
-  }
-
-  function verifyOther(evidence: string) {
-    for (const { verify } of core.features) {
-      const requester = verify?.(evidence);
-      if (requester !== undefined) return requester;
-    }
-    return undefined;
-  }
-
-  function secure(parts: CoreParts) {
-    const { roster } = parts;
-    const names: NodeNames = {
-      nodeName: () => roster.nameOf(self) ?? config.name,
-      certificateNames() {
-        const { dnsNames, ipAddresses } = reachableNames(config, machineNames.current());
-        const addresses = { dnsNames, ipAddresses: [...sharedAddresses(), ...ipAddresses] };
-        return namesOfNode(roster.nameOf(self) ?? config.name, addresses);
-      },
-      observe(listener) {
-        const subscriptions = [
-          machineNames.observe(listener),
-          parts.documents.mesh.collection(nodesCollection).observe(listener),
-        ];
-        return () => {
-          for (const unsubscribe of subscriptions) unsubscribe();
-        };
-      },
-    };
-    const made = createMemberSecurity(config, {
-      ...parts,
-      context,
-      trust,
-      nodeKey,
-      network,
-      addressBook,
-      secrets,
-      names,
-      sharedAddresses,
-      pendingDiscovery: pending,
-      witnesses: () =>
-        witnessesOf({
-          self,
-          members: trust.view.members.keys(),
-          connected: network.status().connections.map(({ peer }) => peer),
-          stateOf: (node) => parts.membership.member(node)?.state,
-          apiUrlsOf: (node) =>
-            parts.documents.mesh.collection(announcementsCollection).get(node)?.apiUrls ?? [],
-          joinOrigins,
-        }),
-      openPendingNetwork: () => openPendingNetwork(component("network")),
-      wipe: () => markForgetting(config.dataDir),
-      onGone: (reason) => ended.resolve({ kind: "gone", reason }),
-    });
-    return {
-      ...made,
-      names,
-      evidence: userEvidence(made.useCases, verifyOther),
-      callAudit: callAudit(made.useCases),
-      // Finding the machine's names takes mDNS a second: after the pins, which float until then, and before the certificates.
-      early: [machineNames, ...made.early],
-    };
   }
 }
 
@@ -471,8 +381,4 @@ function pinMachineOf(
     time: machineTime(),
     measure: () => machine.sample(),
   };
-}
-
-function portOf(url: string): number {
-  return Number(new URL(url).port);
 }

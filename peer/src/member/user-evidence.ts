@@ -1,15 +1,16 @@
 import { earlierAuditMethod, type Principal, type SecurityUseCases } from "@pi-controller/access";
 import { listAuditRecords } from "@pi-controller/access/contract";
+import type { Feature } from "@pi-controller/feature";
 import type { CallAudit, Requester, UserEvidence } from "@pi-controller/procedures";
 
 /**
  * Who asks, and what they may, by what security knows of them.
  *
- * @param others verifies evidence of those who are no users; undefined for what is none
+ * @param features some verify evidence of those who are no users
  */
 export function userEvidence(
   { authorize, evidence, intents }: Pick<SecurityUseCases, "authorize" | "evidence" | "intents">,
-  others: (text: string) => Promise<Requester> | undefined,
+  features: () => readonly Feature[],
 ): UserEvidence {
   const requesterOf = (principal: Principal): Requester => ({
     userName: principal.userName,
@@ -17,7 +18,13 @@ export function userEvidence(
     refusal: (access) => authorize(principal, access),
   });
   return {
-    verify: async (text, from) => others(text) ?? requesterOf(await evidence.verify(text, from)),
+    async verify(text, from) {
+      for (const { verify } of features()) {
+        const requester = verify?.(text);
+        if (requester !== undefined) return requester;
+      }
+      return requesterOf(await evidence.verify(text, from));
+    },
     verifyIntent: async (signature, digest, { isLasting } = { isLasting: false }) =>
       requesterOf(
         await (isLasting ? intents.verifyLasting(signature, digest) : intents.verify(signature, digest)),

@@ -1,9 +1,10 @@
 import { isIP, isIPv6 } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
 import type { UsedNetwork } from "@pi-controller/firewall";
-import { addressesOf, lookUpHost, parseJoinTarget } from "@pi-controller/mesh";
+import { addressesOf, lookUpHost, type Network, parseJoinTarget } from "@pi-controller/mesh";
 import { errorCode } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
+import type { Ports, Stage } from "../stage.ts";
 
 /** The multiaddr of a TCP port on an address of this machine. */
 export function multiaddrOf(address: string, port: number): string {
@@ -14,6 +15,15 @@ export function multiaddrOf(address: string, port: number): string {
 export function tcpPortOf(multiaddr: string | undefined): number | undefined {
   const [, port] = /\/tcp\/(\d+)/.exec(multiaddr ?? "") ?? [];
   return port === undefined ? undefined : Number(port);
+}
+
+export function portOf(url: string): number {
+  return Number(new URL(url).port);
+}
+
+/** Where a stage listens, once it is started. */
+export function portsOf(api: Pick<Stage, "url">, network: Network, config: Pick<Config, "meshPort">): Ports {
+  return { port: portOf(api.url()), meshPort: tcpPortOf(network.status().addresses[0]) ?? config.meshPort };
 }
 
 /**
@@ -39,7 +49,7 @@ export function apiUrlsOf(multiaddrs: readonly string[], port: number): readonly
 /** Pure: ports of a peer that others use, and who may, as its firewall opens them. */
 export function portsForOthers(
   { allowFrom, listen, mdns }: Pick<Config, "allowFrom" | "listen" | "mdns">,
-  { meshPort, port }: { readonly meshPort: number; readonly port: number },
+  { meshPort, port }: Ports,
 ): Pick<UsedNetwork, "mdns" | "meshPort" | "page"> {
   const from = allowFrom.length === 0 ? null : allowFrom;
   return { page: listen.every(isLoopback) ? null : { port, from }, meshPort, mdns };

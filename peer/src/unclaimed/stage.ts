@@ -31,7 +31,7 @@ import {
   knockOriginsOf,
   macAddressesOf,
   multiaddrOf,
-  tcpPortOf,
+  portsOf,
 } from "../network/addresses.ts";
 import { apiOptions } from "../network/api-options.ts";
 import { createMulticast } from "../network/multicast.ts";
@@ -103,27 +103,28 @@ export async function createUnclaimedStage(config: Config, context: StageContext
     },
     { directory: config.dataDir, keys: context.keys },
   );
-  const signFirst = (mesh: FoundedMesh) =>
-    firstCertificate(
-      { ...component("certificates"), certificates, nodeKey, nodeName: config.name, now },
-      mesh,
-    );
-  const store = async (meshId: string, envelopes: readonly Envelope[]) =>
-    TrustStore.create(config.dataDir, meshId, envelopes).close();
-  const hasher = new PasswordHasher(component("users"));
+  /** What it takes to make a mesh of this node: a new one, or that of a backup. */
+  const founding = {
+    nodeKey,
+    hasher: new PasswordHasher(component("users")),
+    createRoot: (meshName: string) => createRoot(meshName, now()),
+    signFirst: (mesh: FoundedMesh) =>
+      firstCertificate(
+        { ...component("certificates"), certificates, nodeKey, nodeName: config.name, now },
+        mesh,
+      ),
+    store: async (meshId: string, envelopes: readonly Envelope[]) =>
+      TrustStore.create(config.dataDir, meshId, envelopes).close(),
+  };
   const { machine } = createMachine(component("hardware"), config);
   const node = new UnclaimedNode(
     {
       ...component("enrolment"),
+      ...founding,
       network,
-      nodeKey,
       secrets,
       announcer,
-      hasher,
-      createRoot: (meshName) => createRoot(meshName, now()),
       certificateRequest: () => certificates.certificateRequest(self, nodeKey),
-      signFirst,
-      store,
     },
     {
       ...secretsOptions,
@@ -135,11 +136,8 @@ export async function createUnclaimedStage(config: Config, context: StageContext
   );
   const restore = async (request: RestoreRequest) => {
     const { restoreMesh } = await import("../wiring/backups/restore-mesh.ts");
-    const components = { nodeKey, signer: selfReportSigner(privateKey), hasher, signFirst, store, now };
-    return restoreMesh({ ...components, createRoot: (meshName) => createRoot(meshName, now()) }, request, {
-      dataDirectory: config.dataDir,
-      nodeName: config.name,
-    });
+    const components = { ...founding, signer: selfReportSigner(privateKey), now };
+    return restoreMesh(components, request, { dataDirectory: config.dataDir, nodeName: config.name });
   };
   const setup: SetupUseCases = {
     ...node.setup,
@@ -153,15 +151,11 @@ export async function createUnclaimedStage(config: Config, context: StageContext
       hostNames: () => [...certificateNames().dnsNames, ...reachable().dnsNames],
     }),
   );
-  const ports = () => ({
-    port: Number(new URL(api.url()).port),
-    meshPort: tcpPortOf(network.status().addresses[0]) ?? config.meshPort,
-  });
+  const ports = () => portsOf(api, network, config);
   const services: readonly Service[] = [
     machineNames,
     network,
-    ...(multicast === undefined ? [] : [multicast]),
-    ...(announcer === undefined ? [] : [announcer]),
+    ...[multicast, announcer].filter((service) => service !== undefined),
     certificates,
     node,
     api,

@@ -7,16 +7,9 @@ import {
 } from "@pi-controller/schema";
 import type { MetricFamily, MetricSample } from "./text.ts";
 
-const PAGE = 500;
-
 /** Figures of all nodes that this peer knows. What is not current is left out, never shown as if it were. */
 export function nodeMetrics(nodes: Pick<NodeUseCases, "list" | "mesh">): readonly MetricFamily[] {
-  const views: NodeView[] = [];
-  for (let cursor: string | null | undefined; cursor !== null; ) {
-    const page = nodes.list({ limit: PAGE, sort: "name", cursor: cursor ?? undefined });
-    views.push(...page.items);
-    cursor = page.nextCursor;
-  }
+  const views = nodes.list({ limit: Number.POSITIVE_INFINITY, sort: "name" }).items;
   return [...nodeFamilies(views), ...sampleFamilies(views), ...meshFamilies(nodes.mesh())];
 }
 

@@ -1,8 +1,8 @@
-import { isIP, isIPv6 } from "node:net";
+import { isIP } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
 import type { UsedNetwork } from "@pi-controller/firewall";
 import { addressesOf, lookUpHost, type Network, parseJoinTarget } from "@pi-controller/mesh";
-import { errorCode } from "@pi-controller/runtime";
+import { errorCode, isLoopback, urlHost } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
 import type { Ports, Stage } from "../stage.ts";
 
@@ -33,15 +33,10 @@ export function portsOf(api: Pick<Stage, "url">, network: Network, config: Pick<
  * @param multiaddrs at which the peer can be reached
  */
 export function apiUrlsOf(multiaddrs: readonly string[], port: number): readonly string[] {
-  const hosts = multiaddrs.flatMap((address) => {
-    const [, version, host] = /^\/ip([46])\/([^/]+)(?:\/|$)/.exec(address) ?? [];
-    return host === undefined
-      ? []
-      : [{ host: version === "6" ? `[${host}]` : host, isLoopback: isLoopback(host) }];
-  });
-  const others = hosts.filter((host) => !host.isLoopback);
+  const hosts = multiaddrs.flatMap((address) => /^\/ip[46]\/([^/]+)(?:\/|$)/.exec(address)?.[1] ?? []);
+  const others = hosts.filter((host) => !isLoopback(host));
   const urls = (others.length > 0 ? others : hosts).map(
-    ({ host, isLoopback }) => `${isLoopback ? "http" : "https"}://${host}:${port}`,
+    (host) => `${isLoopback(host) ? "http" : "https"}://${urlHost(host)}:${port}`,
   );
   return [...new Set(urls)];
 }
@@ -64,11 +59,6 @@ export function macAddressesOf(interfaces: NodeJS.Dict<NetworkInterfaceInfo[]>):
   return [...new Set(infos.filter(isOfAdapter).map(({ mac }) => mac))];
 }
 
-/** @param host an IP address */
-export function isLoopback(host: string): boolean {
-  return host === "::1" || host.startsWith("127.");
-}
-
 /**
  * Pure: where a node that carries a join token knocks: at the APIs of the peers that it was told to connect to. They
  * listen for peers where it was told, and for people at the port that this peer is given as well, as on every Pi
@@ -86,8 +76,7 @@ export function knockOriginsOf(join: readonly string[], port: number): readonly 
 
 function urlHostOf(text: string): string {
   const target = parseJoinTarget(text);
-  const host = target.kind === "host" ? target.host : (target.address.split("/")[2] ?? "");
-  return isIPv6(host) ? `[${host}]` : host;
+  return urlHost(target.kind === "host" ? target.host : (target.address.split("/")[2] ?? ""));
 }
 
 /**

@@ -1,8 +1,7 @@
 import { type Mdns, mdns } from "@pi-controller/mesh";
-import { lastingInterfaces } from "@pi-controller/runtime";
+import { isLoopback, lastingInterfaces } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
 import type { Component } from "../create-peer.ts";
-import { isLoopback } from "./addresses.ts";
 
 /**
  * Multicast DNS as the peer is to speak it: not at all, or only within this machine when nobody else could connect.

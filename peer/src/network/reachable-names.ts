@@ -1,8 +1,8 @@
 import { isIPv4, isIPv6 } from "node:net";
 import { networkInterfaces } from "node:os";
 import type { MachineNames } from "@pi-controller/hardware/names";
+import { isLoopback, urlHost } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
-import { isLoopback } from "./addresses.ts";
 
 /** Where the peer listens, and what its operator calls it. */
 export type ReachableConfig = Pick<Config, "listen" | "hostName" | "allowFrom">;
@@ -66,9 +66,8 @@ export function pageUrls(
 ): readonly string[] {
   const addresses = machine.addresses.filter((address) => listensOn(config, address));
   if (addresses.length === 0) return [];
-  const hosts = addresses.map((address) => (isIPv6(address) ? `[${address}]` : address));
   const port = config.port === 443 ? "" : `:${config.port}`;
-  return [...new Set([...config.hostName, ...machine.answered, ...hosts])].map(
+  return [...new Set([...config.hostName, ...machine.answered, ...addresses.map(urlHost)])].map(
     (host) => `https://${host}${port}`,
   );
 }

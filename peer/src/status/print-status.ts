@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { readMachineNames } from "@pi-controller/hardware/names";
-import { errorCode } from "@pi-controller/runtime";
+import { errorCode, urlHost } from "@pi-controller/runtime";
 import { healthSchema, sessionStatusSchema } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Config } from "../config/config.ts";
@@ -66,9 +66,8 @@ async function ask<Answer>(
   path: string,
   schema: z.ZodType<Answer>,
 ): Promise<Answer | undefined> {
-  const host = ownHost(config);
   try {
-    const url = `http://${host.includes(":") ? `[${host}]` : host}:${config.port}${path}`;
+    const url = `http://${urlHost(ownHost(config))}:${config.port}${path}`;
     const answer = await fetch(url, { signal: AbortSignal.timeout(ANSWER_WITHIN_MS) });
     return schema.safeParse(await answer.json()).data;
   } catch {

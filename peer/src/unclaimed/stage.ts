@@ -4,7 +4,7 @@ import { helperHost } from "@pi-controller/hosts/helper";
 import { createSetupApi } from "@pi-controller/http";
 import { AddressBook, hostAnnouncer, openGater, pageAnnouncer, pendingAnnouncer } from "@pi-controller/mesh";
 import { libp2pRequests, loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
-import { type Service, startAll, stopAll } from "@pi-controller/runtime";
+import { isLoopback, type Service, startAll, stopAll } from "@pi-controller/runtime";
 import type { RestoreRequest } from "@pi-controller/schema";
 import {
   createRoot,
@@ -25,14 +25,7 @@ import {
 import type { Config } from "../config/config.ts";
 import type { StageContext } from "../create-peer.ts";
 import { createMachine, isSimulated } from "../machine/board.ts";
-import {
-  apiUrlsOf,
-  isLoopback,
-  knockOriginsOf,
-  macAddressesOf,
-  multiaddrOf,
-  portsOf,
-} from "../network/addresses.ts";
+import { apiUrlsOf, knockOriginsOf, macAddressesOf, multiaddrOf, portsOf } from "../network/addresses.ts";
 import { apiOptions } from "../network/api-options.ts";
 import { createMulticast } from "../network/multicast.ts";
 import { meshHosts, pageUrls, reachableNames } from "../network/reachable-names.ts";

@@ -13,7 +13,15 @@ export { Emitter, type Unsubscribe } from "./emitter.ts";
 export { errorCode, errorMessage, toError } from "./errors.ts";
 export { ifThere, makeDirectory, readAt } from "./files.ts";
 export { type Logger, LogLimiter, limitedLogger, silentLogger } from "./logger.ts";
-export { lastingInterfaces, passingAddresses, plainAddress, senderOf } from "./network-addresses.ts";
+export {
+  isLoopback,
+  lastingInterfaces,
+  normalIp,
+  passingAddresses,
+  plainAddress,
+  senderOf,
+  urlHost,
+} from "./network-addresses.ts";
 export type { NodeClock, NodeClockStatus, TimeBasis } from "./node-clock.ts";
 export { PatientChecks } from "./patient-checks.ts";
 export { type KeyCipher, plainKeys, writePrivateFile } from "./private-file.ts";

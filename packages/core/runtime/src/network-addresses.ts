@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { isIPv6 } from "node:net";
+import { isIPv4, isIPv6 } from "node:net";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 
 /**
@@ -15,6 +15,21 @@ export function plainAddress(address: string): string {
     .slice(6)
     .flatMap((group) => [group >> 8, group & 0xff])
     .join(".");
+}
+
+/** An address of IPv6 as RFC 5952 writes it; all else stays as it is. @param address without a zone */
+export function normalIp(address: string): string {
+  return isIPv6(address) ? new URL(`http://[${address}]`).hostname.slice(1, -1) : address;
+}
+
+/** @param address an IP address in its normal form */
+export function isLoopback(address: string): boolean {
+  return address === "::1" || (isIPv4(address) && address.startsWith("127."));
+}
+
+/** A name or an address as it stands in a URL: one of IPv6 in brackets. */
+export function urlHost(host: string): string {
+  return host.includes(":") ? `[${host}]` : host;
 }
 
 /**
@@ -33,8 +48,7 @@ export function senderOf(address: string): string {
 /** @param address valid. @returns its eight groups of 16 bits */
 function ipv6Groups(address: string): number[] {
   // URL writes it in one way only, with an IPv4 tail turned into groups (WHATWG URL, IPv6 serializer).
-  const canonical = new URL(`http://[${address}]`).hostname.slice(1, -1);
-  const [head = "", tail] = canonical.split("::");
+  const [head = "", tail] = normalIp(address).split("::");
   const parse = (part: string | undefined) =>
     part === undefined || part === "" ? [] : part.split(":").map((group) => Number.parseInt(group, 16));
   const before = parse(head);

@@ -1,4 +1,5 @@
-import { isIP, isIPv6 } from "node:net";
+import { isIP } from "node:net";
+import { normalIp } from "@pi-controller/runtime";
 import { MESH_HOST_NAME } from "@pi-controller/schema";
 
 /** What a certificate speaks for. */
@@ -79,10 +80,6 @@ export function isDnsName(name: string): boolean {
     name.split(".").every((label) => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(label)) &&
     isIP(name) === 0
   );
-}
-
-export function normalIp(address: string): string {
-  return isIPv6(address) ? new URL(`http://[${address}]`).hostname.slice(1, -1) : address;
 }
 
 function isSameSet(one: readonly string[], other: readonly string[]): boolean {

@@ -1,6 +1,7 @@
 import { createPublicKey, type KeyObject, verify, X509Certificate } from "node:crypto";
+import { normalIp } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { type CertificateNames, normalIp } from "./certificate-names.ts";
+import type { CertificateNames } from "./certificate-names.ts";
 import type { RequestParts } from "./x509-builder.ts";
 
 /** What there is to know of a certificate without making one: read by OpenSSL, so that no library is loaded. */

@@ -1,9 +1,10 @@
 import { connect } from "node:net";
+import { isLoopback } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { nodeId } from "../testing/samples.ts";
 import { asUser, startApi } from "../testing/start-api.ts";
-import { clientFilter, isLoopback, normalAddress } from "./connection-info.ts";
+import { clientFilter, normalAddress } from "./connection-info.ts";
 
 describe("normalAddress", () => {
   it.each([

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from "node:http";
-import { isIP, isIPv4, isIPv6, type Socket } from "node:net";
+import { isIP, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { Arrival } from "@pi-controller/procedures";
-import { plainAddress } from "@pi-controller/runtime";
+import { isLoopback, normalIp, plainAddress } from "@pi-controller/runtime";
 import { addressFilter } from "@pi-controller/trust";
 
 /** How a request came to this peer. */
@@ -83,13 +83,7 @@ export function endsOf(socket: Socket): Pick<ConnectionInfo, "remoteAddress" | "
  * @param address as a socket tells it; what is no address stays as it is
  */
 export function normalAddress(address: string): string {
-  const plain = plainAddress(address);
-  return isIPv6(plain) ? new URL(`http://[${plain}]`).hostname.slice(1, -1) : plain;
-}
-
-/** @param address in its normal form */
-export function isLoopback(address: string): boolean {
-  return address === "::1" || (isIPv4(address) && address.startsWith("127."));
+  return normalIp(plainAddress(address));
 }
 
 /**

@@ -1,4 +1,5 @@
 import { isIPv6 } from "node:net";
+import { urlHost } from "@pi-controller/runtime";
 import { homeLabelOf } from "@pi-controller/schema";
 import { normalAddress } from "./connection-info.ts";
 
@@ -19,11 +20,11 @@ export type HostCheck = (hostHeader: string | undefined, localAddress: string) =
  * @param hostNames more names that are this peer's, asked anew for every request
  */
 export function createHostCheck(hosts: readonly string[], hostNames: () => readonly string[]): HostCheck {
-  const known = new Set([...LOOPBACK_NAMES, ...hosts.map(inHeader)].map((name) => name.toLowerCase()));
+  const known = new Set([...LOOPBACK_NAMES, ...hosts.map(urlHost)].map((name) => name.toLowerCase()));
   return (hostHeader, localAddress) => {
     if (hostHeader === undefined) return false;
     const name = hostNameOf(hostHeader);
-    if (known.has(name) || name === inHeader(localAddress)) return true;
+    if (known.has(name) || name === urlHost(localAddress)) return true;
     return hostNames().some((each) => {
       const own = each.toLowerCase();
       return own === name || own === withoutNumber(name) || withoutNumber(own) === name;
@@ -40,10 +41,6 @@ function withoutNumber(name: string): string {
   return label === undefined ? name : `${label.replace(/-\d{1,3}$/, "")}${name.slice(label.length)}`;
 }
 
-function inHeader(host: string): string {
-  return host.includes(":") ? `[${host}]` : host;
-}
-
 /** `name:8080` without its port, `[::1]:8080` too; an address of IPv6 in its normal form, without a zone. */
 function hostNameOf(hostHeader: string): string {
   const name = hostHeader
@@ -51,7 +48,7 @@ function hostNameOf(hostHeader: string): string {
     .replace(/:\d+$/, "")
     .replace(/(?<=[^.])\.$/, "");
   const [, address] = /^\[([0-9a-f:.]+)(?:%[^\]]*)?\]$/.exec(name) ?? [];
-  return address !== undefined && isIPv6(address) ? inHeader(normalAddress(address)) : name;
+  return address !== undefined && isIPv6(address) ? urlHost(normalAddress(address)) : name;
 }
 
 interface Sent {

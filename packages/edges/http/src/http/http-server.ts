@@ -7,7 +7,7 @@ import {
 } from "node:http";
 import type { AddressInfo, Server as NetServer, Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { type Clock, type Logger, type Random, senderOf } from "@pi-controller/runtime";
+import { type Clock, isLoopback, type Logger, type Random, senderOf, urlHost } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { ApiSettings } from "../options.ts";
 import { Arrivals } from "./arrivals.ts";
@@ -16,7 +16,6 @@ import {
   believeProxy,
   connectionInfo,
   endsOf,
-  isLoopback,
   normalAddress,
   noteOpened,
   setUnixUser,
@@ -88,7 +87,7 @@ export function httpServer(components: ServerComponents, options: Options): Http
     const { host, port } = hosts.find((each) => isLoopback(each.host)) ?? first ?? { host: "", port: 0 };
     const connection = { secure: false, loopback: isLoopback(host) };
     const decision = decidePlain(connection, plainHttp, tls !== undefined);
-    return `${decision === "redirect" ? "https" : "http"}://${host.includes(":") ? `[${host}]` : host}:${port}`;
+    return `${decision === "redirect" ? "https" : "http"}://${urlHost(host)}:${port}`;
   }
 
   async function start(signal: AbortSignal): Promise<void> {

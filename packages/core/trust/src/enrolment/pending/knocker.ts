@@ -1,7 +1,14 @@
 import { request } from "node:https";
-import { isIPv6 } from "node:net";
 import { type LookUpHost, lookUpHost } from "@pi-controller/mesh";
-import { backoffMs, type Clock, errorMessage, type Logger, type Random, sleep } from "@pi-controller/runtime";
+import {
+  backoffMs,
+  type Clock,
+  errorMessage,
+  type Logger,
+  type Random,
+  sleep,
+  urlHost,
+} from "@pi-controller/runtime";
 import { type EnrolmentKnock, MeshError, type NodeId } from "@pi-controller/schema";
 import { type JoinTokenSecret, joinTokenSigningKey, toBase64Url } from "../../crypto/index.ts";
 import { knockBytes } from "../protocol/transcript.ts";
@@ -93,7 +100,7 @@ export async function httpsKnock(
   try {
     for (const address of await lookUp(new URL(origin).hostname.replace(/^\[|\]$/g, ""))) {
       const url = new URL(PATH, origin);
-      url.hostname = isIPv6(address) ? `[${address}]` : address;
+      url.hostname = urlHost(address);
       const refusal = await knockAt(url, JSON.stringify(knock), signal);
       if (refusal === undefined) return;
       reasons.push(`${url.host}: ${refusal}`);

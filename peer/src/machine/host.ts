@@ -35,23 +35,19 @@ export interface HostComponents {
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
+type HostConfig = Pick<Config, "board" | "dataDir">;
+
 /**
  * Root's part of the machine that this peer runs on: by the root helper, or simulated with a simulated board. In a pod, what
  * Kubernetes needs of it is done by the pod's own rights.
  */
-export async function createHost(
-  components: HostComponents,
-  config: Pick<Config, "board" | "dataDir">,
-): Promise<OwnHost> {
+export async function createHost(components: HostComponents, config: HostConfig): Promise<OwnHost> {
   const own = await createOwnHost(components, config);
   const pod = podHost(components.env);
   return pod === undefined ? own : { ...own, host: { ...own.host, ...pod.host }, podDevices: pod.podDevices };
 }
 
-async function createOwnHost(
-  components: HostComponents,
-  config: Pick<Config, "board" | "dataDir">,
-): Promise<OwnHost> {
+async function createOwnHost(components: HostComponents, config: HostConfig): Promise<OwnHost> {
   if (isSimulated(config)) {
     const { simulatedHost } = await import("@pi-controller/hosts/simulated");
     const options = { dataDirectory: config.dataDir, version: productVersion() };

@@ -1,12 +1,9 @@
 import { AddressBook, type Network, openGater } from "@pi-controller/mesh";
 import { libp2pRequests, temporaryKey } from "@pi-controller/mesh/libp2p";
-import type { Clock, Logger } from "@pi-controller/runtime";
+import type { Component } from "../create-peer.ts";
 import { resolveAddress } from "./addresses.ts";
 
-interface Components {
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
+type Components = ReturnType<Component>;
 
 const MAX_CONNECTIONS = 2;
 const LOOK_TIMEOUT_MS = 3_000;

@@ -1,8 +1,8 @@
 import { createPrivateKey } from "node:crypto";
-import { open, readdir, readFile, readlink, rename, rm, stat } from "node:fs/promises";
+import { lstat, open, readdir, readFile, readlink, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
-import { errorCode, errorMessage, type KeyCipher, type Logger } from "@pi-controller/runtime";
+import { errorCode, errorMessage, ifThere, type KeyCipher, type Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { TrustStore } from "@pi-controller/trust";
 import {
@@ -205,15 +205,8 @@ async function kindOf(path: string): Promise<Kind | undefined> {
     return found.isFile() ? "file" : found.isDirectory() ? "directory" : "device";
   } catch (error) {
     if (errorCode(error) !== "ENOENT") throw error;
-    return (await isLink(path)) ? "broken link" : undefined;
+    return (await ifThere(lstat(path))) === undefined ? undefined : "broken link";
   }
-}
-
-async function isLink(path: string): Promise<boolean> {
-  return readlink(path).then(
-    () => true,
-    () => false,
-  );
 }
 
 async function problemOfKey(path: string, keys: KeyCipher): Promise<string | undefined> {

@@ -11,6 +11,7 @@ export {
   type SecurityProceduresComponents,
   securityProcedures,
 } from "./procedures.ts";
+export { sessionExpired } from "./sessions/session.ts";
 export { defaultSessionOptions, SessionStore } from "./sessions/session-store.ts";
 export { createSessions } from "./sessions/sessions.ts";
 export { ApiTokens } from "./tokens/api-tokens.ts";

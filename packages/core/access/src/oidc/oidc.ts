@@ -1,14 +1,18 @@
-import { type Clock, type Logger, RateLimiter, RecentMap, senderOf } from "@pi-controller/runtime";
+import { type Clock, RateLimiter, RecentMap, senderOf } from "@pi-controller/runtime";
 import { MeshError, type NodeId, requireNoWait } from "@pi-controller/schema";
 import type { RequestOrigin, StatementOf, Trust } from "@pi-controller/trust";
 import * as z from "zod";
 import type { SessionStore } from "../sessions/session-store.ts";
 import { type BegunSession, beginSession } from "../sessions/sessions.ts";
-import { createOidcProvider, type IdentityClaims, type OidcOptions, type OidcProvider } from "./provider.ts";
+import {
+  createOidcProvider,
+  type IdentityClaims,
+  type OidcOptions,
+  type OidcProvider,
+  type ProviderComponents,
+} from "./provider.ts";
 
-export interface OidcLoginsComponents {
-  readonly clock: Pick<Clock, "monotonic">;
-  readonly logger: Logger;
+export interface OidcLoginsComponents extends ProviderComponents {
   readonly trust: Pick<Trust, "view" | "now">;
   readonly store: SessionStore;
 }

@@ -52,18 +52,13 @@ export interface LeafState {
   readonly nowMs: number;
   /** What the node is called now, besides the loopback. */
   readonly names: CertificateNames;
-  readonly leaf?: {
+  readonly leaf?: Pick<CertificateFacts, "names" | "notBeforeMs" | "notAfterMs"> & {
     /** Fingerprint of the authority's certificate; null when self-signed. */
     readonly authority: string | null;
-    readonly names: CertificateNames;
-    readonly notBeforeMs: number;
-    readonly notAfterMs: number;
   };
   /** This node's own, as the mesh's authority has certified it last. */
-  readonly authority?: {
-    readonly fingerprint: string;
+  readonly authority?: Pick<CertificateFacts, "fingerprint" | "notAfterMs"> & {
     readonly permitted: CertificateNames;
-    readonly notAfterMs: number;
   };
 }
 

@@ -4,6 +4,7 @@ import {
   type PresentedCredentials,
   type Principal,
   type SecurityUseCases,
+  sessionExpired,
 } from "@pi-controller/access";
 import { accessOf, type Right } from "@pi-controller/procedures";
 import { type Clock, RateLimiter } from "@pi-controller/runtime";
@@ -97,12 +98,12 @@ export function createAccessControl({ security, clock, node }: Components, limit
    * @throws MeshError UNAUTHENTICATED
    */
   function recheck({ principal }: Caller): void {
-    if (principal !== undefined && !security.authenticator.stillValid(principal)) throw loginOver();
+    if (principal !== undefined && !security.authenticator.stillValid(principal)) throw sessionExpired();
   }
 
   /** Asked now and then of what goes on for long. @returns why it must end; undefined while it may go on */
   function objection(principal: Principal, access: Access): MeshError | undefined {
-    if (!security.authenticator.stillValid(principal)) return loginOver();
+    if (!security.authenticator.stillValid(principal)) return sessionExpired();
     const reason = security.authorize(principal, access);
     return reason === undefined ? undefined : new MeshError("PERMISSION_DENIED", reason);
   }
@@ -129,10 +130,6 @@ function oidcStateOf(request: IncomingMessage, name: string): string | undefined
     if (error instanceof MeshError) return undefined;
     throw error;
   }
-}
-
-function loginOver(): MeshError {
-  return new MeshError("UNAUTHENTICATED", "Your session has expired: log in again");
 }
 
 /** A caller who is known only by where they ask from. */

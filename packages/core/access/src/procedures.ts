@@ -28,9 +28,10 @@ export function securityProcedures(components: SecurityProceduresComponents): re
     local(contract.createJwt, (_, by, { credentials }) => sessions.jwt(by, credentials)),
     local(contract.createStopPass, (_, by, { credentials }) => sessions.stopPass(by, credentials)),
     local(contract.listSessions, ({ all }, by) => ({ items: [...sessions.list(by, all === "true")] })),
-    local(contract.endSession, ({ id }, by, requester) =>
-      sessions.end(id, by, requester.refusal({ verb: "delete", resource: "sessions" }) === undefined),
-    ),
+    local(contract.endSession, ({ id }, by, requester) => {
+      const mayEndAll = requester.refusal({ verb: "delete", resource: "sessions" }) === undefined;
+      return sessions.end(id, by, mayEndAll);
+    }),
     local(contract.listApiTokens, ({ all }, by) => ({ items: [...apiTokens.list(by, all === "true")] })),
     local(contract.createApiToken, (request, by) => apiTokens.create(request, by)),
     local(contract.revokeApiToken, ({ id, ...confirmation }, by) => apiTokens.revoke(id, confirmation, by)),

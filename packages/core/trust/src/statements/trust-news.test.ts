@@ -15,7 +15,8 @@ async function withoutCarriers(
 ): Promise<TrustFixture> {
   const fixture = await TrustFixture.create(size);
   fixtures.push(fixture);
-  for (const { network, trust } of fixture.peers) await createTrustNews({ network, trust }).start();
+  for (const { network, trust } of fixture.peers)
+    await createTrustNews({ network, trust }).start(new AbortController().signal);
   if (links === undefined) await fixture.connectAll();
   else for (const [one, other] of links) await fixture.connect(fixture.peer(one), fixture.peer(other));
   for (const { carrier } of fixture.peers) await carrier.stop();

@@ -1,5 +1,5 @@
 import { decodeJson, encodeJson, type Network } from "@pi-controller/mesh";
-import { Subscriptions } from "@pi-controller/runtime";
+import { backgroundService } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { claimedKey } from "./signed-statement.ts";
@@ -28,36 +28,30 @@ export type TrustNews = ReturnType<typeof createTrustNews>;
  * document to be exchanged, as a revocation, or anything on a node that is about to be gone.
  */
 export function createTrustNews({ network, trust }: TrustNewsComponents) {
-  const subscriptions = new Subscriptions();
   let published: readonly string[] = [];
 
+  const service = backgroundService("trust news", (subscriptions) => {
+    subscriptions.add(
+      network.handle(METHOD, async ({ from, payload }) => {
+        const { envelopes } = parseInput(newsSchema, decodeJson(payload), "news of the trust");
+        const { accepted } = await trust.merge(envelopes);
+        // The document may be slow, or so full of junk that it takes nothing: a peer that the author does not reach hears
+        // of it all the same. Each member passes it on once, when it is new to it, and with it what came with it:
+        // without the entries that no longer stand on the revoked node, others would be cut off.
+        if (accepted.some(isRevocation)) void passOn(envelopes, from);
+        return new Uint8Array();
+      }),
+      trust.onPublish(async (keys) => {
+        published = keys;
+        // Where links are new or broken the document may take seconds, which a thief would use.
+        if (keys.some(isRevocation)) await spread();
+      }),
+    );
+  });
+
   return {
-    name: "trust news",
+    ...service,
     spread,
-
-    async start(): Promise<void> {
-      subscriptions.add(
-        network.handle(METHOD, async ({ from, payload }) => {
-          const { envelopes } = parseInput(newsSchema, decodeJson(payload), "news of the trust");
-          const { accepted } = await trust.merge(envelopes);
-          // The document may be slow, or so full of junk that it takes nothing: a peer that the author does not reach hears
-          // of it all the same. Each member passes it on once, when it is new to it, and with it what came with it:
-          // without the entries that no longer stand on the revoked node, others would be cut off.
-          if (accepted.some(isRevocation)) void passOn(envelopes, from);
-          return new Uint8Array();
-        }),
-        trust.onPublish(async (keys) => {
-          published = keys;
-          // Where links are new or broken the document may take seconds, which a thief would use.
-          if (keys.some(isRevocation)) await spread();
-        }),
-      );
-    },
-
-    async stop(): Promise<void> {
-      subscriptions.end();
-    },
-
     /** Tells one peer of statements, if it is connected. Resolves soon, whether it has them or not. */
     async tell(peer: NodeId, envelopes: readonly Envelope[]): Promise<void> {
       if (!network.status().connections.some((connection) => connection.peer === peer)) return;

@@ -36,12 +36,7 @@ export function systemdNotifier(
       const intervalMs = Number(env.WATCHDOG_USEC ?? 0) / 1000 / 2;
       const tellAlive = () => notify("WATCHDOG=1");
       if (!(intervalMs > 0)) return;
-      watchdog = repeat(
-        clock,
-        () => intervalMs,
-        tellAlive,
-        () => {},
-      );
+      watchdog = repeat(clock, intervalMs, tellAlive, () => {});
     },
     /** To be called when its process is to end. */
     async stop(): Promise<void> {

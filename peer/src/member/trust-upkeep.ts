@@ -47,7 +47,7 @@ export function trustUpkeep(components: TrustUpkeepComponents): Service {
     // Before anything is forgotten that only seems to be over.
     await look();
     write();
-    subscriptions.add(repeat(clock, () => LOOK_MS, look, onError));
-    subscriptions.add(repeat(clock, () => WRITE_MS, write, onError));
+    subscriptions.add(repeat(clock, LOOK_MS, look, onError));
+    subscriptions.add(repeat(clock, WRITE_MS, write, onError));
   });
 }

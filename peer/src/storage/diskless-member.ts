@@ -41,7 +41,7 @@ export async function createDisklessMember(
   const back = Promise.withResolvers<StageEnd>();
   const timer = repeat(
     context.clock,
-    () => LOOK_EVERY_MS,
+    LOOK_EVERY_MS,
     async () => {
       if ((await diskProblem(config.dataDir)) !== undefined) return;
       logger.info({}, "The disk can be written again: this peer goes on as usual");

@@ -29,7 +29,7 @@ export function formerMember(
   const onError = (error: unknown) =>
     logger.warn({ error }, "This machine still shares the address of a mesh that it has left");
   const address = backgroundService("address of the former mesh", (subscriptions) =>
-    subscriptions.add(repeat(clock, () => LOOK_MS, giveUp, onError)),
+    subscriptions.add(repeat(clock, LOOK_MS, giveUp, onError)),
   );
   return [new RulesFollower({ clock, host, logger, rules }), address];
 }

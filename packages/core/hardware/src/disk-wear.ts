@@ -55,7 +55,7 @@ export function wearWatch({ machine, clock, logger, emit }: WearWatchComponents)
     async start() {
       const onError = (error: unknown) => logger.warn({ error }, "Cannot read what was written to the disk.");
       timer?.cancel();
-      timer = repeat(clock, () => INTERVAL_MS, look, onError);
+      timer = repeat(clock, INTERVAL_MS, look, onError);
     },
     async stop() {
       timer?.cancel();

@@ -103,7 +103,7 @@ export class EventLog implements Service {
     this.#retain();
     this.#retentionTimer = repeat(
       this.#components.clock,
-      () => RETENTION_INTERVAL_MS,
+      RETENTION_INTERVAL_MS,
       () => this.#retain(),
       (error) => this.#refused(error, "Old events could not be deleted."),
     );

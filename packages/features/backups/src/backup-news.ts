@@ -57,6 +57,6 @@ export function backupNews({ clock, documents, logger, nodes, onNews }: BackupNe
   return backgroundService("news of backups", (subscriptions) => {
     subscriptions.add(documents.mesh.collection(deletionsCollection).observe(tell), news, followNone);
     followAll();
-    subscriptions.add(repeat(clock, () => NEW_NODES_EVERY_MS, followAll, onError));
+    subscriptions.add(repeat(clock, NEW_NODES_EVERY_MS, followAll, onError));
   });
 }

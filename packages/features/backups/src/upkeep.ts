@@ -59,7 +59,7 @@ export class Upkeep implements Service {
     const { clock, logger } = this.#components;
     this.#timer = repeat(
       clock,
-      () => CHECK_EVERY_MS,
+      CHECK_EVERY_MS,
       () => this.check(),
       (error) => logger.warn({ error }, "Could not look after the backups"),
     );

@@ -110,7 +110,7 @@ export class AuditLog implements Service {
     this.#store = this.#openOrReplace();
     this.#retentionTimer = repeat(
       this.#components.clock,
-      () => RETENTION_INTERVAL_MS,
+      RETENTION_INTERVAL_MS,
       () => this.#retain(),
       () => undefined,
     );

@@ -46,7 +46,7 @@ export function machineNamesWatch({ clock, logger, read = readMachineNames }: Co
   const service = backgroundService("machine-names", async (timers) => {
     const onError = (error: unknown) => logger.error({ error }, "Looking for this machine's names failed");
     await look();
-    timers.add(repeat(clock, () => INTERVAL_MS, look, onError));
+    timers.add(repeat(clock, INTERVAL_MS, look, onError));
   });
   return { ...service, current: () => current, observe: (listener) => changes.on(listener) };
 }

@@ -172,7 +172,7 @@ export class PigpioConnection implements Service {
     this.#timer?.cancel();
     this.#timer = repeat(
       this.#components.clock,
-      () => TICK_INTERVAL_MS,
+      TICK_INTERVAL_MS,
       async () => {
         session.anchor = await this.#anchor(request);
       },

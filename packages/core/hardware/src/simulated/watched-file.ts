@@ -70,12 +70,7 @@ export function watchedFile(
       timer?.cancel();
       known = "";
       await look();
-      timer = repeat(
-        clock,
-        () => intervalMs,
-        look,
-        () => {},
-      );
+      timer = repeat(clock, intervalMs, look, () => {});
     },
     /** What the file said last goes on to hold. */
     stop: async () => timer?.cancel(),

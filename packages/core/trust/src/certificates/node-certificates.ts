@@ -127,7 +127,7 @@ export class NodeCertificates implements Service {
     const intervalMs = this.#options.checkIntervalMs ?? CHECK_INTERVAL_MS;
     const checks = repeat(
       clock,
-      () => intervalMs,
+      intervalMs,
       () => this.#check(),
       () => undefined,
     );

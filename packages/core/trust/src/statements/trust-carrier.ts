@@ -103,7 +103,7 @@ export class TrustCarrier implements Service {
       trust.onPublish((keys) => this.#carry(keys)),
       repeat(
         clock,
-        () => HOUR_MS,
+        HOUR_MS,
         () => this.#keepHouse(),
         (error) => logger.error({ error }, "Statements that are over could not be cleared away"),
       ),

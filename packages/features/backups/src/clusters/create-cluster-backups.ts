@@ -108,7 +108,7 @@ export function createClusterBackups(
         await restores.prepare();
         // Of a trial that a kill has cut off.
         await rm(trialDirectory, { recursive: true, force: true });
-        timer = repeat(clock, () => CHECK_EVERY_MS, check, complain);
+        timer = repeat(clock, CHECK_EVERY_MS, check, complain);
       },
       async stop() {
         timer?.cancel();

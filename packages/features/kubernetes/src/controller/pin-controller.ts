@@ -90,11 +90,8 @@ export class PinController implements Service {
     await renew();
     if (signal.aborted) return;
     this.#timers.push(
-      repeat(
-        clock,
-        () => TOKEN_CHECK_MS,
-        renew,
-        (error) => logger.info({ error }, "The token of the controller of pins cannot be renewed"),
+      repeat(clock, TOKEN_CHECK_MS, renew, (error) =>
+        logger.info({ error }, "The token of the controller of pins cannot be renewed"),
       ),
     );
     const context = (key?: string) => clusterContext({ tokens, cluster: cluster.id }, key);
@@ -174,7 +171,7 @@ export class PinController implements Service {
     this.#timers.push(
       repeat(
         clock,
-        () => ORPHANS_MS,
+        ORPHANS_MS,
         async () => {
           if (listed.size < claimKinds.length) return;
           nodes.keep((node) =>

@@ -222,10 +222,11 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     callAudit: callAudit(useCases),
     names,
     // A name that the mesh has certified stays this node's, whatever it is called since: see `reviewRequest`.
-    hostNames: () =>
-      [names.certificateNames(), reachable(), certificates.served().leaf.names].flatMap(
-        ({ dnsNames }) => dnsNames,
-      ),
+    hostNames: () => [
+      ...names.certificateNames().dnsNames,
+      ...reachable().dnsNames,
+      ...certificates.served().leaf.names.dnsNames,
+    ],
     ownHostNames: () =>
       [...reachable().dnsNames, ...names.certificateNames().dnsNames].filter(
         (name) => name !== MESH_HOST_NAME,

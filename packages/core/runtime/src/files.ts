@@ -12,7 +12,7 @@ export async function ifThere<T>(reading: Promise<T>): Promise<T | undefined> {
 
 /** @returns `bytes` of a file from `position` on, in memory of their own; fewer where it ends before */
 export async function readAt(file: FileHandle, position: number, bytes: number): Promise<Buffer> {
-  const content = Buffer.allocUnsafeSlow(bytes);
+  const content = Buffer.alloc(bytes);
   let done = 0;
   while (done < bytes) {
     const { bytesRead } = await file.read(content, done, bytes - done, position + done);

@@ -77,6 +77,7 @@ export class ReservationViews {
     } catch (error) {
       const record = this.recordOf(node, id);
       if (!(error instanceof MeshError) || record === undefined) throw error;
+      // A user who may not see it is told that it is not there.
       const access = { verb: "get", resource: "gpio", namespace: record.namespace, name: id } as const;
       if (context.requester.refusal(access) === undefined) return this.ofRecord(node, record);
     }

@@ -12,7 +12,7 @@ import { type Board, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { buildK3sStandIn } from "../k3s/build.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
-import { HurriedClock } from "./hurried-clock.ts";
+import type { HurriedClock } from "./hurried-clock.ts";
 import { kubernetesToolsDirectory } from "./kubernetes-tools.ts";
 import { memoryDocument } from "./memory-documents.ts";
 import type { Cleanup } from "./peer-process.ts";
@@ -57,7 +57,7 @@ export class PlayedMesh {
   readonly machines = new Map<string, PlayedMachine>();
   readonly operations: PlayedOperations;
   /** Of all machines. */
-  readonly clock = new HurriedClock();
+  readonly clock: HurriedClock;
   readonly #answers = new Map<NodeId, Map<string, Answer>>();
   /** Each operation that was started, as it goes. */
   readonly #runs = new Map<string, Promise<void>>();
@@ -68,6 +68,7 @@ export class PlayedMesh {
 
   private constructor(operations: PlayedOperations, directory: string) {
     this.operations = operations;
+    this.clock = operations.clock;
     this.backups = new PlayedBackups(directory);
   }
 

@@ -5,8 +5,9 @@ import type {
   StepAction,
   StepContext,
 } from "@pi-controller/operations";
-import { silentLogger, systemClock } from "@pi-controller/runtime";
+import { silentLogger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { HurriedClock } from "./hurried-clock.ts";
 
 export type Answer = (payload: unknown, from: AskingNode) => Promise<unknown>;
 
@@ -32,6 +33,8 @@ export class PlayedOperations {
   onStep: ((id: string) => void | Promise<void>) | undefined;
   /** Called at each report of a step. */
   onReport: ((id: string, message: string) => void) | undefined;
+  /** What steps wait by. */
+  readonly clock = new HurriedClock();
   readonly #nodes: ReadonlyMap<NodeId, PlayedNode>;
   #running = new AbortController();
   #count = 0;
@@ -115,7 +118,7 @@ export class PlayedOperations {
       operation: operation.id,
       step: step.id,
       signal,
-      clock: systemClock(),
+      clock: this.clock,
       logger: silentLogger,
       report: (message) => {
         this.onReport?.(step.id, message);

@@ -50,7 +50,7 @@ export function enrolmentRoutes(enrolment: Pick<Enrolment, "knock" | "revocation
       query: revocationQuestionSchema,
       answers: {
         200: {
-          description: "What proves it; nothing for whoever is none such, or asks in another one's name",
+          description: "The proof; empty when there is none for this node, or it asks in another node's name",
           body: revocationAnswerSchema,
         },
       },

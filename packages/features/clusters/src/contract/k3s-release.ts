@@ -120,7 +120,7 @@ export const confirmRelease = procedure({
   name: "k3s-releases.confirm",
   summary: "Confirm the files of a K3s release again",
   description:
-    "Needed when whoever added them has changed their password or left, or the node was removed that they did it on.",
+    "Needed when the user who added them has changed their password or left, or the node that they used was removed.",
   input: z.strictObject({ version, hashes: z.array(sha256Schema).min(1).max(8) }),
   output: z.null(),
   right: { verb: "create", resource: "k3s-releases" },

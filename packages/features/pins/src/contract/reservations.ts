@@ -54,7 +54,7 @@ export const reservePin = procedure({
   summary: "Reserve a pin, or a device on a bus, of any node",
   description:
     "The node with the pin grants it. A grant carries a token, which every later request shows; it ends by " +
-    "itself unless it is renewed within `ttlMs`. Whoever has to ask again because no answer came sends the " +
+    "itself unless it is renewed within `ttlMs`. A caller that asks again because no answer came sends the " +
     "same Idempotency-Key, and gets the very same grant.",
   input: reservationRequestSchema,
   output: gpioViewSchema,
@@ -94,7 +94,7 @@ export const releasePin = procedure({
   summary: "Release a reservation, or leave the queue",
   description:
     "The pin goes to its `onExpire` state, then to the next in line. With `force=true` it is taken from " +
-    "whoever holds it, which takes the right to revoke gpio instead of the one to delete it. What is there no more is released.",
+    "its holder, which takes the right to revoke gpio instead of the one to delete it. Releasing a reservation that is gone succeeds.",
   input: releaseQuerySchema.extend(reservationFields),
   output: z.null(),
   returns: "The reservation is released",

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { WebSocket } from "ws";
+import { machineTime } from "../../peer/src/machine/machine-time.ts";
 import { setupCodeIn } from "../../scripts/mesh-setup.ts";
 import { type Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
@@ -183,7 +184,8 @@ export async function startPeers(
   { count, program }: { readonly count: 1 | 2; readonly program?: readonly string[] | undefined },
 ): Promise<{ readonly peers: readonly PeerProcess[]; readonly names: Names }> {
   const directory = cleanup.temporaryDirectory();
-  const names: Names = new Map();
+  // The same for both peers of a recording, and another one after each start of the machine.
+  const names: Names = new Map([["boot-id", machineTime().bootId]]);
   const peers: PeerProcess[] = [];
   for (const name of ["pi-a", "pi-b"].slice(0, count)) {
     const dataDirectory = `${directory}/${name}`;

@@ -1,9 +1,12 @@
-// `npm run kubernetes-tools`: unpacks etcd, kubectl, containerd and runc from Debian's packages, and makes the image that
-// containers of tests run, unless they are there. Installs nothing.
+// `npm run kubernetes-tools`: collects what Kubernetes needs around it in the build cache, unless it is there: etcd, kine,
+// containerd, runc, CNI plugins, and the image that test containers run. Installs nothing.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, globSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { findProgram } from "../test/support/find-program.ts";
 import {
+  CNI_PLUGINS,
+  KINE_MODULE,
   KUBERNETES_TOOLS,
   kubernetesTools,
   TEST_IMAGE,
@@ -14,53 +17,83 @@ import { packLayer, writeArchive } from "./container/oci-archive.ts";
 import { downloadPackage, downloadPackagesOf, downloadWithDependencies } from "./debian-source.ts";
 import { ownArchitecture } from "./package/architecture.ts";
 
+/** Older than kine needs, but new enough to fetch the toolchain that kine names. */
+const DEBIAN_GO = "1.24";
+
 await buildOnce({
   what: "directory of Kubernetes tools",
   directory: dirname(kubernetesTools),
   result: kubernetesTools,
-  programs: { "dpkg-deb": "dpkg" },
+  programs: { "dpkg-deb": "dpkg", gcc: "gcc libc6-dev" },
   build: async (directory, succeed) => {
-    const folder = (name: string): string => {
-      const path = join(directory, name);
-      mkdirSync(path);
-      return path;
-    };
-    const [tools, unpacked] = [folder("tools"), folder("unpacked")];
-    const packages = [
-      ...downloadPackagesOf(TOOLS_RELEASE, Object.keys(KUBERNETES_TOOLS), folder("packages")),
-      // The one that needs libraries of the machine.
-      downloadPackage("runc", folder("own-packages")),
-    ];
-    await unpack(packages, unpacked, succeed);
-    mkdirSync(join(tools, "bin"));
-    for (const program of [...Object.values(KUBERNETES_TOOLS).flat(), "runc"]) {
-      const places = ["usr/bin", "usr/sbin"].map((place) => join(unpacked, place, program));
-      copyFileSync(places.find(existsSync) ?? "", join(tools, "bin", program));
-    }
-    const root = folder("root");
-    await unpack(
-      downloadWithDependencies(TOOLS_RELEASE, ["busybox-static", "curl"], folder("image-packages")),
-      root,
-      succeed,
-    );
-    completeRoot(root);
-    const [name = "", version = ""] = basename(TEST_IMAGE).split(":");
-    await writeArchive(join(tools, "test-image.tar"), {
-      name,
-      version,
-      architecture: ownArchitecture(),
-      layers: [await packLayer(root, directory)],
-      config: { Env: ["PATH=/usr/bin"], Cmd: ["sleep", "infinity"] },
-    });
+    const tools = folder(directory, "tools");
+    const bin = folder(tools, "bin");
+    await copyDebianPrograms(bin, folder(directory, "debian"), succeed);
+    await buildKine(bin, folder(directory, "kine"), succeed);
+    await buildTestImage(join(tools, "test-image.tar"), folder(directory, "image"), succeed);
     return tools;
   },
 });
+
+function folder(parent: string, name: string): string {
+  const path = join(parent, name);
+  mkdirSync(path);
+  return path;
+}
+
+async function copyDebianPrograms(bin: string, scratch: string, succeed: Succeed): Promise<void> {
+  const packages = [
+    ...downloadPackagesOf(TOOLS_RELEASE, Object.keys(KUBERNETES_TOOLS), folder(scratch, "packages")),
+    // These link against the machine's libraries, so they come from its own release.
+    ...["runc", "containernetworking-plugins"].map((name) => downloadPackage(name, folder(scratch, name))),
+  ];
+  const unpacked = folder(scratch, "unpacked");
+  await unpack(packages, unpacked, succeed);
+  for (const program of [...Object.values(KUBERNETES_TOOLS).flat(), "runc", ...CNI_PLUGINS]) {
+    const places = ["usr/bin", "usr/sbin", "usr/lib/cni"].map((place) => join(unpacked, place, program));
+    copyFileSync(places.find(existsSync) ?? "", join(bin, program));
+  }
+}
+
+async function buildKine(bin: string, scratch: string, succeed: Succeed): Promise<void> {
+  const go = findProgram("go", "/usr/local/go/bin/go") ?? (await unpackGo(scratch, succeed));
+  // SQLite is C code.
+  const variables = ["GOTOOLCHAIN=auto", "CGO_ENABLED=1", `GOBIN=${bin}`];
+  await succeed(scratch, ["env", ...variables, go, "install", KINE_MODULE]);
+}
+
+/** @returns the path of the program `go` */
+async function unpackGo(scratch: string, succeed: Succeed): Promise<string> {
+  const names = [`golang-${DEBIAN_GO}-go`, `golang-${DEBIAN_GO}-src`];
+  const unpacked = folder(scratch, "go");
+  await unpack(downloadPackagesOf(TOOLS_RELEASE, names, folder(scratch, "packages")), unpacked, succeed);
+  return join(unpacked, "usr/lib", `go-${DEBIAN_GO}`, "bin/go");
+}
+
+async function buildTestImage(archive: string, scratch: string, succeed: Succeed): Promise<void> {
+  const root = folder(scratch, "root");
+  const packages = downloadWithDependencies(
+    TOOLS_RELEASE,
+    ["busybox-static", "curl"],
+    folder(scratch, "packages"),
+  );
+  await unpack(packages, root, succeed);
+  completeRoot(root);
+  const [name = "", version = ""] = basename(TEST_IMAGE).split(":");
+  await writeArchive(archive, {
+    name,
+    version,
+    architecture: ownArchitecture(),
+    layers: [await packLayer(root, scratch)],
+    config: { Env: ["PATH=/usr/bin"], Cmd: ["sleep", "infinity"] },
+  });
+}
 
 async function unpack(packages: readonly string[], to: string, succeed: Succeed): Promise<void> {
   for (const file of packages) await succeed(to, ["dpkg-deb", "--extract", file, "."]);
 }
 
-/** What Debian's packages leave to the installer; and what no program of the image reads goes. */
+/** Adds what Debian's packages leave to the installer, and removes what no program in the image reads. */
 function completeRoot(root: string): void {
   for (const unused of ["usr/share", ...globSync("usr/lib/*/gconv", { cwd: root })])
     rmSync(join(root, unused), { recursive: true });

@@ -4,7 +4,7 @@ import { fakeTimeLibrary } from "./support/fake-time.ts";
 import { findProgram } from "./support/find-program.ts";
 import { kernelMissing } from "./support/kernel-build.ts";
 import { judgeMissing } from "./support/kubernetes-judge.ts";
-import { kubernetesToolsMissing } from "./support/kubernetes-tools.ts";
+import { kubernetesMissing, kubernetesToolsMissing } from "./support/kubernetes-tools.ts";
 import { pigpiodMissing } from "./support/pigpiod-build.ts";
 
 /** Something that a test needs of the machine beyond Node. */
@@ -125,7 +125,8 @@ export const capabilities = {
     name: "helm",
     missing: findProgram("helm") ? undefined : "needs helm (conda-forge's kubernetes-helm)",
   },
-  kubernetesTools: { name: "kubernetes", missing: kubernetesToolsMissing() },
+  kubernetes: { name: "Kubernetes", missing: kubernetesMissing() },
+  kubernetesMachines: { name: "Kubernetes on machines", missing: machinesMissing() ?? kubernetesMissing() },
   containers: { name: "containers", missing: containersMissing() },
   pigpiod: { name: "pigpiod", missing: pigpiodMissing() },
   systemd: {

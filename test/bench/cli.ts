@@ -6,12 +6,12 @@ import { X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { capabilities } from "../capabilities.ts";
-import { kubernetesToolsDirectory } from "../support/kubernetes-tools.ts";
+import { kubectlProgram } from "../support/kubernetes-tools.ts";
 import { Cleanup, startMesh } from "../support/peer-process.ts";
 import { median } from "../support/statistics.ts";
 
 const ROUNDS = 20;
-const { missing } = capabilities.kubernetesTools;
+const { missing } = capabilities.kubernetes;
 if (missing !== undefined) throw new Error(`The rival is kubectl: ${missing}`);
 
 const cleanup = new Cleanup();
@@ -33,7 +33,7 @@ try {
   const commands = {
     version: [pictl, "--version"],
     nodes: [pictl, "get", "nodes"],
-    kubectl: [join(kubernetesToolsDirectory, "kubectl"), "version", "--client"],
+    kubectl: [kubectlProgram, "version", "--client"],
   } as const;
   const times = { version: [] as number[], nodes: [] as number[], kubectl: [] as number[] };
   for (let round = 0; round < ROUNDS; round++) {

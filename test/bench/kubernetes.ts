@@ -23,7 +23,7 @@ const PINS = 100;
 /** Seventeen pins of each are free of buses. */
 const NODES = 6;
 
-for (const { name, missing } of [capabilities.containers, capabilities.kubernetesTools]) {
+for (const { name, missing } of [capabilities.containers, capabilities.kubernetes]) {
   if (missing !== undefined) throw new Error(`This needs ${name}: ${missing}`);
 }
 const pods = await withCleanup(async (cleanup) => {

@@ -13,7 +13,7 @@ import { ownArchitecture } from "../../scripts/package/architecture.ts";
 import { makePackages } from "../../scripts/package.ts";
 import { capabilities } from "../capabilities.ts";
 import { writeRelease } from "../k3s/mirror.ts";
-import { kubernetesToolsDirectory } from "../support/kubernetes-tools.ts";
+import { kubectlProgram } from "../support/kubernetes-tools.ts";
 import {
   askOver,
   type Command,
@@ -40,7 +40,7 @@ const REMOVAL = `systemctl disable --quiet --now k3s
 rm -rf /usr/local/bin/k3s /etc/systemd/system/k3s.service /etc/rancher /var/lib/rancher /var/lib/kubelet
 systemctl daemon-reload`;
 
-for (const { name, missing } of [capabilities.machines, capabilities.kubernetesTools]) {
+for (const { name, missing } of [capabilities.machines, capabilities.kubernetes]) {
   if (missing !== undefined) throw new Error(`This needs ${name}: ${missing}`);
 }
 const cleanup = new Cleanup();
@@ -55,7 +55,7 @@ try {
     await machine.run(["systemctl", "set-environment", `K3S_STAND_IN_READY_MS=${READY_MS}`]);
   }
   // K3s has one inside, the stand-in has not.
-  await machines[0]?.copy(join(kubernetesToolsDirectory, "kubectl"), "/usr/local/bin/kubectl");
+  await machines[0]?.copy(kubectlProgram, "/usr/local/bin/kubectl");
   await prepareScript(laptop, machines, release);
   const command = await makeMesh(laptop, machines, release);
 

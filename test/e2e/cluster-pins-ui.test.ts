@@ -20,7 +20,7 @@ const object = (kind: string, name: string, spec: object, namespace = "default")
 /** The browser reports each request that a peer refuses. */
 const REFUSED = /status of 503/;
 
-describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.kubernetesTools))(
+describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.kubernetes))(
   "pins of a cluster in the web UI",
   () => {
     const cleanup = new Cleanup();

@@ -10,7 +10,7 @@ import { ownArchitecture } from "../../scripts/package/architecture.ts";
 import { makePackages } from "../../scripts/package.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { writeRelease } from "../k3s/mirror.ts";
-import { kubernetesToolsDirectory } from "../support/kubernetes-tools.ts";
+import { kubectlProgram } from "../support/kubernetes-tools.ts";
 import {
   approve,
   askOver,
@@ -29,7 +29,7 @@ import { waitFor } from "../support/wait.ts";
 const VERSION = "v1.34.3+k3s1";
 const PREPARED_WITHIN_MS = 900_000;
 const CHANGED_WITHIN_MS = 180_000;
-const isSkipped = [capabilities.machines, capabilities.kubernetesTools].map(skipWithout).includes(true);
+const isSkipped = [capabilities.machines, capabilities.kubernetes].map(skipWithout).includes(true);
 
 describe.skipIf(isSkipped)("three fresh machines with the package", () => {
   const cleanup = new Cleanup();
@@ -48,7 +48,7 @@ describe.skipIf(isSkipped)("three fresh machines with the package", () => {
     pis = [one, two, await lan.boot("pi-c")];
     laptop = await lan.boot("laptop");
     await Promise.all(pis.map((pi) => install(pi, file)));
-    await laptop.copy(join(kubernetesToolsDirectory, "kubectl"), "/usr/local/bin/kubectl");
+    await laptop.copy(kubectlProgram, "/usr/local/bin/kubectl");
   }, PREPARED_WITHIN_MS);
   afterAll(() => cleanup.run());
 

@@ -14,7 +14,7 @@ import { type K3sMachine, K3sMachines } from "../support/k3s-machines.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const isSkipped = skipWithout(capabilities.kubernetesTools);
+const isSkipped = skipWithout(capabilities.kubernetes);
 const WITHIN = { withinMs: 30_000 };
 /** K3s' own times are for slow disks. */
 const QUICK_ETCD = ["--etcd-arg", "heartbeat-interval=100", "--etcd-arg", "election-timeout=1000"];

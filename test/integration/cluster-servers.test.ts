@@ -33,7 +33,7 @@ async function sayIllHealth({ node, own }: PlayedMachine): Promise<void> {
   await health.put(node, { ...last, drift: ["K3s does not start: is broken"] });
 }
 
-describe.skipIf(skipWithout(capabilities.kubernetesTools))("a cluster with several servers", () => {
+describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several servers", () => {
   it("grows from one with its data, is upgraded while a client writes, also in a second try, lets a server go, and comes back from a backup", async () => {
     const machines = { "pi-a": ssd, "pi-b": ssd, "pi-c": ssd };
     const mesh = await PlayedMesh.start(cleanup, { machines, versions: [OLD, NEW], hasRealEtcd: true });

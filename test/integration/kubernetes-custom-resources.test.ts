@@ -8,7 +8,7 @@ import { type K3sMachine, K3sMachines } from "../support/k3s-machines.ts";
 import { Cleanup } from "../support/peer-process.ts";
 
 /** What people do with custom resources, by a real kubectl. */
-describe.skipIf(skipWithout(capabilities.kubernetesTools))("custom resources by kubectl", () => {
+describe.skipIf(skipWithout(capabilities.kubernetes))("custom resources by kubectl", () => {
   const cleanup = new Cleanup();
   let machine: K3sMachine;
   let directory: string;

@@ -83,7 +83,7 @@ it("gives a pod the device that it claims, and nobody else, until the pod is gon
   );
 });
 
-it.skipIf(skipWithout(capabilities.kubernetesTools))("shows devices and claims by kubectl", async () => {
+it.skipIf(skipWithout(capabilities.kubernetes))("shows devices and claims by kubectl", async () => {
   expect(await machine.kubectl("get", "resourceslices")).toMatch(
     /NAME +NODE +DRIVER +POOL +AGE\npi-a-pins +pi-a +pins\.example\.org +pi-a /,
   );

@@ -26,7 +26,7 @@ function memoryOf({ pid }: PeerProcess): number {
   return Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) / 1_024;
 }
 
-describe.skipIf(skipWithout(capabilities.kubernetesTools))("a hundred pins of Kubernetes at once", () => {
+describe.skipIf(skipWithout(capabilities.kubernetes))("a hundred pins of Kubernetes at once", () => {
   it("are reserved with three requests each, and little memory", async () => {
     const mesh = await startKubeMesh(cleanup, NODES, { servers: 1 });
     const [leader] = mesh.peers as readonly [PeerProcess];

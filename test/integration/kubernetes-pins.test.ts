@@ -38,7 +38,7 @@ const manifest = (kind: string, name: string, spec: object) => ({
 });
 const on = (node: string) => ({ nodeSelector: { "kubernetes.io/hostname": node } });
 
-describe.skipIf(skipWithout(capabilities.kubernetesTools))("pins of Kubernetes", () => {
+describe.skipIf(skipWithout(capabilities.kubernetes))("pins of Kubernetes", () => {
   let mesh: KubeMesh;
   let peers: [PeerProcess, PeerProcess, PeerProcess];
 

@@ -60,7 +60,7 @@ const manifestOf = (kind: string, spec: object, name: string) => ({
 });
 
 /** What people type, and what the API says to it: custom resources as they are, without a controller. */
-describe.skipIf(skipWithout(capabilities.kubernetesTools))("the custom resources of pins", () => {
+describe.skipIf(skipWithout(capabilities.kubernetes))("the custom resources of pins", () => {
   let server: K3sMachine;
   let files = 0;
 

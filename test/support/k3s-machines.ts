@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { buildK3sStandIn } from "../k3s/build.ts";
 import { type ClusterAccess, clusterAccess } from "../k3s/cli/cluster-access.ts";
-import { kubernetesToolsDirectory, runKubectl } from "./kubernetes-tools.ts";
+import { kubernetesPath, runKubectl } from "./kubernetes-tools.ts";
 import type { Cleanup } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
 
@@ -94,7 +94,7 @@ export class K3sMachine {
     return {
       ...process.env,
       // Several servers need etcd.
-      PATH: `${kubernetesToolsDirectory}:${process.env.PATH}`,
+      PATH: kubernetesPath,
       NODE: process.execPath,
       // Never the cluster of the person who runs the tests.
       KUBECONFIG: this.kubeconfig,

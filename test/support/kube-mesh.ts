@@ -7,7 +7,7 @@ import { simulatedPlace } from "@pi-controller/hosts/simulated";
 import type { OperationView } from "@pi-controller/operations";
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
-import { kubernetesToolsDirectory } from "./kubernetes-tools.ts";
+import { kubernetesPath } from "./kubernetes-tools.ts";
 import { endOf } from "./operation-end.ts";
 import { type Cleanup, type PeerProcess, startMesh } from "./peer-process.ts";
 
@@ -67,7 +67,7 @@ export async function startKubeMesh(
     join(simulatedPlace(dataDirectory).root, "etc/rancher/k3s/k3s.yaml");
   const run = async (program: string, args: readonly string[], via = first, cwd = directory) => {
     const KUBECONFIG = kubeconfigOf(via);
-    const PATH = `${kubernetesToolsDirectory}:${process.env.PATH}`;
+    const PATH = kubernetesPath;
     const { stdout } = await promisify(execFile)(program, args, {
       env: { ...process.env, PATH, KUBECONFIG },
       cwd,

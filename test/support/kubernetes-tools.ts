@@ -1,46 +1,81 @@
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { buildCache } from "./build-cache.ts";
+import { findProgram } from "./find-program.ts";
 
-/**
- * The first release of Debian with an etcd that K3s could use, a kubectl that speaks to today's clusters, and a
- * containerd that gives containers devices by CDI.
- */
+/** The version of Kubernetes that CI installs. Later ones refuse machines with cgroups v1. */
+export const KUBERNETES_VERSION = "1.34.3";
+
+/** The first Debian release with an etcd that Kubernetes supports, and a containerd that supports CDI. */
 export const TOOLS_RELEASE = "trixie";
 
-/** Programs by the Debian packages that they come from. */
+/** Programs, by the Debian package that contains them. */
 export const KUBERNETES_TOOLS = {
   "etcd-server": ["etcd", "etcdutl"],
-  kubectl: ["kubectl"],
   containerd: ["containerd", "containerd-shim-runc-v2", "ctr"],
 } as const;
 
-/** The image that containers of tests run: the programs of busybox, which can sleep, and curl. */
+/** The Go module of kine, which lets the API server keep its data in SQLite, as K3s does. */
+export const KINE_MODULE = "github.com/k3s-io/kine@v0.17.6";
+
+/** The CNI plugins that give pods their network. */
+export const CNI_PLUGINS = ["bridge", "host-local", "loopback", "portmap"] as const;
+
+/** The image that test containers run: busybox and curl. */
 export const TEST_IMAGE = "docker.io/library/test-tools:1";
 
-const source = `${TOOLS_RELEASE} runc ${TEST_IMAGE} ${JSON.stringify(KUBERNETES_TOOLS)}`;
+const source = JSON.stringify([
+  TOOLS_RELEASE,
+  KUBERNETES_TOOLS,
+  "runc",
+  KINE_MODULE,
+  CNI_PLUGINS,
+  TEST_IMAGE,
+]);
 
 /** Where `npm run kubernetes-tools` puts everything. */
 export const kubernetesTools = join(buildCache("kubernetes-tools", source, []), "tools");
 
-/** The programs: a directory for the PATH. */
+/** The directory with etcd, kine, containerd, runc and the CNI plugins. */
 export const kubernetesToolsDirectory = join(kubernetesTools, "bin");
 
-/** An archive that containerd imports. */
+/** The test image, as an archive that containerd imports. */
 export const testImageArchive = join(kubernetesTools, "test-image.tar");
 
-/** Why tests with real clients of Kubernetes cannot run here; undefined when they can. */
+/** The directory with Kubernetes' own programs: `KUBERNETES_BIN`, or wherever the PATH has `kube-apiserver`. */
+export const kubernetesDirectory =
+  process.env.KUBERNETES_BIN || dirname(findProgram("kube-apiserver") ?? "/nonexistent/kube-apiserver");
+
+export const kubectlProgram = join(kubernetesDirectory, "kubectl");
+
+/** A PATH that starts with Kubernetes' programs and the tools. */
+export const kubernetesPath = [kubernetesDirectory, kubernetesToolsDirectory, process.env.PATH].join(":");
+
+/** Returns why the tools are unavailable and how to get them, or undefined if they are there. */
 export function kubernetesToolsMissing(): string | undefined {
   return existsSync(kubernetesTools)
     ? undefined
-    : "needs etcd, kubectl and containerd of Debian 13: run `npm run kubernetes-tools`, once";
+    : "needs etcd, kine and containerd: run `npm run kubernetes-tools` once";
 }
 
-/** Runs the real kubectl. @returns what it printed @throws Error with what it complained of */
+/** Returns why real Kubernetes cannot run here and how to get it, or undefined if it can. */
+export function kubernetesMissing(): string | undefined {
+  if (["kube-apiserver", "kubectl"].every((name) => existsSync(join(kubernetesDirectory, name))))
+    return kubernetesToolsMissing();
+  const packages = ["server", "client"].map((part) => `kubernetes-${part}=${KUBERNETES_VERSION}`).join(" ");
+  return `needs Kubernetes: run \`micromamba create -p DIR -c conda-forge ${packages}\`, and put DIR/bin on the PATH or in KUBERNETES_BIN`;
+}
+
+/**
+ * Runs kubectl.
+ *
+ * @returns its standard output, trimmed
+ * @throws Error with its standard error, if it fails
+ */
 export async function runKubectl(kubeconfig: string, ...args: readonly string[]): Promise<string> {
   const env = { ...process.env, KUBECONFIG: kubeconfig };
-  const { stdout } = await promisify(execFile)(join(kubernetesToolsDirectory, "kubectl"), args, { env });
+  const { stdout } = await promisify(execFile)(kubectlProgram, args, { env });
   return stdout.trim();
 }

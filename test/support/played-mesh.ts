@@ -13,7 +13,7 @@ import type * as z from "zod";
 import { buildK3sStandIn } from "../k3s/build.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
 import type { HurriedClock } from "./hurried-clock.ts";
-import { kubernetesToolsDirectory } from "./kubernetes-tools.ts";
+import { kubernetesPath } from "./kubernetes-tools.ts";
 import { memoryDocument } from "./memory-documents.ts";
 import type { Cleanup } from "./peer-process.ts";
 import { PlayedBackups } from "./played-backups.ts";
@@ -45,7 +45,7 @@ export interface PlayedMeshOptions {
 
 const REAL_ETCD = {
   K3S_STAND_IN_SHARED_ETCD: "",
-  PATH: `${kubernetesToolsDirectory}:${process.env.PATH}`,
+  PATH: kubernetesPath,
 };
 
 /**

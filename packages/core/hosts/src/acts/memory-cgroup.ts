@@ -1,5 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import type { HostFacts } from "../host-types.ts";
+import { kernelParameters, withKernelParameter } from "../kernel-command-line.ts";
 import type { RootAccess } from "../root-access.ts";
 
 /** Where Raspberry Pi OS has it, the newer place first. */
@@ -23,7 +24,11 @@ export async function memoryCgroupState(
   return { memoryCgroup: disabled || enabled === "0" ? "off" : "missing", cgroupVersion };
 }
 
-/** Adds one word to the kernel's command line, unless it is there already. */
+/**
+ * Adds the parameter that enables the memory cgroup to the kernel's command line, unless it is there already.
+ *
+ * @throws MeshError FAILED_PRECONDITION when the kernel has no memory cgroup, or the machine has no cmdline.txt
+ */
 export async function enableMemoryCgroup(access: RootAccess): Promise<{ readonly rebootNeeded: boolean }> {
   const { memoryCgroup } = await memoryCgroupState(access);
   if (memoryCgroup === "on") return { rebootNeeded: false };
@@ -34,11 +39,11 @@ export async function enableMemoryCgroup(access: RootAccess): Promise<{ readonly
     );
   }
   for (const path of COMMAND_LINES) {
-    const text = await access.read(path);
-    // One line; the older place may hold a note instead, which says that the file has moved.
-    if (text === undefined || !/\broot=/.test(text)) continue;
-    const words = text.trim().split(/\s+/);
-    if (!words.includes(ENABLE)) await access.write(path, `${[...words, ENABLE].join(" ")}\n`, FILE_MODE);
+    const text = (await access.read(path)) ?? "";
+    const parameters = kernelParameters(text);
+    // The older location may hold only a note that the file has moved.
+    if (!parameters.some((it) => it.startsWith("root="))) continue;
+    if (!parameters.includes(ENABLE)) await access.write(path, withKernelParameter(text, ENABLE), FILE_MODE);
     return { rebootNeeded: true };
   }
   throw new MeshError(

@@ -1,8 +1,10 @@
 #!/bin/sh
-# boot.sh NAME NAMESPACE DIRECTORY SYSTEM: boots a machine with the file system SYSTEM below what DIRECTORY keeps of its
-# own, and ends when it is powered off. To be run in a mount namespace of its own: nothing stays mounted after it.
+# boot.sh NAME NAMESPACE DIRECTORY SYSTEM [KUBERNETES TOOLS]: boots a machine, and exits when it is powered off.
+# Its root is an overlay of DIRECTORY on the file system SYSTEM. With the directories KUBERNETES and TOOLS, it can run a kubelet.
+# Run it in a mount namespace of its own, so that nothing stays mounted.
 set -eu
 name=$1 namespace=$2 directory=$3 system=$4
+shift 4
 
 mkdir -p "$directory/upper" "$directory/work" "$directory/root"
 mount -t overlay "$name" "$directory/root" \
@@ -24,13 +26,19 @@ for hierarchy in /sys/fs/cgroup/*/cgroup.procs /sys/fs/cgroup/cgroup.procs; do
   echo $$ > "$group/cgroup.procs"
 done
 
+if [ $# -gt 0 ]; then
+  # containerd's overlays cannot be stacked on the machine's own, so its data gets a plain directory.
+  mkdir -p "$directory/rancher"
+  # Kernel modules and the clock belong to the whole computer.
+  set -- --bind-ro="$1:/opt/kubernetes" --bind-ro="$2:/opt/kubernetes-tools" \
+    --bind="$directory/rancher:/var/lib/rancher" --drop-capability=CAP_SYS_MODULE,CAP_SYS_TIME
+  # runc needs system calls that nspawn filters by default.
+  export SYSTEMD_SECCOMP=0
+fi
+
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then unified=1; else unified=0; fi
 export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=$unified
-# nspawn leaves cgroups v1 read-only; units have limits of their own only where they can be written.
-# shellcheck disable=SC2016
 exec systemd-nspawn --quiet --directory="$directory/root" --machine="$namespace" --hostname="$name" \
   --register=no --keep-unit --kill-signal=SIGRTMIN+3 --resolv-conf=off --link-journal=no \
-  --network-namespace-path="/run/netns/$namespace" --capability=all \
-  /bin/sh -c 'for group in /sys/fs/cgroup/*/; do
-    if mountpoint -q "$group"; then mount -o remount,bind,rw "$group"; fi
-  done; exec /lib/systemd/systemd'
+  --network-namespace-path="/run/netns/$namespace" --capability=all "$@" \
+  /bin/sh -c "$(cat "$(dirname "$0")/init.sh")"

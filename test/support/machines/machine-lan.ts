@@ -1,10 +1,19 @@
-import { globSync, rmdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { Ethernet } from "../namespaces.ts";
+import { Ethernet, type Host } from "../namespaces.ts";
 import type { Cleanup } from "../peer-process.ts";
-import { Machine } from "./machine.ts";
+import { Machine, type MachineModel } from "./machine.ts";
 import { debianSystem } from "./system.ts";
+
+export interface MachineLanOptions {
+  /** Debian packages to add to the small default system. The first run with a new list takes a minute longer. */
+  readonly packages?: readonly string[];
+  /** A root file system to use instead of the default one. */
+  readonly system?: string;
+  /** Lets the machines run a real kubelet. They get its programs in /opt/kubernetes and /opt/kubernetes-tools. */
+  readonly kubernetes?: boolean;
+}
 
 /**
  * Fresh machines on a network of their own, which knows nothing of this computer's.
@@ -17,31 +26,28 @@ export class MachineLan {
   readonly #cleanup: Cleanup;
   readonly #ethernet: Ethernet;
   readonly #directory: string;
-  readonly #system: string;
+  readonly #model: MachineModel;
   readonly #machines: Machine[] = [];
 
-  private constructor(cleanup: Cleanup, ethernet: Ethernet, directory: string, system: string) {
+  private constructor(cleanup: Cleanup, ethernet: Ethernet, directory: string, model: MachineModel) {
     this.#cleanup = cleanup;
     this.#ethernet = ethernet;
     this.#directory = directory;
-    this.#system = system;
+    this.#model = model;
   }
 
-  /**
-   * @param cleanup takes everything away again, the machines too
-   * @param options.packages of Debian's that all machines have, beside a small system, as `etcd-server`; the first run
-   *   with a list takes a minute longer
-   * @param options.system file system of the machines, instead of that small one
-   */
-  static async start(
-    cleanup: Cleanup,
-    options: { readonly packages?: readonly string[]; readonly system?: string } = {},
-  ): Promise<MachineLan> {
+  /** @param cleanup removes the network and its machines */
+  static async start(cleanup: Cleanup, options: MachineLanOptions = {}): Promise<MachineLan> {
     const system = options.system ?? (await debianSystem(options.packages));
     const directory = cleanup.temporaryDirectory("pi-controller-machines-");
     const ethernet = new Ethernet();
     cleanup.add(() => ethernet.remove());
-    return new MachineLan(cleanup, ethernet, directory, system);
+    return new MachineLan(cleanup, ethernet, directory, { system, kubernetes: options.kubernetes ?? false });
+  }
+
+  /** Adds an address from which this computer's programs reach the machines. It costs far less than a machine. */
+  addHost(name: string): Host {
+    return this.#ethernet.addHost(name);
   }
 
   /**
@@ -83,12 +89,9 @@ export class MachineLan {
       await mkdir(join(directory, "upper", dirname(path)), { recursive: true });
       writeFileSync(join(directory, "upper", path), text);
     }
-    const machine = new Machine({ name, host, namespace: host.namespace, directory, system: this.#system });
+    const machine = new Machine({ name, host, directory, model: this.#model });
     this.#machines.push(machine);
-    this.#cleanup.add(async () => {
-      await machine.pullPlug();
-      removeControlGroups(host.namespace);
-    });
+    this.#cleanup.add(() => machine.pullPlug());
     host.addDefaultRoute();
     return machine;
   }
@@ -96,18 +99,5 @@ export class MachineLan {
   #hosts(): string {
     const lines = this.#machines.map(({ name, host }) => `${host.address} ${name} ${name}.local\n`);
     return `127.0.0.1 localhost\n${lines.join("")}`;
-  }
-}
-
-function removeControlGroups(name: string): void {
-  for (const group of [`/sys/fs/cgroup/*/${name}`, `/sys/fs/cgroup/${name}`].flatMap((at) => globSync(at))) {
-    const inner = globSync("**/", { cwd: group }).map((path) => join(group, path));
-    for (const directory of new Set([group, ...inner].toSorted().toReversed())) {
-      try {
-        rmdirSync(directory);
-      } catch {
-        // Not empty until the kernel has buried its last process: an empty group that stays does no harm.
-      }
-    }
   }
 }

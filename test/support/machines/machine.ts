@@ -1,8 +1,9 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { createWriteStream, readFileSync } from "node:fs";
+import { createWriteStream, globSync, readFileSync, rmdirSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { kubernetesDirectory, kubernetesToolsDirectory } from "../kubernetes-tools.ts";
 import type { Host } from "../namespaces.ts";
 import { waitFor } from "../wait.ts";
 
@@ -20,14 +21,21 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
+/** What all machines of a network have in common. */
+export interface MachineModel {
+  /** The directories of the root file system, as overlayfs' `lowerdir` lists them. */
+  readonly system: string;
+  /** Whether they can run a kubelet. */
+  readonly kubernetes: boolean;
+}
+
 /** A computer with Debian, systemd, sshd, and disk, address and limits of its own. It shares this one's kernel. */
 export class Machine {
   readonly name: string;
   /** Its place on the network: `host.address`, `host.cut()`, `host.plug()`. */
   readonly host: Host;
-  readonly #namespace: string;
   readonly #directory: string;
-  readonly #system: string;
+  readonly #model: MachineModel;
   #container: ChildProcess | undefined;
   /** Its systemd, as this computer numbers processes. */
   #init = 0;
@@ -35,15 +43,13 @@ export class Machine {
   constructor(options: {
     readonly name: string;
     readonly host: Host;
-    readonly namespace: string;
     readonly directory: string;
-    readonly system: string;
+    readonly model: MachineModel;
   }) {
     this.name = options.name;
     this.host = options.host;
-    this.#namespace = options.namespace;
     this.#directory = options.directory;
-    this.#system = options.system;
+    this.#model = options.model;
   }
 
   /** Resolves when its units have started. */
@@ -128,8 +134,11 @@ export class Machine {
     const log = createWriteStream(join(this.#directory, "console.log"), { flags: "a" });
     // It dies with the process that runs the tests, however that ends.
     const dies = ["setpriv", "--pdeathsig", "KILL", "unshare", "--mount"];
-    const command = [...dies, "sh", BOOT, this.name, this.#namespace, this.#directory, this.#system];
-    const [program = "", ...args] = command;
+    const { system, kubernetes } = this.#model;
+    const [program = "", ...args] = [
+      ...[...dies, "sh", BOOT, this.name, this.host.namespace, this.#directory, system],
+      ...(kubernetes ? [kubernetesDirectory, kubernetesToolsDirectory] : []),
+    ];
     const container = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"], detached: true });
     container.stdout.pipe(log, { end: false });
     container.stderr.pipe(log, { end: false });
@@ -138,6 +147,8 @@ export class Machine {
     container.on("exit", (code) => {
       this.#container = undefined;
       this.#init = 0;
+      // Otherwise a kubelet would find the groups of its pods after a power cut.
+      removeControlGroups(this.host.namespace);
       if (code === REBOOT) this.#boot();
     });
   }
@@ -176,6 +187,19 @@ function initOf(container: number): number {
   } catch {
     // It ended meanwhile, or has not begun.
     return 0;
+  }
+}
+
+function removeControlGroups(name: string): void {
+  for (const group of [`/sys/fs/cgroup/*/${name}`, `/sys/fs/cgroup/${name}`].flatMap((at) => globSync(at))) {
+    const inner = globSync("**/", { cwd: group }).map((path) => join(group, path));
+    for (const directory of new Set([group, ...inner].toSorted().toReversed())) {
+      try {
+        rmdirSync(directory);
+      } catch {
+        // Busy until the kernel has reaped its last process. An empty group that stays does no harm.
+      }
+    }
   }
 }
 

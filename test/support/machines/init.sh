@@ -1,0 +1,40 @@
+# The first process of a machine: finishes what systemd-nspawn has set up, then becomes systemd.
+set -eu
+
+# nspawn mounts cgroups v1 read-only, but units get limits of their own only where systemd can write.
+for hierarchy in /sys/fs/cgroup/*/; do
+  if mountpoint -q "$hierarchy"; then mount -o remount,bind,rw "$hierarchy"; fi
+done
+
+# fake_sysctl NAME VALUE: covers a setting with a file. The computer's real value stays, and stays read-only.
+fake_sysctl() {
+  file=/run/fake-sysctl/$(basename "$1")
+  echo "$2" > "$file"
+  mount --bind "$file" "/proc/sys/$1"
+}
+
+prepare_for_kubelet() {
+  # Volumes and network namespaces of pods propagate between mount namespaces.
+  mount --make-rshared /
+
+  # The kubelet overwrites these unless they have its values already, and they apply to the whole computer.
+  mkdir /run/fake-sysctl
+  fake_sysctl vm/overcommit_memory 1
+  fake_sysctl vm/panic_on_oom 0
+  fake_sysctl kernel/panic 10
+  fake_sysctl kernel/panic_on_oops 1
+  fake_sysctl kernel/keys/root_maxkeys 1000000
+  fake_sysctl kernel/keys/root_maxbytes 25000000
+
+  # Network settings apply to the machine's own namespace only, so kube-proxy and CNI plugins may change them.
+  writable=$(mktemp --directory --tmpdir=/run)
+  mount -t proc proc "$writable"
+  mount --bind "$writable/sys/net" /proc/sys/net
+  umount --lazy "$writable"
+
+  # The kubelet does not start without a kernel log to watch.
+  [ -e /dev/kmsg ] || ln -s null /dev/kmsg
+}
+
+[ ! -d /opt/kubernetes ] || prepare_for_kubelet
+exec /lib/systemd/systemd

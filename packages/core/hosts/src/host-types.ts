@@ -13,10 +13,23 @@ export const k3sStateSchema = z.object({
   version: z.string().nullable(),
   /** Of the installed program. */
   sha256: sha256Schema.nullable(),
-  /** Last lines of its log where it failed, without secrets. systemd goes on trying to start it. */
+  /** The last lines of its log while it is `starting` or `failed`, without secrets. systemd keeps restarting it. */
   reason: z.string().nullable(),
+  /** How often systemd has restarted it since `startK3s` or the last boot. Absent until it is configured, and from older peers. */
+  restarts: z.int().optional(),
 });
 export type K3sState = z.infer<typeof k3sStateSchema>;
+
+/** Where K3s' default storage class, `local-path`, keeps one folder for each volume. */
+export const K3S_VOLUMES_FOLDER = "/var/lib/rancher/k3s/storage";
+
+export const k3sVolumeSchema = z.object({
+  /** K3s names the folder `VOLUME_NAMESPACE_CLAIM`. */
+  path: z.string(),
+  /** Disk usage; null if measuring it took too long. */
+  bytes: z.int().nullable(),
+});
+export type K3sVolume = z.infer<typeof k3sVolumeSchema>;
 
 /** What decides whether a machine can run K3s, and as what. */
 export const hostFactsSchema = z.object({
@@ -34,7 +47,14 @@ export const hostFactsSchema = z.object({
   /** `off`: can be turned on with a reboot. `missing`: this kernel has none. */
   memoryCgroup: z.enum(["on", "off", "missing"]),
   cgroupVersion: z.union([z.literal(1), z.literal(2)]),
-  addresses: z.array(z.object({ interface: z.string(), address: z.string() })),
+  addresses: z.array(
+    z.object({
+      interface: z.string(),
+      address: z.string(),
+      /** Length of the subnet's prefix in bits. Absent from older peers. */
+      prefixLength: z.int().optional(),
+    }),
+  ),
   /** Interface of the default route. K3s does not start without one. */
   defaultRoute: z.string().nullable(),
   iptables: z.enum(["nft", "legacy", "missing"]),

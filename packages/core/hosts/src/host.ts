@@ -7,6 +7,7 @@ import type {
   K3sSnapshotPart,
   K3sSnapshotQuery,
   K3sState,
+  K3sVolume,
   ServiceLog,
   ServiceLogQuery,
   SystemProtection,
@@ -48,7 +49,7 @@ export interface Host {
    */
   protectSystem(wanted: boolean): Promise<void>;
 
-  /** Puts K3s' program and images in their places, each checked against its SHA-256. Starts nothing. */
+  /** Installs K3s' program and images, each checked against its SHA-256, and commands such as `kubectl`. Starts nothing. */
   installK3s(files: K3sFiles): Promise<void>;
   /** Writes K3s' configuration and its systemd unit, readable by root alone. Starts nothing. */
   configureK3s(configuration: K3sConfiguration): Promise<void>;
@@ -56,8 +57,15 @@ export interface Host {
   startK3s(): Promise<void>;
   /** Stops the service; its pods run on. */
   stopK3s(): Promise<void>;
-  /** Ends K3s and its pods, and removes all that it and the acts above left: the machine is as it was before. */
+  /**
+   * Ends K3s and its pods, and removes all that it and the acts above left, except for the files in volumes. A disk that is
+   * mounted at K3s' data folder stays mounted.
+   */
   removeK3s(): Promise<void>;
+  /** The volumes of K3s' default storage class on this machine, including those that `removeK3s` has kept. */
+  k3sVolumes(): Promise<readonly K3sVolume[]>;
+  /** Deletes all of `k3sVolumes`. @throws MeshError FAILED_PRECONDITION while any K3s is installed */
+  deleteK3sVolumes(): Promise<void>;
   k3s(): Promise<K3sState>;
   /** Of a server. A secret: anyone who has it is admin of the cluster. @throws MeshError FAILED_PRECONDITION when there is none yet */
   kubeconfig(): Promise<string>;

@@ -24,6 +24,7 @@ import { changeFirewall, firewallState, keepFirewall, removeFirewall, tryFirewal
 import { createAgentToken, readNodeKubeconfig, readSecret } from "./k3s-secrets.ts";
 import { readSnapshot, removeSnapshot, restoreK3s, saveSnapshot } from "./k3s-snapshots.ts";
 import { k3sState } from "./k3s-state.ts";
+import { deleteVolumes, listVolumes } from "./k3s-volumes.ts";
 import { enableMemoryCgroup } from "./memory-cgroup.ts";
 import { findListeners } from "./network-facts.ts";
 import { offerDevices } from "./pod-devices.ts";
@@ -69,6 +70,8 @@ export function hostWith(access: RootAccess, changes = new SerialQueue()): Host 
     startK3s: () => change(() => startK3s(access)),
     stopK3s: () => change(() => stopK3s(access)),
     removeK3s: () => change(() => removeK3s(access)),
+    k3sVolumes: () => listVolumes(access),
+    deleteK3sVolumes: () => change(() => deleteVolumes(access)),
     k3s: () => k3sState(access),
     kubeconfig: () => readSecret(access, "kubeconfig"),
     nodeKubeconfig: () => readNodeKubeconfig(access),

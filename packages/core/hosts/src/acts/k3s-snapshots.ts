@@ -12,6 +12,8 @@ const RESET_WITHIN_MS = 600_000;
 /** In base64 it fits an answer of the root helper. */
 const PART_BYTES = 1_048_576;
 const DATABASE = "db/state.db";
+/** K3s' own test for etcd. Many versions create `db/etcd` on SQLite servers as well. */
+const ETCD_LOG = `${DATA_FOLDER}/server/db/etcd/member/wal`;
 
 const folderOf = (name: string) => `${DATA_FOLDER}/snapshots/${name}`;
 
@@ -31,7 +33,7 @@ export async function saveSnapshot(access: RootAccess, name: string): Promise<st
   await access.remove(folder);
   await access.write(`${folder}/token`, `${token}\n`, 0o600);
   try {
-    if (await access.exists(`${DATA_FOLDER}/server/db/etcd`)) {
+    if (await access.exists(ETCD_LOG)) {
       const args = ["etcd-snapshot", "save", "--name", name, "--etcd-snapshot-dir", folder];
       await runChecked(access, PROGRAM, args, { timeoutMs: SNAPSHOT_WITHIN_MS });
     } else if (access.copyDatabase === undefined) {

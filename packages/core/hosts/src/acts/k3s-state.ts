@@ -1,7 +1,8 @@
 import { MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import { type K3sConfiguration, type K3sState, k3sVersionSchema } from "../host-types.ts";
+import { K3S_VOLUMES_FOLDER, type K3sConfiguration, type K3sState, k3sVersionSchema } from "../host-types.ts";
 import type { RootAccess } from "../root-access.ts";
+import { listFolder } from "./folders.ts";
 import { runChecked, withoutSecrets } from "./run-checked.ts";
 import { UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
 
@@ -11,7 +12,8 @@ export const SETTINGS_FOLDER = "/etc/rancher/k3s";
 export const SETTINGS = `${SETTINGS_FOLDER}/config.yaml`;
 /** Written by every server for its admin. */
 export const KUBECONFIG = `${SETTINGS_FOLDER}/k3s.yaml`;
-export const DATA_FOLDER = "/var/lib/rancher/k3s";
+export const RANCHER_FOLDER = "/var/lib/rancher";
+export const DATA_FOLDER = `${RANCHER_FOLDER}/k3s`;
 /** What each node has, servers too. */
 export const AGENT_FOLDER = `${DATA_FOLDER}/agent`;
 export const IMAGES_FOLDER = `${AGENT_FOLDER}/images`;
@@ -51,10 +53,16 @@ async function findRecord(access: RootAccess): Promise<K3sRecord | "foreign" | u
   }
   const text = await access.read(RECORD);
   if (text !== undefined) return parseInput(recordSchema, JSON.parse(text), RECORD);
-  for (const path of [PROGRAM, SETTINGS, DATA_FOLDER]) {
+  for (const path of [PROGRAM, SETTINGS]) {
     if (await access.exists(path)) return "foreign";
   }
-  return undefined;
+  return (await k3sDataPaths(access)).length > 0 ? "foreign" : undefined;
+}
+
+/** What K3s itself keeps in its data folder: everything but the volumes, which belong to the user. */
+export async function k3sDataPaths(access: RootAccess): Promise<readonly string[]> {
+  const paths = (await listFolder(access, DATA_FOLDER)).map((name) => `${DATA_FOLDER}/${name}`);
+  return paths.filter((path) => path !== K3S_VOLUMES_FOLDER);
 }
 
 /**
@@ -96,9 +104,10 @@ export async function k3sState(access: RootAccess): Promise<K3sState> {
     : { ...nothing, reason: "An installation was interrupted: install it again, or remove it" };
   const role = await configuredRole(access);
   if (role === undefined) return { ...installed, state: "stopped" };
-  const state = await stateOfUnit(access, unitOf(role));
-  const reason = state === "failed" ? await lastWords(access, unitOf(role)) : installed.reason;
-  return { ...installed, role, state, reason };
+  const { state, restarts } = await stateOfUnit(access, unitOf(role));
+  const needsReason = state === "failed" || state === "starting";
+  const reason = needsReason ? await lastWords(access, unitOf(role)) : installed.reason;
+  return { ...installed, role, state, reason, restarts };
 }
 
 /** What the machine was configured as. */
@@ -120,7 +129,7 @@ export async function configuredUnit(access: RootAccess): Promise<string> {
 async function stateOfUnit(
   access: RootAccess,
   unit: string,
-): Promise<"stopped" | "starting" | "running" | "failed"> {
+): Promise<Required<Pick<K3sState, "state" | "restarts">>> {
   const shown = await runChecked(access, "systemctl", [
     "show",
     unit,
@@ -129,11 +138,14 @@ async function stateOfUnit(
   const properties: Partial<Record<string, string>> = Object.fromEntries(
     shown.split("\n").map((line) => line.split("=")),
   );
-  const { ActiveState: active, SubState: detail = "", NRestarts: restarts } = properties;
+  const { ActiveState: active, SubState: detail = "", NRestarts: restarts = "0" } = properties;
+  return { state: stateFrom(active, detail), restarts: Number(restarts) };
+}
+
+/** @param active and `detail`: systemd's `ActiveState` and `SubState` */
+function stateFrom(active: string | undefined, detail: string): K3sState["state"] {
   if (active === "active" || active === "reloading") return "running";
-  // systemd starts it again and again: what has ended once already is no mere start.
-  const endedBefore = detail.startsWith("auto-restart") || restarts !== "0";
-  if (active === "failed" || (active === "activating" && endedBefore)) return "failed";
+  if (active === "failed" || detail.startsWith("auto-restart")) return "failed";
   return active === "activating" ? "starting" : "stopped";
 }
 

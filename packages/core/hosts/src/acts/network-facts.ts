@@ -6,7 +6,11 @@ import { runChecked } from "./run-checked.ts";
 /** Of ip-address(8) with `-json`: what was not asked for is there as an empty object. */
 interface Link {
   readonly ifname?: string;
-  readonly addr_info?: readonly { readonly local: string; readonly scope: string }[];
+  readonly addr_info?: readonly {
+    readonly local: string;
+    readonly prefixlen: number;
+    readonly scope: string;
+  }[];
 }
 
 /** Addresses by which other machines may reach this one; not those of containers' bridges. */
@@ -19,7 +23,7 @@ export async function findAddresses(access: RootAccess): Promise<HostFacts["addr
     .flatMap(({ ifname = "", addr_info: addresses = [] }) =>
       addresses
         .filter(({ scope }) => scope === "global")
-        .map(({ local }) => ({ interface: ifname, address: local })),
+        .map(({ local, prefixlen }) => ({ interface: ifname, address: local, prefixLength: prefixlen })),
     );
 }
 

@@ -1,5 +1,6 @@
 import type { K3sConfiguration, K3sFiles } from "../host-types.ts";
 import type { RootAccess, SourceFile } from "../root-access.ts";
+import { installCommands } from "./k3s-commands.ts";
 import {
   configuredUnit,
   DATA_FOLDER,
@@ -15,6 +16,9 @@ import {
 import { runChecked } from "./run-checked.ts";
 import { removeUnit, STOP_WITHIN_MS, startUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
 
+/** If this file exists, K3s records in it which archives it has imported. Otherwise it imports them at every start. */
+const IMPORT_CACHE = `${IMAGES_FOLDER}/.cache.json`;
+
 /** Copies only what is not there yet, and drops the images of the version before: K3s would load them at each start. */
 export async function installK3s(access: RootAccess, files: K3sFiles): Promise<void> {
   const previous = await ownRecord(access);
@@ -27,7 +31,11 @@ export async function installK3s(access: RootAccess, files: K3sFiles): Promise<v
   };
   await writeRecord(access, { ...record, complete: false });
   await copyUnlessThere(access, program, PROGRAM, 0o755);
-  if (images !== null) await copyUnlessThere(access, images, `${IMAGES_FOLDER}/${images.fileName}`, 0o644);
+  await installCommands(access);
+  if (images !== null) {
+    await copyUnlessThere(access, images, `${IMAGES_FOLDER}/${images.fileName}`, 0o644);
+    await access.write(IMPORT_CACHE, "", 0o644);
+  }
   const old = previous?.imagesFileName ?? null;
   if (old !== null && old !== images?.fileName) await access.remove(`${IMAGES_FOLDER}/${old}`);
   await writeRecord(access, { ...record, complete: true });

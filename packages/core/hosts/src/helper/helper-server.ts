@@ -46,6 +46,7 @@ const uploadSchema = z.strictObject({ bytes: z.int().min(0).max(MAX_UPLOAD_BYTES
 const QUESTIONS: ReadonlySet<Act> = new Set([
   "facts",
   "k3s",
+  "k3sVolumes",
   "readLog",
   "kubeconfig",
   "nodeKubeconfig",

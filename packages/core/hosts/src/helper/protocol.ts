@@ -26,6 +26,8 @@ export const acts = [
   "startK3s",
   "stopK3s",
   "removeK3s",
+  "k3sVolumes",
+  "deleteK3sVolumes",
   "k3s",
   "kubeconfig",
   "nodeKubeconfig",

@@ -37,6 +37,7 @@ export interface SimulatedHostOptions {
 
 /** Where the API of K3s listens. */
 const K3S_PORT = 6_443;
+const FIRST_UNPRIVILEGED_PORT = 1_024;
 const COMMAND_LINE = "/boot/firmware/cmdline.txt";
 /** When the clock of a machine without a battery starts. */
 const FIRST_BOOT_MS = 0;
@@ -189,7 +190,11 @@ export function simulatedMachineRoot(
       setClock: (nowMs) => {
         clockOffsetMs = nowMs - clock.now();
       },
-      isTaken: async (port) => ((await systemd.runsSomething()) ? answers(port) : !(await isFree(port))),
+      async isTaken(port) {
+        // Only root could probe these, and whatever listens there belongs to this computer, not to the machine.
+        if (port < FIRST_UNPRIVILEGED_PORT) return false;
+        return (await systemd.runsSomething()) ? answers(port) : !(await isFree(port));
+      },
     };
   }
 

@@ -1,5 +1,6 @@
-import { cp, readdir, rename, rmdir, stat } from "node:fs/promises";
+import { cp, lstat, readdir, readlink, rename, rmdir, stat, symlink } from "node:fs/promises";
 import { join, relative } from "node:path";
+import { errorMessage } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
 import { hashed } from "../local/local-access.ts";
 import { runProgram } from "../local/run-program.ts";
@@ -9,6 +10,8 @@ import type { HostFaults } from "./simulated-place.ts";
 import { done, type SimulatedSystemd } from "./simulated-systemd.ts";
 
 const NETWORK_INTERFACE = "eth0";
+/** All simulated machines are in 127.64.0.0/10. */
+const PREFIX_LENGTH = 10;
 const USED_DISK_SHARE = 0.21;
 /** How long a synced write takes, in ms. Figures are ours, near published measurements. */
 const SYNC_MS: Readonly<Record<Board["storage"][number]["type"], number>> = {
@@ -57,7 +60,7 @@ const simulatedPrograms: Readonly<Record<string, Program>> = {
       const absent = args.includes("-6") || (await machine.faults()).faults.has("no default route");
       return done(absent ? "" : JSON.stringify([{ dst: "default", dev: NETWORK_INTERFACE }]));
     }
-    const addresses = [{ local: machine.address, scope: "global" }];
+    const addresses = [{ local: machine.address, prefixlen: PREFIX_LENGTH, scope: "global" }];
     return done(JSON.stringify([{ ifname: NETWORK_INTERFACE, addr_info: addresses }]));
   },
   iptables: () => done("iptables v1.8.11 (nf_tables)\n"),
@@ -129,11 +132,17 @@ const simulatedPrograms: Readonly<Record<string, Program>> = {
       { HOME: root, PATH: process.env.PATH ?? "/usr/bin:/bin" },
     ),
   keepalived: () => done(),
-  find: async ([folder = ""], { root }) => {
-    const entries = await readdir(join(root, folder), { recursive: true, withFileTypes: true });
-    const files = entries
-      .filter((entry) => entry.isFile())
-      .map((entry) => join(entry.parentPath, entry.name));
+  du: async (args, { root }) => {
+    const lines = args
+      .filter((arg) => !arg.startsWith("--"))
+      .map(async (path) => `${await sizeOf(join(root, path))}\t${path}\0`);
+    return done((await Promise.all(lines)).join(""));
+  },
+  ln: ([, target = "", path = ""], { root }) => resultOf(symlink(target, join(root, path))),
+  readlink: ([path = ""], { root }) => resultOf(readlink(join(root, path))),
+  find: async ([folder = "", ...args], { root }) => {
+    if (args.includes("-maxdepth")) return done((await readdir(join(root, folder))).join("\0"));
+    const files = await filesBelow(join(root, folder));
     const lines = files.map(async (path) => `${(await stat(path)).size} ${relative(root, path)}\n`);
     return done((await Promise.all(lines)).map((line) => line.replace(" ", " /")).join(""));
   },
@@ -157,6 +166,28 @@ export async function playProgram(
   const play = simulatedPrograms[program];
   if (play !== undefined) return play(args, machine);
   return { exitCode: NOT_FOUND_EXIT_CODE, stdout: "", stderr: `${program}: not found` };
+}
+
+async function resultOf(work: Promise<unknown>): Promise<ProgramResult> {
+  try {
+    const output = await work;
+    return done(typeof output === "string" ? `${output}\n` : "");
+  } catch (error) {
+    return { exitCode: 1, stdout: "", stderr: `${errorMessage(error)}\n` };
+  }
+}
+
+async function filesBelow(folder: string): Promise<readonly string[]> {
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+  return entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+}
+
+/** @returns the bytes in a file, or in all files below a folder */
+async function sizeOf(path: string): Promise<number> {
+  const status = await lstat(path);
+  if (!status.isDirectory()) return status.size;
+  const sizes = await Promise.all((await filesBelow(path)).map(sizeOf));
+  return sizes.reduce((sum, bytes) => sum + bytes, 0);
 }
 
 function rootDisk(board: Board): Board["storage"][number] {

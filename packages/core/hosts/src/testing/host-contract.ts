@@ -33,6 +33,7 @@ const WITHIN_MS = 60_000;
 /** All that K3s and the acts write. */
 const TRACES = [
   "/usr/local/bin/k3s",
+  "/usr/local/bin/k3s-killall.sh",
   "/etc/rancher",
   "/var/lib/rancher",
   "/var/lib/kubelet",
@@ -117,6 +118,7 @@ export function describeHostContract(name: string, make: () => Promise<HostUnder
         sha256: machine.files.program.sha256,
         reason: null,
       });
+      expect(await machine.existing(["/var/lib/rancher/k3s/agent/images/.cache.json"])).toHaveLength(1);
       await host.configureK3s(firstServer());
       expect((await refusal(host.kubeconfig())).code).toBe("FAILED_PRECONDITION");
       expect((await refusal(host.nodeKubeconfig())).message).toContain("has not joined its cluster yet");
@@ -168,6 +170,24 @@ export function describeHostContract(name: string, make: () => Promise<HostUnder
       expect((await host.k3s()).state).toBe("removed");
       expect(await machine.existing(TRACES)).toEqual([]);
       expect((await host.facts([K3S_PORT])).busyPorts).toEqual([]);
+    });
+
+    it("keeps volumes when it removes K3s, and deletes them only on request", async () => {
+      const volume = "/var/lib/rancher/k3s/storage/pvc-1_default_my data";
+      const file = `${volume}/tables/rows`;
+      expect(await host.k3sVolumes()).toEqual([]);
+      await host.installK3s(machine.files);
+      await machine.put(file, "x".repeat(100_000));
+      expect((await refusal(host.deleteK3sVolumes())).message).toContain("remove K3s first");
+      await host.removeK3s();
+      expect(await machine.existing([file, "/var/lib/rancher/k3s/agent"])).toEqual([file]);
+      expect((await host.k3s()).state).toBe("removed");
+      const volumes = await host.k3sVolumes();
+      expect(volumes.map(({ path }) => path)).toEqual([volume]);
+      expect(volumes[0]?.bytes).toBeGreaterThanOrEqual(100_000);
+      expect(volumes[0]?.bytes).toBeLessThan(200_000);
+      await host.deleteK3sVolumes();
+      expect(await machine.existing(TRACES)).toEqual([]);
     });
 
     it("repeats each act without harm", async () => {
@@ -427,6 +447,7 @@ export function describeHostContract(name: string, make: () => Promise<HostUnder
         () => host.startK3s(),
         () => host.stopK3s(),
         () => host.removeK3s(),
+        () => host.deleteK3sVolumes(),
         () => host.kubeconfig(),
       ]) {
         expect((await refusal(act())).message).toContain("not by Pi-Controller");

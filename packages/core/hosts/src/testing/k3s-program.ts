@@ -23,7 +23,8 @@ if (command === "token") {
     console.log('time="2026-12-01T00:00:00Z" level=fatal msg="token ' + /token: "(.*)"/.exec(settings)[1] + ' is invalid"');
     process.exit(1);
   }
-  mkdirSync(root + "/var/lib/rancher/k3s/server/db", { recursive: true });
+  // Many versions of K3s make this folder although they use SQLite.
+  mkdirSync(root + "/var/lib/rancher/k3s/server/db/etcd", { recursive: true });
   const database = new DatabaseSync(root + "/var/lib/rancher/k3s/server/db/state.db");
   database.exec("PRAGMA journal_mode = WAL; CREATE TABLE IF NOT EXISTS kine (name TEXT); INSERT INTO kine VALUES ('row')");
   writeFileSync(root + "/var/lib/rancher/k3s/server/token", "K10" + "cd".repeat(32) + "::server:secret\\n");

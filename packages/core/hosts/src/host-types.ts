@@ -184,7 +184,7 @@ export interface ServiceLog {
 export const deviceNameSchema = z
   .string()
   .regex(
-    /^(gpio\d{1,2}|i2c-\d{1,2}|spi-\d{1,2}-\d)$/,
+    /^(gpio\d{1,2}|i2c-\d{1,2}(-share\d{1,2})?|spi-\d{1,2}-\d)$/,
     "must be the name of a device, such as gpio17, i2c-1 or spi-0-0",
   );
 export const deviceNamesSchema = z.array(deviceNameSchema).max(200);

@@ -1,6 +1,6 @@
 import { deviceNameSchema, type PodDevices } from "../host-types.ts";
 import type { RootAccess } from "../root-access.ts";
-import { installedRecord } from "./k3s-state.ts";
+import { installedRecord, roles, unitOf } from "./k3s-state.ts";
 import { runChecked } from "./run-checked.ts";
 import { removeUnit, startUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
 
@@ -14,6 +14,8 @@ const REGISTRATION = `/var/lib/kubelet/plugins_registry/${DEVICE_DRIVER}-reg.soc
 const UNIT = "pi-controller-kubelet";
 /** Where the package has the peer keep what is its own. */
 const PEER_DIRECTORY = "/var/lib/pi-controller";
+/** Each further pod on an I2C bus gets a device of its own, such as `i2c-1-share2`. Its containers see it as `i2c-1`. */
+const SHARE_SUFFIX = /-share\d+$/;
 
 /** In the peer's directory: a container's mount of it stays good while the peer is restarted. */
 export function podDevicesIn(peerDirectory = PEER_DIRECTORY): PodDevices {
@@ -21,7 +23,9 @@ export function podDevicesIn(peerDirectory = PEER_DIRECTORY): PodDevices {
   return {
     registration: `${directory}/registration.sock`,
     driver: `${directory}/driver.sock`,
-    ofDevice: (name) => `${directory}/${deviceNameSchema.parse(name)}`,
+    // Shares are kept apart, because a node may go back to a version that fails on a device name it does not know.
+    ofDevice: (name) =>
+      `${SHARE_SUFFIX.test(name) ? `${directory}-shares` : directory}/${deviceNameSchema.parse(name)}`,
   };
 }
 
@@ -61,12 +65,13 @@ export function deviceSpecification(places: Pick<PodDevices, "ofDevice">, names:
     cdiVersion: "0.3.0",
     kind: DEVICE_KIND,
     devices: names.map((name) => {
-      const containerPath = `/run/pins/${name}`;
+      const visibleName = name.replace(SHARE_SUFFIX, "");
+      const containerPath = `/run/pins/${visibleName}`;
       const options = ["rbind", "ro", "nosuid", "nodev", "noexec"];
       return {
         name,
         containerEdits: {
-          env: [`${name.toUpperCase().replaceAll("-", "_")}_SOCKET=${containerPath}/socket`],
+          env: [`${visibleName.toUpperCase().replaceAll("-", "_")}_SOCKET=${containerPath}/socket`],
           mounts: [{ hostPath: places.ofDevice(name), containerPath, options }],
         },
       };
@@ -84,6 +89,8 @@ function socketUnit(): string {
 Description=Where the kubelet finds the pins of Pi-Controller
 BindsTo=pi-controller.service
 After=pi-controller.service
+# A kubelet that starts first cannot prepare the claims of its pods.
+Before=${roles.map(unitOf).join(" ")}
 # Sockets come before all services otherwise.
 DefaultDependencies=no
 

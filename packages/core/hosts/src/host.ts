@@ -57,6 +57,8 @@ export interface Host {
   startK3s(): Promise<void>;
   /** Stops the service; its pods run on. */
   stopK3s(): Promise<void>;
+  /** Stops the service and its pods, and keeps it from starting at boot, until `startK3s`. Its files and data stay. */
+  disableK3s(): Promise<void>;
   /**
    * Ends K3s and its pods, and removes all that it and the acts above left, except for the files in volumes. A disk that is
    * mounted at K3s' data folder stays mounted.

@@ -8,6 +8,7 @@ export * from "./card-file.ts";
 export * from "./firewall-types.ts";
 export type { Host } from "./host.ts";
 export * from "./host-types.ts";
+export * from "./kernel-command-line.ts";
 export { localAccess } from "./local/local-access.ts";
 export { runProgram } from "./local/run-program.ts";
 export * from "./peer-types.ts";

@@ -1,6 +1,7 @@
 import type { K3sConfiguration, K3sFiles } from "../host-types.ts";
 import type { RootAccess, SourceFile } from "../root-access.ts";
 import { installCommands } from "./k3s-commands.ts";
+import { clearLeftovers } from "./k3s-leftovers.ts";
 import {
   configuredUnit,
   DATA_FOLDER,
@@ -143,4 +144,11 @@ export async function stopK3s(access: RootAccess): Promise<void> {
   await runChecked(access, "systemctl", ["stop", await configuredUnit(access)], {
     timeoutMs: STOP_WITHIN_MS,
   });
+}
+
+export async function disableK3s(access: RootAccess): Promise<void> {
+  await runChecked(access, "systemctl", ["disable", "--now", await configuredUnit(access)], {
+    timeoutMs: STOP_WITHIN_MS,
+  });
+  await clearLeftovers(access);
 }

@@ -1,6 +1,7 @@
 import { MeshError } from "@pi-controller/schema";
 import { CARD_PLACES, CARD_PROBLEMS_FILE, CARD_SETTINGS_FILES, withCardSetting } from "../card-file.ts";
 import type { SystemProtection } from "../host-types.ts";
+import { kernelParameters } from "../kernel-command-line.ts";
 import {
   CHOSEN_WRITABLE,
   FIRST_PROGRAM,
@@ -30,7 +31,7 @@ export async function systemProtection(access: Reading): Promise<SystemProtectio
     protected: await access.exists(PROTECTED_SYSTEM),
     afterRestart: (await usesDataPartition(access))
       ? !(await access.exists(CHOSEN_WRITABLE))
-      : (commandLine ?? "").includes(`init=${FIRST_PROGRAM}`),
+      : kernelParameters(commandLine ?? "").includes(`init=${FIRST_PROGRAM}`),
     problem: problem?.trim() ?? null,
   };
 }

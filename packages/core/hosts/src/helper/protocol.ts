@@ -25,6 +25,7 @@ export const acts = [
   "configureK3s",
   "startK3s",
   "stopK3s",
+  "disableK3s",
   "removeK3s",
   "k3sVolumes",
   "deleteK3sVolumes",

@@ -92,6 +92,15 @@ describe("a simulated machine", () => {
     await isRunning(machine.host);
   });
 
+  it("leaves a disabled K3s off when it is switched on", async () => {
+    const before = await start();
+    await runK3s(before);
+    await before.host.disableK3s();
+    await before.switchOff();
+    const after = await start(before.dataDirectory);
+    expect(await after.host.k3s()).toMatchObject({ state: "stopped", role: "server" });
+  });
+
   it("suffers from what its fault file says, as long as it says so", async () => {
     const { host, fault, files } = await start();
     fault("Port 6443 taken, disk full\nno default route; disk slow");

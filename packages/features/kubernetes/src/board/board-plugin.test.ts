@@ -1,4 +1,5 @@
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { EventEmitter } from "node:events";
+import { linkSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Client, credentials, Server, ServerCredentials, type ServerUnaryCall } from "@grpc/grpc-js";
@@ -30,14 +31,15 @@ afterEach(async () => {
   rmSync(directory, { recursive: true });
 });
 
-/** A kubelet's end of it. @returns what the first plugin that it hears of has said, and what ends it */
+/** Serves the kubelet's registration service. `nextRegistration` resolves with the next request that it gets. */
 async function startKubelet() {
-  const { promise: registered, resolve } = Promise.withResolvers<Registered>();
+  const requests = new EventEmitter<{ register: [Registered] }>();
+  const nextRegistration = () => new Promise<Registered>((resolve) => requests.once("register", resolve));
   const server = new Server();
   server.addService(registration, {
     Register({ request }: ServerUnaryCall<Registered, object>, answer: (error: null, value: object) => void) {
       answer(null, {});
-      resolve(request);
+      requests.emit("register", request);
     },
   });
   const socket = join(directory, "new.sock");
@@ -47,7 +49,7 @@ async function startKubelet() {
     );
   });
   renameSync(socket, join(directory, "kubelet.sock"));
-  return { registered, stop: () => server.forceShutdown() };
+  return { nextRegistration, stop: () => server.forceShutdown() };
 }
 
 /** What it answers to the kubelet. */
@@ -81,7 +83,7 @@ it("gives a container the pins and buses of its board and nothing else, also by 
   await plugin.start();
   for (let start = 0; start < 2; start++) {
     const kubelet = await startKubelet();
-    const registered = await kubelet.registered;
+    const registered = await kubelet.nextRegistration();
     expect(registered).toMatchObject({ version: "v1beta1", resource_name: BOARD_RESOURCE });
     const device = (path: string) => ({ container_path: path, host_path: path, permissions: "rw" });
     const devices = ["/dev/gpiochip0", "/dev/i2c-1", "/dev/spidev0.0"].map(device);
@@ -91,4 +93,18 @@ it("gives a container the pins and buses of its board and nothing else, also by 
     });
     kubelet.stop();
   }
+});
+
+it("registers again when a restarted kubelet's socket has the inode of the old one", async () => {
+  await plugin.start();
+  const kubelet = await startKubelet();
+  await kubelet.nextRegistration();
+  const [socket, keptInode] = [join(directory, "kubelet.sock"), join(directory, "dev", "kept")];
+  linkSync(socket, keptInode);
+  rmSync(socket);
+  rmSync(join(directory, "pi-controller-board.sock"));
+  linkSync(keptInode, socket);
+  const { devices } = await ask(await kubelet.nextRegistration());
+  expect(devices).toEqual({ devices: [{ ID: "board", health: "Healthy" }] });
+  kubelet.stop();
 });

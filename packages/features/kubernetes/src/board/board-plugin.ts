@@ -1,4 +1,4 @@
-import { type FSWatcher, readdirSync, rmSync, statSync, watch } from "node:fs";
+import { existsSync, type FSWatcher, readdirSync, rmSync, watch } from "node:fs";
 import { join } from "node:path";
 import {
   Client,
@@ -16,6 +16,7 @@ import { type AllocateRequest, devicePlugin, registration, VERSION } from "./dev
 /** What a container asks for to have the devices of its node's board. */
 export const BOARD_RESOURCE = "pi-controller.io/board";
 const SOCKET = "pi-controller-board.sock";
+const KUBELET_SOCKET = "kubelet.sock";
 /** Pins and buses. */
 const DEVICES = /^(gpiochip\d+|i2c-\d+|spidev\d+\.\d+)$/;
 const ANSWER_WITHIN_MS = 5_000;
@@ -38,8 +39,6 @@ export class BoardPlugin implements Service {
   readonly #registering: Upkeep;
   #server: Server | undefined;
   #watcher: FSWatcher | undefined;
-  /** Inode of the kubelet's socket that knows this plugin: a kubelet that starts forgets its plugins, and makes another one. */
-  #knownTo: number | undefined;
 
   constructor(components: UpkeepComponents, options: BoardPluginOptions) {
     this.#logger = components.logger;
@@ -52,7 +51,10 @@ export class BoardPlugin implements Service {
   }
 
   async start(): Promise<void> {
-    this.#watcher = watch(this.#options.directory, () => this.#registering.ask());
+    // A kubelet forgets its plugins when it restarts. Its new socket often has the inode of the old one, so only the event tells.
+    this.#watcher = watch(this.#options.directory, (_event, name) => {
+      if (name === KUBELET_SOCKET) this.#registering.ask();
+    });
     this.#registering.ask();
   }
 
@@ -64,9 +66,8 @@ export class BoardPlugin implements Service {
 
   async #register(): Promise<void> {
     const { directory } = this.#options;
-    const kubelet = join(directory, "kubelet.sock");
-    const inode = statSync(kubelet, { throwIfNoEntry: false })?.ino;
-    if (inode === undefined || inode === this.#knownTo) return;
+    const kubelet = join(directory, KUBELET_SOCKET);
+    if (!existsSync(kubelet)) return;
     // A kubelet that starts removes the sockets of all plugins.
     await this.#serve(join(directory, SOCKET));
     const client = new Client(`unix:${kubelet}`, credentials.createInsecure());
@@ -87,7 +88,6 @@ export class BoardPlugin implements Service {
     } finally {
       client.close();
     }
-    this.#knownTo = inode;
     this.#logger.info({ devices: this.#devices() }, `The kubelet offers ${BOARD_RESOURCE}`);
   }
 

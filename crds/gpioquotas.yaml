@@ -44,7 +44,8 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Limits what the objects of a namespace may hold of the pins and buses of the cluster's nodes.
+          description: Limits what the objects and pods of a namespace may hold of the pins and buses of the cluster's
+            nodes.
           required:
             - spec
           properties:
@@ -62,7 +63,7 @@ spec:
                   properties:
                     gpiopins:
                       x-kubernetes-int-or-string: true
-                      description: How many GPIOPins the namespace may have.
+                      description: How many GPIOPins and pins claimed by pods the namespace may have.
                       x-kubernetes-validations:
                         - rule: "type(self) == int ? self >= 0 && self <= 999999 : self.matches('^[0-9]{1,6}$')"
                           message: must be a whole number such as 10
@@ -74,13 +75,13 @@ spec:
                           message: must be a whole number such as 10
                     i2cdevices:
                       x-kubernetes-int-or-string: true
-                      description: How many I2CDevices the namespace may have.
+                      description: How many I2CDevices and I2C addresses claimed by pods the namespace may have.
                       x-kubernetes-validations:
                         - rule: "type(self) == int ? self >= 0 && self <= 999999 : self.matches('^[0-9]{1,6}$')"
                           message: must be a whole number such as 10
                     spidevices:
                       x-kubernetes-int-or-string: true
-                      description: How many SPIDevices the namespace may have.
+                      description: How many SPIDevices and SPI devices claimed by pods the namespace may have.
                       x-kubernetes-validations:
                         - rule: "type(self) == int ? self >= 0 && self <= 999999 : self.matches('^[0-9]{1,6}$')"
                           message: must be a whole number such as 10
@@ -125,6 +126,25 @@ spec:
                       type: string
                     power-budget:
                       type: string
+                claims:
+                  description: The allocated ResourceClaims of the namespace. A pod gets its pins once its claim is admitted.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                      uid:
+                        type: string
+                      admitted:
+                        type: boolean
+                      message:
+                        description: Why the claim is not admitted.
+                        type: string
+                    required:
+                      - name
+                      - uid
+                      - admitted
           x-kubernetes-validations:
             - rule: size(self.metadata.name) <= 63
               message: the name must have at most 63 characters

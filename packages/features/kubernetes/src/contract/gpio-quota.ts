@@ -1,3 +1,4 @@
+import type { KubeObject } from "@pi-controller/kube";
 import * as z from "zod";
 import { powerSchema } from "./fields.ts";
 import { type ResourceKind, withRules } from "./kind.ts";
@@ -17,10 +18,10 @@ const count = (what: string) =>
   ).optional();
 
 const hard = z.object({
-  gpiopins: count("GPIOPins"),
+  gpiopins: count("GPIOPins and pins claimed by pods"),
   pwmcontrollers: count("PWMControllers"),
-  i2cdevices: count("I2CDevices"),
-  spidevices: count("SPIDevices"),
+  i2cdevices: count("I2CDevices and I2C addresses claimed by pods"),
+  spidevices: count("SPIDevices and SPI devices claimed by pods"),
   "power-budget": powerSchema("What all pins of the namespace may take together, as 500mW or 2W.").optional(),
 });
 const used = z.object({
@@ -37,18 +38,33 @@ const spec = z.object({
   ),
 });
 
+const claimVerdict = z.object({
+  name: z.string(),
+  uid: z.string(),
+  admitted: z.boolean(),
+  message: z.string().optional().describe("Why the claim is not admitted."),
+});
+
+const status = z.object({
+  hard: used.optional().describe("The limits that are enforced."),
+  used: used.optional().describe("What the namespace holds."),
+  claims: z
+    .array(claimVerdict)
+    .optional()
+    .describe(
+      "The allocated ResourceClaims of the namespace. A pod gets its pins once its claim is admitted.",
+    ),
+});
+
 /** What a namespace may hold of the pins of a cluster. */
 export const gpioQuota = {
   kind: "GPIOQuota",
   plural: "gpioquotas",
   shortNames: ["gq"],
   description:
-    "Limits what the objects of a namespace may hold of the pins and buses of the cluster's nodes.",
+    "Limits what the objects and pods of a namespace may hold of the pins and buses of the cluster's nodes.",
   spec,
-  status: z.object({
-    hard: used.optional().describe("The limits that are enforced."),
-    used: used.optional().describe("What the namespace holds."),
-  }),
+  status,
   columns: [
     { name: "Pins", type: "string", jsonPath: ".status.used.gpiopins" },
     { name: "PWM", type: "string", jsonPath: ".status.used.pwmcontrollers" },
@@ -59,3 +75,9 @@ export const gpioQuota = {
   ],
 } as const satisfies ResourceKind;
 export type GpioQuotaSpec = z.infer<typeof spec>;
+export type ClaimVerdict = z.infer<typeof claimVerdict>;
+
+export interface QuotaObject extends KubeObject {
+  readonly spec: GpioQuotaSpec;
+  readonly status?: z.infer<typeof status>;
+}

@@ -6,8 +6,8 @@ import { pwmController } from "./pwm-controller.ts";
 export type { I2cDeviceSpec, SpiDeviceSpec } from "./bus-devices.ts";
 export type { Condition } from "./fields.ts";
 export type { GpioPinSpec } from "./gpio-pin.ts";
-export type { GpioQuotaSpec } from "./gpio-quota.ts";
-export { GROUP, type ResourceKind, VERSION } from "./kind.ts";
+export type { ClaimVerdict, GpioQuotaSpec, QuotaObject } from "./gpio-quota.ts";
+export { collectionPath, GROUP, type ResourceKind, VERSION } from "./kind.ts";
 export type { PwmControllerSpec } from "./pwm-controller.ts";
 export { gpioPin, gpioQuota, i2cDevice, pwmController, spiDevice };
 

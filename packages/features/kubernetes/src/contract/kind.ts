@@ -35,6 +35,12 @@ export interface ResourceKind<
 export const GROUP = "hardware.pi-controller.io";
 export const VERSION = "v1";
 
+/** The API path of all objects of a kind, in one namespace or in all. */
+export function collectionPath(plural: string, namespace?: string): string {
+  const scope = namespace === undefined ? "" : `namespaces/${namespace}/`;
+  return `/apis/${GROUP}/${VERSION}/${scope}${plural}`;
+}
+
 /** Puts CEL rules beside the schema that they belong to. */
 export function withRules<Schema extends z.ZodType>(schema: Schema, rules: readonly Rule[]): Schema {
   return schema.meta({ ...schema.meta(), "x-kubernetes-validations": rules });

@@ -1,12 +1,7 @@
-import { type KubeClient, type KubeObject, unlessNotFound } from "@pi-controller/kube";
-import { claimKinds, type GpioQuotaSpec, GROUP, gpioQuota, VERSION } from "../contract/index.ts";
+import { type KubeClient, unlessNotFound } from "@pi-controller/kube";
+import { claimKinds, collectionPath, gpioQuota, type QuotaObject } from "../contract/index.ts";
 import type { Claim, ClaimObject } from "../controller/wanted.ts";
 import type { DeviceClass, PendingPod, PodClaim, PodClaims, PrepareFailure } from "./claim-view.ts";
-
-export interface QuotaObject extends KubeObject {
-  readonly spec: GpioQuotaSpec;
-  readonly status?: { readonly used?: Readonly<Record<string, string>> };
-}
 
 export interface ClusterObjects {
   /** Custom resources that hold something. */
@@ -17,7 +12,7 @@ export interface ClusterObjects {
 
 /** @throws KubeError */
 export async function readObjects(kube: Pick<KubeClient, "get">): Promise<ClusterObjects> {
-  const list = <T>(plural: string) => listOf<T>(kube, `/apis/${GROUP}/${VERSION}/${plural}`);
+  const list = <T>(plural: string) => listOf<T>(kube, collectionPath(plural));
   const [podClaims, quotas, ...claims] = await Promise.all([
     readPodClaims(kube),
     list<QuotaObject>(gpioQuota.plural),

@@ -13,9 +13,10 @@ import {
   listClusterPinsRight,
   MOST_CLUSTER_PINS,
 } from "../contract/cluster-pins.ts";
+import type { QuotaObject } from "../contract/index.ts";
 import type { ClusterNode, MeshPinsPort, OwnKubeNode, OwnKubeNodePort } from "../ports.ts";
 import { viewsOfClaims } from "./claim-view.ts";
-import { type ClusterObjects, type QuotaObject, readObjects } from "./cluster-objects.ts";
+import { type ClusterObjects, readObjects } from "./cluster-objects.ts";
 import { type KnownPins, knownPins } from "./known-pins.ts";
 import { viewOfObject } from "./object-view.ts";
 import { PacedLook } from "./paced-look.ts";
@@ -116,7 +117,7 @@ function viewOfQuota({ metadata, spec, status }: QuotaObject): ClusterPinQuota {
     limits: Object.entries(spec.hard).map(([resource, hard]) => ({
       resource,
       hard: String(hard),
-      used: status?.used?.[resource] ?? null,
+      used: status?.used?.[resource as keyof typeof spec.hard] ?? null,
     })),
   };
 }

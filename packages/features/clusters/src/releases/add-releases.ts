@@ -1,9 +1,8 @@
 // The ways by which files of K3s get into the mesh, all at this node.
 import { createReadStream } from "node:fs";
-import { readdir, readFile, stat } from "node:fs/promises";
+import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
-import { decodeTyped } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import {
   type ReleaseArchitecture,
@@ -11,10 +10,11 @@ import {
   releaseFileNameSchema,
 } from "../contract/k3s-release.ts";
 import { checkEnd, type IncomingFile, storeChecked } from "./check-content.ts";
+import { checksumsIn } from "./checksums.ts";
 import { type OfficialFilesComponents, storeDownload } from "./official-files.ts";
 import type { HashedFile, ReleaseAuthor, ReleaseCatalogue } from "./release-catalogue.ts";
 import type { ReleaseTransfers, RunningTransfer } from "./release-transfers.ts";
-import { fileNamesOf, parseChecksums } from "./release-website.ts";
+import { fileNamesOf } from "./release-website.ts";
 
 export interface AddReleasesComponents extends Pick<OfficialFilesComponents, "files" | "website"> {
   readonly catalogue: ReleaseCatalogue;
@@ -132,20 +132,18 @@ interface ImportFile {
   readonly sha256: string | undefined;
 }
 
-const MAX_CHECKSUMS_BYTES = 64 * 1024;
-
 /**
  * Finds the files of a release that somebody copied to this node: in a folder named as the version, or else straight in
  * the directory.
  *
- * @throws MeshError FAILED_PRECONDITION that says where to put them
+ * @throws MeshError FAILED_PRECONDITION that says where to put them; as `checksumsIn`
  */
 async function findImportFiles(directory: string, version: string): Promise<readonly ImportFile[]> {
   for (const place of [join(directory, version), directory]) {
     const names = await readdir(place).catch(() => []);
     const files = names.filter((name) => releaseFileNameSchema.safeParse(name).success);
     if (files.length === 0) continue;
-    const hashes = await checksumsIn(place, names);
+    const hashes = await checksumsIn(place, names, files);
     return Promise.all(
       files.map(async (fileName) => {
         const path = join(place, fileName);
@@ -155,14 +153,4 @@ async function findImportFiles(directory: string, version: string): Promise<read
   }
   const message = `No K3s files found in ${directory}: copy k3s-arm64, k3s-airgap-images-arm64.tar.zst and sha256sum-arm64.txt there`;
   throw new MeshError("FAILED_PRECONDITION", message);
-}
-
-async function checksumsIn(place: string, names: readonly string[]): Promise<ReadonlyMap<string, string>> {
-  const hashes = new Map<string, string>();
-  for (const name of names.filter((each) => /^sha256sum-[a-z0-9]+\.txt$/.test(each))) {
-    const path = join(place, name);
-    if ((await stat(path)).size > MAX_CHECKSUMS_BYTES) continue;
-    for (const [file, sha256] of parseChecksums(decodeTyped(await readFile(path)))) hashes.set(file, sha256);
-  }
-  return hashes;
 }

@@ -5,6 +5,7 @@ import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ReleaseArchitecture } from "../contract/k3s-release.ts";
+import { parseChecksums } from "./checksums.ts";
 
 export interface ReleaseWebsiteOptions {
   /** With `<version>/<file name>` below it, as `https://github.com/k3s-io/k3s/releases/download`. */
@@ -61,7 +62,7 @@ export class ReleaseWebsite {
     signal: AbortSignal,
   ): Promise<ReadonlyMap<string, string>> {
     const url = this.#urlOf(version, checksumsNameOf(architecture));
-    const hashes = parseChecksums(await this.#text(url, signal));
+    const hashes = new Map(parseChecksums(await this.#text(url, signal)));
     if (hashes.size === 0) throw unavailable(url, "its answer has no checksums");
     return hashes;
   }
@@ -171,20 +172,6 @@ function failure(url: string, error: unknown, signal: AbortSignal): MeshError {
 
 function unavailable(url: string, reason: string, cause?: unknown): MeshError {
   return new MeshError("UNAVAILABLE", `Download from ${new URL(url).host} failed: ${reason}`, { cause });
-}
-
-/**
- * Reads a `sha256sum-*.txt` of a K3s release: a line for each file, as `sha256sum` writes them.
- *
- * @returns hashes by file name; lines that are none are left out
- */
-export function parseChecksums(text: string): ReadonlyMap<string, string> {
-  const hashes = new Map<string, string>();
-  for (const line of text.split(/\r?\n/)) {
-    const [, sha256, name] = /^([0-9a-fA-F]{64})\s+\*?(?:.*\/)?([^/\s]+)\s*$/.exec(line) ?? [];
-    if (sha256 !== undefined && name !== undefined) hashes.set(name, sha256.toLowerCase());
-  }
-  return hashes;
 }
 
 function checksumsNameOf(architecture: ReleaseArchitecture): string {

@@ -1,4 +1,4 @@
-import { copyFile, mkdir, readFile, writeFile } from "node:fs/promises";
+import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { CallContext } from "@pi-controller/procedures";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -144,7 +144,6 @@ describe("releases of K3s", () => {
     await mkdir(folder);
     await writeFile(join(folder, "k3s-arm64"), programFor(ARM64));
     await writeFile(join(folder, "k3s-airgap-images-arm64.tar.zst"), images.subarray(0, -9));
-    await writeFile(join(folder, "sha256sum-arm64.txt"), `${hashOf(programFor(ARM64))} *k3s-arm64\r\n`);
     await call(a, "import", { version: VERSION });
     await ended(a);
     const { items, transfers } = await list(a);
@@ -153,7 +152,10 @@ describe("releases of K3s", () => {
       "k3s-airgap-images-arm64.tar.zst",
       "k3s-airgap-images-arm64.tar.zst is incomplete or damaged: copy it again",
     ]);
-    await copyFile(join(folder, "sha256sum-arm64.txt"), join(folder, "sha256sum-amd64.txt"));
+    const checksums = join(folder, "sha256sum-arm64 (1).txt");
+    await writeFile(checksums, `${hashOf(programFor(ARM64))} *k3s-arm64\r\n`);
+    await expect(call(a, "import", { version: VERSION })).rejects.toThrow(/tar\.zst is not listed/);
+    await appendFile(checksums, `${hashOf(images)} *k3s-airgap-images-arm64.tar.zst\r\n`);
     await writeFile(join(folder, "k3s-arm64"), programFor(ARM64, 2_000_000));
     await call(a, "import", { version: VERSION });
     await ended(a);

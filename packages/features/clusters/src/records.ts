@@ -46,6 +46,10 @@ const kubeNodeRecordSchema = z.object({
   dataIdentity: z.string().max(64).nullable(),
   /** Names and addresses in the certificate of its API; none for agents. */
   tlsNames: z.array(z.string().max(253)).max(64),
+  /** The operation that added the node; it tells this membership from a later one. Earlier releases did not store it. */
+  addedBy: z.string().max(64).optional(),
+  /** Whether that operation has rebooted the node to enable the memory cgroup. */
+  hasRebooted: z.boolean().optional(),
 });
 export type KubeNodeRecord = z.infer<typeof kubeNodeRecordSchema>;
 

@@ -1,10 +1,10 @@
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
-import { StepFailure, stepAction } from "@pi-controller/operations";
+import { type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
 import { sleep } from "@pi-controller/runtime";
 import { nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterRoleSchema, type NodeFinding } from "../contract/index.ts";
-import { type ClusterKey, clusterKeySchema, clustersCollection } from "../records.ts";
+import { type ClusterKey, clusterKeySchema, clustersCollection, type KubeNodeRecord } from "../records.ts";
 import { CLOCK_TOLERANCE_MS, findObstacles, K3S_PORTS } from "../survey/find-obstacles.ts";
 import { askFirst, questions } from "./questions.ts";
 import { explainFiles, type StepComponents } from "./run-k3s.ts";
@@ -48,7 +48,8 @@ export function prepareNode({ clock, documents, host, nodes, own }: StepComponen
         context.report("Removing leftovers of an earlier cluster");
         await host.removeK3s();
       }
-      await own.put({
+      const hasRebooted = before?.addedBy === context.operation && before.hasRebooted === true;
+      const record: Omit<KubeNodeRecord, "node"> = {
         ...member,
         cluster,
         address: null,
@@ -56,25 +57,12 @@ export function prepareNode({ clock, documents, host, nodes, own }: StepComponen
         simulated: facts.simulated,
         tlsNames: [],
         dataIdentity: null,
-      });
+        addedBy: context.operation,
+        hasRebooted,
+      };
+      await own.put(record);
       if (nowMs - facts.nowMs > CLOCK_TOLERANCE_MS) await host.setClock(nowMs);
-      if (facts.memoryCgroup === "off") await turnOnMemoryCgroup();
-
-      async function turnOnMemoryCgroup(): Promise<void> {
-        const { rebootNeeded } = await host.enableMemoryCgroup();
-        if (!rebootNeeded) return;
-        context.report("Restarting the node, to turn on the memory cgroup");
-        await host.reboot();
-        // Ends with this process; the operation goes on when the node is back.
-        for (let waitedMs = 0; waitedMs < REBOOT_WITHIN_MS; waitedMs += 1_000) {
-          if ((await host.facts()).memoryCgroup === "on") return;
-          await sleep(clock, 1_000, context.signal);
-        }
-        const advice =
-          "Check that the single line of /boot/firmware/cmdline.txt contains cgroup_enable=memory.";
-        const message = "The memory cgroup is still off after it was turned on and the node restarted";
-        throw new StepFailure(message, { advice });
-      }
+      if (facts.memoryCgroup === "off") await turnOnMemoryCgroup(record, context);
     },
     async undo({ cluster }) {
       if (own.get(cluster) === undefined) return;
@@ -83,10 +71,37 @@ export function prepareNode({ clock, documents, host, nodes, own }: StepComponen
     },
   });
 
+  /** Reboots at most once per operation. @throws StepFailure when that did not help */
+  async function turnOnMemoryCgroup(
+    record: Omit<KubeNodeRecord, "node">,
+    context: StepContext,
+  ): Promise<void> {
+    if (record.hasRebooted) throw memoryCgroupStillOff();
+    const { rebootNeeded } = await host.enableMemoryCgroup();
+    if (!rebootNeeded) return;
+    context.report("Restarting the node, to turn on the memory cgroup");
+    await own.put({ ...record, hasRebooted: true });
+    await host.reboot();
+    // The reboot ends this process, and the step runs again when the node is back. Only a simulated one leaves it running.
+    for (let waitedMs = 0; waitedMs < REBOOT_WITHIN_MS; waitedMs += 1_000) {
+      if ((await host.facts()).memoryCgroup === "on") return;
+      await sleep(clock, 1_000, context.signal);
+    }
+    throw memoryCgroupStillOff();
+  }
+
   /** One that was deleted while this node was away counts no more. */
   function isKnown({ id, uid }: ClusterKey): boolean {
     return documents.mesh.collection(clustersCollection).get(id)?.uid === uid;
   }
+}
+
+function memoryCgroupStillOff(): StepFailure {
+  return new StepFailure("The memory cgroup is still off after it was turned on and the node restarted", {
+    advice:
+      "Look at /proc/cmdline on the node. If cgroup_enable=memory is missing there, the node does not boot with the cmdline.txt in /boot/firmware: " +
+      "add it to the first line of the one that it uses. Remove any cgroup_disable=memory after it. Then restart the node and try again.",
+  });
 }
 
 /** @throws StepFailure when a person has to do something first: since the plan was made, things may have changed */

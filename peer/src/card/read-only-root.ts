@@ -1,13 +1,17 @@
 import {
   CHOSEN_WRITABLE,
   FIRST_PROGRAM,
+  kernelParameters,
   PROTECTION_PROBLEM,
   PROTECTION_SCRIPT,
   type RootAccess,
   runChecked,
   usesDataPartition,
+  withKernelParameter,
+  withoutKernelParameter,
 } from "@pi-controller/hosts";
 
+const INIT = `init=${FIRST_PROGRAM}`;
 /** Has the script make room for a second system beside the data partition. */
 const TWO_SYSTEMS = "/usr/lib/pi-controller-read-only-root/two-systems";
 /** Of the data partition, and its type once the script has filled it. */
@@ -29,24 +33,25 @@ export async function setReadOnlyRoot(access: RootAccess, place: string, wanted:
     return restart(access);
   }
   const path = `${place}/cmdline.txt`;
-  const commandLine = (await access.read(path))?.trim();
-  const isChosen = commandLine?.includes(` init=${FIRST_PROGRAM}`) ?? false;
+  const commandLine = await access.read(path);
+  const parameters = kernelParameters(commandLine ?? "");
+  const isChosen = parameters.includes(INIT);
   const problem = isChosen ? await access.read(PROTECTION_PROBLEM) : undefined;
   // Without its first program the machine would not find its data again, once somebody has repaired them.
   if (problem !== undefined && (wanted || (await hasDataPartition(access)))) throw new Error(problem.trim());
   if (isChosen === wanted) return;
+  if (commandLine === undefined) throw new Error("there is no cmdline.txt, as Raspberry Pis have it");
   if (!wanted) {
     await access.remove(TWO_SYSTEMS);
-    return access.write(path, `${commandLine?.replace(` init=${FIRST_PROGRAM}`, "")}\n`, 0o644);
+    return access.write(path, withoutKernelParameter(commandLine, INIT), 0o644);
   }
-  if (commandLine === undefined) throw new Error("there is no cmdline.txt, as Raspberry Pis have it");
-  if (/(^|\s)init=/.test(commandLine)) {
+  if (parameters.some((it) => it.startsWith("init="))) {
     throw new Error("cmdline.txt names another program that has to start first (init=)");
   }
   const script = await access.read(PROTECTION_SCRIPT);
   if (script === undefined) throw new Error(`${PROTECTION_SCRIPT} is missing`);
   await access.write(FIRST_PROGRAM, script, 0o755);
-  await access.write(path, `${commandLine} init=${FIRST_PROGRAM}\n`, 0o644);
+  await access.write(path, withKernelParameter(commandLine, INIT), 0o644);
   // Of an attempt before that.
   await access.remove(PROTECTION_PROBLEM);
   await restart(access);

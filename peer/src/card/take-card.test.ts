@@ -124,6 +124,20 @@ describe("takeCard", () => {
     }
   });
 
+  it("reads and changes only the first line of cmdline.txt", async () => {
+    const commandLine = "/boot/firmware/cmdline.txt";
+    pi.files.set("/usr/lib/pi-controller/read-only-root.sh", "#!/bin/sh\n");
+    pi.files.set(commandLine, "rootwait\r\ninit=/unused\r\n");
+    pi.files.set(FILE, "read-only-root: yes\n");
+    await pi.start();
+    expect(pi.files.get(commandLine)).toBe(
+      "rootwait init=/usr/lib/pi-controller-read-only-root/init\r\ninit=/unused\r\n",
+    );
+    pi.files.set(FILE, "read-only-root: no\n");
+    await pi.start();
+    expect(pi.files.get(commandLine)).toBe("rootwait\r\ninit=/unused\r\n");
+  });
+
   it("has the system partition only read from the next start on, and written again", async () => {
     const commandLine = "/boot/firmware/cmdline.txt";
     const copy = "/usr/lib/pi-controller-read-only-root/init";

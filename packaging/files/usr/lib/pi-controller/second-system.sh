@@ -110,8 +110,9 @@ copy_boot() {
 }
 
 change_boot_files() {
-  # The kernel restarts the machine when it fails, and the system before is back.
-  sed "s/\(^\| \)root=[^ ]*//g; s/\(^\| \)panic=[^ ]*//g; s/\$/ root=$(partition_id "$other") panic=10/" \
+  # The kernel restarts the machine when it fails, and the system before is back. The firmware reads only the first line, up to a
+  # carriage return if there is one.
+  sed "1!b; s/\r\$//; s/\(^\| \)root=[^ ]*//g; s/\(^\| \)panic=[^ ]*//g; s/\$/ root=$(partition_id "$other") panic=10/" \
     "$work/boot/cmdline.txt" > "$work/new-boot/cmdline.txt"
   # Some firmware reads this one at a trial, though autoboot.txt says otherwise.
   [ ! -e "$work/new-boot/config.txt" ] || cp "$work/new-boot/config.txt" "$work/new-boot/tryboot.txt"

@@ -7,6 +7,7 @@ import { enableUnit, removeUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
 const FOLDER = "/var/lib/pi-controller-address";
 const SETTINGS = `${FOLDER}/keepalived.conf`;
 const CHECK = `${FOLDER}/page-answers`;
+const DEPRECATE = `${FOLDER}/deprecate-address`;
 const UNIT = "pi-controller-address.service";
 
 /** As `Host.sharesAddress`. */
@@ -29,20 +30,25 @@ export async function shareAddress(access: RootAccess, shared: SharedAddress | n
   }
   const texts = [
     [CHECK, checkText(shared), 0o755],
+    [DEPRECATE, deprecationScript(shared), 0o755],
     [SETTINGS, settingsText(shared), 0o644],
     [`${UNIT_FOLDER}/${UNIT}`, UNIT_TEXT, 0o644],
   ] as const;
-  let isChanged = false;
+  const changed = new Set<string>();
   for (const [path, text, mode] of texts) {
     if ((await access.read(path)) === text) continue;
     await access.write(path, text, mode);
-    isChanged = true;
+    changed.add(path);
   }
   const runs = (await access.run("systemctl", ["is-active", UNIT])).exitCode === 0;
   if (!runs) {
     await enableUnit(access, UNIT);
     await runChecked(access, "systemctl", ["start", UNIT]);
-  } else if (isChanged) {
+  } else if (changed.has(DEPRECATE)) {
+    // keepalived runs that script only when it becomes the master, which a reload does not repeat.
+    await runChecked(access, "systemctl", ["stop", UNIT]);
+    await runChecked(access, "systemctl", ["start", UNIT]);
+  } else if (changed.size > 0) {
     // The address stays where it is meanwhile.
     await runChecked(access, "systemctl", ["reload", UNIT]);
   }
@@ -83,7 +89,21 @@ ${peers.map((peer) => `    ${peer}\n`).join("")}  }
   track_script {
     page
   }
+  notify_master "${DEPRECATE}" root
 }
+`;
+}
+
+/**
+ * Marks the address as deprecated while this machine has it. It works as before, but flannel skips it; otherwise flannel would
+ * prefer it to a leased address, and lose its pods' traffic when the address moves. keepalived can set this only for IPv6.
+ */
+function deprecationScript({ address, interface: device }: SharedAddress): string {
+  return `#!/bin/sh
+PATH=/usr/sbin:/usr/bin:/sbin:/bin
+# "change" would add an address that is missing.
+[ -z "$(ip -4 address show dev ${device} to ${address}/32)" ] ||
+  ip address change ${address}/32 dev ${device} preferred_lft 0
 `;
 }
 

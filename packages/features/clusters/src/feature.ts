@@ -42,6 +42,8 @@ export interface Clusters extends Required<Pick<Feature, "procedures" | "actions
     /** Calls back when that may have changed. */
     observe(listener: () => void): Unsubscribe;
   };
+  /** Shows a problem of another feature as drift of this node, so that its cluster is `degraded`; undefined clears it. */
+  reportProblem(problem: string | undefined): void;
   /** The cluster that this node is in or joins, and all nodes of it. */
   place():
     | {
@@ -75,7 +77,8 @@ export function clustersFeature(
   const see = seenClusters({ ...peer, directory });
   const own = ownKubeNode(peer);
   const parts = { ...peer, ...ports, own };
-  const components = { ...parts, tellHealth: healthTeller(parts) };
+  let reportedProblem: string | undefined;
+  const components = { ...parts, tellHealth: healthTeller(parts, () => reportedProblem) };
 
   const view = async (record: ClusterRecord, context: CallContext): Promise<ClusterView> => {
     const operation = runningOn(record.id);
@@ -146,6 +149,11 @@ export function clustersFeature(
         return record?.state === "member" ? record : undefined;
       },
       observe: (listener) => own.observe(listener),
+    },
+    reportProblem(problem) {
+      if (problem === reportedProblem) return;
+      reportedProblem = problem;
+      void components.tellHealth();
     },
     place() {
       const cluster = directory.clusterOf(self);

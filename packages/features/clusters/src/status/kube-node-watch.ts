@@ -10,8 +10,15 @@ const EVERY_MS = 120_000;
 const KUBELET_PORT = 10_250;
 const API_PORT = 6_443;
 
-/** Compares the machine of a kube node with what its cluster needs, and tells the mesh when that changes. */
-export function healthTeller(components: Omit<NodeComponents, "tellHealth">): NodeComponents["tellHealth"] {
+/**
+ * Compares the machine of a kube node with what its cluster needs, and tells the mesh when that changes.
+ *
+ * @param reportedProblem what another feature has found wrong, if anything
+ */
+export function healthTeller(
+  components: Omit<NodeComponents, "tellHealth">,
+  reportedProblem: () => string | undefined,
+): NodeComponents["tellHealth"] {
   const { documents, host, logger, nodes, own } = components;
   // What was seen later has to be told later.
   const looks = new SerialQueue();
@@ -39,7 +46,9 @@ export function healthTeller(components: Omit<NodeComponents, "tellHealth">): No
         certificateEndMs === undefined
           ? (health.get(nodes.self)?.certificateExpiresAt ?? null)
           : new Date(certificateEndMs).toISOString(),
-      drift: findDrift(record, facts, certificateEndMs),
+      drift: [...findDrift(record, facts, certificateEndMs), reportedProblem()]
+        .filter((text) => text !== undefined)
+        .map((text) => text.slice(0, 300)),
     });
   }
 }
@@ -64,13 +73,17 @@ const SOON_MS = 30 * 24 * 3_600_000;
 const LEAST_FREE_BYTES = 1024 ** 3;
 
 /**
- * What on the machine of a kube node is not as its cluster needs it, for people.
+ * What on the machine of a kube node is not as its cluster needs it, for people; undefined for each check that passes.
  *
  * @param certificateEndMs the first end of a certificate, ms since 1970
  */
-function findDrift(record: KubeNodeRecord, facts: HostFacts, certificateEndMs: number | undefined): string[] {
+function findDrift(
+  record: KubeNodeRecord,
+  facts: HostFacts,
+  certificateEndMs: number | undefined,
+): readonly (string | undefined)[] {
   const address = addressOf(facts);
-  const found = [
+  return [
     k3sDrift(facts.k3s, record),
     address !== record.address && record.address !== null
       ? `Its address changed from ${record.address} to ${address ?? "none"}: assign the old address permanently in your router`
@@ -83,11 +96,11 @@ function findDrift(record: KubeNodeRecord, facts: HostFacts, certificateEndMs: n
       ? "Its certificates expire soon: restart K3s on this node to renew them"
       : undefined,
   ];
-  return found.filter((text) => text !== undefined).map((text) => text.slice(0, 300));
 }
 
 function k3sDrift({ state, role, reason }: K3sState, record: KubeNodeRecord): string | undefined {
   if (state === "failed") return `K3s does not start: ${reason ?? "reason unknown"}`;
+  if (state === "starting") return `K3s has not finished starting${reason === null ? "" : `: ${reason}`}`;
   if (state === "stopped") return "K3s is stopped: start it with systemctl start k3s or k3s-agent";
   if (state === "removed" || state === "foreign") return "K3s was removed or replaced manually";
   return role === record.role ? undefined : `K3s runs as ${role}, not as ${record.role}`;

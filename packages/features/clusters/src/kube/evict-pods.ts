@@ -1,9 +1,10 @@
-import { type KubeClient, KubeError } from "@pi-controller/kube";
+import { type KubeClient, KubeError, unlessNotFound } from "@pi-controller/kube";
 
 interface Pod {
   readonly metadata: {
     readonly name: string;
     readonly namespace: string;
+    readonly deletionTimestamp?: string;
     readonly annotations?: Readonly<Record<string, string>>;
     readonly ownerReferences?: readonly { readonly kind: string; readonly controller?: boolean }[];
   };
@@ -14,7 +15,7 @@ interface Pod {
 const MIRROR = "kubernetes.io/config.mirror";
 
 export interface RemainingPods {
-  /** Asked to move, and still there, as `namespace/name`. */
+  /** Evicted or being deleted, and still there, as `namespace/name`. */
   readonly moving: readonly string[];
   /** Nobody would start these elsewhere, so they were not asked. */
   readonly alone: readonly string[];
@@ -32,9 +33,19 @@ export async function evictPods(kube: KubeClient, node: string): Promise<Remaini
     `/api/v1/pods?fieldSelector=${selector}`,
   );
   const here = items.filter((pod) => !staysWithNode(pod));
-  const [moving, alone] = [here.filter(hasController), here.filter((pod) => !hasController(pod))];
-  await Promise.all(moving.map((pod) => evict(kube, pod)));
-  return { moving: moving.map(nameOf), alone: alone.map(nameOf) };
+  const isAlone = await Promise.all(here.map(async (pod) => !(await sendAway(kube, pod))));
+  return {
+    moving: here.filter((_, index) => !isAlone[index]).map(nameOf),
+    alone: here.filter((_, index) => isAlone[index]).map(nameOf),
+  };
+}
+
+/** @returns false for a pod that stays, because nobody would start it elsewhere and nobody is deleting it */
+async function sendAway(kube: KubeClient, pod: Pod): Promise<boolean> {
+  if (pod.metadata.deletionTimestamp !== undefined) return true;
+  if (!hasController(pod)) return isTerminating(kube, pod.metadata.namespace);
+  await evict(kube, pod);
+  return true;
 }
 
 /** Pods of DaemonSets run on every node; what is over needs no other place. */
@@ -61,7 +72,18 @@ async function evict(kube: KubeClient, { metadata: { name, namespace } }: Pod): 
       metadata: { name, namespace },
     });
   } catch (error) {
+    if (!(error instanceof KubeError)) throw error;
     // 404: it is gone. 429: a budget allows no more at the moment.
-    if (!(error instanceof KubeError) || (error.status !== 404 && error.status !== 429)) throw error;
+    if (error.status === 404 || error.status === 429) return;
+    // Nothing can be created in a terminating namespace, not even an eviction. Its pods are about to be deleted anyway.
+    if (error.status !== 403 || !(await isTerminating(kube, namespace))) throw error;
   }
+}
+
+/** Whether a namespace is being deleted, or is gone already. */
+async function isTerminating(kube: KubeClient, namespace: string): Promise<boolean> {
+  const found = await kube
+    .get<{ readonly status?: { readonly phase?: string } }>(`/api/v1/namespaces/${namespace}`)
+    .catch(unlessNotFound);
+  return found === undefined || found.status?.phase === "Terminating";
 }

@@ -1,5 +1,5 @@
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
-import { StepFailure, stepAction } from "@pi-controller/operations";
+import { type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { identityOf } from "../kube/kube-nodes.ts";
@@ -29,6 +29,20 @@ const moveInput = z.object({
   snapshot: z.string(),
 });
 
+/** Restarts the only server of a cluster so that K3s copies its data from SQLite to etcd, and waits until it is ready. */
+export async function restartOnEtcd(
+  { host, k3s }: Pick<StepComponents, "host" | "k3s">,
+  { cluster, version, settings }: Omit<z.infer<typeof moveInput>, "snapshot">,
+  context: StepContext,
+): Promise<void> {
+  const record = k3s.recordOf(cluster);
+  context.report("Restarting K3s, which copies its data to etcd");
+  await host.stopK3s();
+  await k3s.configure(cluster, { settings, joining: null, clusterInit: true });
+  await host.startK3s();
+  await k3s.untilReady(context, () => k3s.lookAtOwnServer(record, version));
+}
+
 /** Has the one server of a cluster move its data from SQLite to etcd, so that others can join. K3s knows no way back. */
 export function moveToEtcd({ host, k3s }: StepComponents) {
   return stepAction({
@@ -36,11 +50,7 @@ export function moveToEtcd({ host, k3s }: StepComponents) {
     input: moveInput,
     async run({ cluster, version, settings, snapshot }, context) {
       const record = k3s.recordOf(cluster);
-      context.report("Restarting K3s, which copies its data to etcd");
-      await host.stopK3s();
-      await k3s.configure(cluster, { settings, joining: null, clusterInit: true });
-      await host.startK3s();
-      await k3s.untilReady(context, () => k3s.lookAtOwnServer(record, version));
+      await restartOnEtcd({ host, k3s }, { cluster, version, settings }, context);
       // A copy that broke off leaves K3s with an empty database, and it says nothing (k3s-io/k3s issue 3231).
       if ((await withSteadyKube(host, context, identityOf)) !== record.dataIdentity) {
         throw new StepFailure("K3s has started with an empty database instead of this cluster's data", {

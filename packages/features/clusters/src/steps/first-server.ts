@@ -4,10 +4,12 @@ import { asStepFailure, type StepContext, StepFailure, stepAction } from "@pi-co
 import { MeshError, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterIdSchema } from "../contract/index.ts";
-import { takeOverNodes, whyNoAnswer } from "../kube/kube-nodes.ts";
+import { identityOf, takeOverNodes, whyNoAnswer } from "../kube/kube-nodes.ts";
 import type { OpenedCluster } from "../ports.ts";
 import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
+import { restartOnEtcd } from "./datastore.ts";
 import type { StepComponents } from "./run-k3s.ts";
+import { withSteadyKube } from "./waiting.ts";
 
 const firstServerSchema = z.object({
   cluster: clusterKeySchema,
@@ -59,26 +61,27 @@ export function restoreCluster({ backups, clock, host, k3s, own }: StepComponent
     name: "clusters.restore",
     input: firstServerSchema.extend({ backup: ulidSchema }),
     isDone: ({ cluster, version }) => k3s.isMember(cluster, version),
+    // Starts over when it was interrupted: only the backup tells whether its data still has to move to etcd.
     async run({ backup, cluster, etcd, settings, version }, context) {
       const record = k3s.recordOf(cluster);
-      const startedMs = clock.now();
-      if (!(await k3s.isStarted(version))) {
-        await k3s.install(version, context);
-        context.report("Unpacking the backup");
-        const data = await open(backups, { backup, cluster: cluster.id }, context);
-        try {
-          const { datastore, file, token } = data;
-          await k3s.configure(cluster, { settings, joining: null, token, clusterInit: etcd });
-          await host.restoreK3s({ datastore, file });
-        } finally {
-          await data.release();
-        }
-        await host.startK3s();
+      await k3s.install(version, context);
+      context.report("Unpacking the backup");
+      const data = await open(backups, { backup, cluster: cluster.id }, context);
+      const { datastore, file, token } = data;
+      try {
+        // With cluster-init, K3s would ignore the keys in a SQLite database and create new certificate authorities.
+        await k3s.configure(cluster, { settings, joining: null, token, clusterInit: datastore === "etcd" });
+        await host.restoreK3s({ datastore, file });
+      } finally {
+        await data.release();
       }
+      const startedMs = clock.now();
+      await host.startK3s();
       const lookAt = async () =>
         (await missingKubelet(record.kubeName, startedMs).catch(whyNoAnswer)) ??
         k3s.lookAtOwnServer(record, version);
       await k3s.untilReady(context, lookAt);
+      if (etcd && datastore === "sqlite") await moveRestoredData({ cluster, version, settings }, context);
       await k3s.becomeMember(cluster, context);
       await backups().forget(backup);
     },
@@ -86,6 +89,15 @@ export function restoreCluster({ backups, clock, host, k3s, own }: StepComponent
       if (own.get(cluster) !== undefined) await host.removeK3s();
     },
   });
+
+  async function moveRestoredData(server: Parameters<typeof restartOnEtcd>[1], context: StepContext) {
+    const identity = await withSteadyKube(host, context, identityOf);
+    await restartOnEtcd({ host, k3s }, server, context);
+    if ((await withSteadyKube(host, context, identityOf)) === identity) return;
+    throw new StepFailure("K3s has started with an empty database instead of the restored data", {
+      advice: "The backup is unchanged: restore it again.",
+    });
+  }
 
   async function missingKubelet(kubeName: string, sinceMs: number): Promise<string | undefined> {
     const isThere = await withKube(host, (kube) => takeOverNodes(kube, kubeName, sinceMs));

@@ -25,6 +25,10 @@ export class KubeConnection {
     return this.#use((kube) => kube.create<T>(path, object));
   }
 
+  merge<T>(path: string, change: object): Promise<T> {
+    return this.#use((kube) => kube.merge<T>(path, change));
+  }
+
   replace<T>(path: string, object: object): Promise<T> {
     return this.#use((kube) => kube.replace<T>(path, object));
   }

@@ -9,6 +9,7 @@ import {
   kubeHealthCollection,
   kubeNodesCollection,
 } from "./records.ts";
+import { findRemovalNotice } from "./removal-notices.ts";
 import type { ViewedNode } from "./views/cluster-view.ts";
 
 type DirectoryComponents = Pick<ClustersComponents, "documents" | "nodes" | "operations">;
@@ -58,6 +59,13 @@ export class Directory {
     return record?.uid === key?.uid ? record : undefined;
   }
 
+  /** @throws MeshError NOT_FOUND when the node is in no cluster */
+  recordOf(node: string): KubeNodeRecord {
+    const record = this.#kubeNode(node);
+    if (record !== undefined) return record;
+    throw new MeshError("NOT_FOUND", `Node ${node} is not in a cluster`);
+  }
+
   /** Servers first, each kind by name. */
   nodesOf({ uid }: Pick<ClusterRecord, "uid">): readonly ViewedNode[] {
     const { documents, nodes } = this.#components;
@@ -104,8 +112,11 @@ export class Directory {
     return this.#components.documents.mesh.collection(clustersCollection);
   }
 
+  /** What a node says of itself, unless it was removed while offline and has not heard of that yet. */
   #kubeNode(node: string): KubeNodeRecord | undefined {
-    return this.#components.documents.node(node).collection(kubeNodesCollection).get(node);
+    const { documents } = this.#components;
+    const record = documents.node(node).collection(kubeNodesCollection).get(node);
+    return record === undefined || findRemovalNotice(documents, record) !== undefined ? undefined : record;
   }
 }
 

@@ -16,10 +16,11 @@ const input = {
 
 /** A Pi whose memory cgroup stays off. A reboot ends the step, as it ends the peer; only the node's record survives it. */
 function stubbornPi(): (operation: string) => Promise<void> {
-  let record: Omit<KubeNodeRecord, "node"> | undefined;
+  let record: KubeNodeRecord | undefined;
   const components = {
     clock: { now: () => NOW_MS },
-    own: { get: () => record, put: async (next: KubeNodeRecord) => void (record = next) },
+    documents: { mesh: { collection: () => new Map() } },
+    own: { get: () => record, put: async (next: KubeNodeRecord) => void (record = { ...next, node: "a" }) },
     host: {
       facts: async () => pi({ memoryCgroup: "off" }),
       enableMemoryCgroup: async () => ({ rebootNeeded: true }),

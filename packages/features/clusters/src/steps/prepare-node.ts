@@ -5,6 +5,7 @@ import { nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterRoleSchema, type NodeFinding } from "../contract/index.ts";
 import { type ClusterKey, clusterKeySchema, clustersCollection, type KubeNodeRecord } from "../records.ts";
+import { findRemovalNotice } from "../removal-notices.ts";
 import { CLOCK_TOLERANCE_MS, findObstacles, K3S_PORTS } from "../survey/find-obstacles.ts";
 import { askFirst, questions } from "./questions.ts";
 import { explainFiles, type StepComponents } from "./run-k3s.ts";
@@ -33,7 +34,8 @@ export function prepareNode({ clock, documents, host, nodes, own }: StepComponen
     input: inputSchema,
     // A node that was restarted for the memory cgroup may have a wrong clock again: `run` looks at all of it.
     async run({ cluster, timeFrom, ...member }, context) {
-      const before = own.get();
+      const stored = own.get();
+      const before = stored && findRemovalNotice(documents, stored) === undefined ? stored : undefined;
       // Added twice, where the first time had not been heard of: preparing it anew would delete its data.
       if (before?.state === "member" && before.cluster.uid === cluster.uid) return;
       if (before?.state === "member" && before.cluster.id !== cluster.id && isKnown(before.cluster)) {

@@ -1,0 +1,59 @@
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { testsAhead } from "../../test/support/fake-time.ts";
+import { nodeCommand, repositoryRoot, run, secondsSince } from "../processes.ts";
+import type { Job } from "./jobs.ts";
+import { type FileResult, REPORT_VARIABLE } from "./reporter.ts";
+
+const YEAR_SECONDS = 365 * 86_400;
+
+export interface JobResult {
+  readonly name: string;
+  /** Whether vitest exited with 0. */
+  readonly ok: boolean;
+  /** Empty if vitest died before it could report. */
+  readonly files: readonly FileResult[];
+}
+
+/** Runs vitest. The output of a job that may have company is held back until it ends, so that lines do not interleave. */
+export async function runJob(job: Job): Promise<JobResult> {
+  const startedMs = performance.now();
+  const directory = mkdtempSync(join(tmpdir(), "pi-controller-test-"));
+  try {
+    const report = join(directory, "report.json");
+    const clock = job.yearAhead ? testsAhead(YEAR_SECONDS, join(directory, "clock")) : {};
+    const env = { ...process.env, ...clock, [REPORT_VARIABLE]: report };
+    const code =
+      job.sharing === "alone"
+        ? await run(commandOf(job), { env })
+        : await runBuffered(commandOf(job), env, join(directory, "output.log"));
+    console.log(`${job.name}: ${code === 0 ? "ok" : "FAILED"} (${secondsSince(startedMs)})\n`);
+    const files = existsSync(report) ? (JSON.parse(readFileSync(report, "utf8")) as FileResult[]) : [];
+    return { name: job.name, ok: code === 0, files };
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+function commandOf({ projects, args }: Job): string[] {
+  return [
+    ...nodeCommand,
+    join(repositoryRoot, "node_modules/vitest/vitest.mjs"),
+    "run",
+    ...projects.map((project) => `--project=${project}`),
+    "--reporter=default",
+    `--reporter=${join(import.meta.dirname, "reporter.ts")}`,
+    ...args,
+  ];
+}
+
+async function runBuffered(command: readonly string[], env: NodeJS.ProcessEnv, log: string): Promise<number> {
+  const descriptor = openSync(log, "w");
+  try {
+    return await run(command, { env, stdio: ["ignore", descriptor, descriptor] });
+  } finally {
+    closeSync(descriptor);
+    process.stdout.write(readFileSync(log));
+  }
+}

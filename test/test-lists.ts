@@ -1,0 +1,25 @@
+// Tests that `scripts/test.ts` treats specially. Each entry is a file, or a folder with a trailing slash.
+
+/** Tests about time. They run a second time with the clock a year ahead, which exposes hard-coded dates. */
+export const datedTests: readonly string[] = [
+  "packages/core/trust/src/certificates/",
+  "packages/core/access/src/certificates/",
+  "packages/core/access/src/tokens/",
+  "test/compatibility/data.test.ts",
+  "test/integration/clock.test.ts",
+];
+
+/** Scenarios that are slow by nature. They belong to `npm test -- system`, and start before shorter files. */
+export const slowTests: readonly string[] = [
+  "test/e2e/nemesis.test.ts",
+  "test/integration/damaged-files.test.ts",
+  "test/integration/hostile-load.test.ts",
+];
+
+/** Tests that measure how soon something happens. They never run beside a Kubernetes cluster, which loads every core. */
+export const latencyTests: readonly string[] = [
+  "test/e2e/gpio-partition.test.ts",
+  "test/e2e/nemesis-detection.test.ts",
+  "test/e2e/pigpio.test.ts",
+  "test/integration/pigpiod.test.ts",
+];

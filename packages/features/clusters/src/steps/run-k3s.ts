@@ -7,6 +7,7 @@ import type { ClustersComponents } from "../ports.ts";
 import { type ClusterKey, type ClusterRecord, clustersCollection, type KubeNodeRecord } from "../records.ts";
 import { addressOf } from "../survey/find-obstacles.ts";
 import { nodeLabels } from "../survey/node-labels.ts";
+import { CrashLoopDetector } from "./crash-loop.ts";
 import { askFirst, questions } from "./questions.ts";
 import { waitUntil, withSteadyKube } from "./waiting.ts";
 
@@ -22,8 +23,6 @@ export interface StepComponents extends NodeComponents {
 
 /** Loading images from a slow card takes minutes. */
 const READY_WITHIN_MS = 15 * 60_000;
-/** A joining K3s ends and is started again by systemd while its server is busy; this long it is no failure. */
-const FAILING_FOR_MS = 45_000;
 /** A server that looks for this node costs less than each question. */
 const SERVER_WAITS_MS = 5_000;
 
@@ -124,21 +123,16 @@ export class K3sOfNode {
    */
   async untilReady(context: StepContext, lookAt: () => Promise<string | undefined>): Promise<void> {
     const { clock, host, tellHealth } = this.#components;
-    let failingSinceMs: number | undefined;
+    const crashes = new CrashLoopDetector();
     context.report("Waiting until Kubernetes is ready on this node");
     const advice = "Look at its log with journalctl -u k3s -u k3s-agent on this node.";
     await waitUntil(context, READY_WITHIN_MS, advice, async () => {
-      const { state, reason } = await host.k3s();
-      if (state === "running") {
-        failingSinceMs = undefined;
-        return lookAt();
+      const k3s = await host.k3s();
+      if (crashes.observe(k3s, clock.monotonic()) === "broken") {
+        throw new StepFailure(`K3s does not start: ${k3s.reason ?? "reason unknown"}`);
       }
-      if (state !== "failed") return "K3s has not started";
-      failingSinceMs ??= clock.monotonic();
-      if (clock.monotonic() - failingSinceMs >= FAILING_FOR_MS) {
-        throw new StepFailure(`K3s does not start: ${reason ?? "reason unknown"}`);
-      }
-      return "K3s does not start";
+      if (k3s.state === "running") return lookAt();
+      return k3s.reason === null ? "K3s has not started" : `K3s has not started (${k3s.reason})`;
     });
     // What was wrong while it started is over; the next look by itself may be two minutes away.
     await tellHealth();

@@ -1,5 +1,7 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { K3S_VOLUMES_FOLDER } from "@pi-controller/hosts";
+import { simulatedPlace } from "@pi-controller/hosts/simulated";
 import { afterAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { startK3sMirror } from "../k3s/mirror.ts";
@@ -68,11 +70,25 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
     ]);
     expect(readFileSync(await download.path(), "utf8")).toMatch(/server: https:\/\/127\./);
 
+    const volume = join(
+      simulatedPlace(second.dataDirectory).root,
+      K3S_VOLUMES_FOLDER,
+      "pvc-1_default_photos",
+    );
+    mkdirSync(volume, { recursive: true });
+    writeFileSync(join(volume, "1.jpg"), Buffer.alloc(2_500_000));
+
     // A user who looks at it from another node sees the same, and may go on there.
     const other = await openLoggedIn(cleanup, browser, `${second.url}/clusters/home`, first.access);
     await other.page.getByRole("button", { name: "Delete" }).click();
+    await other.page.getByRole("row", { name: /default\/photos.*pi-b.*2\.5 MB.*Kept/ }).waitFor();
+    await other.page.getByRole("checkbox", { name: "Also delete the files in volumes" }).check();
+    await other.page.getByRole("row", { name: /default\/photos.*Deleted/ }).waitFor();
+    await expectFits(other.page, "clusters-delete");
+    await expectAccessible(other.page, "a plan that deletes a volume");
     await other.page.getByRole("button", { name: "Delete cluster" }).click();
     await other.page.getByRole("heading", { name: "Cluster home not found" }).waitFor({ timeout: 60_000 });
+    expect(existsSync(volume)).toBe(false);
     expect([...complaints, ...other.complaints].filter((text) => !REFUSED.test(text))).toEqual([]);
   }, 180_000);
 });

@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   addClusterNodes,
@@ -8,9 +8,11 @@ import {
   getCluster,
   listClusters,
   removeClusterNode,
+  restoreCluster,
   updateCluster,
   upgradeCluster,
 } from "@pi-controller/clusters";
+import { K3S_VOLUMES_FOLDER } from "@pi-controller/hosts";
 import { afterEach, describe, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
 import { PlayedMesh } from "../support/played-mesh.ts";
@@ -94,6 +96,81 @@ it("a creation that is called off leaves the machines as they were, and the next
     expect(await mesh.call(listClusters, {})).toEqual({ items: [] });
     for (const name of ["pi-a", "pi-b"]) expect(await leftOn(mesh, name), step).toEqual([]);
   }
+});
+
+describe("volumes", () => {
+  const path = `${K3S_VOLUMES_FOLDER}/pvc-0c1d_default_photos`;
+  const fileOn = (mesh: PlayedMesh, name: string) => join(mesh.machine(name).root, path, "1.jpg");
+
+  /** A cluster of pi-a and pi-b, each with a volume of 3 kB. */
+  async function clusterWithVolumes(): Promise<PlayedMesh> {
+    const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {} } });
+    await create(mesh, "pi-a", "pi-b");
+    for (const name of ["pi-a", "pi-b"]) {
+      mkdirSync(join(mesh.machine(name).root, path), { recursive: true });
+      writeFileSync(fileOn(mesh, name), Buffer.alloc(3_000));
+    }
+    return mesh;
+  }
+  const nodesWithFile = (mesh: PlayedMesh) =>
+    ["pi-a", "pi-b"].filter((name) => existsSync(fileOn(mesh, name)));
+
+  it("survive a restore, also one that is undone", async () => {
+    const mesh = await clusterWithVolumes();
+    await mesh.backups.save(mesh.machine("pi-a"));
+    const restore = () =>
+      mesh.call(restoreCluster, { id: "home", nodes: idsOf(mesh, "pi-a", "pi-b"), kitKey: "on paper" });
+    mesh.operations.onReport = (id, message) => {
+      if (id === "join.pi-b" && message.startsWith("Waiting until Kubernetes")) mesh.operations.cancel();
+    };
+    const first = await restore();
+    expect(first.volumes.map(({ nodeName, action }) => `${nodeName} ${action}`)).toEqual([
+      "pi-a keep",
+      "pi-b keep",
+    ]);
+    await expect(mesh.ended(first)).rejects.toThrow("cancelled");
+    expect(nodesWithFile(mesh)).toEqual(["pi-a", "pi-b"]);
+
+    mesh.operations.onReport = undefined;
+    await mesh.ended(await restore());
+    expect(await mesh.call(getCluster, { id: "home" })).toMatchObject({ state: "ready" });
+    expect(nodesWithFile(mesh)).toEqual(["pi-a", "pi-b"]);
+  });
+
+  it("are listed by a removal, and deleted only on request", async () => {
+    const mesh = await clusterWithVolumes();
+    const { node } = mesh.machine("pi-b");
+    const removal = await mesh.call(removeClusterNode, { id: "home", node });
+    expect(removal.volumes).toEqual([
+      { node, nodeName: "pi-b", claim: "default/photos", path, bytes: 3_000, action: "keep" },
+    ]);
+    expect(removal.operation.remarks).toEqual([
+      `The volumes on pi-b (3 kB) are kept, in ${K3S_VOLUMES_FOLDER}.`,
+    ]);
+    await mesh.ended(removal);
+    expect(nodesWithFile(mesh)).toEqual(["pi-a", "pi-b"]);
+
+    await mesh.ended(await mesh.call(addClusterNodes, { id: "home", nodes: [{ node }] }));
+    await mesh.ended(await mesh.call(removeClusterNode, { id: "home", node, deleteVolumes: true }));
+    expect(await leftOn(mesh, "pi-b")).toEqual([]);
+
+    const plan = await mesh.call(deleteCluster, { id: "home", deleteVolumes: true, dryRun: true });
+    expect(plan.volumes).toMatchObject([{ nodeName: "pi-a", bytes: 3_000, action: "delete" }]);
+    await mesh.ended(await mesh.call(deleteCluster, { id: "home" }));
+    expect(nodesWithFile(mesh)).toEqual(["pi-a"]);
+  });
+});
+
+it("a plan reports a web server on a new node, unless the cluster has no Traefik", async () => {
+  const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {} } });
+  mesh.machine("pi-b").fault("port 80 taken");
+  const nodes = idsOf(mesh, "pi-b");
+  const plan = await mesh.call(createCluster, { id: "home", nodes, disable: ["traefik"], dryRun: true });
+  expect(plan.canStart).toBe(true);
+  await create(mesh, "pi-a");
+  await expect(mesh.call(addClusterNodes, { id: "home", nodes })).rejects.toThrow(
+    "pi-b: Traefik takes over port 80",
+  );
 });
 
 describe("the name of a cluster", () => {

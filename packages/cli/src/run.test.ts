@@ -208,3 +208,57 @@ it("fails when one of several nodes has not done its part", async () => {
   const late = "It is too late";
   expect(await confirmedBy(null, late)).toEqual({ code: 1, text: expect.stringContaining(late) });
 });
+
+describe("deleting a cluster", () => {
+  const path = "/var/lib/rancher/k3s/storage/pvc-1_default_photos";
+  const volume = { node: "node-a-0000", nodeName: "pi-a", claim: "default/photos", path, bytes: 2.5e9 };
+  const operation = {
+    id: "01JBAAAAAAAAAAAAAAAAAAAAAA",
+    kind: "clusters.delete",
+    title: "Delete cluster home",
+    subject: { type: "cluster", id: "home" },
+    state: "planned",
+    progress: 0,
+    by: "mona",
+    createdAt: "2026-12-01T00:00:00.000Z",
+    endedAt: null,
+    steps: [],
+    remarks: [],
+    problem: null,
+    cancellable: true,
+    coordinator: volume.node,
+  };
+
+  /** Runs the command and answers no. @returns what it showed, and the queries that it sent */
+  async function declined(flags: string) {
+    const queries: URLSearchParams[] = [];
+    const server = createServer((request, answer) => {
+      const query = new URL(request.url ?? "", "http://node").searchParams;
+      queries.push(query);
+      const volumes = [{ ...volume, action: query.get("deleteVolumes") === "true" ? "delete" : "keep" }];
+      const plan = {
+        cluster: "home",
+        version: "v1.37.2+k3s1",
+        datastore: "sqlite",
+        nodes: [],
+        canStart: true,
+      };
+      answer.writeHead(202, { "content-type": "application/json" });
+      answer.end(JSON.stringify({ ...plan, volumes, operation }));
+    });
+    const env = { PICTL_CONFIG: loggedIn((await listening(server)).url) };
+    const { notes, printed, terminal } = testTerminal();
+    await run(`clusters delete home ${flags}`.split(" "), { terminal, env });
+    return { shown: [...notes, ...printed].join(""), queries };
+  }
+
+  it("lists its volumes in the plan", async () => {
+    expect((await declined("--dry-run")).shown).toMatch(/default\/photos +pi-a +2\.5 GB +kept +\/var\/lib/);
+  });
+
+  it("lists the volumes that would be deleted before it asks", async () => {
+    const { queries, shown } = await declined("--delete-volumes");
+    expect(shown).toMatch(/default\/photos +pi-a +2\.5 GB +deleted/);
+    expect(queries.map((query) => query.get("dryRun"))).toEqual(["true"]);
+  });
+});

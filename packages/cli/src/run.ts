@@ -1,3 +1,4 @@
+import { clusterChangeSchema } from "@pi-controller/clusters/contract";
 import { type OperationView, operationViewSchema } from "@pi-controller/operations/contract";
 import { type ProcedureDefinition, pathFields } from "@pi-controller/procedures/contract";
 import { MeshError } from "@pi-controller/schema";
@@ -15,6 +16,7 @@ import { fieldsOf, type InputFields } from "./input/fields.ts";
 import { readInput } from "./input/read-input.ts";
 import { MeshNames } from "./mesh-names.ts";
 import { plainText } from "./output/plain-text.ts";
+import { volumesText } from "./output/plan-text.ts";
 import { type Format, formatOf, outputText } from "./output/show.ts";
 import { tables } from "./output/tables.ts";
 import { type Environment, processTerminal, type Terminal } from "./terminal.ts";
@@ -122,7 +124,12 @@ async function ask(
   });
   const typed = { words: findCommand(line.words).words, flags: line.flags, file: line.common.file };
   const input = await readInput(fields, typed, { terminal, env, names: new MeshNames(connected, terminal) });
-  if (!(await mayGoOn(procedure, line, { input, terminal }))) return exitCodes.failed;
+  const preview = async () => {
+    if (procedure.output !== clusterChangeSchema) return "";
+    const plan = await callWhole((await connected()).client, procedure, { ...input, dryRun: true });
+    return volumesText(clusterChangeSchema.parse(plan).volumes);
+  };
+  if (!(await mayGoOn(procedure, line, { input, preview, terminal }))) return exitCodes.failed;
   if (procedure.mediaType !== undefined) {
     await downloadFile(async () => (await connected()).client, { command: procedure, input }, terminal);
     return exitCodes.done;
@@ -158,17 +165,24 @@ function once<T>(make: () => Promise<T>): () => Promise<T> {
   };
 }
 
+interface Question {
+  readonly input: Readonly<Record<string, unknown>>;
+  /** Returns a text about the data that is at stake; empty if there is nothing to show. */
+  readonly preview: () => Promise<string>;
+  readonly terminal: Terminal;
+}
+
 /** Asks before what cannot be taken back. @throws UsageError when nobody can answer */
 async function mayGoOn(
   { effect, http, name, summary }: ProcedureDefinition,
   { common, words }: CommandLine,
-  { input, terminal }: { readonly input: Readonly<Record<string, unknown>>; readonly terminal: Terminal },
+  { input, preview, terminal }: Question,
 ): Promise<boolean> {
   if (effect !== "destructive" || common.yes === true || input["dryRun"] === true) return true;
   if (!terminal.isInteractive)
     throw new UsageError(`${nounOf(name)} ${verbOf(name)} needs --yes where nobody can be asked`);
   const ids = pathFields(http?.path ?? "").map((field) => String(input[field]));
-  terminal.note(`${summary}: ${plainText(words.slice(2).join(" ") || ids.join(" "))}\n`);
+  terminal.note(`${summary}: ${plainText(words.slice(2).join(" ") || ids.join(" "))}\n${await preview()}`);
   return /^y(es)?$/i.test((await terminal.ask("Go on? [y/N] ")).trim());
 }
 

@@ -10,7 +10,7 @@ import { fieldProblems, plainWords } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { useClient } from "../context.ts";
-import { Field } from "../forms/fields.tsx";
+import { Checkbox, Field } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
 import { sentence } from "../forms/submission.tsx";
 import { NodeChoice } from "./node-choice.tsx";
@@ -56,6 +56,23 @@ export function ChangeDialog<Input extends object>(properties: Properties<Input>
       {children}
       <PlanView plan={plan} />
     </FormDialog>
+  );
+}
+
+/** Removes K3s from nodes. Their volumes are deleted only if the user ticks the box. */
+export function RemovalDialog<Input extends object>({
+  children,
+  wanted,
+  ...dialog
+}: Properties<Input> & { readonly wanted: Input }) {
+  const [deleteVolumes, setDeleteVolumes] = useState(false);
+  return (
+    <ChangeDialog {...dialog} danger wanted={{ ...wanted, deleteVolumes }}>
+      {children}
+      <Checkbox value={deleteVolumes} onChange={setDeleteVolumes}>
+        Also delete the files in volumes
+      </Checkbox>
+    </ChangeDialog>
   );
 }
 

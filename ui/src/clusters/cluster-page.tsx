@@ -23,7 +23,7 @@ import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useChangeKey, useLatestOperation } from "../operations/use-operation.ts";
 import { nodePath } from "../route/route.ts";
 import { type Loaded, useLoaded } from "../session/session-context.ts";
-import { AddNodesDialog, ChangeDialog, UpgradeDialog } from "./change-dialog.tsx";
+import { AddNodesDialog, RemovalDialog, UpgradeDialog } from "./change-dialog.tsx";
 import { ClusterPinsPanel } from "./cluster-pins-panel.tsx";
 import { ClusterBadge } from "./cluster-state.tsx";
 
@@ -109,10 +109,9 @@ function Details({ cluster, latest, onChange }: Properties) {
       {open === "add" && <AddNodesDialog cluster={cluster} {...dialog} />}
       {open === "upgrade" && <UpgradeDialog cluster={cluster} {...dialog} />}
       {open === "delete" && (
-        <ChangeDialog
+        <RemovalDialog
           title={`Delete cluster ${cluster.id}?`}
           action="Delete cluster"
-          danger
           wanted={{ id: cluster.id }}
           change={(client, input, call) => client.call(deleteCluster, input, call)}
           {...dialog}
@@ -120,21 +119,20 @@ function Details({ cluster, latest, onChange }: Properties) {
           <p>
             This removes Kubernetes from{" "}
             {cluster.nodes.length === 1 ? "its node" : `all ${cluster.nodes.length} nodes`}, with all its
-            workloads and data. The nodes stay in the mesh.
+            workloads. The nodes stay in the mesh.
           </p>
-        </ChangeDialog>
+        </RemovalDialog>
       )}
       {open !== null && typeof open === "object" && (
-        <ChangeDialog
+        <RemovalDialog
           title={`Remove ${open.name} from the cluster?`}
           action="Remove node"
-          danger
           wanted={{ id: cluster.id, node: open.node }}
           change={(client, input, call) => client.call(removeClusterNode, input, call)}
           {...dialog}
         >
-          <p>Its pods are moved to other nodes first. Data that pods store on this node’s disk is lost.</p>
-        </ChangeDialog>
+          <p>Its pods are moved to other nodes first. Volumes do not move with them.</p>
+        </RemovalDialog>
       )}
     </>
   );

@@ -1,6 +1,12 @@
 import type { CallOptions, Client } from "@pi-controller/client";
-import type { ClusterChange, ClusterRole, NodeFinding, PlannedNode } from "@pi-controller/clusters/contract";
-import { MeshError } from "@pi-controller/schema";
+import type {
+  ClusterChange,
+  ClusterRole,
+  NodeFinding,
+  PlannedNode,
+  PlannedVolume,
+} from "@pi-controller/clusters/contract";
+import { formatDiskBytes, MeshError } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Icon, type IconLook } from "../components/icon.tsx";
@@ -26,7 +32,7 @@ interface Properties {
 
 /** What will happen: the role of each node and why, what was found on it, and all steps. */
 export function PlanView({ plan, onRole }: Properties) {
-  const show = ({ canStart, nodes, operation }: ClusterChange) => (
+  const show = ({ canStart, nodes, operation, volumes }: ClusterChange) => (
     <div class="stack">
       {operation.remarks.length > 0 && <List look="bullets" items={operation.remarks} />}
       {nodes.length > 0 && (
@@ -41,6 +47,7 @@ export function PlanView({ plan, onRole }: Properties) {
           ]}
         />
       )}
+      {volumes.length > 0 && <Volumes volumes={volumes} />}
       {!canStart && (
         <div class="with-remedy">
           <p class="problem" role="status">
@@ -53,6 +60,25 @@ export function PlanView({ plan, onRole }: Properties) {
     </div>
   );
   return <LoadedContent loaded={plan}>{(change) => change !== undefined && show(change)}</LoadedContent>;
+}
+
+function Volumes({ volumes }: { readonly volumes: readonly PlannedVolume[] }) {
+  return (
+    <ListTable
+      label="Volumes"
+      rows={volumes}
+      keyOf={({ node, path }) => `${node}${path}`}
+      columns={[
+        { label: "Volume", cell: ({ claim, path }) => <b title={path}>{claim ?? path.split("/").at(-1)}</b> },
+        { label: "Node", cell: ({ nodeName }) => nodeName },
+        { label: "Size", cell: ({ bytes }) => (bytes === null ? "unknown" : formatDiskBytes(bytes)) },
+        {
+          label: "Files",
+          cell: ({ action }) => (action === "keep" ? "Kept" : <span class="problem">Deleted</span>),
+        },
+      ]}
+    />
+  );
 }
 
 function Role({ node, onRole }: { readonly node: PlannedNode; readonly onRole: Properties["onRole"] }) {

@@ -1,11 +1,17 @@
-import type { ClusterChange } from "@pi-controller/clusters/contract";
+import type { ClusterChange, PlannedVolume } from "@pi-controller/clusters/contract";
 import type { OperationView } from "@pi-controller/operations/contract";
+import { formatDiskBytes } from "@pi-controller/schema";
 import { plainText } from "./plain-text.ts";
 import { tableText } from "./table.ts";
 
 /** What a change of a cluster would do, for a person to decide. */
 export async function planText(
-  { canStart, nodes, operation }: Pick<ClusterChange, "canStart" | "nodes" | "operation">,
+  {
+    canStart,
+    nodes,
+    operation,
+    volumes,
+  }: Pick<ClusterChange, "canStart" | "nodes" | "operation" | "volumes">,
   width?: number,
 ): Promise<string> {
   const findings = nodes.flatMap((node) => node.findings.map((finding) => ({ ...finding, node: node.name })));
@@ -29,12 +35,25 @@ export async function planText(
       .concat(operation.remarks.map(plainText))
       .map((line) => `${line}\n`)
       .join(""),
+    await volumesText(volumes),
     stepLines(operation),
     canStart
       ? "Nothing has been changed: leave out --dry-run to start.\n"
       : "This cannot start yet: see the problems above.\n",
   ];
   return parts.filter((part) => part !== "").join("\n");
+}
+
+/** A table of the volumes that a change affects; empty without any. Paths are never cut off, so that they can be copied. */
+export async function volumesText(volumes: readonly PlannedVolume[]): Promise<string> {
+  if (volumes.length === 0) return "";
+  return tableText(volumes, [
+    { title: "Volume", of: ({ claim }) => claim },
+    { title: "Node", of: ({ nodeName }) => nodeName },
+    { title: "Size", of: ({ bytes }) => (bytes === null ? "unknown" : formatDiskBytes(bytes)) },
+    { title: "Files", of: ({ action }) => (action === "keep" ? "kept" : "deleted") },
+    { title: "Path", of: ({ path }) => path },
+  ]);
 }
 
 /** What an operation would do that nothing more is known of. */

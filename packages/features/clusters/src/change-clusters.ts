@@ -9,6 +9,7 @@ import {
   createCluster,
   deleteCluster,
   type PlannedNode,
+  type PlannedVolume,
   type ReleaseArchitecture,
   releaseArchitectures,
   removeClusterNode,
@@ -20,12 +21,17 @@ import type { Directory } from "./directory.ts";
 import { readHostFacts } from "./node-procedures.ts";
 import { planAddition } from "./plans/add-nodes.ts";
 import { planCreation, planRestore } from "./plans/create-cluster.ts";
+import type { ClusterMember } from "./plans/members.ts";
 import { planDeletion, planRemoval } from "./plans/remove-nodes.ts";
 import { planUpgrade } from "./plans/upgrade-cluster.ts";
+import { remarksOnVolumes } from "./plans/volume-remarks.ts";
 import type { ClustersComponents, ClustersOptions } from "./ports.ts";
 import { type ClusterRecord, clusterRecordSchema, clustersCollection } from "./records.ts";
+import { chooseRanges, remarksOnRanges } from "./survey/address-ranges.ts";
 import { type Candidate, type ChosenRole, chooseRoles } from "./survey/choose-roles.ts";
 import { CLOCK_TOLERANCE_MS } from "./survey/find-obstacles.ts";
+import { findVolumes, readVolumes } from "./survey/find-volumes.ts";
+import { checkNewClusterVersion } from "./survey/k3s-version.ts";
 import { believedTime, planNodes } from "./survey/plan-nodes.ts";
 
 interface ChangeComponents extends ClustersComponents, ClustersOptions {
@@ -37,6 +43,8 @@ interface Planned {
   readonly record: ClusterRecord;
   readonly nodes: readonly PlannedNode[];
   readonly plan: OperationPlan;
+  /** On the nodes from which the plan removes K3s. */
+  readonly volumes?: readonly PlannedVolume[];
 }
 
 interface Surveyed {
@@ -45,12 +53,16 @@ interface Surveyed {
   readonly nowMs: number;
   /** Nodes whose clocks are right. */
   readonly timeFrom: readonly NodeId[];
+  /** Nodes that have a K3s of an earlier cluster, which is removed first. */
+  readonly withLeftovers: readonly NodeId[];
 }
 
 /** Plans changes of clusters, from how the machines are now, and has them carried out. */
 export function changeProcedures(components: ChangeComponents): readonly Implementation[] {
-  const { boardOf, clock, directory, documents, newId, nodes, operations, releases, view } = components;
+  const { boardOf, clock, directory, documents, host, newId, nodes, operations, releases, view } = components;
   return [
+    implement(readVolumes, async () => [...(await host.k3sVolumes())]),
+
     implement(createCluster, async ({ dryRun, nodes: requests, version: wanted, ...asked }, context) => {
       const leftOver = directory.find(asked.id);
       if (leftOver !== undefined && !directory.isLeftOver(leftOver)) {
@@ -58,22 +70,30 @@ export function changeProcedures(components: ChangeComponents): readonly Impleme
       }
       const survey = await surveyMachines(components, requests, context);
       const version = wanted ?? (await releases.newest([...survey.architectures]));
+      checkNewClusterVersion(version);
       if (wanted !== undefined) await releases.check(wanted, [...survey.architectures]);
       const { roles, datastore } = chooseRoles(survey.candidates);
       if (![...roles.values()].some(({ role }) => role === "server")) {
         throw invalidNodes("must include a server, or a node without a role");
       }
-      const planned = planNodes(survey.candidates, roles, { ...survey, version, datastore });
+      const ranges = chooseRanges(
+        asked.network,
+        survey.candidates.map(({ facts }) => facts),
+      );
       const record: ClusterRecord = {
         ...asked,
+        network: { ...asked.network, ...ranges },
         uid: newId(),
         version,
         datastore,
         createdAt: new Date(clock.now()).toISOString(),
         createdBy: context.requester.userName,
       };
-      const plan = planCreation({ ...survey, record, leftOver, nodes: planned });
-      return carryOut({ record, nodes: planned, plan }, dryRun, context);
+      const planned = planNodes(survey.candidates, roles, { ...survey, ...record, use: "create" });
+      const creation = planCreation({ ...survey, record, leftOver, nodes: planned });
+      const plan = withRemarks(creation, remarksOnRanges(asked.network, ranges));
+      const volumes = await volumesOn(survey.withLeftovers, { id: record.id }, context);
+      return carryOut({ record, nodes: planned, plan, volumes }, dryRun, context);
     }),
 
     // As a creation, with what a backup has, and in the place of what is left of the cluster.
@@ -95,13 +115,14 @@ export function changeProcedures(components: ChangeComponents): readonly Impleme
       const { datastore: chosen, roles } = chooseRoles(survey.candidates);
       // K3s knows no way from etcd back to SQLite.
       const datastore = (saved.datastore ?? described.datastore) === "etcd" ? "etcd" : chosen;
-      const planned = planNodes(survey.candidates, roles, { ...survey, version, datastore });
+      const record: ClusterRecord = { ...described, id, uid: newId(), datastore };
+      const planned = planNodes(survey.candidates, roles, { ...survey, ...record, use: "restore" });
       const first = planned.find(({ role }) => role === "server");
       if (first === undefined) throw invalidNodes("must include a server, or a node without a role");
-      const record: ClusterRecord = { ...described, id, uid: newId(), datastore };
       const plan = planRestore({ ...survey, record, former, members, nodes: planned, first, saved });
+      const volumes = await volumesOn([...onlineNodes(members), ...survey.withLeftovers], { id }, context);
       if (!dryRun) await backups.give(saved.id, key, first.node, context);
-      return carryOut({ record, nodes: planned, plan }, dryRun, context);
+      return carryOut({ record, nodes: planned, plan, volumes }, dryRun, context);
     }),
 
     implement(updateCluster, async ({ id, description }, context) => {
@@ -116,12 +137,14 @@ export function changeProcedures(components: ChangeComponents): readonly Impleme
       throw new MeshError("ABORTED", `Cluster ${id} is still being created: try again in a moment`);
     }),
 
-    implement(deleteCluster, ({ id, dryRun }, context) => {
+    implement(deleteCluster, async ({ id, deleteVolumes = false, dryRun }, context) => {
       const record = directory.get(id);
       const { self } = nodes;
       const selfName = nodes.nameOf(self);
-      const plan = planDeletion({ record, members: directory.membersOf(record), self, selfName });
-      return carryOut({ record, nodes: [], plan }, dryRun, context);
+      const members = directory.membersOf(record);
+      const plan = planDeletion({ record, members, self, selfName, deleteVolumes });
+      const volumes = await volumesOn(onlineNodes(members), { id, deleteVolumes }, context);
+      return carryOut({ record, nodes: [], plan, volumes }, dryRun, context);
     }),
 
     implement(upgradeCluster, async ({ id, version, dryRun }, context) => {
@@ -150,40 +173,60 @@ export function changeProcedures(components: ChangeComponents): readonly Impleme
       );
       const planned = planNodes(survey.candidates, roles, {
         ...survey,
-        version: record.version,
+        ...record,
+        use: "join",
         // Another server makes them share their data.
         datastore: "etcd",
         takenKubeNames: new Set(members.map(({ kubeName }) => kubeName)),
       });
       const snapshot = snapshotName("before-etcd");
       const plan = planAddition({ ...survey, record, members, nodes: planned, snapshot });
-      return carryOut({ record, nodes: planned, plan }, dryRun, context);
+      const volumes = await volumesOn(survey.withLeftovers, { id }, context);
+      return carryOut({ record, nodes: planned, plan, volumes }, dryRun, context);
     }),
 
-    implement(removeClusterNode, ({ id, node, dryRun, drainTimeoutMs }, context) => {
+    implement(removeClusterNode, async (input, context) => {
+      const { id, node, deleteVolumes = false, dryRun, drainTimeoutMs } = input;
       const record = directory.get(id);
       const members = directory.membersOf(record);
       const leaving = members.find((member) => member.node === node);
       if (leaving === undefined) {
         throw new MeshError("NOT_FOUND", `Node ${node} is not in cluster ${id}`);
       }
-      const plan = planRemoval({ record, members, leaving, drainTimeoutMs });
-      return carryOut({ record, nodes: [], plan }, dryRun, context);
+      const plan = planRemoval({ record, members, leaving, drainTimeoutMs, deleteVolumes });
+      const volumes = await volumesOn(onlineNodes([leaving]), { id, deleteVolumes }, context);
+      return carryOut({ record, nodes: [], plan, volumes }, dryRun, context);
     }),
   ];
 
+  function volumesOn(
+    nodes: readonly NodeId[],
+    { id, deleteVolumes = false }: { readonly id: string; readonly deleteVolumes?: boolean },
+    context: CallContext,
+  ): Promise<readonly PlannedVolume[]> {
+    return findVolumes(components, { id, nodes, action: deleteVolumes ? "delete" : "keep" }, context);
+  }
+
   async function carryOut(
-    { record, nodes, plan }: Planned,
+    { record, nodes, volumes = [], ...planned }: Planned,
     dryRun: boolean,
     context: CallContext,
   ): Promise<ClusterChange> {
+    const plan = withRemarks(planned.plan, remarksOnVolumes(volumes));
     const problems = nodes.flatMap(({ name, findings }) =>
       findings
         .filter(({ kind }) => kind === "problem")
         .map(({ message, advice }) => `${name}: ${message}.${advice === null ? "" : ` ${advice}`}`),
     );
     const { id: cluster, version, datastore } = record;
-    const shown = { cluster, version, datastore, nodes: [...nodes], canStart: problems.length === 0 };
+    const shown = {
+      cluster,
+      version,
+      datastore,
+      nodes: [...nodes],
+      volumes: [...volumes],
+      canStart: problems.length === 0,
+    };
     if (dryRun) return { ...shown, operation: operations.preview(plan, context) };
     if (problems.length > 0) throw new MeshError("FAILED_PRECONDITION", problems.join("\n"));
     return { ...shown, operation: await operations.start(plan, context) };
@@ -237,7 +280,18 @@ async function surveyMachines(
     .filter(({ facts }) => Math.abs(facts.nowMs - nowMs) <= CLOCK_TOLERANCE_MS)
     .map(({ node }) => node);
   const architectures = new Set(candidates.map(({ facts }) => facts.architecture));
-  return { candidates, architectures, nowMs, timeFrom };
+  const withLeftovers = candidates
+    .filter(({ facts }) => facts.k3s.state !== "removed" && facts.k3s.state !== "foreign")
+    .map(({ node }) => node);
+  return { candidates, architectures, nowMs, timeFrom, withLeftovers };
+}
+
+function onlineNodes(members: readonly ClusterMember[]): readonly NodeId[] {
+  return members.filter(({ isAlive }) => isAlive).map(({ node }) => node);
+}
+
+function withRemarks(plan: OperationPlan, remarks: readonly string[]): OperationPlan {
+  return { ...plan, remarks: [...plan.remarks, ...remarks] };
 }
 
 function invalidNodes(message: string, index?: number): MeshError {

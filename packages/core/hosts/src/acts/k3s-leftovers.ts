@@ -1,3 +1,4 @@
+import { K3S_VOLUMES_FOLDER } from "../host-types.ts";
 import { NOT_FOUND_EXIT_CODE, type ProgramResult, type RootAccess } from "../root-access.ts";
 import { listFolder } from "./folders.ts";
 import { DATA_FOLDER, roles, unitOf } from "./k3s-state.ts";
@@ -8,8 +9,9 @@ import { UNIT_MARK } from "./systemd.ts";
 // because `clearLeftovers` and the script for administrators share them.
 const SHIMS = `^${DATA_FOLDER}/data/[^/]+/bin/containerd-shim`;
 const PODS_SLICE = "kubepods.slice";
-/** A disk that is mounted at the data folder itself, or for volumes, does not match and stays mounted. */
-const MOUNTS = `^(/run/netns/cni-|(/run/k3s|/var/lib/kubelet|${DATA_FOLDER}/(agent|data|server))(/|$))`;
+const MOUNTS = `^(/run/netns/cni-|(/run/k3s|/var/lib/kubelet|${DATA_FOLDER})(/|$))`;
+/** Of those, the disks that the owner has mounted for K3s' data or for volumes. */
+const KEPT_MOUNTS = `^(${DATA_FOLDER}$|${K3S_VOLUMES_FOLDER}(/|$))`;
 const NAMESPACES_FOLDER = "/run/netns";
 const NAMESPACE_PREFIX = "cni-";
 const BRIDGE = "cni0";
@@ -39,7 +41,7 @@ async function unmount(access: RootAccess): Promise<void> {
     .split("\n")
     // The kernel writes spaces in names in octal.
     .map((line) => (line.split(" ")[1] ?? "").replaceAll("\\040", " "))
-    .filter((path) => new RegExp(MOUNTS).test(path));
+    .filter((path) => new RegExp(MOUNTS).test(path) && !new RegExp(KEPT_MOUNTS).test(path));
   // The last mount is on top.
   for (const path of mounts.toReversed()) await runChecked(access, "umount", ["--lazy", path]);
 }
@@ -102,7 +104,8 @@ pkill --signal=KILL --full '${SHIMS}'
 systemctl kill --signal=KILL ${PODS_SLICE} 2>/dev/null
 systemctl stop ${PODS_SLICE} 2>/dev/null
 
-cut -d ' ' -f 2 /proc/self/mounts | grep -E '${MOUNTS}' | tac | sed 's/\\\\040/ /g' |
+cut -d ' ' -f 2 /proc/self/mounts | grep -E '${MOUNTS}' |
+  grep -Ev '${KEPT_MOUNTS}' | tac | sed 's/\\\\040/ /g' |
   xargs --no-run-if-empty --delimiter='\\n' --max-args=1 umount --lazy
 rm -f ${NAMESPACES_FOLDER}/${NAMESPACE_PREFIX}*
 

@@ -1,4 +1,9 @@
-import { flannelBackends, k3sComponents, k3sVersionSchema } from "@pi-controller/hosts/contract";
+import {
+  flannelBackends,
+  k3sComponents,
+  k3sVersionSchema,
+  k3sVolumeSchema,
+} from "@pi-controller/hosts/contract";
 import { operationIdSchema, operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, nodeNameSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
@@ -31,10 +36,22 @@ export const clusterNetworkSchema = z.strictObject({
   flannelBackend: z.enum(flannelBackends).default("vxlan"),
 });
 
+const networkRequestSchema = clusterNetworkSchema.extend({
+  podCidr: z.cidrv4().optional().describe("10.42.0.0/16 when left out, or another range if that is in use"),
+  serviceCidr: z
+    .cidrv4()
+    .optional()
+    .describe("10.43.0.0/16 when left out, or another range if that is in use"),
+});
+
 const descriptionSchema = z.string().trim().max(500);
 
 const nodes = z.array(clusterNodeRequestSchema).min(1, "must have at least one node").max(200);
 const dryRun = z.boolean().default(false).describe("Only return the plan");
+const deleteVolumes = z
+  .boolean()
+  .optional()
+  .describe("Also delete the files in volumes, which otherwise stay on their nodes");
 
 export const clusterCreationSchema = z.strictObject({
   id: clusterIdSchema,
@@ -42,7 +59,7 @@ export const clusterCreationSchema = z.strictObject({
   nodes,
   /** The newest that this mesh has files for, or can download, when left out. */
   version: k3sVersionSchema.optional(),
-  network: clusterNetworkSchema.prefault({}),
+  network: networkRequestSchema.prefault({}),
   /** Components of K3s to leave out. */
   disable: z.array(z.enum(k3sComponents)).max(k3sComponents.length).default([]),
   dryRun,
@@ -112,6 +129,17 @@ export const plannedNodeSchema = clusterNodeViewSchema
   .extend({ findings: z.array(nodeFindingSchema) });
 export type PlannedNode = z.infer<typeof plannedNodeSchema>;
 
+/** A volume on a node from which a change removes K3s. */
+export const plannedVolumeSchema = k3sVolumeSchema.extend({
+  node: nodeIdSchema,
+  nodeName: z.string(),
+  /** Its PersistentVolumeClaim, as `namespace/name`; null if the folder's name does not tell. */
+  claim: z.string().nullable(),
+  /** What happens to its files. */
+  action: z.enum(["keep", "delete"]),
+});
+export type PlannedVolume = z.infer<typeof plannedVolumeSchema>;
+
 /** Every change of a cluster answers with its operation; a dry run with one that is `planned`. */
 export const clusterChangeSchema = z.object({
   cluster: clusterIdSchema,
@@ -119,6 +147,8 @@ export const clusterChangeSchema = z.object({
   datastore: clusterViewSchema.shape.datastore,
   /** The roles that the plan gives to nodes, to be shown and changed before it starts. */
   nodes: z.array(plannedNodeSchema),
+  /** Older peers leave it out. */
+  volumes: z.array(plannedVolumeSchema).default([]),
   /** Whether nothing stands in the way. Only a dry run answers with false: anything else is then an error. */
   canStart: z.boolean(),
   operation: operationViewSchema,
@@ -127,7 +157,7 @@ export type ClusterChange = z.infer<typeof clusterChangeSchema>;
 
 const id = clusterIdSchema;
 export const clusterIdInputSchema = z.strictObject({ id });
-export const clusterDeletionSchema = z.strictObject({ id, dryRun });
+export const clusterDeletionSchema = z.strictObject({ id, deleteVolumes, dryRun });
 export const clusterRestoreSchema = z.strictObject({
   id,
   nodes,
@@ -143,6 +173,7 @@ export const clusterNodeRemovalSchema = z.strictObject({
   node: nodeIdSchema,
   /** How long its pods may take to move elsewhere; then the node stays. */
   drainTimeoutMs: z.int().min(0).max(3_600_000).default(300_000),
+  deleteVolumes,
   dryRun,
 });
 export const clusterUpdateSchema = z.strictObject({ id, description: descriptionSchema });
@@ -191,7 +222,7 @@ export const restoreCluster = procedure({
   summary: "Restore what was in a cluster from a backup",
   description:
     "On nodes that you choose, in the place of the cluster if it is still there: all that was changed in it since the backup " +
-    "is lost, and it is removed from the nodes that it has. Returns the operation; with `dryRun`, only the plan.",
+    "is lost, and it is removed from the nodes that it has. Volumes stay on their nodes. Returns the operation; with `dryRun`, only the plan.",
   input: clusterRestoreSchema,
   output: clusterChangeSchema,
   right: { verb: "create", resource: "clusters" },

@@ -90,7 +90,8 @@ export function planRestore(options: RestorePlanOptions): OperationPlan {
     after: [],
   };
   const present = members.filter(({ isAlive }) => isAlive);
-  const removals = removalSteps(present, { id, uid: former?.uid ?? uid }, ["check"]);
+  const cluster = { id, uid: former?.uid ?? uid };
+  const removals = removalSteps(present, { cluster, deleteVolumes: false }, ["check"]);
   const entering = { record, ...(former === undefined ? {} : { replaces: former.uid, former }) };
   return {
     kind: "clusters.restore",
@@ -112,7 +113,7 @@ export function planRestore(options: RestorePlanOptions): OperationPlan {
       ...(present.length === 0
         ? []
         : [`All that was changed in it since is lost. It is removed from ${present.length} nodes first.`]),
-      "Data in volumes of pods is not in a backup.",
+      "Volumes are not in a backup: pods find their files as they are now, if the node that has them is in the restored cluster.",
       ...remarksOnServers(nodes.filter(({ role }) => role === "server").length, nodes.length),
     ],
     access:

@@ -114,7 +114,7 @@ describe("a plan to take a node out", () => {
   const remove = (spec: string, name: string) => {
     const members = clusterMembers(spec);
     const leaving = members.find((it) => it.name === name) as ClusterMember;
-    return planRemoval({ record, members, leaving, drainTimeoutMs: 1 });
+    return planRemoval({ record, members, leaving, drainTimeoutMs: 1, deleteVolumes: false });
   };
 
   it("moves its pods first, has a server forget it, and then removes K3s", () => {
@@ -171,7 +171,7 @@ describe("a plan to upgrade", () => {
       "upgrade.pi-3",
       "note",
     ]);
-    expect(() => upgrade(clusterMembers("s", "v1.36.9+k3s1"), "v1.36.9+k3s1")).toThrow("already");
+    expect(() => upgrade(clusterMembers("s", "v1.36.1+k3s1"), "v1.36.1+k3s1")).toThrow("already");
   });
 
   it("needs all servers, and leaves no minor version out", () => {
@@ -187,6 +187,7 @@ describe("a plan to delete a cluster", () => {
       members: clusterMembers("sa.a"),
       self: "node-2-0000",
       selfName: "pi-2",
+      deleteVolumes: false,
     });
     expect(waves(plan)).toEqual([["remove.pi-2"], ["remove.pi-1"], ["forget"]]);
     expect(plan.remarks[1]).toContain("Offline: pi-3");

@@ -9,6 +9,7 @@ export interface RemovalPlanOptions {
   readonly members: readonly ClusterMember[];
   readonly leaving: ClusterMember;
   readonly drainTimeoutMs: number;
+  readonly deleteVolumes: boolean;
 }
 
 /**
@@ -16,7 +17,8 @@ export interface RemovalPlanOptions {
  *
  * @throws MeshError FAILED_PRECONDITION when the cluster would not go on without it
  */
-export function planRemoval({ record, members, leaving, drainTimeoutMs }: RemovalPlanOptions): OperationPlan {
+export function planRemoval(options: RemovalPlanOptions): OperationPlan {
+  const { record, members, leaving, drainTimeoutMs, deleteVolumes } = options;
   const { id, uid } = record;
   const { name, kubeName, role, isAlive } = leaving;
   const server = serverThatStays(id, members, leaving);
@@ -29,21 +31,26 @@ export function planRemoval({ record, members, leaving, drainTimeoutMs }: Remova
     title: `Remove ${name} from Kubernetes`,
     after: isAlive ? [drain.id] : [],
   };
+  const removals = removalSteps([leaving], { cluster: { id, uid }, deleteVolumes }, [forget.id]);
   const servers = serversOf(members).length;
   return {
     kind: "clusters.remove-node",
     title: `Remove ${name} from cluster ${id}`,
     subject: { type: "cluster", id },
-    steps: isAlive ? [drain, forget, ...removalSteps([leaving], { id, uid }, [forget.id])] : [forget],
+    steps: isAlive ? [drain, forget, ...removals] : [forget],
     remarks: [
-      ...(isAlive
-        ? []
-        : [`${name} is offline: it keeps K3s and its data until it joins another cluster or is reset.`]),
+      ...(isAlive ? [] : remarksOnOfflineNode(leaving)),
       ...(role === "server" ? remarksOnServers(servers - 1, members.length - 1) : []),
     ],
     access: { verb: "update", resource: "clusters", name: id },
     onFailure: "undo",
   };
+}
+
+function remarksOnOfflineNode({ name, role }: ClusterMember): readonly string[] {
+  const stops = `${name} is offline. When it comes back, it stops and disables K3s, and keeps its data and volumes.`;
+  const token = `${name} still has the server token, which gives full access to the cluster. If you no longer control that machine, rotate the token with k3s token rotate.`;
+  return role === "server" ? [stops, token] : [stops];
 }
 
 /** One that can take the leaving node out, and goes on afterwards. */
@@ -79,16 +86,17 @@ export interface DeletionPlanOptions {
   /** Takes the cluster out of the list. */
   readonly self: NodeId;
   readonly selfName: string;
+  readonly deleteVolumes: boolean;
 }
 
 /** Removes K3s from all nodes that are there, and then the cluster from the list. */
-export function planDeletion({ record, members, self, selfName }: DeletionPlanOptions): OperationPlan {
+export function planDeletion(options: DeletionPlanOptions): OperationPlan {
+  const { record, members, self, selfName, deleteVolumes } = options;
   const { id, uid } = record;
   const cluster = { id, uid };
-  const alive = members.filter(({ isAlive }) => isAlive);
-  const present = [...alive.filter(({ role }) => role === "agent"), ...serversOf(alive)];
+  const present = members.filter(({ isAlive }) => isAlive);
   const away = members.filter(({ isAlive }) => !isAlive).map(({ name }) => name);
-  const removals = removalSteps(present, cluster, []);
+  const removals = removalSteps(present, { cluster, deleteVolumes }, []);
   const forget: PlannedStep = {
     id: "forget",
     node: self,
@@ -103,11 +111,11 @@ export function planDeletion({ record, members, self, selfName }: DeletionPlanOp
     subject: { type: "cluster", id },
     steps: [...removals, forget],
     remarks: [
-      "All workloads of the cluster are stopped, and its data is deleted.",
+      "All workloads of the cluster are stopped, and its Kubernetes objects are deleted.",
       ...(away.length === 0
         ? []
         : [
-            `Offline: ${away.join(", ")}. K3s stays on these nodes until they join another cluster or are reset.`,
+            `Offline: ${away.join(", ")}. K3s stays on these nodes until they join another cluster or are reset. Their volumes are kept.`,
           ]),
     ],
     access: { verb: "delete", resource: "clusters", name: id },

@@ -4,7 +4,7 @@ import type * as z from "zod";
 import type { PlannedNode } from "../contract/index.ts";
 import type { ClusterKey, ClusterRecord } from "../records.ts";
 import { ENTER, type enteringSchema } from "../steps/change-record.ts";
-import type { ClusterMember } from "./members.ts";
+import { type ClusterMember, serversOf } from "./members.ts";
 
 export interface EntryOptions {
   readonly cluster: ClusterKey;
@@ -158,16 +158,17 @@ export function drainStep(
 /** Removes K3s from members: from agents first, so that no server sees them fail one by one. */
 export function removalSteps(
   members: readonly ClusterMember[],
-  cluster: ClusterKey,
+  input: { readonly cluster: ClusterKey; readonly deleteVolumes: boolean },
   after: readonly string[],
 ): readonly PlannedStep[] {
-  const agents = members.filter(({ role }) => role === "agent").map(({ kubeName }) => `remove.${kubeName}`);
-  return members.map(({ node, name, kubeName, role }) => ({
+  const agents = members.filter(({ role }) => role === "agent");
+  const agentSteps = agents.map(({ kubeName }) => `remove.${kubeName}`);
+  return [...agents, ...serversOf(members)].map(({ node, name, kubeName, role }) => ({
     id: `remove.${kubeName}`,
     node,
     action: "clusters.remove",
-    input: { cluster },
-    title: `Remove K3s from ${name}`,
-    after: role === "server" ? [...after, ...agents] : after,
+    input,
+    title: `Remove K3s ${input.deleteVolumes ? "and all volumes " : ""}from ${name}`,
+    after: role === "server" ? [...after, ...agentSteps] : after,
   }));
 }

@@ -87,15 +87,16 @@ export function forgetNode({ host }: StepComponents) {
   });
 }
 
-/** Removes K3s with all its data from this machine, which then belongs to no cluster. */
+/** Removes K3s from this machine, which then belongs to no cluster. Volumes stay unless the user asked to delete them. */
 export function removeNode({ documents, host, nodes, own }: StepComponents) {
   return stepAction({
     name: "clusters.remove",
-    input: z.object({ cluster: clusterKeySchema }),
+    input: z.object({ cluster: clusterKeySchema, deleteVolumes: z.boolean().optional() }),
     isDone: async ({ cluster }) => own.get(cluster) === undefined,
-    async run(_, context) {
+    async run({ deleteVolumes }, context) {
       context.report("Removing K3s");
       await host.removeK3s();
+      if (deleteVolumes === true) await host.deleteK3sVolumes();
       await documents.own.collection(kubeHealthCollection).delete(nodes.self);
       await own.delete();
     },

@@ -2,6 +2,7 @@ import type { HostFacts } from "@pi-controller/hosts";
 import { diskLife, diskNames, formatDiskBytes } from "@pi-controller/schema";
 import type { ClusterRole, NodeFinding } from "../contract/index.ts";
 import { formatMemory } from "./choose-roles.ts";
+import { INGRESS_PORTS } from "./ingress-ports.ts";
 import { needsCgroup2 } from "./k3s-version.ts";
 
 const MEBIBYTE = 1024 ** 2;
@@ -27,7 +28,7 @@ const PORTS: Readonly<Record<ClusterRole, readonly number[]>> = {
   agent: [10_250],
 };
 /** All that `findObstacles` wants to know of, in `HostFacts.busyPorts`. */
-export const K3S_PORTS = PORTS.server;
+export const K3S_PORTS = [...PORTS.server, ...INGRESS_PORTS];
 
 export interface Intention {
   readonly role: ClusterRole;
@@ -61,7 +62,7 @@ function k3sFindings({ k3s }: HostFacts): NodeFinding[] {
     return [finding("problem", "K3s is already installed, but not by Pi-Controller", advice)];
   }
   if (k3s.state === "removed") return [];
-  return [finding("repair", "Removes leftovers of K3s from an earlier cluster")];
+  return [finding("repair", "Removes leftovers of K3s from an earlier cluster, except for its volumes")];
 }
 
 function kernelFindings(facts: HostFacts, { version }: Intention): NodeFinding[] {

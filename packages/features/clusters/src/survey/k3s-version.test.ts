@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { checkUpgrade, compareVersions, isSameMinor } from "./k3s-version.ts";
+import { checkNewClusterVersion, checkUpgrade, compareVersions, isSameMinor } from "./k3s-version.ts";
 
 describe("versions of K3s", () => {
   it("are ordered by their numbers, candidates before the release", () => {
@@ -14,6 +14,11 @@ describe("versions of K3s", () => {
     expect(inOrder.toReversed().sort(compareVersions)).toEqual(inOrder);
     expect(compareVersions("v1.37.2+k3s1", "v1.37.2+k3s1")).toBe(0);
     expect(isSameMinor("v1.37.2+k3s1", "v1.37.0+k3s2")).toBe(true);
+  });
+
+  it("of a new cluster are at least v1.32", () => {
+    expect(() => checkNewClusterVersion("v1.32.0-rc1+k3s1")).not.toThrow();
+    expect(() => checkNewClusterVersion("v1.31.14+k3s1")).toThrow("must be v1.32 or later");
   });
 
   it("go up one minor at a time, and never back", () => {

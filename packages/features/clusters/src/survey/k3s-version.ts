@@ -31,6 +31,18 @@ export function needsCgroup2(version: string): boolean {
   return parse(version).minor >= 35;
 }
 
+/** The oldest minor version for new clusters. Existing clusters can still be changed, restored and upgraded. */
+const OLDEST_MINOR = 32;
+
+/** @throws MeshError FAILED_PRECONDITION when the version is too old for a new cluster */
+export function checkNewClusterVersion(version: string): void {
+  if (compareVersions(version, `v1.${OLDEST_MINOR}.0-rc0+k3s0`) >= 0) return;
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    `K3s ${version} is too old: the version of a new cluster must be v1.${OLDEST_MINOR} or later`,
+  );
+}
+
 /**
  * Kubernetes' rule for upgrades: never back, and no minor left out ("Version Skew Policy").
  *

@@ -1,18 +1,86 @@
+import type { HostFacts } from "@pi-controller/hosts";
 import { describe, expect, it } from "vitest";
 import { candidates, NOW_MS, pi } from "../testing/facts.fixture.ts";
+import { clusterRecord } from "../testing/members.fixture.ts";
+import { chooseRanges, remarksOnRanges } from "./address-ranges.ts";
 import { chooseRoles } from "./choose-roles.ts";
-import { believedTime, planNodes } from "./plan-nodes.ts";
+import { believedTime, type PlanNodesOptions, planNodes } from "./plan-nodes.ts";
+
+const options: PlanNodesOptions = { ...clusterRecord({ datastore: "sqlite" }), nowMs: NOW_MS, use: "create" };
+
+/** The findings on a single server, as `kind: message`. */
+function found(facts: HostFacts, changes: Partial<PlanNodesOptions> = {}): string[] {
+  const nodes = candidates("a", () => facts);
+  return planNodes(nodes, chooseRoles(nodes).roles, { ...options, ...changes })
+    .flatMap(({ findings }) => findings)
+    .map(({ kind, message }) => `${kind}: ${message}`);
+}
+
+/** A Pi whose `eth0` has this address, as `10.42.0.5/24`. */
+function piAt(cidr: string): HostFacts {
+  const [address = "", length] = cidr.split("/");
+  return pi({ addresses: [{ interface: "eth0", address, prefixLength: Number(length) }] });
+}
+
+describe("a web server on a node", () => {
+  const facts = pi({ busyPorts: [{ port: 443, program: "nginx" }] });
+
+  it.each(["create", "join", "restore"] as const)("is a problem of a plan to %s", (use) => {
+    expect(found(facts, { use })).toEqual(["problem: Traefik takes over port 443, which is used by nginx"]);
+  });
+
+  it.each(["traefik", "servicelb"] as const)("is no problem without %s", (component) => {
+    expect(found(facts, { disable: [component] })).toEqual([]);
+  });
+});
+
+describe("address ranges", () => {
+  it.each([
+    ["192.168.1.20/24", {}, "10.42.0.0/16", "10.43.0.0/16"],
+    ["10.42.7.20/24", {}, "10.44.0.0/16", "10.43.0.0/16"],
+    ["10.41.0.20/14", {}, "10.44.0.0/16", "10.45.0.0/16"],
+    ["10.0.0.20/8", {}, "172.31.0.0/16", "172.30.0.0/16"],
+    ["10.43.0.20/24", { podCidr: "10.44.0.0/16" }, "10.44.0.0/16", "10.45.0.0/16"],
+    ["10.42.0.20/24", { serviceCidr: "10.44.128.0/20" }, "10.45.0.0/16", "10.44.128.0/20"],
+  ])("are chosen to be free of %s and %j", (lan, wanted, podCidr, serviceCidr) => {
+    expect(chooseRanges(wanted, [pi(), piAt(lan)])).toEqual({ podCidr, serviceCidr });
+  });
+
+  it("are mentioned in the plan only when a default had to move", () => {
+    const chosen = { podCidr: "10.44.0.0/16", serviceCidr: "10.43.0.0/16" };
+    expect(remarksOnRanges({}, chosen)).toEqual([expect.stringContaining("pod range is 10.44.0.0/16")]);
+    expect(remarksOnRanges({ podCidr: chosen.podCidr }, chosen)).toEqual([]);
+  });
+
+  it.each(["create", "join"] as const)("that overlap the LAN are a problem of a plan to %s", (use) => {
+    expect(found(piAt("10.43.0.20/24"), { use })).toEqual([
+      "problem: The service range 10.43.0.0/16 overlaps its network 10.43.0.20/24 on eth0",
+    ]);
+    expect(found(piAt("10.0.0.20/8"), { use })).toHaveLength(2);
+    expect(found(piAt("10.41.255.254/16"), { use })).toEqual([]);
+  });
+
+  it("that overlap each other are a problem", () => {
+    expect(found(pi(), { network: { ...options.network, podCidr: "10.40.0.0/13" } })).toEqual([
+      "problem: The pod range 10.40.0.0/13 overlaps the service range 10.43.0.0/16",
+    ]);
+  });
+
+  it("stop a restore only if they hold the node's own address", () => {
+    expect(found(piAt("10.42.0.20/24"), { use: "restore" })).toEqual([expect.stringMatching(/^problem/)]);
+    expect(found(piAt("10.0.0.20/8"), { use: "restore" }).join()).toMatch(/^warning.*,warning/);
+  });
+
+  it("are compared with the address alone for an older peer", () => {
+    const facts = pi({ addresses: [{ interface: "eth0", address: "10.42.0.20" }] });
+    expect(found(facts)).toEqual([expect.stringContaining("10.42.0.20/32")]);
+  });
+});
 
 describe("names in Kubernetes", () => {
   it("differ where two machines are called the same", () => {
     const twins = candidates("ab", () => pi()).map((it) => ({ ...it, name: "raspberrypi" }));
     const { roles } = chooseRoles(twins);
-    const options = {
-      version: "v1.37.2+k3s1",
-      nowMs: NOW_MS,
-      datastore: "sqlite",
-      takenKubeNames: new Set<string>(),
-    } as const;
     const planned = planNodes(twins, roles, options);
     expect(planned.map(({ kubeName }) => kubeName)).toEqual(["raspberrypi", "raspberrypi-e-b-0000"]);
     expect(planned[1]?.findings).toMatchObject([{ kind: "repair" }]);

@@ -1,9 +1,15 @@
 import { type NodeId, toNodeName } from "@pi-controller/schema";
 import type { PlannedNode } from "../contract/index.ts";
+import type { ClusterRecord } from "../records.ts";
+import { mutualRangeFindings, type RangeUse, rangeFindings } from "./address-ranges.ts";
 import type { Candidate, ChosenRole } from "./choose-roles.ts";
-import { findObstacles, type Intention } from "./find-obstacles.ts";
+import { addressOf, findObstacles, type Intention } from "./find-obstacles.ts";
+import { ingressFindings } from "./ingress-ports.ts";
 
-export interface PlanNodesOptions extends Required<Omit<Intention, "role">> {
+export interface PlanNodesOptions
+  extends Required<Omit<Intention, "role">>,
+    Pick<ClusterRecord, "network" | "disable"> {
+  readonly use: RangeUse;
   /** Of kube nodes that the cluster has already. */
   readonly takenKubeNames?: ReadonlySet<string>;
 }
@@ -12,14 +18,20 @@ export interface PlanNodesOptions extends Required<Omit<Intention, "role">> {
 export function planNodes(
   candidates: readonly Candidate[],
   roles: ReadonlyMap<NodeId, ChosenRole>,
-  { datastore, version, nowMs, takenKubeNames }: PlanNodesOptions,
+  { datastore, disable, network, nowMs, takenKubeNames, use, version }: PlanNodesOptions,
 ): readonly PlannedNode[] {
   const taken = new Set(takenKubeNames);
   return candidates.map(({ node, name, facts }) => {
     const { role, reason } = roles.get(node) as ChosenRole;
     const kubeName = freeKubeName(name, node, taken);
     taken.add(kubeName);
-    const findings = [...findObstacles(facts, { role, version, nowMs, datastore })];
+    const findings = [
+      ...findObstacles(facts, { role, version, nowMs, datastore }),
+      ...ingressFindings(facts.busyPorts, disable),
+      ...rangeFindings(facts, network, { use, nodeAddress: addressOf(facts) }),
+      // Servers are the nodes that get both ranges.
+      ...(use === "create" && role === "server" ? mutualRangeFindings(network) : []),
+    ];
     if (kubeName !== name) {
       const message = `Another node is also called ${name}: this one is called ${kubeName} in Kubernetes`;
       findings.push({ kind: "repair", message, advice: null });

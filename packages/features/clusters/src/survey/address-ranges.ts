@@ -1,0 +1,112 @@
+import type { HostFacts } from "@pi-controller/hosts";
+import type { NodeFinding } from "../contract/index.ts";
+
+/** The address ranges inside a cluster, in CIDR notation. */
+export interface AddressRanges {
+  readonly podCidr: string;
+  readonly serviceCidr: string;
+}
+
+type WantedRanges = { readonly [Key in keyof AddressRanges]?: string | undefined };
+
+const K3S_DEFAULTS: AddressRanges = { podCidr: "10.42.0.0/16", serviceCidr: "10.43.0.0/16" };
+const RANGE_NAMES = [
+  ["podCidr", "pod"],
+  ["serviceCidr", "service"],
+] as const;
+
+/** Private ranges to try when a default is taken. Docker allocates from 172.17 upwards, so those come in reverse. */
+function spareRanges(): readonly string[] {
+  return [
+    ...Array.from({ length: 212 }, (_, index) => `10.${44 + index}.0.0/16`),
+    ...Array.from({ length: 14 }, (_, index) => `172.${31 - index}.0.0/16`),
+  ];
+}
+
+/**
+ * Fills in the ranges that the user has left out: K3s' defaults, or the next free private range where a machine's network
+ * overlaps a default. Any overlap that remains is left for the plan to report, such as a range of the user's over the other default.
+ */
+export function chooseRanges(wanted: WantedRanges, machines: readonly HostFacts[]): AddressRanges {
+  const subnets = machines.flatMap(subnetsOf).map(({ cidr }) => cidr);
+  const firstFree = (preferred: string, otherRange: string | undefined): string => {
+    if (isFreeOf(preferred, subnets)) return preferred;
+    const taken = otherRange === undefined ? subnets : [...subnets, otherRange];
+    return spareRanges().find((range) => isFreeOf(range, taken)) ?? preferred;
+  };
+  const podCidr = wanted.podCidr ?? firstFree(K3S_DEFAULTS.podCidr, wanted.serviceCidr);
+  return { podCidr, serviceCidr: wanted.serviceCidr ?? firstFree(K3S_DEFAULTS.serviceCidr, podCidr) };
+}
+
+/** Tells the user about ranges that `chooseRanges` had to move. */
+export function remarksOnRanges(wanted: WantedRanges, chosen: AddressRanges): readonly string[] {
+  return RANGE_NAMES.filter(([key]) => wanted[key] === undefined && chosen[key] !== K3S_DEFAULTS[key]).map(
+    ([key, name]) =>
+      `The ${name} range is ${chosen[key]}, because the default ${K3S_DEFAULTS[key]} overlaps a node's network.`,
+  );
+}
+
+/** What a plan does with the ranges: only `create` can still choose them. */
+export type RangeUse = "create" | "join" | "restore";
+
+/**
+ * Finds the networks of a machine that a cluster's ranges would hide from it.
+ *
+ * A restore cannot change the ranges, and a backup must stay usable. So there an overlap is only a warning, unless a range
+ * holds `nodeAddress`, by which the other nodes reach the machine.
+ */
+export function rangeFindings(
+  facts: HostFacts,
+  ranges: AddressRanges,
+  { use, nodeAddress }: { readonly use: RangeUse; readonly nodeAddress: string | undefined },
+): readonly NodeFinding[] {
+  return RANGE_NAMES.flatMap(([key, name]): NodeFinding[] => {
+    const subnet = subnetsOf(facts).find(({ cidr }) => overlaps(ranges[key], cidr));
+    if (subnet === undefined) return [];
+    const holdsNode = nodeAddress !== undefined && overlaps(ranges[key], `${nodeAddress}/32`);
+    return [
+      {
+        kind: use === "restore" && !holdsNode ? "warning" : "problem",
+        message: `The ${name} range ${ranges[key]} overlaps its network ${subnet.cidr} on ${subnet.interface}`,
+        advice:
+          use === "create"
+            ? `Choose another network.${key}, or leave it out to get a free range.`
+            : "A cluster's ranges cannot be changed: move this node to another network, or leave it out.",
+      },
+    ];
+  });
+}
+
+/** Reports pod and service ranges that overlap each other. */
+export function mutualRangeFindings({ podCidr, serviceCidr }: AddressRanges): readonly NodeFinding[] {
+  if (!overlaps(podCidr, serviceCidr)) return [];
+  const message = `The pod range ${podCidr} overlaps the service range ${serviceCidr}`;
+  const advice = "Set network.podCidr and network.serviceCidr to separate ranges, or leave both out.";
+  return [{ kind: "problem", message, advice }];
+}
+
+/** The machine's IPv4 networks. An older peer reports no prefix length, so only its own address is known. */
+function subnetsOf({
+  addresses,
+}: HostFacts): readonly { readonly interface: string; readonly cidr: string }[] {
+  return addresses
+    .filter(({ address }) => !address.includes(":"))
+    .map((it) => ({ interface: it.interface, cidr: `${it.address}/${it.prefixLength ?? 32}` }));
+}
+
+function isFreeOf(range: string, taken: readonly string[]): boolean {
+  return !taken.some((cidr) => overlaps(range, cidr));
+}
+
+/** Two CIDR ranges overlap exactly if they agree on the shorter prefix. */
+function overlaps(one: string, other: string): boolean {
+  const [a, b] = [prefixOf(one), prefixOf(other)];
+  return a.startsWith(b) || b.startsWith(a);
+}
+
+/** @returns the network bits of an IPv4 range, as a string of 0 and 1 */
+function prefixOf(cidr: string): string {
+  const [address = "", length] = cidr.split("/");
+  const bits = address.split(".").map((octet) => Number(octet).toString(2).padStart(8, "0"));
+  return bits.join("").slice(0, Number(length));
+}

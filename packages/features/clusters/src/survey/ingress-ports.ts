@@ -1,0 +1,30 @@
+import type { HostFacts } from "@pi-controller/hosts";
+import type { NodeFinding } from "../contract/index.ts";
+import type { ClusterRecord } from "../records.ts";
+
+/** ServiceLB redirects these ports of every node to Traefik with packet rules, whoever listens on them. */
+export const INGRESS_PORTS: readonly number[] = [80, 443];
+
+/**
+ * Finds the programs on a node that Traefik would cut off.
+ *
+ * @param disable the components that the cluster leaves out
+ */
+export function ingressFindings(
+  listeners: HostFacts["busyPorts"],
+  disable: ClusterRecord["disable"],
+): readonly NodeFinding[] {
+  if (disable.includes("traefik") || disable.includes("servicelb")) return [];
+  return listeners
+    .filter(({ port }) => INGRESS_PORTS.includes(port))
+    .map(({ port, program }) => ({
+      kind: "problem",
+      message: `Traefik takes over port ${port}, which is used by ${nameOf(program)}`,
+      advice: "Move that program to another port, or use a cluster that leaves out traefik or servicelb.",
+    }));
+}
+
+function nameOf(program: string | null): string {
+  if (program === "node") return "Pi-Controller or another Node.js program";
+  return program ?? "another program";
+}

@@ -27,6 +27,7 @@ import { planUpgrade } from "./plans/upgrade-cluster.ts";
 import { remarksOnVolumes } from "./plans/volume-remarks.ts";
 import type { ClustersComponents, ClustersOptions } from "./ports.ts";
 import { type ClusterRecord, clusterRecordSchema, clustersCollection } from "./records.ts";
+import { signRemovalNotice } from "./removal-notices.ts";
 import { chooseRanges, remarksOnRanges } from "./survey/address-ranges.ts";
 import { type Candidate, type ChosenRole, chooseRoles } from "./survey/choose-roles.ts";
 import { CLOCK_TOLERANCE_MS } from "./survey/find-obstacles.ts";
@@ -193,7 +194,9 @@ export function changeProcedures(components: ChangeComponents): readonly Impleme
       if (leaving === undefined) {
         throw new MeshError("NOT_FOUND", `Node ${node} is not in cluster ${id}`);
       }
-      const plan = planRemoval({ record, members, leaving, drainTimeoutMs, deleteVolumes });
+      const needsNotice = !leaving.isAlive && !dryRun;
+      const notice = needsNotice ? await signRemovalNotice(directory.recordOf(node), context) : undefined;
+      const plan = planRemoval({ record, members, leaving, drainTimeoutMs, deleteVolumes, notice });
       const volumes = await volumesOn(onlineNodes([leaving]), { id, deleteVolumes }, context);
       return carryOut({ record, nodes: [], plan, volumes }, dryRun, context);
     }),

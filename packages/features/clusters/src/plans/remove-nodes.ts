@@ -1,6 +1,7 @@
 import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { ClusterRecord } from "../records.ts";
+import type { RemovalNotice } from "../removal-notices.ts";
 import { type ClusterMember, quorumOf, remarksOnServers, serversOf } from "./members.ts";
 import { drainStep, removalSteps } from "./shared-steps.ts";
 
@@ -10,6 +11,8 @@ export interface RemovalPlanOptions {
   readonly leaving: ClusterMember;
   readonly drainTimeoutMs: number;
   readonly deleteVolumes: boolean;
+  /** For a node that is offline: tells it of its removal when it is back. */
+  readonly notice?: RemovalNotice | undefined;
 }
 
 /**
@@ -18,7 +21,7 @@ export interface RemovalPlanOptions {
  * @throws MeshError FAILED_PRECONDITION when the cluster would not go on without it
  */
 export function planRemoval(options: RemovalPlanOptions): OperationPlan {
-  const { record, members, leaving, drainTimeoutMs, deleteVolumes } = options;
+  const { record, members, leaving, drainTimeoutMs, deleteVolumes, notice } = options;
   const { id, uid } = record;
   const { name, kubeName, role, isAlive } = leaving;
   const server = serverThatStays(id, members, leaving);
@@ -27,7 +30,7 @@ export function planRemoval(options: RemovalPlanOptions): OperationPlan {
     id: `forget.${kubeName}`,
     node: server.node,
     action: "clusters.forget-node",
-    input: { kubeName, role },
+    input: { kubeName, role, ...(notice === undefined ? {} : { notice }) },
     title: `Remove ${name} from Kubernetes`,
     after: isAlive ? [drain.id] : [],
   };

@@ -6,6 +6,7 @@ import { clusterRoleSchema } from "../contract/index.ts";
 import { evictPods } from "../kube/evict-pods.ts";
 import { cordon, deleteKubeNode, findKubeNode, leaveEtcd, uncordon } from "../kube/kube-nodes.ts";
 import { clusterKeySchema, kubeHealthCollection } from "../records.ts";
+import { removalNoticeSchema, removalNoticesCollection } from "../removal-notices.ts";
 import type { StepComponents } from "./run-k3s.ts";
 import { waitUntil, withSteadyKube } from "./waiting.ts";
 
@@ -70,11 +71,11 @@ export function undrainNode({ host }: StepComponents) {
 }
 
 /** Takes a node out of etcd and out of Kubernetes, in this order. Runs at another server. */
-export function forgetNode({ host }: StepComponents) {
+export function forgetNode({ documents, host }: StepComponents) {
   return stepAction({
     name: "clusters.forget-node",
-    input: nodeInput.extend({ role: clusterRoleSchema }),
-    run: ({ kubeName, role }, context) =>
+    input: nodeInput.extend({ role: clusterRoleSchema, notice: removalNoticeSchema.optional() }),
+    run: ({ kubeName, notice, role }, context) =>
       withSteadyKube(host, context, async (kube) => {
         const advice = "Make sure that the other servers are ready, then try again.";
         await waitUntil(context, LEAVE_ETCD_WITHIN_MS, advice, async () => {
@@ -83,6 +84,8 @@ export function forgetNode({ host }: StepComponents) {
           return isOut ? undefined : `etcd has not removed ${kubeName}`;
         });
         await deleteKubeNode(kube, kubeName);
+        if (notice === undefined) return;
+        await documents.mesh.collection(removalNoticesCollection).put(notice.node, notice);
       }),
   });
 }

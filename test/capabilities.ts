@@ -3,7 +3,6 @@ import { existsSync } from "node:fs";
 import { fakeTimeLibrary } from "./support/fake-time.ts";
 import { findProgram } from "./support/find-program.ts";
 import { kernelMissing } from "./support/kernel-build.ts";
-import { judgeMissing } from "./support/kubernetes-judge.ts";
 import { kubernetesMissing, kubernetesToolsMissing } from "./support/kubernetes-tools.ts";
 import { pigpiodMissing } from "./support/pigpiod-build.ts";
 
@@ -120,7 +119,6 @@ export const capabilities = {
     missing: programMissing("gpg", "gnupg") ?? programMissing("python3", "python3"),
   },
   kernel: { name: "kernel", missing: kernelMissing() },
-  kubernetesJudge: { name: "the judge of Kubernetes objects", missing: judgeMissing() },
   helm: {
     name: "helm",
     missing: findProgram("helm") ? undefined : "needs helm (conda-forge's kubernetes-helm)",

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { objectsAt } from "../k3s/api/object.ts";
+import { objectsAt } from "../k3s/client/object.ts";
 import { type K3sMachine, K3sMachines } from "../support/k3s-machines.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
@@ -10,7 +10,7 @@ let count = 0;
 const newMachine = (): K3sMachine => machines.add(`pi-${++count}`);
 
 beforeAll(async () => {
-  machines = await K3sMachines.create(cleanup);
+  machines = await K3sMachines.create(cleanup, { isSimulated: true });
 });
 afterAll(() => cleanup.run());
 
@@ -71,7 +71,7 @@ describe("an agent", () => {
   it("joins with a token", async () => {
     const agent = newMachine();
     agent.start("agent", "--server", server.url, "--token", await server.createToken());
-    await waitFor(`${agent.name} is ready`, () => isReady(server, agent.name), { withinMs: 10_000 });
+    await waitFor(`${agent.name} is ready`, () => isReady(server, agent.name), { withinMs: 30_000 });
   });
 
   it("refuses a server of which its token doesn't speak", async () => {
@@ -111,4 +111,12 @@ it("skips a misspelt key of the configuration with a warning, as K3s does", asyn
   await machine.says("is registered");
   const { metadata } = await machine.cluster.client.get(`/api/v1/nodes/${machine.name}`);
   expect(metadata.labels).toMatchObject({ disk: "ssd" });
+});
+
+it("says that its control plane is simulated when asked for more than it has", async () => {
+  const machine = newMachine();
+  await machine.startServer("--disable-agent");
+  await expect(machine.cluster.client.get("/apis/apps/v1/deployments")).rejects.toThrow(
+    "This cluster is simulated",
+  );
 });

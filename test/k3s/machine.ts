@@ -1,36 +1,67 @@
 import { existsSync, readFileSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { join, resolve } from "node:path";
-import { FatalError, log } from "./log.ts";
+import { FatalError } from "./log.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The machine that this runs on, or one that is played below a directory, with an address of its own. */
+/** Where test machines have Kubernetes' programs and the tools around them. */
+const MACHINE_PROGRAMS = ["/opt/kubernetes", "/opt/kubernetes-tools"];
+
+/** The machine that this runs on: a real one, or a simulated one with its own root directory and loopback address. */
 export class Machine {
   readonly #root: string;
-  /** Where it listens; all addresses when undefined. */
+  /** The only address to listen on; undefined for all. */
   readonly ownAddress: string | undefined;
-  /** Folder in which the servers of this computer keep data together; with none they use a real etcd. */
-  readonly sharedEtcd: string | undefined;
-  /** Socket of a containerd that runs the pods; with none they are played. */
-  readonly containerRuntime: string | undefined;
-  /** Address of what answers the names of services. */
-  readonly dnsServer: string | undefined;
-  /** A version of K3s that does not run here. */
+  /** Directories with the real programs. If there are none, the control plane is simulated. */
+  readonly programDirectories: readonly string[];
+  /** The directory where simulated servers share their datastore. */
+  readonly sharedEtcd: string;
+  /** A version of K3s that fails to start here. */
   readonly brokenVersion: string | undefined;
-  /** How long a start takes. */
+  /** How many starts fail before one succeeds. */
+  readonly failedStarts: number;
+  /** How long each start is delayed. */
   readonly readyMs: number;
+  /** How long a node may be silent before it counts as not ready. */
+  readonly graceMs: number;
 
   constructor(env: Environment) {
     this.#root = resolve(env.K3S_STAND_IN_ROOT ?? "/");
     this.ownAddress = env.K3S_STAND_IN_ADDRESS;
-    this.sharedEtcd = env.K3S_STAND_IN_SHARED_ETCD || undefined;
-    this.containerRuntime = env.K3S_STAND_IN_CONTAINERD || undefined;
-    this.dnsServer = env.K3S_STAND_IN_DNS || undefined;
+    this.programDirectories = this.isPlayed
+      ? (env.K3S_STAND_IN_PROGRAMS ?? "").split(":").filter((directory) => directory !== "")
+      : MACHINE_PROGRAMS.filter((directory) => existsSync(directory));
+    this.sharedEtcd = env.K3S_STAND_IN_SHARED_ETCD || this.path("/var/lib/rancher/k3s/simulated-etcd");
     this.brokenVersion = env.K3S_STAND_IN_BROKEN;
-    this.readyMs = Number(env.K3S_STAND_IN_READY_MS ?? 100);
-    if (!Number.isFinite(this.readyMs) || this.readyMs < 0)
-      throw new FatalError("K3S_STAND_IN_READY_MS: expected milliseconds, as 5000");
+    this.failedStarts = numberOf(env, "K3S_STAND_IN_FAILED_STARTS", 0);
+    this.readyMs = numberOf(env, "K3S_STAND_IN_READY_MS", 0);
+    this.graceMs = numberOf(env, "K3S_STAND_IN_GRACE_MS", 40_000);
+  }
+
+  get hasRealControlPlane(): boolean {
+    return this.programDirectories.length > 0;
+  }
+
+  /** The kubelet changes kernel settings and cgroups, so it only runs inside a test machine. */
+  get hasRealKubelet(): boolean {
+    return this.hasRealControlPlane && !this.isPlayed && existsSync("/run/systemd/container");
+  }
+
+  /** The address by which the machine's programs reach each other. */
+  get loopback(): string {
+    return this.ownAddress ?? "127.0.0.1";
+  }
+
+  /**
+   * Returns the path of a real program.
+   *
+   * @throws FatalError if the machine does not have it
+   */
+  program(name: string): string {
+    const found = this.programDirectories.map((directory) => join(directory, name)).find(existsSync);
+    if (found === undefined) throw new FatalError(`this stand-in for K3s has no ${name} on this machine`);
+    return found;
   }
 
   /** Where a path of K3s is here; one that is below the played machine's directory already stays. */
@@ -79,12 +110,11 @@ export class Machine {
         'failed to find memory cgroup, you may need to add "cgroup_memory=1 cgroup_enable=memory" to your linux cmdline (/boot/cmdline.txt on a Raspberry Pi)',
       );
     }
-    // Machines of tests share the kernel of the one that they run on: only a played one is told what K3s would say.
+    // Test machines have the cgroups of their host, and run a kubelet that accepts v1.
     if (this.isPlayed)
       throw new FatalError(
         "kubelet is configured to not run on a host using cgroup v1. cgroup v1 support is deprecated",
       );
-    log.warn("This machine uses cgroup v1, which the kubelet of K3s refuses");
   }
 
   /** @returns undefined when a played machine says nothing of it */
@@ -92,4 +122,10 @@ export class Machine {
     const file = this.path(path);
     return existsSync(file) ? readFileSync(file, "utf8") : undefined;
   }
+}
+
+function numberOf(env: Environment, name: string, fallback: number): number {
+  const value = Number(env[name] || fallback);
+  if (!Number.isFinite(value) || value < 0) throw new FatalError(`${name}: expected a number, 0 or more`);
+  return value;
 }

@@ -1,10 +1,11 @@
 import { basename } from "node:path";
+import { runAgent } from "./agent/run-agent.ts";
+import { BUNDLED_PROGRAMS, runBundled } from "./cli/bundled-programs.ts";
 import { runSnapshot, snapshotFlags } from "./cli/etcd-snapshot.ts";
 import { agentFlags, serverFlags } from "./cli/flags.ts";
-import { runKubectl } from "./cli/kubectl.ts";
 import { readOptions } from "./cli/options.ts";
 import { runToken, tokenFlags } from "./cli/tokens.ts";
-import { runAgent } from "./kubelet/run-agent.ts";
+import { stopComponents } from "./component.ts";
 import { FatalError, log, messageOf } from "./log.ts";
 import { Machine } from "./machine.ts";
 import { runServer } from "./server/run-server.ts";
@@ -15,20 +16,18 @@ This is a stand-in for K3s that tests use.`;
 
 const HELP = `${VERSION_TEXT}
 
-Commands: server, agent, token create|list|delete, kubectl, etcd-snapshot save|ls|delete, --version
+Commands: server, agent, token create, etcd-snapshot save|ls|delete, kubectl, ctr, --version
 `;
 
-/** @returns exit code; undefined for what goes on running */
+/** @returns the exit code; undefined for a command that keeps running */
 async function run(command: string | undefined, args: readonly string[]): Promise<number | undefined> {
   const { env } = process;
   const machine = new Machine(env);
-  const graceMs = Number(env.K3S_STAND_IN_GRACE_MS ?? 40_000);
   switch (command) {
     case "server":
-      await runServer(readOptions(args, serverFlags, machine, env), machine, { env, graceMs });
-      return undefined;
+      return runServer(readOptions(args, serverFlags, machine, env), machine);
     case "agent":
-      await runAgent(readOptions(args, agentFlags, machine, env), machine, graceMs);
+      await runAgent(readOptions(args, agentFlags, machine, env), machine);
       return undefined;
     case "token":
       await runToken(readOptions(args, tokenFlags, machine, env), machine);
@@ -37,7 +36,8 @@ async function run(command: string | undefined, args: readonly string[]): Promis
       await runSnapshot(readOptions(args, snapshotFlags, machine, env), machine);
       return 0;
     case "kubectl":
-      return runKubectl(args, machine, env);
+    case "ctr":
+      return runBundled(command, args, machine);
     case "--version":
     case "-v":
       console.log(VERSION_TEXT);
@@ -52,22 +52,26 @@ async function run(command: string | undefined, args: readonly string[]): Promis
   }
 }
 
+function exit(code: number): void {
+  void stopComponents().then(() => process.exit(code));
+}
+
 const args = process.argv.slice(2);
-const name = basename(process.argv[1] ?? "");
-const [command, ...rest] = name === "kubectl" ? ["kubectl", ...args] : args;
-// Arguments can be tokens: like K3s, it hides them from anyone who lists processes.
+const link = BUNDLED_PROGRAMS.find((name) => name === basename(process.argv[1] ?? ""));
+const [command, ...rest] = link === undefined ? args : [link, ...args];
+// Arguments can be tokens, so K3s hides them from the process list.
 process.title = ["k3s", command].join(" ").trim();
-for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => process.exit(0));
+for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => exit(0));
 process.on("uncaughtException", (error) => {
-  log.fatal(error.stack ?? error.message);
-  process.exit(1);
+  log.fatal(error instanceof FatalError ? error.message : (error.stack ?? error.message));
+  exit(1);
 });
 run(command, rest).then(
   (code) => {
-    if (code !== undefined) process.exit(code);
+    if (code !== undefined) exit(code);
   },
   (error: unknown) => {
-    log.fatal(error instanceof FatalError ? error.message : messageOf(error));
-    process.exit(1);
+    log.fatal(messageOf(error));
+    exit(1);
   },
 );

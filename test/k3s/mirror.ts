@@ -62,10 +62,20 @@ export async function startK3sMirror(directory: string, versions: readonly strin
   };
 }
 
-/** Writes the files of a release to a directory, as K3s publishes them. */
-export async function writeRelease(directory: string, version: string): Promise<void> {
+/**
+ * Writes the files of a release to a directory, as K3s publishes them.
+ *
+ * @param options.images path of a tar archive of container images; without one, the release has none
+ */
+export async function writeRelease(
+  directory: string,
+  version: string,
+  options: { readonly images?: string } = {},
+): Promise<void> {
   mkdirSync(directory, { recursive: true });
-  const images = zstdCompressSync(`No images: the stand-in for K3s ${version} runs no containers.\n`);
+  const archive =
+    options.images === undefined ? `K3s ${version} has no images.\n` : readFileSync(options.images);
+  const images = zstdCompressSync(archive);
   for (const files of releases) {
     await buildK3sStandIn({ file: join(directory, files.program), version });
     writeFileSync(join(directory, files.images), images);

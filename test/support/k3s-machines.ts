@@ -5,21 +5,19 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { buildK3sStandIn } from "../k3s/build.ts";
 import { type ClusterAccess, clusterAccess } from "../k3s/cli/cluster-access.ts";
-import { kubernetesPath, runKubectl } from "./kubernetes-tools.ts";
+import { REAL_CONTROL_PLANE, runKubectl } from "./kubernetes-tools.ts";
 import type { Cleanup } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
 
-const READY_WITHIN_MS = 30_000;
-/** Nodes that are silent for so long are not ready: K3s waits 40 s. */
-const GRACE_MS = 2000;
+const READY_WITHIN_MS = 120_000;
 
 export interface K3sMachinesOptions {
   readonly version?: string;
-  /** Whether servers share a file instead of a real etcd. */
-  readonly hasSharedEtcd?: boolean;
+  /** Whether the control plane is simulated, which needs no programs. */
+  readonly isSimulated?: boolean;
 }
 
-/** Played machines with the stand-in for K3s, each with a directory for `/` and an address of loopback. No root needed. */
+/** Simulated machines for the stand-in for K3s, each with its own root directory and loopback address. Needs no root. */
 export class K3sMachines {
   readonly #directory: string;
   readonly #cleanup: Cleanup;
@@ -28,26 +26,28 @@ export class K3sMachines {
   readonly #network = `127.${randomInt(100, 250)}.${randomInt(1, 255)}`;
   #count = 0;
 
-  private constructor(directory: string, cleanup: Cleanup, hasSharedEtcd: boolean) {
+  private constructor(directory: string, cleanup: Cleanup, isSimulated: boolean) {
     this.#directory = directory;
     this.#cleanup = cleanup;
-    this.#variables = hasSharedEtcd ? { K3S_STAND_IN_SHARED_ETCD: join(directory, "etcd") } : {};
+    this.#variables = isSimulated
+      ? { K3S_STAND_IN_SHARED_ETCD: join(directory, "etcd") }
+      : REAL_CONTROL_PLANE;
   }
 
   static async create(
     cleanup: Cleanup,
-    { version = "v1.37.2+k3s1", hasSharedEtcd = false }: K3sMachinesOptions = {},
+    { version = "v1.37.2+k3s1", isSimulated = false }: K3sMachinesOptions = {},
   ): Promise<K3sMachines> {
     const directory = cleanup.temporaryDirectory();
     await buildK3sStandIn({ file: join(directory, "k3s"), version });
-    return new K3sMachines(directory, cleanup, hasSharedEtcd);
+    return new K3sMachines(directory, cleanup, isSimulated);
   }
 
   /** A machine that has never run K3s. @param variables more of the stand-in's */
   add(name: string, variables: Readonly<Record<string, string>> = {}): K3sMachine {
     const address = `${this.#network}.${++this.#count}`;
     const machine = new K3sMachine(name, address, this.#directory, { ...this.#variables, ...variables });
-    this.#cleanup.add(() => machine.stop("SIGKILL"));
+    this.#cleanup.add(() => machine.stop());
     return machine;
   }
 }
@@ -93,14 +93,11 @@ export class K3sMachine {
   get env(): NodeJS.ProcessEnv {
     return {
       ...process.env,
-      // Several servers need etcd.
-      PATH: kubernetesPath,
       NODE: process.execPath,
       // Never the cluster of the person who runs the tests.
       KUBECONFIG: this.kubeconfig,
       K3S_STAND_IN_ROOT: this.root,
       K3S_STAND_IN_ADDRESS: this.address,
-      K3S_STAND_IN_GRACE_MS: String(GRACE_MS),
       ...this.#variables,
     };
   }

@@ -7,7 +7,7 @@ import { simulatedPlace } from "@pi-controller/hosts/simulated";
 import type { OperationView } from "@pi-controller/operations";
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
-import { kubernetesPath } from "./kubernetes-tools.ts";
+import { kubernetesPath, REAL_CONTROL_PLANE } from "./kubernetes-tools.ts";
 import { endOf } from "./operation-end.ts";
 import { type Cleanup, type PeerProcess, startMesh } from "./peer-process.ts";
 
@@ -51,7 +51,7 @@ export async function startKubeMesh(
   const [first] = peers;
   if (first === undefined) throw new Error("A mesh has at least one peer");
   for (const peer of peers) {
-    const variables = { K3S_STAND_IN_GRACE_MS: "3000", ...(await variablesOf(peer)) };
+    const variables = { ...REAL_CONTROL_PLANE, ...(await variablesOf(peer)) };
     prepareForStandIn(peer.dataDirectory, variables);
   }
   const found = (await first.nodes()).toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -59,7 +59,7 @@ export async function startKubeMesh(
   const created = await first.send("POST", "/api/v1/clusters", { id: CLUSTER, nodes });
   const { operation } = created.body as ClusterChange;
   const read = async () => (await first.request(`/api/v1/operations/${operation.id}`)).body as OperationView;
-  const { problem, state } = await endOf(read, 120_000);
+  const { problem, state } = await endOf(read, 300_000);
   if (state !== "done") throw new Error(`The cluster was not made: ${JSON.stringify(problem)}`);
 
   const directory = cleanup.temporaryDirectory();

@@ -50,6 +50,11 @@ export const kubernetesDirectory =
 
 export const kubectlProgram = join(kubernetesDirectory, "kubectl");
 
+/** The variable that gives the stand-in for K3s a real control plane on a simulated machine. */
+export const REAL_CONTROL_PLANE = {
+  K3S_STAND_IN_PROGRAMS: `${kubernetesDirectory}:${kubernetesToolsDirectory}`,
+};
+
 /** A PATH that starts with Kubernetes' programs and the tools. */
 export const kubernetesPath = [kubernetesDirectory, kubernetesToolsDirectory, process.env.PATH].join(":");
 

@@ -13,7 +13,7 @@ import type * as z from "zod";
 import { buildK3sStandIn } from "../k3s/build.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
 import type { HurriedClock } from "./hurried-clock.ts";
-import { kubernetesPath } from "./kubernetes-tools.ts";
+import { REAL_CONTROL_PLANE } from "./kubernetes-tools.ts";
 import { memoryDocument } from "./memory-documents.ts";
 import type { Cleanup } from "./peer-process.ts";
 import { PlayedBackups } from "./played-backups.ts";
@@ -39,14 +39,9 @@ export interface PlayedMeshOptions {
   /** Names of machines, and what is special about their boards. */
   readonly machines: Readonly<Record<string, Partial<Board>>>;
   readonly versions?: readonly string[];
-  /** Whether several servers keep their data in a real etcd, which needs the Kubernetes tools. */
-  readonly hasRealEtcd?: boolean;
+  /** Whether servers run the real API server, kine and etcd, which needs `capabilities.kubernetes`. */
+  readonly hasRealControlPlane?: boolean;
 }
-
-const REAL_ETCD = {
-  K3S_STAND_IN_SHARED_ETCD: "",
-  PATH: kubernetesPath,
-};
 
 /**
  * Simulated machines that run the stand-in for K3s, with the real steps and procedures of clusters; documents and operations
@@ -74,7 +69,7 @@ export class PlayedMesh {
 
   static async start(
     cleanup: Cleanup,
-    { machines, versions = ["v1.37.2+k3s1"], hasRealEtcd = false }: PlayedMeshOptions,
+    { machines, versions = ["v1.37.2+k3s1"], hasRealControlPlane = false }: PlayedMeshOptions,
   ): Promise<PlayedMesh> {
     const directory = cleanup.temporaryDirectory();
     const files = new Map<string, K3sFiles>();
@@ -87,7 +82,7 @@ export class PlayedMesh {
         directory,
         special,
         releases: releasesOf(files),
-        variables: hasRealEtcd ? REAL_ETCD : {},
+        variables: hasRealControlPlane ? REAL_CONTROL_PLANE : {},
       });
       nodes.set(machine.node, { actions: machine.actions, answers: mesh.#answers.get(machine.node) });
     }

@@ -1,10 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { parse } from "yaml";
-import { type JsonObject, textAt, valueAt } from "../api/object.ts";
 import { HttpsClient } from "../client/https.ts";
 import { KubeClient } from "../client/kube-client.ts";
+import { type JsonObject, textAt, valueAt } from "../client/object.ts";
 import { FatalError } from "../log.ts";
-import { VERSION } from "../version.ts";
 
 export interface ClusterAccess {
   readonly client: KubeClient;
@@ -25,5 +24,5 @@ export function clusterAccess(file: string): ClusterAccess {
     key: decode(textAt(user, "client-key-data")),
   });
   const server = textAt(cluster, "server") ?? "";
-  return { client: new KubeClient(https, () => [server], `k3s/${VERSION}`), serverCa };
+  return { client: new KubeClient(https, server), serverCa };
 }

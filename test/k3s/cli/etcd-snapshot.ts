@@ -1,13 +1,13 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { kubeTime } from "../api/object.ts";
-import { isInitialised } from "../etcd/etcd.ts";
-import { dataDirectory, nodeIdentity } from "../kubelet/run-agent.ts";
+import { kubeTime } from "../client/object.ts";
+import { etcdOf } from "../datastore/datastore.ts";
+import { isInitialised } from "../datastore/etcd.ts";
 import { FatalError, log } from "../log.ts";
 import type { Machine } from "../machine.ts";
 import { ClusterFiles } from "../pki/cluster-files.ts";
-import { etcdOf } from "../server/datastore.ts";
 import { type Flag, serverFlags } from "./flags.ts";
+import { dataDirectory, nodeIdentity } from "./node-options.ts";
 import type { Options } from "./options.ts";
 
 export const snapshotFlags: readonly Flag[] = [
@@ -37,7 +37,7 @@ async function save(
 ): Promise<void> {
   if (!isInitialised(files)) throw new FatalError("etcd datastore disabled: SQLite has no snapshots");
   const node = nodeIdentity(options, machine);
-  const etcd = etcdOf(options, machine, files, node);
+  const etcd = etcdOf({ options, machine, files, node });
   const name = `${options.text("name") ?? "on-demand"}-${node.name}-${Math.floor(Date.now() / 1000)}`;
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   writeFileSync(join(directory, name), await etcd.snapshot(), { mode: 0o600 });

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { parse } from "yaml";
-import type { Json } from "../api/object.ts";
+import type { Json } from "../client/object.ts";
 import { FatalError, log } from "../log.ts";
 import type { Machine } from "../machine.ts";
 import { type Flag, retiredFlags } from "./flags.ts";

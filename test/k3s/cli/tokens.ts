@@ -1,6 +1,5 @@
 import { randomInt } from "node:crypto";
-import { shortDuration } from "../api/columns.ts";
-import { type KubeObject, kubeTime, textAt } from "../api/object.ts";
+import { kubeTime } from "../client/object.ts";
 import { formatToken } from "../cluster-token.ts";
 import { FatalError } from "../log.ts";
 import type { Machine } from "../machine.ts";
@@ -23,14 +22,12 @@ export const tokenFlags: readonly Flag[] = [
   { name: "data-dir", kind: "text", short: "d" },
 ];
 
-/** `k3s token create|list|delete`: tokens that join agents, and end. */
+/** `k3s token create`: prints a token that lets agents join until it expires. */
 export async function runToken(options: Options, machine: Machine): Promise<void> {
-  const [action, ...operands] = options.operands;
+  const [action, given] = options.operands;
+  if (action !== "create") throw new FatalError(`No help topic for '${action ?? ""}'`);
   const access = clusterAccess(machine.path(options.text("kubeconfig") ?? "/etc/rancher/k3s/k3s.yaml"));
-  if (action === "create") console.log(await createToken(access, options, operands[0]));
-  else if (action === "list" || action === "ls") console.log(await listTokens(access));
-  else if (action === "delete") await deleteTokens(access, operands);
-  else throw new FatalError(`No help topic for '${action ?? ""}'`);
+  console.log(await createToken(access, options, given));
 }
 
 async function createToken(
@@ -46,7 +43,7 @@ async function createToken(
     );
   const ttlMs = parseDuration(options.text("ttl") ?? DEFAULT_TTL);
   const groups = options.list("groups");
-  const stringData = {
+  const fields = {
     "token-id": id,
     "token-secret": secret,
     "usage-bootstrap-authentication": "true",
@@ -59,51 +56,11 @@ async function createToken(
   await client.create(SECRETS, {
     metadata: { name: `bootstrap-token-${id}` },
     type: "bootstrap.kubernetes.io/token",
-    stringData,
+    data: Object.fromEntries(
+      Object.entries(fields).map(([name, text = ""]) => [name, Buffer.from(text).toString("base64")]),
+    ),
   });
   return formatToken(token, serverCa);
-}
-
-async function listTokens({ client }: ClusterAccess): Promise<string> {
-  const { items } = await client.list(`${SECRETS}?fieldSelector=type=bootstrap.kubernetes.io/token`);
-  const rows = items.map((secret) => {
-    const expiration = fieldOf(secret, "expiration");
-    const ttl = expiration === "" ? "<forever>" : shortDuration(Date.parse(expiration) - Date.now());
-    return [
-      fieldOf(secret, "token-id"),
-      ttl,
-      expiration === "" ? "<never>" : expiration,
-      "authentication,signing",
-      fieldOf(secret, "description") || "<none>",
-      fieldOf(secret, "auth-extra-groups") || "<none>",
-    ];
-  });
-  const header = ["TOKEN", "TTL", "EXPIRES", "USAGES", "DESCRIPTION", "EXTRA GROUPS"];
-  const widths = header.map(
-    (_, index) => Math.max(...[header, ...rows].map((row) => (row[index] ?? "").length)) + 3,
-  );
-  return [header, ...rows]
-    .map((row) =>
-      row
-        .map((cell, index) => cell.padEnd(widths[index] ?? 0))
-        .join("")
-        .trimEnd(),
-    )
-    .join("\n");
-}
-
-async function deleteTokens({ client }: ClusterAccess, tokens: readonly string[]): Promise<void> {
-  if (tokens.length === 0) throw new FatalError("missing argument; 'token delete' is missing token");
-  for (const token of tokens) {
-    const id = token.split("::").at(-1)?.split(".")[0] ?? "";
-    await client.get(`${SECRETS}/bootstrap-token-${id}`);
-    await client.delete(`${SECRETS}/bootstrap-token-${id}`);
-    console.log(`bootstrap token "${id}" deleted`);
-  }
-}
-
-function fieldOf(secret: KubeObject, name: string): string {
-  return Buffer.from(textAt(secret, "data", name) ?? "", "base64").toString();
 }
 
 function randomText(length: number): string {

@@ -13,6 +13,7 @@ export interface Credentials extends SecureContextOptions {
   readonly authorization?: string | undefined;
   /** Only to read the certificate that the others are then checked against. */
   readonly trustsAnybody?: boolean;
+  readonly ALPNProtocols?: string[];
 }
 
 export interface Ask {

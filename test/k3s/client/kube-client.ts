@@ -1,59 +1,41 @@
-import { createInterface } from "node:readline";
-import { type Json, type JsonObject, type KubeObject, objectsAt, textAt } from "../api/object.ts";
-import { StatusError } from "../api/status.ts";
 import type { HttpsClient } from "./https.ts";
-
-export interface WatchEvent {
-  readonly type: "ADDED" | "MODIFIED" | "DELETED" | "BOOKMARK" | "ERROR";
-  readonly object: KubeObject;
-}
+import { type Json, type JsonObject, type KubeObject, objectsAt, textAt } from "./object.ts";
+import { StatusError } from "./status-error.ts";
 
 const PATCH_TYPES = {
   merge: "application/merge-patch+json",
   strategic: "application/strategic-merge-patch+json",
 } as const;
 
-/** Asks the API for objects, by the paths that it has them at. Goes on with another server when one doesn't answer. */
+/** A client of Kubernetes' API that addresses objects by path. Its methods throw `StatusError` if the server refuses. */
 export class KubeClient {
   readonly #https: HttpsClient;
-  readonly #servers: () => readonly string[];
-  readonly #userAgent: string;
-  #preferred = 0;
+  readonly #server: string;
 
-  /** @param servers URLs, which may change */
-  constructor(https: HttpsClient, servers: () => readonly string[], userAgent: string) {
+  /** @param server the API's URL */
+  constructor(https: HttpsClient, server: string) {
     this.#https = https;
-    this.#servers = servers;
-    this.#userAgent = userAgent;
+    this.#server = server;
   }
 
   get(path: string): Promise<KubeObject> {
-    return this.#ask("GET", path);
+    return this.#request("GET", path);
   }
 
-  /** @returns undefined when it is not there */
-  async find(path: string): Promise<KubeObject | undefined> {
-    return this.get(path).catch((error: unknown) => {
-      if (error instanceof StatusError && error.code === 404) return undefined;
-      throw error;
-    });
+  /** @returns undefined if the object does not exist */
+  find(path: string): Promise<KubeObject | undefined> {
+    return this.get(path).catch(ignoreNotFound);
   }
 
-  async list(
-    path: string,
-  ): Promise<{ readonly items: readonly KubeObject[]; readonly resourceVersion: string }> {
-    const list = await this.#ask("GET", path);
-    return {
-      items: objectsAt(list, "items") as KubeObject[],
-      resourceVersion: textAt(list, "metadata", "resourceVersion") ?? "0",
-    };
+  async list(path: string): Promise<{ readonly items: readonly KubeObject[] }> {
+    return { items: objectsAt(await this.get(path), "items") as KubeObject[] };
   }
 
   create(path: string, object: JsonObject): Promise<KubeObject> {
-    return this.#ask("POST", path, object);
+    return this.#request("POST", path, object);
   }
 
-  /** Creates what others may have created at the same time. */
+  /** Creates an object unless it exists. */
   async ensure(path: string, object: JsonObject): Promise<void> {
     await this.create(path, object).catch((error: unknown) => {
       if (!(error instanceof StatusError) || error.reason !== "AlreadyExists") throw error;
@@ -61,71 +43,40 @@ export class KubeClient {
   }
 
   update(path: string, object: JsonObject): Promise<KubeObject> {
-    return this.#ask("PUT", path, object);
+    return this.#request("PUT", path, object);
   }
 
   patch(path: string, patch: JsonObject, type: keyof typeof PATCH_TYPES = "merge"): Promise<KubeObject> {
-    return this.#ask("PATCH", path, patch, PATCH_TYPES[type]);
+    return this.#request("PATCH", path, patch, PATCH_TYPES[type]);
   }
 
-  /** Does nothing when it is gone already. */
+  /** Deletes an object, if it exists. */
   async delete(path: string, options: JsonObject = {}): Promise<void> {
-    await this.#ask("DELETE", path, options).catch((error: unknown) => {
-      if (!(error instanceof StatusError) || error.code !== 404) throw error;
+    await this.#request("DELETE", path, options).catch(ignoreNotFound);
+  }
+
+  /** Whether the server and its datastore are ready. */
+  isReady(): Promise<boolean> {
+    return this.#https.ask(`${this.#server}/readyz`).then(
+      ({ status }) => status === 200,
+      () => false,
+    );
+  }
+
+  async #request(method: string, path: string, body?: Json, type = "application/json"): Promise<KubeObject> {
+    const answer = await this.#https.ask(new URL(path, this.#server).href, {
+      method,
+      headers: { "content-type": type },
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
-  }
-
-  /** Tells events until the watch ends, for whatever reason. @throws StatusError when the server ends it with one */
-  async watch(
-    path: string,
-    resourceVersion: string,
-    onEvent: (event: WatchEvent) => void,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const url = new URL(path, this.#server);
-    url.searchParams.set("watch", "true");
-    url.searchParams.set("allowWatchBookmarks", "true");
-    url.searchParams.set("resourceVersion", resourceVersion);
-    const response = await this.#https.open(url.href, { headers: { "user-agent": this.#userAgent } });
-    try {
-      if (response.statusCode !== 200)
-        throw new StatusError(response.statusCode ?? 500, "Unknown", `watch of ${path} failed`);
-      for await (const line of createInterface({ input: response, signal })) {
-        const event = JSON.parse(line) as WatchEvent;
-        if (event.type === "ERROR") throw asStatusError(event.object);
-        onEvent(event);
-      }
-    } finally {
-      response.destroy();
-    }
-  }
-
-  get #server(): string {
-    const servers = this.#servers();
-    return servers[this.#preferred % servers.length] as string;
-  }
-
-  async #ask(method: string, path: string, body?: Json, type = "application/json"): Promise<KubeObject> {
-    const headers = { "user-agent": this.#userAgent, "content-type": type };
-    const request = { method, headers, ...(body === undefined ? {} : { body: JSON.stringify(body) }) };
-    const answer = await this.#https
-      .ask(new URL(path, this.#server).href, request)
-      .catch((error: unknown) => {
-        this.#preferred++;
-        throw error;
-      });
-    // A server whose datastore is away: another one may still have it.
-    if (answer.status >= 500) this.#preferred++;
-    const object = answer.body === "" ? {} : (JSON.parse(answer.body) as JsonObject);
-    if (answer.status >= 300) throw asStatusError(object);
-    return object as KubeObject;
+    const object = (answer.body.startsWith("{") ? JSON.parse(answer.body) : {}) as KubeObject;
+    if (answer.status < 300) return object;
+    const message = textAt(object, "message") ?? answer.body;
+    throw new StatusError(answer.status, textAt(object, "reason") ?? "Unknown", message);
   }
 }
 
-function asStatusError(status: JsonObject): StatusError {
-  return new StatusError(
-    Number(status.code ?? 500),
-    textAt(status, "reason") ?? "Unknown",
-    textAt(status, "message") ?? "",
-  );
+function ignoreNotFound(error: unknown): undefined {
+  if (error instanceof StatusError && error.code === 404) return undefined;
+  throw error;
 }

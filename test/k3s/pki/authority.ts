@@ -9,7 +9,8 @@ import { buildCertificate } from "../../../packages/core/trust/src/certificates/
 
 export const DAY_MS = 86_400_000;
 const AUTHORITY_DAYS = 3650;
-const LEAF_DAYS = 365;
+/** K3s reads the same variable. */
+const LEAF_DAYS = Number(process.env.CATTLE_NEW_SIGNED_CERT_EXPIRATION_DAYS || 365);
 
 /** A certificate with its key, both PEM. */
 export interface KeyPair {

@@ -1,7 +1,7 @@
-import { X509Certificate } from "node:crypto";
+import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { DAY_MS, issue, type KeyPair, type Leaf, makeAuthority, makeKey, toPem } from "./authority.ts";
+import { DAY_MS, issue, type KeyPair, type Leaf, makeAuthority } from "./authority.ts";
 
 /** A start renews what ends sooner than that. */
 const RENEW_WITHIN_DAYS = 120;
@@ -34,7 +34,9 @@ export class ClusterFiles {
     for (const [file, commonName] of Object.entries(AUTHORITIES))
       if (!existsSync(this.path(`tls/${file}.crt`)))
         this.#writePair(file, makeAuthority(`${commonName}@${started}`));
-    if (!existsSync(this.path("tls/service.key"))) this.write("tls/service.key", toPem(makeKey().privateKey));
+    if (existsSync(this.path("tls/service.key"))) return;
+    const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+    this.write("tls/service.key", privateKey.export({ type: "pkcs1", format: "pem" }).toString());
   }
 
   readShared(): SharedFiles {

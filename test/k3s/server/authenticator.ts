@@ -1,82 +1,39 @@
 import { timingSafeEqual } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
-import type { User } from "../api/authorization.ts";
-import { textAt } from "../api/object.ts";
-import { type AccountComponents, accountOf } from "../api/service-account-tokens.ts";
+import type { KubeClient } from "../client/kube-client.ts";
+import { textAt } from "../client/object.ts";
+import type { Passwords } from "./passwords.ts";
 
-/** May ask what servers ask of each other. */
-export const SERVER_GROUP = "k3s:server";
-/** May ask what agents need to join. */
-export const AGENT_GROUP = "k3s:agent";
-export const NODES_GROUP = "system:nodes";
-const BOOTSTRAPPERS = "system:bootstrappers";
+/** A client of the supervisor: a server or agent with a token, or a node with the certificate of an earlier start. */
+export type Caller = "server" | "agent" | "node";
 
-export interface Passwords {
-  readonly server: string;
-  /** The server's is good for agents, too. */
-  readonly agent: string | undefined;
+/** Identifies a client of the supervisor. Returns undefined if it has no valid credentials. */
+export async function identify(
+  request: IncomingMessage,
+  passwords: Passwords,
+  kube: KubeClient,
+): Promise<Caller | undefined> {
+  const [scheme = "", credentials = ""] = (request.headers.authorization ?? "").split(" ");
+  if (scheme === "Basic") return byPassword(credentials, passwords);
+  if (scheme === "Bearer") return (await isBootstrapToken(credentials, kube)) ? "agent" : undefined;
+  const socket = request.socket as TLSSocket;
+  return socket.authorized && socket.getPeerCertificate().subject.O === "system:nodes" ? "node" : undefined;
 }
 
-/** Finds out who asks: by client certificate, the cluster's passwords, a bootstrap token, or a service account's token. */
-export class Authenticator {
-  readonly #components: AccountComponents;
-  readonly #passwords: Passwords;
-
-  constructor(components: AccountComponents, passwords: Passwords) {
-    this.#components = components;
-    this.#passwords = passwords;
-  }
-
-  /** @returns undefined for a client that proves nothing */
-  async identify(request: IncomingMessage): Promise<User | undefined> {
-    const [scheme = "", credentials = ""] = (request.headers.authorization ?? "").split(" ");
-    if (scheme.toLowerCase() === "basic") return this.#byPassword(credentials);
-    if (scheme.toLowerCase() === "bearer") return this.#byToken(credentials);
-    return byCertificate(request.socket as TLSSocket);
-  }
-
-  #byPassword(credentials: string): User | undefined {
-    const [, name = "", password = ""] =
-      /^([^:]*):(.*)$/s.exec(Buffer.from(credentials, "base64").toString()) ?? [];
-    const { server, agent } = this.#passwords;
-    const isServer = same(password, server);
-    if (name === "server" && isServer) return { name, groups: [SERVER_GROUP] };
-    if (name === "node" && (isServer || same(password, agent ?? server)))
-      return { name, groups: [AGENT_GROUP] };
-    return undefined;
-  }
-
-  async #byToken(token: string): Promise<User | undefined> {
-    const { registry, catalog } = this.#components;
-    const [, id, secret = ""] = /^([a-z0-9]{6})\.([a-z0-9]{16})$/.exec(token) ?? [];
-    if (id !== undefined) {
-      const found = await registry
-        .get(catalog.get("", "secrets"), "kube-system", `bootstrap-token-${id}`)
-        .catch(() => undefined);
-      const field = (name: string): string =>
-        Buffer.from(textAt(found, "data", name) ?? "", "base64").toString();
-      const expires = field("expiration");
-      const isGood =
-        found !== undefined &&
-        same(secret, field("token-secret")) &&
-        field("usage-bootstrap-authentication") === "true" &&
-        (expires === "" || Date.parse(expires) > Date.now());
-      return isGood
-        ? { name: `system:bootstrap:${id}`, groups: [BOOTSTRAPPERS, AGENT_GROUP, "system:authenticated"] }
-        : undefined;
-    }
-    return accountOf(this.#components, token);
-  }
+function byPassword(credentials: string, { server, agent = server }: Passwords): Caller | undefined {
+  const [, name, password = ""] = /^([^:]*):(.*)$/s.exec(Buffer.from(credentials, "base64").toString()) ?? [];
+  if (name === "server" && same(password, server)) return "server";
+  return name === "node" && (same(password, server) || same(password, agent)) ? "agent" : undefined;
 }
 
-/** @returns the user that a client's certificate names; undefined when it has none of the authority that is asked for */
-export function byCertificate(socket: TLSSocket): User | undefined {
-  if (!socket.authorized) return undefined;
-  const { subject } = socket.getPeerCertificate();
-  const organizations = subject?.O ?? [];
-  const name = String(subject?.CN ?? "");
-  return name === "" ? undefined : { name, groups: [organizations, "system:authenticated"].flat() };
+async function isBootstrapToken(token: string, kube: KubeClient): Promise<boolean> {
+  const [, id, secret = ""] = /^([a-z0-9]{6})\.([a-z0-9]{16})$/.exec(token) ?? [];
+  if (id === undefined) return false;
+  const found = await kube.find(`/api/v1/namespaces/kube-system/secrets/bootstrap-token-${id}`);
+  const field = (name: string): string => Buffer.from(textAt(found, "data", name) ?? "", "base64").toString();
+  const expiration = field("expiration");
+  return same(secret, field("token-secret")) && (expiration === "" || Date.parse(expiration) > Date.now());
 }
 
 function same(given: string, expected: string): boolean {

@@ -1,11 +1,17 @@
 import type { Options } from "../cli/options.ts";
 import { formatToken } from "../cluster-token.ts";
 import type { Machine } from "../machine.ts";
+import type { KeyPair } from "../pki/authority.ts";
 import { type ClusterFiles, writePrivate } from "../pki/cluster-files.ts";
-import type { Passwords } from "./authenticator.ts";
 import { kubeconfig } from "./kubeconfig.ts";
+import type { Passwords } from "./passwords.ts";
 
 const KUBECONFIG = "/etc/rancher/k3s/k3s.yaml";
+
+export function adminCertificate(files: ClusterFiles): KeyPair {
+  const admin = { commonName: "system:admin", organizations: ["system:masters"], usage: "client" } as const;
+  return files.leaf("client-admin", "client-ca", admin);
+}
 
 /** Writes what people and other machines reach the cluster with: kubeconfig and join tokens. */
 export function writeClientFiles(
@@ -16,11 +22,7 @@ export function writeClientFiles(
   url: string,
 ): void {
   const serverCa = files.authority("server-ca").certificate;
-  const admin = files.leaf("client-admin", "client-ca", {
-    commonName: "system:admin",
-    organizations: ["system:masters"],
-    usage: "client",
-  });
+  const admin = adminCertificate(files);
   const mode = Number.parseInt(options.text("write-kubeconfig-mode") ?? "600", 8);
   writePrivate(
     machine.path(options.text("write-kubeconfig") ?? KUBECONFIG),

@@ -1,11 +1,8 @@
 import { existsSync, rmSync } from "node:fs";
-import type { Options } from "../cli/options.ts";
-import type { NodeIdentity } from "../kubelet/join.ts";
+import { readBootstrapData } from "../datastore/bootstrap-data.ts";
+import { etcdOf, type ServerContext } from "../datastore/datastore.ts";
 import { FatalError, log } from "../log.ts";
-import type { Machine } from "../machine.ts";
 import type { ClusterFiles } from "../pki/cluster-files.ts";
-import { readBootstrapData } from "./bootstrap-data.ts";
-import { etcdOf } from "./datastore.ts";
 import { passwordsOf } from "./passwords.ts";
 
 const FLAG_FILE = "db/reset-flag";
@@ -19,12 +16,8 @@ export function allowReset(files: ClusterFiles): void {
  * `k3s server --cluster-reset`: makes this server's etcd a cluster of one, with its own data or a snapshot's, and ends. On
  * other hardware the cluster's keys come out of the snapshot, by the token that it was made with.
  */
-export async function resetCluster(
-  options: Options,
-  machine: Machine,
-  files: ClusterFiles,
-  node: NodeIdentity,
-): Promise<void> {
+export async function resetCluster(context: ServerContext): Promise<void> {
+  const { options, machine, files } = context;
   const path = options.text("cluster-reset-restore-path");
   const snapshot = path === undefined ? undefined : machine.path(path);
   if (options.text("server") !== undefined)
@@ -43,16 +36,14 @@ export async function resetCluster(
   if (snapshot !== undefined && !existsSync(snapshot))
     throw new FatalError(`etcd: snapshot path does not exist: ${snapshot}`);
   files.createShared();
-  const etcd = etcdOf(options, machine, files, node);
+  const etcd = etcdOf(context);
   if (snapshot === undefined) await etcd.forgetOthers();
   else await etcd.restore(snapshot);
   const store = etcd.openStore();
   files.writeShared((await readBootstrapData(store, passwordsOf(options, machine, files).server)) ?? {});
-  await etcd.stop();
   if (snapshot === undefined) files.write(FLAG_FILE, "");
   else allowReset(files);
   log.info(
     "Managed etcd cluster membership has been reset, restart without --cluster-reset flag now. Backup and delete ${datadir}/server/db on each peer etcd server and rejoin the nodes",
   );
-  process.exit(0);
 }

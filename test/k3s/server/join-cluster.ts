@@ -1,6 +1,6 @@
-import { type JsonObject, objectsAt } from "../api/object.ts";
-import type { Member } from "../etcd/etcd.ts";
-import { askSupervisor, reachServer } from "../kubelet/join.ts";
+import { askSupervisor, reachServer } from "../agent/join.ts";
+import { type JsonObject, objectsAt } from "../client/object.ts";
+import type { Member } from "../datastore/etcd.ts";
 import { FatalError, log, messageOf } from "../log.ts";
 import type { ClusterFiles, SharedFiles } from "../pki/cluster-files.ts";
 import { type CriticalSettings, differingSettings } from "./critical-settings.ts";

@@ -1,12 +1,17 @@
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
+import { tokenOf } from "../cli/node-options.ts";
 import type { Options } from "../cli/options.ts";
 import { parseToken } from "../cluster-token.ts";
-import { tokenOf } from "../kubelet/run-agent.ts";
 import { FatalError, messageOf } from "../log.ts";
 import type { Machine } from "../machine.ts";
 import type { ClusterFiles } from "../pki/cluster-files.ts";
-import type { Passwords } from "./authenticator.ts";
+
+export interface Passwords {
+  readonly server: string;
+  /** Agents may use the server's password too. */
+  readonly agent: string | undefined;
+}
 
 /** The cluster's passwords: what was given, what an earlier start has made, or new ones. */
 export function passwordsOf(options: Options, machine: Machine, files: ClusterFiles): Passwords {

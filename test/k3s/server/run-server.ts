@@ -1,202 +1,160 @@
-import { setTimeout as sleep } from "node:timers/promises";
-import { type Api, createApi } from "../api/create-api.ts";
-import { objectsAt, textAt } from "../api/object.ts";
-import { labelSelector } from "../api/selectors.ts";
+import { startNode } from "../agent/run-agent.ts";
+import { dataDirectory, nodeIdentity, tokenOf } from "../cli/node-options.ts";
 import type { Options } from "../cli/options.ts";
 import { HttpsClient } from "../client/https.ts";
+import { KubeClient } from "../client/kube-client.ts";
 import { formatToken } from "../cluster-token.ts";
-import { startControllers } from "../controllers/start-controllers.ts";
-import { dropRemoved } from "../etcd/etcd.ts";
-import type { NodeIdentity } from "../kubelet/join.ts";
-import { dataDirectory, nodeIdentity, startNode, tokenOf } from "../kubelet/run-agent.ts";
-import { FatalError, log, messageOf } from "../log.ts";
+import { readBootstrapData, writeBootstrapData } from "../datastore/bootstrap-data.ts";
+import {
+  type Datastore,
+  hasOwnData,
+  openDatastore,
+  restoreKeys,
+  type ServerContext,
+} from "../datastore/datastore.ts";
+import { dropRemoved, type Member } from "../datastore/etcd.ts";
+import { httpsAcceptor, type ServerTls } from "../https-server.ts";
+import { log } from "../log.ts";
 import type { Machine } from "../machine.ts";
 import { ClusterFiles } from "../pki/cluster-files.ts";
+import { waitUntil } from "../polling.ts";
+import { SimulatedApi } from "../simulated/simulated-api.ts";
+import { injectStartFaults } from "../start-faults.ts";
 import { notifyReady } from "../systemd.ts";
-import { RUNTIME, VERSION } from "../version.ts";
-import { Authenticator } from "./authenticator.ts";
-import { readBootstrapData, writeBootstrapData } from "./bootstrap-data.ts";
-import { writeClientFiles } from "./client-files.ts";
+import { VERSION } from "../version.ts";
+import { type Acceptor, openApiPort } from "./api-port.ts";
+import { adminCertificate, writeClientFiles } from "./client-files.ts";
 import { allowReset, resetCluster } from "./cluster-reset.ts";
-import { criticalSettings } from "./critical-settings.ts";
-import { type Datastore, hasOwnData, openDatastore, restoreKeys } from "./datastore.ts";
-import { createFirstObjects } from "./first-objects.ts";
+import { type ControlPlaneOptions, startApiServer, startControllers } from "./control-plane.ts";
+import { type CriticalSettings, criticalSettings } from "./critical-settings.ts";
+import { watchEtcdMembers } from "./etcd-members.ts";
 import { joinCluster } from "./join-cluster.ts";
-import { Listener } from "./listener.ts";
-import { NodePasswords } from "./node-passwords.ts";
-import { passwordsOf } from "./passwords.ts";
+import { type Passwords, passwordsOf } from "./passwords.ts";
+import { markServerNode } from "./server-node.ts";
 import { Supervisor } from "./supervisor.ts";
 
-const BOOKMARK_EVERY_MS = 60_000;
-const TRUST_RETRY_MS = 1000;
-const SERVER_ROLE = "node-role.kubernetes.io/control-plane";
+const refuse: Acceptor = (socket) => socket.destroy();
 
-export interface ServerEnvironment {
-  readonly env: Readonly<Record<string, string | undefined>>;
-  /** After how long without a sign of life a node is not ready. */
-  readonly graceMs: number;
-}
-
-/** `k3s server`: the API, its data, and the node of the machine that it runs on. */
-export async function runServer(
-  options: Options,
-  machine: Machine,
-  { env, graceMs }: ServerEnvironment,
-): Promise<void> {
-  if (!options.isOn("disable-agent")) machine.requireMemoryCgroup();
+/**
+ * `k3s server`: runs the datastore, the control plane, and this machine's node.
+ *
+ * @returns 0 after a cluster reset; undefined when the server is running
+ */
+export async function runServer(options: Options, machine: Machine): Promise<number | undefined> {
+  const hasAgent = !options.isOn("disable-agent");
+  if (hasAgent) machine.requireMemoryCgroup();
   machine.requireDefaultRoute();
-  log.info(`Starting k3s ${VERSION} (${RUNTIME})`);
-  if (machine.brokenVersion === VERSION) throw new FatalError("apiserver exited: this version is broken");
-  const node = nodeIdentity(options, machine);
+  log.info(
+    `Starting k3s ${VERSION} (stand-in, ${machine.hasRealControlPlane ? "real" : "simulated"} control plane)`,
+  );
   const files = new ClusterFiles(`${dataDirectory(options, machine)}/server`);
-  if (options.isOn("cluster-reset")) return resetCluster(options, machine, files, node);
-  allowReset(files);
-  const settings = criticalSettings(options);
-  dropRemoved(files);
-  const members = hasOwnData(options, files)
-    ? undefined
-    : await joinCluster(options.text("server") as string, tokenOf(options, machine), settings, files);
-  const passwords = passwordsOf(options, machine, files);
-  await restoreKeys(files, passwords.server);
-  files.createShared();
-  const port = Number(options.text("https-listen-port") ?? 6443);
-  const listener = createListener(options, machine, files, node, port);
-  await listener.listen();
+  const context = { options, machine, files, node: nodeIdentity(options, machine) };
+  if (options.isOn("cluster-reset")) {
+    await resetCluster(context);
+    return 0;
+  }
+  await injectStartFaults(machine);
 
-  const datastore = await openDatastore(options, machine, { files, node, members });
+  const settings = criticalSettings(options);
+  const { members, passwords } = await loadKeys(context, settings);
+  const port = Number(options.text("https-listen-port") ?? 6443);
+  const targets = { api: refuse, supervisor: refuse };
+  await openApiPort(machine.ownAddress ?? options.text("bind-address"), port, targets);
+  const datastore = await openDatastore(context, members);
   const { store, etcd } = datastore;
   if ((await readBootstrapData(store, passwords.server)) === undefined)
     await writeBootstrapData(store, passwords.server, files.readShared());
-  const address = `${node.addresses[0]}:${port}`;
-  const serviceAccountKey = files.read("tls/service.key");
-  const api = await createApi(store, {
-    version: VERSION,
-    address,
-    serviceAccountKey,
-    bookmarkEveryMs: BOOKMARK_EVERY_MS,
-    kubeletClient: kubeletClient(files),
-  });
-  await sleep(machine.readyMs);
-  await createFirstObjects(api);
-  const authenticator = new Authenticator(api, passwords);
-  const supervisor = new Supervisor({ files, settings, ...clusterViews(api, datastore, port) });
-  listener.serve({
-    identify: (request) => authenticator.identify(request),
-    handle: (path, request, response, user) =>
-      supervisor.handles(path)
-        ? supervisor.handle(path, request, response, user)
-        : api.server.handle(request, response, user),
-    upgrade: (request, socket, head, user) => api.server.upgrade(request, socket, head, user),
-  });
-  const url = `https://${machine.ownAddress ?? "127.0.0.1"}:${port}`;
+
+  const url = `https://${machine.loopback}:${port}`;
+  const tls = servingTls(context, settings);
+  const plane = { settings, port, hasEtcd: etcd !== undefined };
+  const kube = adminClient(files, url);
+  targets.api = await startApi(context, plane, datastore, tls);
   writeClientFiles(options, machine, files, passwords, url);
-  await untilTrusted(url, files.authority("server-ca").certificate);
-  startControllers(api, {
-    identity: node.name,
-    graceMs,
-    etcd,
-    clusterCidr: settings["cluster-cidr"] as string,
-  });
+  // With a clock behind the certificates this never ends, as in K3s.
+  await waitUntil("Waiting for API server to become available", () => kube.isReady());
+  const supervisor = new Supervisor({ files, passwords, settings, kube, etcd, port });
+  targets.supervisor = httpsAcceptor(tls, (request, body) => supervisor.handle(request, body));
+  if (machine.hasRealControlPlane) startControllers(context, plane);
+  if (etcd !== undefined) watchEtcdMembers(kube, etcd);
   log.info("k3s is up and running");
-  notifyReady(env);
-  if (options.isOn("disable-agent")) return;
-  await startNode(options, machine, {
-    server: url,
-    token: formatToken(
+  notifyReady();
+
+  if (hasAgent) {
+    const token = formatToken(
       `node:${passwords.agent ?? passwords.server}`,
       files.authority("server-ca").certificate,
-    ),
-    labels: {
-      [SERVER_ROLE]: "true",
-      ...(etcd === undefined ? {} : { "node-role.kubernetes.io/etcd": "true" }),
-    },
-    annotations:
-      etcd === undefined
-        ? {}
-        : {
-            "etcd.k3s.cattle.io/node-name": etcd.name,
-            "etcd.k3s.cattle.io/node-address": node.addresses[0] as string,
-          },
-    graceMs,
-  });
-}
-
-/** With a clock behind the cluster's certificates no part of K3s believes another one, and the start never ends. */
-async function untilTrusted(url: string, ca: string): Promise<void> {
-  const https = new HttpsClient({ ca });
-  for (;;) {
-    try {
-      await https.ask(`${url}/ping`);
-      https.close();
-      return;
-    } catch (error) {
-      log.error(`Waiting for API server to become available: ${messageOf(error)}`);
-      await sleep(TRUST_RETRY_MS);
-    }
+    );
+    await startNode(options, machine, { server: url, token });
+    await markServerNode(kube, context.node, etcd);
   }
+  return undefined;
 }
 
-function createListener(
-  options: Options,
-  machine: Machine,
-  files: ClusterFiles,
-  node: NodeIdentity,
-  port: number,
-): Listener {
+/**
+ * Gets the cluster's keys from another server, from the datastore or from an earlier start, or makes new ones.
+ *
+ * @returns the cluster's passwords, and the etcd members to join if this server has no data yet
+ */
+async function loadKeys(
+  context: ServerContext,
+  settings: CriticalSettings,
+): Promise<{ readonly passwords: Passwords; readonly members: readonly Member[] | undefined }> {
+  const { options, machine, files } = context;
+  allowReset(files);
+  dropRemoved(files);
+  const members = hasOwnData(context)
+    ? undefined
+    : await joinCluster(options.text("server") as string, tokenOf(options, machine), settings, files);
+  const passwords = passwordsOf(options, machine, files);
+  await restoreKeys(context, passwords.server);
+  files.createShared();
+  return { passwords, members };
+}
+
+async function startApi(
+  context: ServerContext,
+  plane: ControlPlaneOptions,
+  { store }: Datastore,
+  tls: ServerTls,
+): Promise<Acceptor> {
+  if (context.machine.hasRealControlPlane) return startApiServer(context, plane);
+  const api = await SimulatedApi.start(store);
+  return httpsAcceptor(tls, (request, body) => api.handle(request, body));
+}
+
+function adminClient(files: ClusterFiles, url: string): KubeClient {
+  const { certificate, key } = adminCertificate(files);
+  return new KubeClient(
+    new HttpsClient({ ca: files.authority("server-ca").certificate, cert: certificate, key }),
+    url,
+  );
+}
+
+function servingTls({ options, machine, files, node }: ServerContext, settings: CriticalSettings): ServerTls {
   const isAddress = (name: string): boolean => /^[\d.]+$|:/.test(name);
-  const more = options.list("tls-san");
-  const own = machine.ownAddress === undefined ? [] : [machine.ownAddress];
-  return new Listener({
-    address: machine.ownAddress ?? options.text("bind-address"),
-    port,
-    serverCa: files.authority("server-ca").certificate,
-    clientCa: files.authority("client-ca").certificate,
-    serving: files.leaf("serving-kube-apiserver", "server-ca", {
-      commonName: "kube-apiserver",
-      dnsNames: [
-        ...[
-          "kubernetes",
-          "kubernetes.default",
-          "kubernetes.default.svc",
-          "kubernetes.default.svc.cluster.local",
-        ],
-        ...["localhost", node.name, ...more.filter((name) => !isAddress(name))],
-      ],
-      ipAddresses: ["127.0.0.1", "10.43.0.1", ...node.addresses, ...own, ...more.filter(isAddress)],
-    }),
+  const extra = options.list("tls-san");
+  const service = [
+    "kubernetes",
+    "kubernetes.default",
+    "kubernetes.default.svc",
+    "kubernetes.default.svc.cluster.local",
+  ];
+  const serviceAddress = (settings["service-cidr"] as string).replace(
+    /(\d+)\/.*$/,
+    (_, last) => `${Number(last) + 1}`,
+  );
+  const addresses = [
+    "127.0.0.1",
+    machine.loopback,
+    serviceAddress,
+    ...node.addresses,
+    ...extra.filter(isAddress),
+  ];
+  const serving = files.leaf("serving-kube-apiserver", "server-ca", {
+    commonName: "kube-apiserver",
+    dnsNames: [...service, "localhost", node.name, ...extra.filter((name) => !isAddress(name))],
+    ipAddresses: [...new Set(addresses)],
   });
-}
-
-function kubeletClient(files: ClusterFiles): HttpsClient {
-  const { certificate, key } = files.leaf("client-kube-apiserver", "client-ca", {
-    commonName: "system:apiserver",
-    organizations: ["system:masters"],
-    usage: "client",
-  });
-  return new HttpsClient({ ca: files.authority("server-ca").certificate, cert: certificate, key });
-}
-
-/** What the supervisor has to know of the cluster as it is now. */
-function clusterViews({ registry, catalog }: Api, { etcd }: Datastore, port: number) {
-  const nodes = catalog.get("", "nodes");
-  return {
-    nodePasswords: new NodePasswords(registry, catalog),
-    servers: async (): Promise<string[]> => {
-      const { items } = await registry.list(nodes, undefined, { select: labelSelector(SERVER_ROLE) });
-      const addresses = items.flatMap((node) => objectsAt(node, "status", "addresses"));
-      return addresses
-        .filter(({ type }) => type === "InternalIP")
-        .map((it) => `https://${textAt(it, "address")}:${port}`);
-    },
-    members:
-      etcd === undefined
-        ? undefined
-        : async () => ({ members: (await etcd.members()).map((it) => ({ ...it })) }),
-    nodeExists: (name: string): Promise<boolean> =>
-      registry.get(nodes, undefined, name).then(
-        () => true,
-        () => false,
-      ),
-    isReady: (): boolean => true,
-  };
+  return { serving, clientCa: files.authority("client-ca").certificate };
 }

@@ -1,136 +1,116 @@
 import { createPublicKey } from "node:crypto";
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { parseRequest } from "../../../packages/core/trust/src/certificates/x509-builder.ts";
-import { answerJson } from "../api/api-server.ts";
-import type { User } from "../api/authorization.ts";
-import type { JsonObject } from "../api/object.ts";
-import { asStatusError } from "../api/registry.ts";
-import { badRequest, StatusError } from "../api/status.ts";
-import { log } from "../log.ts";
+import type { KubeClient } from "../client/kube-client.ts";
+import { type JsonObject, objectsAt, textAt } from "../client/object.ts";
+import { StatusError } from "../client/status-error.ts";
+import type { Etcd } from "../datastore/etcd.ts";
 import { certify, type Leaf } from "../pki/authority.ts";
 import type { AuthorityName, ClusterFiles } from "../pki/cluster-files.ts";
-import { AGENT_GROUP, NODES_GROUP, SERVER_GROUP } from "./authenticator.ts";
+import { type Caller, identify } from "./authenticator.ts";
 import type { CriticalSettings } from "./critical-settings.ts";
-import type { NodePasswords } from "./node-passwords.ts";
+import { verifyNodePassword } from "./node-passwords.ts";
+import type { Passwords } from "./passwords.ts";
+import { SERVER_ROLE } from "./server-node.ts";
 
-const PREFIX = "/v1-k3s/";
-const MAX_REQUEST_BYTES = 64 * 1024;
-
-interface Components {
+export interface SupervisorComponents {
   readonly files: ClusterFiles;
-  readonly nodePasswords: NodePasswords;
+  readonly passwords: Passwords;
   readonly settings: CriticalSettings;
-  /** URLs of all servers that are known now. */
-  readonly servers: () => Promise<readonly string[]>;
-  /** What members of etcd tell one who joins them; undefined where the data is in SQLite. */
-  readonly members: (() => Promise<JsonObject>) | undefined;
-  readonly nodeExists: (name: string) => Promise<boolean>;
-  readonly isReady: () => boolean;
+  readonly kube: KubeClient;
+  /** Undefined if the data is in SQLite. */
+  readonly etcd: Etcd | undefined;
+  /** The port of all servers. */
+  readonly port: number;
 }
 
-/** K3s' own part of port 6443: what agents and other servers need before they belong to the cluster. */
+/** K3s' own API: what agents and other servers need in order to join. */
 export class Supervisor {
-  readonly #components: Components;
+  readonly #components: SupervisorComponents;
 
-  constructor(components: Components) {
+  constructor(components: SupervisorComponents) {
     this.#components = components;
   }
 
-  handles(path: string): boolean {
-    return path.startsWith(PREFIX) || path === "/db/info";
-  }
-
-  async handle(path: string, request: IncomingMessage, response: ServerResponse, user: User): Promise<void> {
-    try {
-      await this.#answer(path.replace(PREFIX, ""), request, response, user);
-    } catch (error) {
-      const { code, message } = asStatusError(error);
-      response.writeHead(code, { "content-type": "text/plain" }).end(message);
-    }
-  }
-
-  async #answer(name: string, request: IncomingMessage, response: ServerResponse, user: User): Promise<void> {
-    const { files, settings, servers, members, isReady } = this.#components;
-    const isServersOnly = ["server-bootstrap", "/db/info"].includes(name);
-    const groups = isServersOnly ? [SERVER_GROUP] : [AGENT_GROUP, NODES_GROUP, SERVER_GROUP];
-    if (!user.groups.some((group) => groups.includes(group)))
-      throw new StatusError(403, "Forbidden", "forbidden");
-    switch (name) {
-      case "readyz":
-        if (!isReady()) throw new StatusError(503, "ServiceUnavailable", "runtime core not ready");
-        response.end("ok");
-        return;
-      case "config":
-        answerJson(response, 200, { ...settings });
-        return;
-      case "apiservers":
-        answerJson(response, 200, { servers: [...(await servers())] });
-        return;
-      case "client-ca.crt":
-      case "server-ca.crt":
-        response.end(files.read(`tls/${name}`));
-        return;
-      case "client-kubelet.crt":
-      case "serving-kubelet.crt":
-        response.end(await this.#certify(name, request, user));
-        return;
-      case "server-bootstrap":
+  /** @throws StatusError */
+  async handle(request: IncomingMessage, body: Buffer): Promise<string | JsonObject> {
+    const { files, passwords, settings, kube } = this.#components;
+    if (request.url === "/cacerts") return files.authority("server-ca").certificate;
+    const caller = await identify(request, passwords, kube);
+    if (caller === undefined) throw new StatusError(401, "Unauthorized", "Unauthorized");
+    switch (request.url) {
+      case "/v1-k3s/config":
+        return { ...settings };
+      case "/v1-k3s/apiservers":
+        return { servers: await this.#servers() };
+      case "/v1-k3s/client-ca.crt":
+        return files.authority("client-ca").certificate;
+      case "/v1-k3s/client-kube-proxy.crt":
+        return this.#sign(body, "client-ca", { commonName: "system:kube-proxy", usage: "client" });
+      case "/v1-k3s/client-kubelet.crt": {
+        const commonName = `system:node:${await this.#verifyNode(request, caller)}`;
+        return this.#sign(body, "client-ca", {
+          commonName,
+          organizations: ["system:nodes"],
+          usage: "client",
+        });
+      }
+      case "/v1-k3s/serving-kubelet.crt": {
+        const name = await this.#verifyNode(request, caller);
+        const ipAddresses = ["127.0.0.1", ...String(request.headers["k3s-node-ip"]).split(",")];
+        const names = { commonName: name, dnsNames: [name, "localhost"], ipAddresses };
+        return this.#sign(body, "server-ca", { ...names, usage: "server" });
+      }
+      case "/v1-k3s/server-bootstrap":
+        this.#etcdFor(caller);
+        return { ...files.readShared() };
       case "/db/info":
-        if (members === undefined) {
-          log.warn(
-            `Received HTTP bootstrap request from ${request.socket.remoteAddress}, but embedded etcd is not enabled.`,
-          );
-          throw badRequest("etcd disabled");
-        }
-        answerJson(response, 200, name === "/db/info" ? await members() : { ...files.readShared() });
-        return;
+        return { members: (await this.#etcdFor(caller).members()).map((member) => ({ ...member })) };
       default:
         throw new StatusError(404, "NotFound", "404 page not found");
     }
   }
 
-  /** Signs the key of a node that has shown its password. */
-  async #certify(name: string, request: IncomingMessage, user: User): Promise<string> {
-    const { files, nodePasswords, nodeExists } = this.#components;
-    const {
-      "k3s-node-name": nodeName,
-      "k3s-node-password": password,
-      "k3s-node-ip": addresses = "127.0.0.1",
-    } = request.headers;
-    if (typeof nodeName !== "string" || typeof password !== "string")
-      throw badRequest("node name or password not set");
-    // The certificate of a node that was deleted is good for nothing: it has to come with a token.
-    if (user.groups.includes(NODES_GROUP) && !(await nodeExists(nodeName)))
-      throw new StatusError(
-        401,
-        "Unauthorized",
-        `unable to verify node identity: nodes "${nodeName}" not found`,
-      );
-    await nodePasswords.verify(nodeName, password);
-    const isClient = name === "client-kubelet.crt";
-    const leaf: Leaf = isClient
-      ? { commonName: `system:node:${nodeName}`, organizations: [NODES_GROUP], usage: "client" }
-      : {
-          commonName: nodeName,
-          dnsNames: [nodeName, "localhost"],
-          ipAddresses: ["127.0.0.1", ...String(addresses).split(",")],
-          usage: "server",
-        };
-    const authority: AuthorityName = isClient ? "client-ca" : "server-ca";
-    const { publicKey } = parseRequest(await readRequest(request));
-    const key = createPublicKey({ key: Buffer.from(publicKey), type: "spki", format: "der" });
-    return certify(files.authority(authority), leaf, key) + files.authority(authority).certificate;
+  /** @returns the `host:port` of each server */
+  async #servers(): Promise<string[]> {
+    const { kube, port } = this.#components;
+    const { items } = await kube.list("/api/v1/nodes");
+    return items
+      .filter(({ metadata }) => metadata.labels?.[SERVER_ROLE] !== undefined)
+      .flatMap((node) => objectsAt(node, "status", "addresses"))
+      .filter(({ type }) => type === "InternalIP")
+      .map((entry) => `${textAt(entry, "address")}:${port}`);
   }
-}
 
-/** A certificate request, DER. */
-async function readRequest(request: IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > MAX_REQUEST_BYTES) throw badRequest("the certificate request is too large");
-    chunks.push(chunk);
+  /** Only servers may join etcd, and only if there is one. */
+  #etcdFor(caller: Caller): Etcd {
+    const { etcd } = this.#components;
+    if (caller !== "server") throw new StatusError(403, "Forbidden", "forbidden");
+    if (etcd === undefined) throw new StatusError(400, "BadRequest", "etcd disabled");
+    return etcd;
   }
-  return Buffer.concat(chunks);
+
+  /** @returns the name of the node, once it has shown its password */
+  async #verifyNode({ headers }: IncomingMessage, caller: Caller): Promise<string> {
+    const { kube } = this.#components;
+    const { "k3s-node-name": name, "k3s-node-password": password } = headers;
+    if (typeof name !== "string" || typeof password !== "string")
+      throw new StatusError(400, "BadRequest", "node name or password not set");
+    // The certificate of a deleted node is worthless: that node needs a token again.
+    if (caller === "node" && (await kube.find(`/api/v1/nodes/${name}`)) === undefined)
+      throw new StatusError(401, "Unauthorized", `unable to verify node identity: nodes "${name}" not found`);
+    await verifyNodePassword(kube, name, password);
+    return name;
+  }
+
+  /** @param request a certificate request, in DER */
+  #sign(request: Buffer, authorityName: AuthorityName, leaf: Leaf): string {
+    const authority = this.#components.files.authority(authorityName);
+    const key = createPublicKey({
+      key: Buffer.from(parseRequest(request).publicKey),
+      type: "spki",
+      format: "der",
+    });
+    return certify(authority, leaf, key) + authority.certificate;
+  }
 }

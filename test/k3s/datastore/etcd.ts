@@ -1,0 +1,66 @@
+import { randomBytes } from "node:crypto";
+import { existsSync, rmSync } from "node:fs";
+import type { NodeIdentity } from "../cli/node-options.ts";
+import { FatalError, log } from "../log.ts";
+import type { ClusterFiles } from "../pki/cluster-files.ts";
+import type { Store } from "./store.ts";
+
+export interface Member {
+  readonly id: string;
+  /** Empty until it has started. */
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+  readonly clientUrls: readonly string[];
+  readonly isLearner: boolean;
+}
+
+/** Port: this server's member of etcd. K3s has it inside, so it ends with this process. */
+export interface Etcd {
+  /** Of the member, as others know it. */
+  readonly name: string;
+  /** Goes on with the data that is there; resolves when a majority is. */
+  restart(): Promise<void>;
+  /** Begins a cluster of one. */
+  createCluster(): Promise<void>;
+  /** Becomes a member beside others. */
+  join(members: readonly Member[]): Promise<void>;
+  /** Begins a cluster of one with the data of a snapshot. @param snapshot path of a file */
+  restore(snapshot: string): Promise<void>;
+  /** Goes on alone, with the data that is there: the other members are forgotten. */
+  forgetOthers(): Promise<void>;
+  openStore(): Store;
+  members(): Promise<readonly Member[]>;
+  remove(id: string): Promise<void>;
+  /** All data, as `restore` takes it. */
+  snapshot(): Promise<Buffer>;
+}
+
+/** What a member keeps, below `server/`. */
+export const ETCD_DIRECTORY = "db/etcd";
+export const MEMBER_LOG = `${ETCD_DIRECTORY}/member/wal`;
+export const MEMBER_NAME = `${ETCD_DIRECTORY}/name`;
+/** Left by one that was removed from the cluster: at its next start it joins anew, with no data. */
+const TOMBSTONE = `${ETCD_DIRECTORY}/tombstone`;
+
+/** A node gets a new member name each time that it joins. */
+export function newMemberName(node: NodeIdentity): string {
+  return `${node.name}-${randomBytes(4).toString("hex")}`;
+}
+
+/** Whether this machine has data of etcd already: then it needs nobody to join. */
+export function isInitialised(files: ClusterFiles): boolean {
+  return existsSync(files.path(MEMBER_LOG));
+}
+
+/** Drops the data of a member that was removed from the cluster: the server joins anew. */
+export function dropRemoved(files: ClusterFiles): void {
+  if (!existsSync(files.path(TOMBSTONE))) return;
+  log.warn("etcd has been removed from the cluster: its data goes, and the server joins anew");
+  rmSync(files.path(ETCD_DIRECTORY), { recursive: true });
+}
+
+/** Ends this server, which the others have removed. */
+export function endRemoved(files: ClusterFiles): never {
+  files.write(TOMBSTONE, "");
+  throw new FatalError("this server has been removed from the cluster; restart k3s to rejoin it");
+}

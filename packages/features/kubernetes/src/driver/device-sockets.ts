@@ -34,11 +34,15 @@ export class DeviceSockets {
 
   /** What pods have, or had until somebody took it from them: also from before a restart. */
   all(): readonly ClaimedDevice[] {
-    const parent = dirname(this.#components.directoryOf("gpio0"));
-    if (!existsSync(parent)) return [];
-    return readdirSync(parent, { withFileTypes: true }).flatMap((entry) =>
-      entry.isDirectory() ? [{ device: entry.name, claimUid: this.#claimOf(entry.name) }] : [],
+    // The shares of I2C buses may have a parent directory of their own.
+    const parents = new Set(
+      ["gpio0", "i2c-0-share2"].map((name) => dirname(this.#components.directoryOf(name))),
     );
+    return [...parents]
+      .filter((parent) => existsSync(parent))
+      .flatMap((parent) => readdirSync(parent, { withFileTypes: true }))
+      .filter((entry) => entry.isDirectory())
+      .map(({ name }) => ({ device: name, claimUid: this.#claimOf(name) }));
   }
 
   /** Whether containers reach a device by those reservations, and not by others that have ended. */

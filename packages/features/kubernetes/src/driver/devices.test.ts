@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { devicesOf, offered, resourceOf } from "./devices.ts";
+import { deviceNames, devicesOf, offered, resourceOf } from "./devices.ts";
 import { claimedDevice, reservationName } from "./names.ts";
 
 const place = (gpio: number, bus: string | null = null, reservedFor: string | null = null) => ({
@@ -37,8 +37,46 @@ describe("what a node offers to pods", () => {
       gpio: { int: 18 },
       position: { int: 19 },
       hardwarePwm: { bool: true },
+      bus: { int: -1 },
+      chipSelect: { int: -1 },
       board: { string: "pi-4" },
     });
+  });
+
+  it("has every attribute on every device, with the same type", () => {
+    for (const { attributes } of devices) {
+      const types = Object.entries(attributes).map(([name, value]) => [name, Object.keys(value).join()]);
+      expect(Object.fromEntries(types)).toEqual({
+        kind: "string",
+        board: "string",
+        gpio: "int",
+        position: "int",
+        hardwarePwm: "bool",
+        bus: "int",
+        chipSelect: "int",
+      });
+    }
+  });
+
+  it.each([
+    [[], false, ["i2c-1"]],
+    [["i2c-1"], false, ["i2c-1", "i2c-1-share2"]],
+    [["i2c-1-share3"], false, ["i2c-1", "i2c-1-share3"]],
+    [["i2c-1", "i2c-1-share2"], true, ["i2c-1", "i2c-1-share2"]],
+  ])(
+    "has the shares %j of an I2C bus, and one free share unless stopped (%s)",
+    (used, isStopped, expected) => {
+      const bus = devices.filter(({ name }) => name === "i2c-1");
+      const shares = offered(bus, { reservations: [], allocated: new Set<string>(used), isStopped });
+      expect(shares).toEqual(expected.map((name) => ({ name, attributes: bus[0]?.attributes })));
+    },
+  );
+
+  it("has no share that the container runtime was not told of", () => {
+    const known = deviceNames(devices);
+    const use = { reservations: [], allocated: new Set(known), isStopped: false };
+    expect(names(offered(devices, use))).toEqual(known);
+    expect(known.filter((name) => name.startsWith("i2c-1"))).toHaveLength(16);
   });
 
   it("leaves out what somebody else holds, and all that is free while outputs are stopped", () => {
@@ -49,19 +87,18 @@ describe("what a node offers to pods", () => {
       ["spi-0.1", undefined],
       ["i2c-1:0x48", undefined],
     ].map(([resource = "", name]) => ({ record: { resource, name, state: "granted" as const } }));
-    const isForPod = (name: string | undefined) => claimedDevice(name) !== undefined;
-    expect(names(offered(devices, held, { isStopped: false, isForPod }))).toEqual([
-      "gpio18",
-      "i2c-1",
-      "spi-0-0",
-    ]);
-    expect(names(offered(devices, held, { isStopped: true, isForPod }))).toEqual(["gpio18"]);
+    const use = { reservations: held, allocated: new Set(["gpio18"]) };
+    expect(names(offered(devices, { ...use, isStopped: false }))).toEqual(["gpio18", "i2c-1", "spi-0-0"]);
+    expect(names(offered(devices, { ...use, isStopped: true }))).toEqual(["gpio18"]);
   });
 
   it("finds its claim by the name of a reservation", () => {
     const claimed = { claimUid: "6f1d1c2e-8f5a-4f0e-9d53-0a5b6c7d8e9f", device: "i2c-1" };
     expect(claimedDevice(reservationName(claimed, "0x7A"))).toEqual(claimed);
     expect(claimedDevice(reservationName({ ...claimed, device: "spi-0-1" }))?.device).toBe("spi-0-1");
+    const share = { ...claimed, device: "i2c-1-share12" };
+    expect(claimedDevice(reservationName(share, "0x48"))).toEqual(share);
+    expect(resourceOf(share.device, "0x48")).toBe("i2c-1:0x48");
     expect(claimedDevice("claim-for-water")).toBeUndefined();
     expect([resourceOf("gpio4"), resourceOf("spi-0-1"), resourceOf("i2c-1", "0x48")]).toEqual([
       "GPIO4",

@@ -1,5 +1,6 @@
 import type { NodeGpio } from "@pi-controller/schema";
 import type { HeldPin } from "../ports.ts";
+import { claimedDevice } from "./names.ts";
 
 /** As in a ResourceSlice (`resource.k8s.io/v1`). */
 export interface SliceDevice {
@@ -8,6 +9,21 @@ export interface SliceDevice {
 }
 
 type DeviceAttribute = { readonly string: string } | { readonly int: number } | { readonly bool: boolean };
+
+/**
+ * Every device has every attribute, with these values where one does not apply. A selector that reads a missing attribute is an
+ * error, and the scheduler then gives up on the whole claim.
+ */
+const NOT_APPLICABLE = {
+  gpio: { int: -1 },
+  position: { int: -1 },
+  hardwarePwm: { bool: false },
+  bus: { int: -1 },
+  chipSelect: { int: -1 },
+} as const;
+
+/** How many claims can use one I2C bus at a time. Six buses and all pins then still fit into a ResourceSlice (128 devices). */
+const MAX_SHARES = 16;
 
 /**
  * The devices of a board: pins, and buses that are on. A bus takes its pins from the moment on in which the board is set up for
@@ -24,7 +40,7 @@ export function devicesOf(
   const hardwarePwm = new Set(pwm.filter(({ method }) => method === "hardware").map(({ gpio }) => gpio));
   const device = (name: string, attributes: SliceDevice["attributes"]) => ({
     name,
-    attributes: { ...attributes, board: { string: board } },
+    attributes: { ...NOT_APPLICABLE, ...attributes, board: { string: board } },
   });
   return [
     ...free.flatMap(({ bus, gpio, position }) =>
@@ -55,31 +71,65 @@ export function devicesOf(
   ];
 }
 
-/**
- * What pods can claim now: neither what somebody else holds, nor anything while an emergency stop stands. What pods hold
- * already stays in the list. An I2C bus does, too: it is shared, by addresses.
- */
-export function offered(
-  devices: readonly SliceDevice[],
-  reservations: readonly { readonly record: Pick<HeldPin["record"], "resource" | "state" | "name"> }[],
-  options: { readonly isStopped: boolean; readonly isForPod: (name: string | undefined) => boolean },
-): readonly SliceDevice[] {
-  const held = new Map(
-    reservations
+/** The names of all devices that may ever be offered, including the shares of I2C buses. */
+export function deviceNames(devices: readonly SliceDevice[]): readonly string[] {
+  return devices.flatMap(({ name }) => (isI2c(name) ? sharesOf(name) : [name]));
+}
+
+export interface DeviceUse {
+  readonly reservations: readonly {
+    readonly record: Pick<HeldPin["record"], "resource" | "state" | "name">;
+  }[];
+  /** Devices that are known to be allocated to a claim, whether or not it has its reservations. */
+  readonly allocated: ReadonlySet<string>;
+  /** Whether an emergency stop is active. */
+  readonly isStopped: boolean;
+}
+
+/** The devices to publish: those that pods hold, and the free ones unless an emergency stop is active. */
+export function offered(devices: readonly SliceDevice[], use: DeviceUse): readonly SliceDevice[] {
+  const isHeldByPod = new Map(
+    use.reservations
       .filter(({ record }) => record.state === "granted")
-      .map(({ record }) => [deviceOfResource(record.resource), options.isForPod(record.name)]),
+      .map(({ record }) => [record.resource, claimedDevice(record.name) !== undefined]),
   );
-  return devices.filter(({ name }) => held.get(name) ?? !options.isStopped);
+  return devices.flatMap((device) => {
+    if (isI2c(device.name)) return offeredShares(device.name, use).map((name) => ({ ...device, name }));
+    return (isHeldByPod.get(resourceOf(device.name)) ?? !use.isStopped) ? [device] : [];
+  });
 }
 
-/** @param resource as `GPIO17`, `i2c-1:0x48` or `spi-0.0` @returns undefined for what is on a bus that others may share */
-function deviceOfResource(resource: string): string | undefined {
-  return resource.startsWith("i2c-") ? undefined : resource.toLowerCase().replace(".", "-");
+/**
+ * Kubernetes allocates a device to one claim only, so an I2C bus is published once for each claim that uses it, and once more.
+ * With a single free share, a claim for two buses, or for all, never gets the same bus twice.
+ */
+function offeredShares(bus: string, { allocated, isStopped }: DeviceUse): readonly string[] {
+  const shares = sharesOf(bus);
+  const free = isStopped ? undefined : shares.find((name) => !allocated.has(name));
+  return shares.filter((name) => allocated.has(name) || name === free);
 }
 
-/** What is reserved of a device. @param address on an I2C bus */
-export function resourceOf(device: string, address = ""): string {
+/** `i2c-1`, `i2c-1-share2`, `i2c-1-share3` and so on. */
+function sharesOf(bus: string): readonly string[] {
+  return Array.from({ length: MAX_SHARES }, (_, index) => (index === 0 ? bus : `${bus}-share${index + 1}`));
+}
+
+function isI2c(device: string): boolean {
+  return device.startsWith("i2c-");
+}
+
+/** The name by which containers know a device: `i2c-1` for `i2c-1-share2`, and otherwise the device's own. */
+export function visibleName(device: string): string {
+  return device.replace(/-share\d+$/, "");
+}
+
+/** The name by which the mesh knows a device: `GPIO17`, `spi-0.1` or `i2c-1`. */
+export function deviceLabel(device: string): string {
   if (device.startsWith("gpio")) return device.toUpperCase();
-  if (device.startsWith("i2c-")) return `${device}:${address}`;
-  return device.replace(/-(\d)$/, ".$1");
+  return isI2c(device) ? visibleName(device) : device.replace(/-(\d)$/, ".$1");
+}
+
+/** The resource to reserve for a device. @param address on an I2C bus, such as `0x48` */
+export function resourceOf(device: string, address = ""): string {
+  return isI2c(device) ? `${deviceLabel(device)}:${address}` : deviceLabel(device);
 }

@@ -25,7 +25,7 @@ export async function liveClaims(
   { account, kubeName }: Pick<OwnKubeNode, "account" | "kubeName">,
 ): Promise<ReadonlyMap<string, ResourceClaim>> {
   if (account === undefined) return claimsOfPodsAt(kube, kubeName);
-  // An account for this alone may read claims, and no pods.
+  // Unlike a kubelet, the account of a guest may list all claims.
   const { items } = await kube.get<{ readonly items: readonly ResourceClaim[] }>(
     "/apis/resource.k8s.io/v1/resourceclaims",
   );

@@ -8,7 +8,7 @@ export interface ClaimedDevice {
   readonly device: string;
 }
 
-const RESERVATION = /^claim-([0-9a-f-]{36})-((?:gpio|i2c|spi)[0-9-]+?)(-x[0-9a-f]{2})?$/;
+const RESERVATION = /^claim-([0-9a-f-]{36})-((?:gpio|i2c|spi)[0-9-]+?(?:-share\d+)?)(-x[0-9a-f]{2})?$/;
 
 /** @param address on an I2C bus, as `0x48` */
 export function reservationName({ claimUid, device }: ClaimedDevice, address?: string): string {

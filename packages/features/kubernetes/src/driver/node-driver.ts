@@ -2,15 +2,16 @@ import { KubeConnection } from "@pi-controller/kube";
 import type { CallOrigin } from "@pi-controller/procedures";
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { OwnKubeNode } from "../ports.ts";
-import { devicesOf, offered } from "./devices.ts";
+import type { HeldPin, OwnKubeNode } from "../ports.ts";
+import { awaitAdmission } from "../quota/claim-admission.ts";
+import { deviceNames, devicesOf, offered, type SliceDevice } from "./devices.ts";
 import type { KubeletClaim, PreparedDevice } from "./kubelet-protocol.ts";
 import { KubeletServer } from "./kubelet-server.ts";
 import { claimPath, liveClaims } from "./live-claims.ts";
-import { claimedDevice } from "./names.ts";
+import { PodRetries } from "./pod-retries.ts";
 import type { NodeHostPort, NodePinsPort } from "./ports.ts";
 import type { PreparedClaims } from "./prepared-claims.ts";
-import type { ResourceClaim } from "./resource-claim.ts";
+import { type ResourceClaim, type WantedDevice, wantedDevices } from "./resource-claim.ts";
 import { ResourceSlices } from "./resource-slices.ts";
 import { TakenPins } from "./taken-pins.ts";
 import { Upkeep, type UpkeepComponents } from "./upkeep.ts";
@@ -36,6 +37,7 @@ export class NodeDriver implements Service {
   readonly #kubelet: KubeletServer;
   readonly #slices: ResourceSlices;
   readonly #taken: TakenPins;
+  readonly #retries: PodRetries;
   readonly #way: Upkeep;
   readonly #tidying: Upkeep;
   #unsubscribe: Unsubscribe | undefined;
@@ -45,12 +47,16 @@ export class NodeDriver implements Service {
     this.#components = components;
     this.#node = node;
     this.#kube = new KubeConnection(() => host.nodeKubeconfig());
+    const live = () => liveClaims(this.#kube, node);
     this.#kubelet = new KubeletServer(
       {
         ...components,
         prepare: (claim) => this.#prepare(claim),
-        unprepare: ({ uid }) => claims.unprepare(uid),
-        onRegistered: () => this.#tidying.ask(),
+        unprepare: (claim) => this.#unprepare(claim),
+        onRegistered: () => {
+          this.#retries.registered();
+          this.#tidying.ask();
+        },
       },
       host.places,
     );
@@ -67,20 +73,34 @@ export class NodeDriver implements Service {
       {
         ...components,
         kube: this.#kube,
-        live: () => liveClaims(this.#kube, node),
+        live,
+        claims: {
+          lost: () => claims.lost(),
+          prepare: (claim, pool) => this.#admit(claim).then(() => claims.prepare(claim, pool)),
+        },
         isStopped: async () => (await this.#devices()).isStopped,
+      },
+      { pool: node.kubeName },
+    );
+    this.#retries = new PodRetries(
+      {
+        ...components,
+        kube: this.#kube,
+        live,
+        obstacles: () => this.#obstacles(),
+        admit: (claim) => this.#admit(claim),
       },
       { pool: node.kubeName },
     );
     this.#way = new Upkeep(components, {
       what: "Making the way for Kubernetes to this node's pins",
       gatherMs: 0,
-      work: async () => host.offerDevices((await this.#devices()).devices.map(({ name }) => name)),
+      work: async () => host.offerDevices(deviceNames((await this.#devices()).devices)),
     });
     this.#tidying = new Upkeep(components, {
       what: "Looking for claims that are gone",
       gatherMs: KUBELET_SETTLES_MS,
-      work: () => claims.releaseGone(() => liveClaims(this.#kube, node)),
+      work: () => claims.releaseGone(live),
     });
   }
 
@@ -90,6 +110,7 @@ export class NodeDriver implements Service {
     this.#unsubscribe = this.#components.pins.observe(() => {
       this.#slices.refresh();
       this.#taken.look();
+      this.#retries.pinsChanged();
     });
     await this.#slices.start();
     await this.#taken.start();
@@ -99,26 +120,60 @@ export class NodeDriver implements Service {
     this.#unsubscribe?.();
     this.#kube.close();
     await this.#kubelet.stop();
-    await Promise.all([this.#way.stop(), this.#tidying.stop(), this.#taken.stop(), this.#slices.stop()]);
+    const parts = [this.#way, this.#tidying, this.#taken, this.#retries, this.#slices];
+    await Promise.all(parts.map((part) => part.stop()));
   }
 
-  async #prepare({ name, namespace, uid }: KubeletClaim): Promise<readonly PreparedDevice[]> {
-    const claim = await this.#kube.get<ResourceClaim>(claimPath(namespace, name)).catch((error: Error) => {
-      throw new MeshError("UNAVAILABLE", `Could not read ResourceClaim ${name}: ${error.message}`);
-    });
-    if (claim.metadata.uid !== uid) {
-      throw new MeshError(
-        "ABORTED",
-        `ResourceClaim ${name} was deleted, and there is another one of that name`,
+  async #prepare(asked: KubeletClaim): Promise<readonly PreparedDevice[]> {
+    const { claims } = this.#components;
+    const pool = this.#node.kubeName;
+    let devices: readonly WantedDevice[] = [];
+    try {
+      const claim = await this.#readClaim(asked);
+      devices = wantedDevices(claim, pool);
+      await this.#admit(claim).catch((error: unknown) => {
+        this.#retries.notAdmitted(claim);
+        throw error;
+      });
+      await claims.makeRoomFor(claim, pool, () => liveClaims(this.#kube, this.#node));
+      await claims.prepare(claim, pool);
+    } catch (error) {
+      await this.#retries.refused(
+        asked.uid,
+        devices.map(({ device }) => device),
       );
+      throw error;
+    } finally {
+      this.#slices.refresh();
     }
-    const devices = await this.#components.claims.prepare(claim, this.#node.kubeName);
-    return devices.map(({ device, pool, request }) => ({
+    this.#retries.prepared(asked.uid);
+    return devices.map(({ device, request }) => ({
       request_names: [request],
       pool_name: pool,
       device_name: device,
       cdi_device_ids: [`${DEVICE_KIND}=${device}`],
     }));
+  }
+
+  async #unprepare(claim: KubeletClaim): Promise<void> {
+    await this.#components.claims.unprepare(claim.uid);
+    this.#retries.unprepared(claim);
+    this.#slices.refresh();
+  }
+
+  #admit(claim: ResourceClaim): Promise<void> {
+    return awaitAdmission({ kube: this.#kube, clock: this.#components.clock }, claim);
+  }
+
+  async #readClaim({ name, namespace, uid }: KubeletClaim): Promise<ResourceClaim> {
+    const claim = await this.#kube.get<ResourceClaim>(claimPath(namespace, name)).catch((error: Error) => {
+      throw new MeshError("UNAVAILABLE", `Could not read ResourceClaim ${name}: ${error.message}`);
+    });
+    if (claim.metadata.uid === uid) return claim;
+    throw new MeshError(
+      "ABORTED",
+      `ResourceClaim ${name} was deleted, and there is another one of that name`,
+    );
   }
 
   async #devices() {
@@ -127,11 +182,19 @@ export class NodeDriver implements Service {
     return { devices: devicesOf(description, await board()), isStopped: description.stops.length > 0 };
   }
 
-  async #offered() {
+  async #reservations(): Promise<readonly HeldPin[]> {
     const { origin, pins } = this.#components;
+    return (await pins.owner()).list(undefined, origin());
+  }
+
+  async #offered(): Promise<readonly SliceDevice[]> {
     const { devices, isStopped } = await this.#devices();
-    const reservations = await (await pins.owner()).list(undefined, origin());
-    const isForPod = (name: string | undefined) => claimedDevice(name) !== undefined;
-    return offered(devices, reservations, { isStopped, isForPod });
+    const allocated = new Set([...this.#components.claims.devices(), ...this.#retries.refusedDevices()]);
+    return offered(devices, { reservations: await this.#reservations(), allocated, isStopped });
+  }
+
+  async #obstacles(): Promise<readonly string[]> {
+    const ids = (await this.#reservations()).map(({ record }) => record.id);
+    return (await this.#devices()).isStopped ? [...ids, "emergency stop"] : ids;
   }
 }

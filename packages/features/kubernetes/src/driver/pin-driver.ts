@@ -3,6 +3,7 @@ import type { Service, Timer, Unsubscribe } from "@pi-controller/runtime";
 import { clusterContext } from "../evidence/cluster-context.ts";
 import type { OwnKubeNode, OwnKubeNodePort } from "../ports.ts";
 import { DeviceSockets } from "./device-sockets.ts";
+import { visibleName } from "./devices.ts";
 import { heldDevice } from "./held-device.ts";
 import type { NodeHostPort, NodePinsPort, OpenDeviceSocket } from "./ports.ts";
 import { PreparedClaims } from "./prepared-claims.ts";
@@ -37,7 +38,7 @@ export class PinDriver implements Service {
     this.#sockets = new DeviceSockets({
       directoryOf: host.places.ofDevice,
       open: openSocket,
-      held: (device, records) => heldDevice(held, device, records),
+      held: (device, records) => heldDevice(held, visibleName(device), records),
     });
     this.#claims = new PreparedClaims({ ...held, sockets: this.#sockets });
     this.#following = new Upkeep(components, {

@@ -1,58 +1,113 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import type { ReservationRecord } from "@pi-controller/schema";
-import { expect, it } from "vitest";
+import { MeshError, type ReservationRecord } from "@pi-controller/schema";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import { clusterContext } from "../evidence/cluster-context.ts";
-import type { DeviceSockets } from "./device-sockets.ts";
-import { DRIVER } from "./names.ts";
-import type { PinOwnerPort } from "./ports.ts";
+import { allocatedClaim, claimUid } from "./claims.fixture.ts";
+import { DeviceSockets } from "./device-sockets.ts";
+import type { HeldDevice, PinOwnerPort } from "./ports.ts";
 import { PreparedClaims } from "./prepared-claims.ts";
-import type { ResourceClaim } from "./resource-claim.ts";
 
-const uid = "0a1b2c3d-0000-4000-8000-000000000001";
+let directory: string;
+let records: ReservationRecord[];
+/** The resources that each device's socket gives access to. */
+let reachable: Map<string, () => readonly string[]>;
+let sockets: DeviceSockets;
+let claims: PreparedClaims;
 
-it("reserves what a peer that died in the middle of it had not reserved yet", async () => {
-  const parameters = {
-    apiVersion: "hardware.pi-controller.io/v1",
-    kind: "PinConfig",
-    addresses: ["0x48", "0x76"],
-  };
-  const claim: ResourceClaim = {
-    metadata: { name: "sensors", namespace: "default", uid, resourceVersion: "1" },
-    status: {
-      allocation: {
-        devices: {
-          results: [{ request: "bus", driver: DRIVER, pool: "pi-a", device: "i2c-1" }],
-          config: [{ opaque: { driver: DRIVER, parameters } }],
-        },
-      },
-    },
-  };
-  const holder = { userId: null, userName: "kubernetes:home" };
-  const records = [{ id: "r1", name: `claim-${uid}-i2c-1-x48`, resource: "i2c-1:0x48", holder }];
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "prepared-claims-"));
+  records = [];
+  reachable = new Map();
   const owner = {
-    list: async () => records.map((record) => ({ record: record as unknown as ReservationRecord })),
-    async reserve({ name = "", resource }: { name?: string; resource: string }) {
-      records.push({ id: `r${records.length + 1}`, name, resource, holder });
+    list: async () => records.map((record) => ({ record })),
+    async reserve(request: ReservationRecord) {
+      if (resources().includes(request.resource)) throw new MeshError("ALREADY_EXISTS", "It is reserved");
+      const holder = { userId: null, userName: "kubernetes:home" };
+      records.push({ ...request, id: request.name, holder } as ReservationRecord);
+    },
+    async release(id: string) {
+      records = records.filter((record) => record.id !== id);
     },
   } as unknown as PinOwnerPort;
-  const opened: string[][] = [];
-  const sockets = {
-    prepare: async () => undefined,
-    async open(_device: unknown, held: readonly ReservationRecord[]) {
-      opened.push(held.map(({ resource }) => resource));
+  sockets = new DeviceSockets({
+    directoryOf: (name) => join(directory, name.includes("share") ? "shares" : "devices", name),
+    held(name, held) {
+      reachable.set(name, () => held().map(({ resource }) => resource));
+      return {} as HeldDevice;
     },
-  } as unknown as DeviceSockets;
-  const claims = new PreparedClaims({
+    open: async () => async () => undefined,
+  });
+  claims = new PreparedClaims({
     owner: async () => owner,
     sockets,
     origin: () => clusterContext({ cluster: "home" }),
     clock: new VirtualClock(),
     logger: silentLogger,
   });
-  await claims.prepare(claim, "pi-a");
-  await claims.prepare(claim, "pi-a");
-  const all = ["i2c-1:0x48", "i2c-1:0x76"];
-  expect(records.map(({ resource }) => resource)).toEqual(all);
-  expect(opened).toEqual([all, all]);
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+const resources = () => records.map(({ resource }) => resource);
+const onBus = (number: number, device: string, ...addresses: readonly string[]) =>
+  allocatedClaim(number, device, { config: { addresses } });
+const live =
+  (...numbers: readonly number[]) =>
+  async () =>
+    new Set(numbers.map(claimUid));
+
+it("reserves what a peer that died in the middle of it had not reserved yet", async () => {
+  await claims.prepare(onBus(1, "i2c-1", "0x48"), "pi-a");
+  const whole = onBus(1, "i2c-1", "0x48", "0x76");
+  await claims.prepare(whole, "pi-a");
+  await claims.prepare(whole, "pi-a");
+  expect(resources()).toEqual(["i2c-1:0x48", "i2c-1:0x76"]);
+  expect(reachable.get("i2c-1")?.()).toEqual(resources());
+});
+
+it("gives each claim on an I2C bus only its own addresses, and releases them separately", async () => {
+  await claims.prepare(onBus(1, "i2c-1", "0x48"), "pi-a");
+  await claims.prepare(onBus(2, "i2c-1-share2", "0x76"), "pi-a");
+  expect(claims.devices()).toEqual(["i2c-1", "i2c-1-share2"]);
+  expect(reachable.get("i2c-1")?.()).toEqual(["i2c-1:0x48"]);
+  await claims.unprepare(claimUid(1));
+  expect(resources()).toEqual(["i2c-1:0x76"]);
+  expect(reachable.get("i2c-1-share2")?.()).toEqual(["i2c-1:0x76"]);
+});
+
+it("takes a pin from a pod that was deleted by force, whose late unprepare leaves it alone", async () => {
+  await claims.prepare(allocatedClaim(1, "gpio17"), "pi-a");
+  const next = allocatedClaim(2, "gpio17");
+  await claims.makeRoomFor(next, "pi-a", live(2));
+  await claims.prepare(next, "pi-a");
+  await claims.unprepare(claimUid(1));
+  expect(records).toMatchObject([{ purpose: "Pod default/pod-2" }]);
+  expect(reachable.get("gpio17")?.()).toEqual(["GPIO17"]);
+});
+
+it.each([
+  ["its address", onBus(2, "i2c-1-share2", "0x48")],
+  ["its socket", onBus(2, "i2c-1", "0x76")],
+])("does not take %s from a pod that still exists", async (_what, next) => {
+  await claims.prepare(onBus(1, "i2c-1", "0x48"), "pi-a");
+  await expect(claims.makeRoomFor(next, "pi-a", live(1, 2))).rejects.toThrow(
+    /i2c-1:0x48 is reserved by Pod default\/pod-1.*strategy: Recreate/,
+  );
+  expect(reachable.get("i2c-1")?.()).toEqual(["i2c-1:0x48"]);
+});
+
+it("does not ask the cluster when no other claim is in the way", async () => {
+  await claims.prepare(allocatedClaim(1, "gpio17"), "pi-a");
+  const unreachable = () => Promise.reject(new Error("The API is down"));
+  await expect(claims.makeRoomFor(allocatedClaim(2, "gpio18"), "pi-a", unreachable)).resolves.toBeUndefined();
+});
+
+it("closes the socket of a pod that lost its pin and is gone", async () => {
+  await claims.prepare(allocatedClaim(1, "gpio17"), "pi-a");
+  records = [];
+  await claims.releaseGone(live());
+  expect(claims.devices()).toEqual([]);
 });

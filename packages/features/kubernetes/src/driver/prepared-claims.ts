@@ -4,7 +4,7 @@ import { MeshError, type ReservationRecord } from "@pi-controller/schema";
 import { clusterOf } from "../contract/holder.ts";
 import { clusterContext } from "../evidence/cluster-context.ts";
 import type { DeviceSockets } from "./device-sockets.ts";
-import { resourceOf } from "./devices.ts";
+import { resourceOf, visibleName } from "./devices.ts";
 import { type ClaimedDevice, claimedDevice, reservationName } from "./names.ts";
 import { deviceTerms } from "./pin-config.ts";
 import type { PinOwnerPort } from "./ports.ts";
@@ -17,6 +17,9 @@ export interface PreparedClaimsComponents {
   readonly clock: Clock;
   readonly logger: Logger;
 }
+
+/** Finds out which claims pods of this node use, by uid. */
+type LiveClaims = () => Promise<Pick<ReadonlySet<string>, "has">>;
 
 interface Reserved extends ClaimedDevice {
   /** One that this node was in before, perhaps. */
@@ -83,6 +86,36 @@ export class PreparedClaims {
     });
   }
 
+  /**
+   * Frees what a claim wants from claims whose pods are gone. After a forced deletion, Kubernetes allocates a pod's devices anew
+   * before the kubelet has stopped that pod.
+   *
+   * @param live asked only if another claim is in the way
+   * @throws MeshError ALREADY_EXISTS when the other claim is still in use; what `live` throws
+   */
+  makeRoomFor(claim: ResourceClaim, pool: string, live: LiveClaims): Promise<void> {
+    return this.#changes.run(async () => {
+      const wanted = wantedDevices(claim, pool);
+      const resources = wanted
+        .flatMap((device) => requestsFor(claim, device))
+        .map(({ resource }) => resource);
+      const isInTheWay = ({ claimUid, device, record }: Reserved) =>
+        claimUid !== claim.metadata.uid &&
+        (resources.includes(record.resource) || wanted.some((each) => each.device === device));
+      if (!(await this.#reserved()).some(isInTheWay)) return;
+      await this.#releaseGone(live);
+      const { record } = (await this.#reserved()).find(isInTheWay) ?? {};
+      if (record === undefined) return;
+      const advice = "If both pods belong to one Deployment, it needs strategy: Recreate";
+      throw new MeshError("ALREADY_EXISTS", `${record.resource} is reserved by ${record.purpose}. ${advice}`);
+    });
+  }
+
+  /** The devices that pods were given, including those that they have lost since. */
+  devices(): readonly string[] {
+    return this.#components.sockets.all().map(({ device }) => device);
+  }
+
   /** What pods were given and have no more, wholly or in part, since its reservation has ended. */
   lost(): Promise<readonly ClaimedDevice[]> {
     return this.#changes.run(async () => {
@@ -99,48 +132,47 @@ export class PreparedClaims {
 
   /** No error for a claim that is not prepared. @throws MeshError when a pin is not in its safe state yet */
   unprepare(claimUid: string): Promise<void> {
-    return this.#releaseWhere((each) => each.claimUid === claimUid);
+    return this.#changes.run(() => this.#releaseWhere((each) => each.claimUid === claimUid));
   }
 
-  /** @param live finds out which claims pods of this node use, by their uids; asked only if there are any prepared */
-  releaseGone(live: () => Promise<Pick<ReadonlySet<string>, "has">>): Promise<void> {
-    return this.#changes.run(async () => {
-      // In this order: a claim that is prepared is one of a pod that the list has.
-      const reserved = await this.#reserved();
-      if (reserved.length === 0) return;
-      const uids = await live();
-      const gone = reserved.filter(({ claimUid }) => !uids.has(claimUid));
-      if (gone.length === 0) return;
-      const claims = [...new Set(gone.map(({ claimUid }) => claimUid))];
-      this.#components.logger.info({ claims }, "Pins of claims that are gone from the cluster are released");
-      await this.#release(gone);
-    });
+  /** Releases the claims that no pod uses any more. @param live asked only if any claim is prepared */
+  releaseGone(live: LiveClaims): Promise<void> {
+    return this.#changes.run(() => this.#releaseGone(live));
   }
 
   releaseAll(): Promise<void> {
-    return this.#releaseWhere(() => true);
+    return this.#changes.run(() => this.#releaseWhere(() => true));
   }
 
-  #releaseWhere(isMeant: (each: ClaimedDevice) => boolean): Promise<void> {
-    return this.#changes.run(async () => {
-      const { sockets } = this.#components;
+  async #releaseGone(live: LiveClaims): Promise<void> {
+    const { logger, sockets } = this.#components;
+    // Read before the pods are, so that the pod of each prepared claim is in their list unless it is gone.
+    const prepared = new Set([...(await this.#reserved()), ...sockets.all()].map(({ claimUid }) => claimUid));
+    if (prepared.size === 0) return;
+    const uids = await live();
+    const claims = [...prepared].filter((uid) => !uids.has(uid));
+    if (claims.length === 0) return;
+    logger.info({ claims }, "Releasing the pins of claims that are gone from the cluster");
+    await this.#releaseWhere(({ claimUid }) => claims.includes(claimUid));
+  }
+
+  /** Releases pins first, because closing sockets can wait. A device that was taken from its pod has only a socket. */
+  async #releaseWhere(isMeant: (each: ClaimedDevice) => boolean): Promise<void> {
+    const { sockets } = this.#components;
+    try {
       await this.#release((await this.#reserved()).filter(isMeant));
-      // What somebody took from its pod has a socket nevertheless, which says so.
+    } finally {
       for (const { device } of sockets.all().filter(isMeant)) await sockets.close(device);
-    });
+    }
   }
 
-  /** Pins first: closing sockets can wait. */
-  async #release(reserved: readonly Reserved[]): Promise<void> {
-    const { owner, sockets } = this.#components;
-    const released = allDone(
+  #release(reserved: readonly Reserved[]): Promise<void> {
+    const { owner } = this.#components;
+    return allDone(
       reserved.map(async ({ cluster, record: { id, token } }) =>
         (await owner()).release(id, { token: token ?? undefined, force: false }, clusterContext({ cluster })),
       ),
     );
-    await released.catch(() => undefined);
-    for (const device of new Set(reserved.map((each) => each.device))) await sockets.close(device);
-    await released;
   }
 
   async #reserved(): Promise<readonly Reserved[]> {
@@ -165,7 +197,7 @@ function requestsFor(
   claim: ResourceClaim,
   { device, parameters }: WantedDevice,
 ): readonly Parameters<PinOwnerPort["reserve"]>[0][] {
-  const { addresses, ...terms } = deviceTerms(device, parameters);
+  const { addresses, ...terms } = deviceTerms(visibleName(device), parameters);
   return (addresses.length === 0 ? [undefined] : addresses).map((address) => ({
     ...terms,
     resource: resourceOf(device, address),

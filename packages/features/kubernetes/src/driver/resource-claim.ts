@@ -33,15 +33,35 @@ interface AllocatedDevice {
   readonly device: string;
 }
 
+export interface PodReference {
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+}
+
 /** A device of a claim, with what is said of it. */
 export interface WantedDevice extends AllocatedDevice {
   readonly parameters: unknown;
 }
 
+/** The devices of this driver that a claim was allocated, on any node. */
+export function allocatedDevices({ status }: ResourceClaim): readonly AllocatedDevice[] {
+  return (status?.allocation?.devices?.results ?? []).filter(({ driver }) => driver === DRIVER);
+}
+
+/** The pods that use a claim. */
+export function podsUsing({ metadata, status }: ResourceClaim): readonly PodReference[] {
+  const { namespace = "default" } = metadata;
+  return (status?.reservedFor ?? [])
+    .filter(({ resource }) => resource === "pods")
+    .map(({ name, uid = "" }) => ({ namespace, name, uid }));
+}
+
 /** What a claim wants of this node. @throws MeshError FAILED_PRECONDITION when it was allocated nothing */
-export function wantedDevices({ metadata, status }: ResourceClaim, pool: string): readonly WantedDevice[] {
-  const { results = [], config = [] } = status?.allocation?.devices ?? {};
-  const own = results.filter((result) => result.driver === DRIVER && result.pool === pool);
+export function wantedDevices(claim: ResourceClaim, pool: string): readonly WantedDevice[] {
+  const { metadata, status } = claim;
+  const { config = [] } = status?.allocation?.devices ?? {};
+  const own = allocatedDevices(claim).filter((result) => result.pool === pool);
   if (own.length === 0) {
     throw new MeshError("FAILED_PRECONDITION", `ResourceClaim ${metadata.name} has no pin of this node`);
   }

@@ -2,11 +2,11 @@ import type { KubeConnection } from "@pi-controller/kube";
 import type { Service, Timer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type KubeNews, tellOf } from "../kube-event.ts";
-import { resourceOf } from "./devices.ts";
+import { deviceLabel } from "./devices.ts";
 import type { ClaimedDevice } from "./names.ts";
 import { deviceTerms } from "./pin-config.ts";
 import type { PreparedClaims } from "./prepared-claims.ts";
-import { type ResourceClaim, wantedDevices } from "./resource-claim.ts";
+import { podsUsing, type ResourceClaim, wantedDevices } from "./resource-claim.ts";
 import { Upkeep, type UpkeepComponents } from "./upkeep.ts";
 
 /** As long as objects such as GPIOPin wait: who took the pin has wanted it. */
@@ -81,7 +81,7 @@ export class TakenPins implements Service {
 
   async #lookAt(device: ClaimedDevice, claim: ResourceClaim): Promise<void> {
     const { claims, clock, isStopped } = this.#components;
-    const pin = device.device.startsWith("i2c-") ? device.device : resourceOf(device.device);
+    const pin = deviceLabel(device.device);
     const known = this.#losses.get(keyOf(device));
     if (known?.isFinal === true) return;
     if (known === undefined) {
@@ -114,15 +114,9 @@ export class TakenPins implements Service {
   }
 
   /** In the events of each pod that uses the claim. */
-  async #tell({ metadata, status }: ResourceClaim, news: KubeNews): Promise<void> {
+  async #tell(claim: ResourceClaim, news: KubeNews): Promise<void> {
     const { clock, kube, logger } = this.#components;
-    for (const { name, resource, uid = "" } of status?.reservedFor ?? []) {
-      if (resource !== "pods") continue;
-      const pod = {
-        name,
-        uid,
-        ...(metadata.namespace === undefined ? {} : { namespace: metadata.namespace }),
-      };
+    for (const pod of podsUsing(claim)) {
       await tellOf(kube, { apiVersion: "v1", kind: "Pod", metadata: pod }, news, clock.now()).catch(
         (error: unknown) => logger.info({ error }, "A pod could not be told of its pin"),
       );

@@ -11,7 +11,7 @@ export const projectPatterns = {
     "peer/src/**/*.test.ts",
     "ui/src/**/*.test.ts",
     "scripts/**/*.test.ts",
-    "test/k3s/**/*.test.ts",
+    "test/nemesis/**/*.test.ts",
   ],
   simulation: ["test/simulation/**/*.test.ts"],
   integration: ["test/integration/**/*.test.ts", "test/compatibility/**/*.test.ts"],
@@ -50,8 +50,8 @@ export function describeTestFile(project: Project, path: string, source: string)
 
 /** Whether plain `npm test` runs the file. `npm test -- system` runs all others. */
 export function isQuick({ path, project, needs }: TestFile): boolean {
-  if (project === "integration") return needs.length === 0 && !isListed(slowTests, path);
-  return project === "unit" || project === "simulation";
+  if (isListed(slowTests, path)) return false;
+  return project === "unit" || project === "simulation" || (project === "integration" && needs.length === 0);
 }
 
 /** Whether the project's tests start the built product, rather than only importing its sources. */

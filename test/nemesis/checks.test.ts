@@ -1,7 +1,7 @@
 import { seededRandom } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
-import { contradictions, type Grant } from "../nemesis/history.ts";
-import { drawPlan } from "../nemesis/plan.ts";
+import { contradictions, type Grant } from "./history.ts";
+import { drawPlan } from "./plan.ts";
 
 /** Asked for at 0, granted at 10, for 100 ms. */
 function grant(change: Partial<Grant> = {}): Grant {

@@ -11,7 +11,11 @@ export const datedTests: readonly string[] = [
 
 /** Scenarios that are slow by nature. They belong to `npm test -- system`, and start before shorter files. */
 export const slowTests: readonly string[] = [
+  "packages/core/mesh/src/libp2p/stranger-flood.test.ts",
+  "packages/core/trust/src/enrolment/hostile-joins.test.ts",
   "test/e2e/nemesis.test.ts",
+  "test/e2e/nemesis-detection.test.ts",
+  "test/e2e/partition.test.ts",
   "test/integration/damaged-files.test.ts",
   "test/integration/hostile-load.test.ts",
 ];
@@ -20,6 +24,11 @@ export const slowTests: readonly string[] = [
 export const latencyTests: readonly string[] = [
   "test/e2e/gpio-partition.test.ts",
   "test/e2e/nemesis-detection.test.ts",
+  "test/e2e/nemesis.test.ts",
+  "test/e2e/kernel.test.ts",
+  "test/e2e/package.test.ts",
   "test/e2e/pigpio.test.ts",
+  "test/e2e/stop-page.test.ts",
+  "test/integration/hostile-load.test.ts",
   "test/integration/pigpiod.test.ts",
 ];

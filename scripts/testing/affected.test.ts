@@ -15,6 +15,8 @@ const INSTALL = "test/e2e/install.test.ts";
 
 const files: Readonly<Record<string, string>> = {
   "pnpm-lock.yaml": "",
+  "vitest.config.ts": 'setupFiles: ["test/support/setup.ts"]',
+  "test/support/setup.ts": "",
   "guide/start.md": "",
   "packaging/lamp.service": "",
   "packages/lamp/package.json": JSON.stringify({ name: "@acme/lamp", exports: { ".": "./src/index.ts" } }),
@@ -53,6 +55,7 @@ describe("affectedTests", () => {
     ["a file in a folder that a test reads", "test/integration/recorded/session.json", [PEERS]],
     ["a page that a test finds by a glob", "guide/start.md", [MANUAL]],
     ["a file of the Debian package", "packaging/lamp.service", [INSTALL]],
+    ["a setup file of vitest", "test/support/setup.ts", [LAMP, ROOM, ...STARTS_PRODUCT]],
     ["the lock file", "pnpm-lock.yaml", [LAMP, ROOM, ...STARTS_PRODUCT]],
     ["a package's manifest", "packages/lamp/package.json", [LAMP, ROOM, ...STARTS_PRODUCT]],
     ["a file that no test uses", "test/bench/speed.ts", []],

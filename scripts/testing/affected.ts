@@ -6,7 +6,7 @@ import { repositoryRoot } from "../processes.ts";
 import { dependentsOf, type Repository } from "./dependencies.ts";
 import { type TestFile, usesBuild } from "./test-files.ts";
 
-const CONFIGURATION = /(^|\/)(package\.json|tsconfig[\w.]*\.json)$|^(pnpm-[\w.]+|vitest\.config\.ts)$/;
+const CONFIGURATION = /(^|\/)(package\.json|tsconfig[\w.]*\.json)$|^pnpm-[\w.]+$/;
 /** What goes into the bundle, or builds it. */
 const BUNDLED = /^(packages|peer|ui|scripts)\//;
 /** What the Debian package and the images add to the bundle. */
@@ -23,8 +23,9 @@ export function affectedTests(
   changed: readonly string[],
   repository: Repository,
 ): TestFile[] {
-  if (changed.some((path) => CONFIGURATION.test(path))) return [...tests];
   const dependents = dependentsOf(changed, repository);
+  if (dependents.has("vitest.config.ts") || changed.some((path) => CONFIGURATION.test(path)))
+    return [...tests];
   const shipped = changed.filter((path) => !NOT_SHIPPED.test(path));
   const changesBundle = shipped.some((path) => BUNDLED.test(path));
   const changesPackage = shipped.some((path) => PACKAGED.test(path));

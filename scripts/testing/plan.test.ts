@@ -26,8 +26,8 @@ describe("npm test", () => {
   it("runs all other tests as the suite system, and clusters one at a time", () => {
     expect(plan("system").map(({ name, sharing }) => [name, sharing])).toEqual([
       ["first-start", "alone"],
-      ["on-a-cluster", "one-of-its-kind"],
-      ["pods", "one-of-its-kind"],
+      ["on-a-cluster", "cluster"],
+      ["pods", "cluster"],
       ["on-machines", "any"],
       ["test/integration/damaged-files.test.ts", "any"],
       ["as-root", "any"],

@@ -34,7 +34,15 @@ describe("runJobs", () => {
   });
 
   it("keeps clusters apart, and fills the other slot meanwhile", async () => {
-    const sharing = { a: "one-of-its-kind", b: "one-of-its-kind", c: "any", d: "any" } as const;
+    const sharing = { a: "cluster", b: "cluster", c: "any", d: "any" } as const;
     expect(await runningBefore("cadb", sharing)).toEqual(["ac", "ad", "db", "b"]);
+  });
+
+  it("measures latencies only when no cluster runs", async () => {
+    expect(await runningBefore("abc", { a: "cluster", b: "latency", c: "latency" })).toEqual([
+      "a",
+      "bc",
+      "c",
+    ]);
   });
 });

@@ -30,5 +30,5 @@ export async function runJobs(
 
 function canShare(one: Job, other: Job): boolean {
   const both = [one.sharing, other.sharing];
-  return !both.includes("alone") && both.includes("any");
+  return !both.includes("alone") && (!both.includes("cluster") || both.includes("any"));
 }

@@ -1,86 +1,21 @@
 import { randomBytes } from "node:crypto";
 import { connect, createServer, type Socket } from "node:net";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
-import { Worker } from "node:worker_threads";
 import { generateKeyPair } from "@libp2p/crypto/keys";
 import { multiaddr } from "@multiformats/multiaddr";
-import { type Logger, silentLogger, systemClock, type Unsubscribe } from "@pi-controller/runtime";
-import type { NodeId } from "@pi-controller/schema";
+import { silentLogger, systemClock } from "@pi-controller/runtime";
 import { afterEach, describe, expect, it } from "vitest";
-import type { ConnectionGater, NetworkKeys } from "../gating/ports.ts";
-import { createTestPeer, createTestRequests, type TestPeer, until } from "../testing/libp2p-peer.ts";
+import type { NetworkKeys } from "../gating/ports.ts";
+import { createTestRequests, type TestPeer, until } from "../testing/libp2p-peer.ts";
 import { createNode, type Node } from "./create-node.ts";
+import { addressOf, expectFriendServed, startHome } from "./strangers.fixture.ts";
 
-const MEGABYTE = 1024 * 1024;
 const KEY = new Uint8Array(32).fill(7);
 const networkKeys: NetworkKeys = { accepted: () => [KEY], dialling: () => KEY };
-
-/** Allows those on its list, and counts how often it said no. */
-class Roster implements ConnectionGater {
-  readonly #members = new Set<NodeId>();
-  readonly #listeners = new Set<() => void>();
-  refusals = 0;
-
-  allows(peer: NodeId): boolean {
-    const member = this.#members.has(peer);
-    if (!member) this.refusals++;
-    return member;
-  }
-
-  observe(listener: () => void): Unsubscribe {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
-  }
-
-  add(...peers: NodeId[]): void {
-    for (const peer of peers) this.#members.add(peer);
-  }
-
-  remove(peer: NodeId): void {
-    this.#members.delete(peer);
-    for (const listener of this.#listeners) listener();
-  }
-}
 
 const closers: (() => unknown)[] = [];
 afterEach(async () => {
   for (const close of closers.splice(0).toReversed()) await close();
 });
-
-interface Home {
-  readonly victim: TestPeer;
-  readonly friend: TestPeer;
-  readonly roster: Roster;
-  /** What the victim logged. */
-  readonly lines: readonly string[];
-}
-
-/** Two members, one of which listens. */
-async function startHome(options: { networkKeys?: NetworkKeys } = {}): Promise<Home> {
-  const roster = new Roster();
-  const lines: string[] = [];
-  const keep = (_fields: object, message: string) => void lines.push(message);
-  const logger: Logger = { debug: keep, info: keep, warn: keep, error: keep };
-  const victim = await createTestPeer({ ...options, gater: roster, logger });
-  const friend = await createTestPeer({ ...options, listen: [] });
-  roster.add(victim.network.self, friend.network.self);
-  victim.network.handle("test.echo", async ({ payload }) => payload);
-  victim.gossip.subscribe("test.news", () => undefined);
-  for (const { network } of [victim, friend]) {
-    await network.start(new AbortController().signal);
-    closers.push(() => network.stop());
-  }
-  friend.addressBook.add(victim.network.self, victim.network.status().addresses);
-  return { victim, friend, roster, lines };
-}
-
-async function expectFriendServed({ victim, friend }: Home): Promise<void> {
-  const answer = await friend.network.request(victim.network.self, "test.echo", new Uint8Array([7]), {
-    timeoutMs: 5_000,
-  });
-  expect([...answer]).toEqual([7]);
-}
 
 /** A libp2p node with all that there is, whose id nobody knows. */
 async function startStranger(strangerKeys?: NetworkKeys): Promise<Node> {
@@ -98,10 +33,6 @@ async function startStranger(strangerKeys?: NetworkKeys): Promise<Node> {
   await stranger.start();
   closers.push(() => stranger.stop());
   return stranger;
-}
-
-function addressOf({ network }: { network: { status(): { addresses: readonly string[] } } }): string {
-  return network.status().addresses[0] as string;
 }
 
 /** What comes of trying to speak a protocol. */
@@ -247,27 +178,6 @@ describe("libp2pNetwork among strangers", () => {
       expect(bytes.includes(word), word).toBe(false);
     }
   });
-
-  // What is garbage already says nothing about what is kept.
-  it("keeps nothing of 2,000 strangers that it turned away", async () => {
-    setFlagsFromString("--expose-gc");
-    const collectGarbage = runInNewContext("gc") as () => void;
-    const heldBytes = () => {
-      collectGarbage();
-      const { heapUsed, arrayBuffers } = process.memoryUsage();
-      return heapUsed + arrayBuffers;
-    };
-    const home = await startHome();
-    const callers = new Worker(strangersProgram(), { eval: true, workerData: addressOf(home.victim) });
-    closers.push(() => callers.terminate());
-    await until(() => home.roster.refusals >= 300, 60_000);
-    const before = heldBytes();
-    await until(() => home.roster.refusals >= 2_300, 120_000);
-    const after = heldBytes();
-    await callers.terminate();
-    expect(after - before).toBeLessThan(2 * MEGABYTE);
-    await expectFriendServed(home);
-  }, 240_000);
 });
 
 describe("libp2pRequests", () => {
@@ -332,24 +242,3 @@ describe("libp2pRequests", () => {
     expect(await speak(stranger, addressOf(pending), "/pi-controller/pending/request/1")).toBe("spoken");
   }, 20_000);
 });
-
-/** Dials again and again, each time under a new id. */
-function strangersProgram(): string {
-  const module = (name: string) => JSON.stringify(new URL(name, import.meta.url).href);
-  return `
-    const { workerData } = require("node:worker_threads");
-    void (async () => {
-      const { createTestPeer } = await import(${module("../testing/libp2p-peer.ts")});
-      const callAgain = async () => {
-        for (;;) {
-          const { network } = await createTestPeer({ listen: [] });
-          await network.start(new AbortController().signal);
-          const { outcome } = await network.dial({ addresses: [workerData] }, 5000);
-          if (outcome === "connected") process.exit(1);
-          await network.stop();
-        }
-      };
-      await Promise.all([callAgain(), callAgain(), callAgain(), callAgain()]);
-    })();
-  `;
-}

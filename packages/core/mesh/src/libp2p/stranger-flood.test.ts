@@ -1,0 +1,50 @@
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { Worker } from "node:worker_threads";
+import { expect, it, onTestFinished } from "vitest";
+import { until } from "../testing/libp2p-peer.ts";
+import { addressOf, expectFriendServed, startHome } from "./strangers.fixture.ts";
+
+const MEGABYTE = 1024 * 1024;
+
+// What is garbage already says nothing about what is kept.
+it("libp2pNetwork keeps nothing of 2,000 strangers that it turned away", async () => {
+  setFlagsFromString("--expose-gc");
+  const collectGarbage = runInNewContext("gc") as () => void;
+  const heldBytes = () => {
+    collectGarbage();
+    const { heapUsed, arrayBuffers } = process.memoryUsage();
+    return heapUsed + arrayBuffers;
+  };
+  const home = await startHome();
+  const callers = new Worker(strangersProgram(), { eval: true, workerData: addressOf(home.victim) });
+  onTestFinished(async () => void (await callers.terminate()));
+  await until(() => home.roster.refusals >= 300, 60_000);
+  const before = heldBytes();
+  await until(() => home.roster.refusals >= 2_300, 120_000);
+  const after = heldBytes();
+  await callers.terminate();
+  expect(after - before).toBeLessThan(2 * MEGABYTE);
+  await expectFriendServed(home);
+}, 240_000);
+
+/** Dials again and again, each time under a new id. */
+function strangersProgram(): string {
+  const module = (name: string) => JSON.stringify(new URL(name, import.meta.url).href);
+  return `
+    const { workerData } = require("node:worker_threads");
+    void (async () => {
+      const { createTestPeer } = await import(${module("../testing/libp2p-peer.ts")});
+      const callAgain = async () => {
+        for (;;) {
+          const { network } = await createTestPeer({ listen: [] });
+          await network.start(new AbortController().signal);
+          const { outcome } = await network.dial({ addresses: [workerData] }, 5000);
+          if (outcome === "connected") process.exit(1);
+          await network.stop();
+        }
+      };
+      await Promise.all([callAgain(), callAgain(), callAgain(), callAgain()]);
+    })();
+  `;
+}

@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { type Logger, seededRandom, silentLogger, ulidFactory } from "@pi-controller/runtime";
-import { VirtualClock } from "@pi-controller/runtime/testing";
+import { cpuTimeMs, VirtualClock } from "@pi-controller/runtime/testing";
 import type { MeshError, MeshEvent } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { EventLog, type EventLogOptions } from "./event-log.ts";
@@ -338,11 +338,12 @@ describe("EventLog", () => {
   it("is fast enough for a burst: 10,000 events with all of them read back", async () => {
     const { log, add } = make({ maxEvents: 20_000 });
     await log.start();
-    const startedMs = performance.now();
-    add(10_000);
-    expect(log.latestSequence).toBe(10_000);
-    expect(log.query({ types: ["hardware.*"] }, { limit: 100 }).items).toEqual([]);
-    // A loose bound for a shared machine: it takes about 150 ms on an idle one.
-    expect(performance.now() - startedMs).toBeLessThan(5_000);
+    const spentMs = await cpuTimeMs(() => {
+      add(10_000);
+      expect(log.latestSequence).toBe(10_000);
+      expect(log.query({ types: ["hardware.*"] }, { limit: 100 }).items).toEqual([]);
+    });
+    // It takes about 150 ms; the bound leaves room for slower processors.
+    expect(spentMs).toBeLessThan(5_000);
   });
 });

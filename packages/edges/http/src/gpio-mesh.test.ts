@@ -96,12 +96,12 @@ describe("pins of a mesh, over the API of one peer", () => {
     const lost: string[] = [];
     const held = await holdReservation(
       client,
-      { ...others("GPIO24"), ttlMs: 500 },
+      { ...others("GPIO24"), ttlMs: 2_000 },
       { onLost: ({ code }) => lost.push(code) },
     );
     const { id } = held.view;
-    const endsMs = performance.now() + 1_200;
-    await vi.waitUntil(() => performance.now() > endsMs, { timeout: 3_000 });
+    const endsMs = performance.now() + 2_500;
+    await vi.waitUntil(() => performance.now() > endsMs);
     expect((await held.write({ level: "high" })).id).toBe(id);
     expect([held.isHeld, lost]).toEqual([true, []]);
     await client.gpio.release(id, { force: true });

@@ -1,3 +1,4 @@
+import { cpuTimeMs } from "@pi-controller/runtime/testing";
 import type { MeshError, Resource, Verb } from "@pi-controller/schema";
 import { TEST_PASSWORD, type TestMesh, testMesh, testNode } from "@pi-controller/trust/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -197,9 +198,10 @@ describe("CredentialAuthenticator", () => {
         }
       };
       for (let count = 0; count < 500; count++) await once();
-      const startedMs = performance.now();
-      for (let count = 0; count < 2_000; count++) await once();
-      const microseconds = ((performance.now() - startedMs) / 2_000) * 1_000;
+      const totalMs = await cpuTimeMs(async () => {
+        for (let count = 0; count < 2_000; count++) await once();
+      });
+      const microseconds = (totalMs / 2_000) * 1_000;
       // 2 us, and 7 for the 800 characters of a JWT, where a hot read takes 300. Loose, for a shared machine.
       expect(microseconds).toBeLessThan(100);
     }

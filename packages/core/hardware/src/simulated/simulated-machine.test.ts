@@ -1,5 +1,5 @@
 import { seededRandom } from "@pi-controller/runtime";
-import { VirtualClock } from "@pi-controller/runtime/testing";
+import { cpuTimeMs, VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { describeMachineContract } from "../testing/machine-contract.ts";
 import { type SimulatedBoardName, simulatedBoardNames } from "./boards.ts";
@@ -105,9 +105,8 @@ describe("a simulated board", () => {
     const { clock, machine } = make();
     const before = await machine.sample();
     await clock.advance(86_400_000);
-    const startedMs = performance.now();
+    expect(await cpuTimeMs(() => machine.sample())).toBeLessThan(100);
     const after = await machine.sample();
-    expect(performance.now() - startedMs).toBeLessThan(100);
     expect(after.uptimeSeconds - before.uptimeSeconds).toBeCloseTo(86_400, 0);
   });
 });

@@ -1,3 +1,4 @@
+export { cpuTimeMs } from "./cpu-time.ts";
 export { MachineClock } from "./machine-clock.ts";
 export { canMountDisks, mountSmallDisk, type SmallDisk } from "./small-disk.ts";
 export { VirtualClock } from "./virtual-clock.ts";

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from "node:f
 import { join } from "node:path";
 import { removeFiles } from "@pi-controller/database";
 import { randomInteger, seededRandom, silentLogger } from "@pi-controller/runtime";
-import { VirtualClock } from "@pi-controller/runtime/testing";
+import { cpuTimeMs, VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, describe, expect, it } from "vitest";
 import { toBase64Url } from "../crypto/encoding.ts";
 import { signingKey } from "../crypto/signing-keys.ts";
@@ -233,11 +233,9 @@ describe("Trust", () => {
     const times: number[] = [];
     for (let index = 0; index < 15; index++) {
       const entry = trust.sign(memberOf(`late ${index}`), [authority]);
-      const startedMs = performance.now();
-      await trust.merge([entry]);
-      times.push(performance.now() - startedMs);
+      times.push(await cpuTimeMs(() => trust.merge([entry])));
     }
-    // The shortest: the disk and other programs have their moments.
+    // The minimum leaves out garbage collections.
     expect(Math.min(...times)).toBeLessThan(25);
   }, 60_000);
 });

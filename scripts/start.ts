@@ -6,9 +6,8 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { makeDirectory } from "../packages/core/runtime/src/files.ts";
-import { type K3sMirror, startK3sMirror } from "../test/k3s/mirror.ts";
-import { prepareForStandIn } from "../test/k3s/simulated-machine.ts";
 import { buildUi, uiDirectory } from "./build-ui.ts";
+import { startDemoClusters } from "./demo-clusters.ts";
 import {
   askAt,
   claimMesh,
@@ -29,8 +28,6 @@ Usage: npm start -- [flags]
   --log-level LEVELS    what the peers log, such as info or warn,mesh=debug (default warn)
   --help                print this help and exit
 `;
-/** What clusters can be made of here: a stand-in for K3s, as nothing of a simulated machine is real. */
-const K3S_VERSIONS = ["v1.37.2+k3s1", "v1.37.1+k3s1"];
 /** Any three of the first four can be servers of a cluster; with four or more a plan has three by itself. */
 const BOARDS = [
   "simulated-pi-5",
@@ -112,7 +109,7 @@ async function freePorts(first: number, count: number): Promise<number[]> {
 function startPeer(index: number, ports: { readonly api: number; readonly mesh: number }): Peer {
   const name = nameOf(index);
   const ownDirectory = join(dataDirectory, name);
-  prepareForStandIn(ownDirectory);
+  clusters.prepare(ownDirectory);
   const [program, ...nodeFlags] = nodeCommand;
   const programArguments = [
     ...nodeFlags,
@@ -121,7 +118,7 @@ function startPeer(index: number, ports: { readonly api: number; readonly mesh: 
     ...["--port", String(ports.api), "--mesh-port", String(ports.mesh)],
     ...["--board", BOARDS[index % BOARDS.length] ?? "", "--ui-dir", uiDirectory],
     ...["--log-level", flags["log-level"], "--log-format", "pretty"],
-    ...k3sMirror.flags,
+    ...clusters.flags,
     ...(index === 0 ? [] : ["--join-token-file", joinTokenFile(name)]),
     // Nothing of this leaves the machine, multicast neither: they are told where the first one is.
     "--no-mdns",
@@ -287,7 +284,10 @@ const dataDirectory =
 makeDirectory(dataDirectory, 0o700);
 /** The login of the mesh, for the next start with the same `--data-dir`. */
 const loginFile = join(dataDirectory, "login.json");
-const k3sMirror: K3sMirror = await startK3sMirror(join(dataDirectory, "k3s-releases"), K3S_VERSIONS);
+const clusters = await startDemoClusters(dataDirectory).catch((error: unknown) => {
+  console.error(error instanceof Error ? error.message : String(error));
+  return process.exit(1);
+});
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, stop);
 stopWithParent();
 
@@ -326,6 +326,8 @@ async function run(first: (typeof ports)[number], others: typeof ports): Promise
   console.log(`
 Try it:
 ${tips(peers).join("\n")}
+
+${clusters.description}
 
 A mesh of ${peers.length} ${peers.length === 1 ? "peer" : "peers"} is running after ${secondsSince(startedMs)}. Ctrl-C ends it.
 Open any of these pages:

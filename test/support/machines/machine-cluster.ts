@@ -1,0 +1,104 @@
+import type { ClusterChange } from "@pi-controller/clusters";
+import type { NodePage } from "@pi-controller/schema";
+import { writeRelease } from "../../k3s/mirror.ts";
+import { KUBERNETES_VERSION } from "../kubernetes-tools.ts";
+import type { Cleanup } from "../peer-process.ts";
+import { waitFor } from "../wait.ts";
+import { type ClusterAdmin, clusterAdmin } from "./cluster-admin.ts";
+import { writeClusterImages } from "./cluster-images.ts";
+import { succeeds } from "./installed-peer.ts";
+import type { Machine } from "./machine.ts";
+import { type MachineMesh, startMachineMesh } from "./machine-mesh.ts";
+
+/** The K3s release that the stand-in claims to be on machines. */
+export const K3S_VERSION = `v${KUBERNETES_VERSION}+k3s1`;
+
+/** A deadline for {@link startMachineCluster} that allows for building the package and the machines' system. */
+export const CLUSTER_WITHIN_MS = 900_000;
+
+const CLUSTER = "home";
+const CREATED_WITHIN_MS = 600_000;
+const PATIENTLY = { withinMs: 120_000, everyMs: 250 };
+const IMPORT_DIRECTORY = "/var/lib/pi-controller/import";
+
+/** The cluster `home`, which the product has created on machines. Real kubelets run its pods. */
+export interface MachineCluster extends MachineMesh, ClusterAdmin {
+  /** Kills one part of K3s, such as `kubelet` or `apiserver`. Resolves once its successor has been started. */
+  readonly restartPart: (machine: string, part: string) => Promise<void>;
+  /** Cuts a machine's power and boots it again. Resolves when its units have started. */
+  readonly cutPower: (machine: string) => Promise<void>;
+}
+
+export interface MachineClusterOptions {
+  /** The machines' names; `pi-a` and `pi-b` by default. */
+  readonly names?: readonly string[];
+  /** How many of the first machines are servers; one by default. */
+  readonly servers?: number;
+}
+
+/**
+ * Needs `capabilities.kubernetesMachines`.
+ *
+ * @returns the cluster, once it accepts pods and Pi-Controller's own resources
+ */
+export async function startMachineCluster(
+  cleanup: Cleanup,
+  { names = ["pi-a", "pi-b"], servers = 1 }: MachineClusterOptions = {},
+): Promise<MachineCluster> {
+  const mesh = await startMachineMesh(cleanup, names);
+  await importRelease(mesh, await writeClusterRelease(cleanup));
+  await createCluster(mesh, servers);
+  const kubeconfig = await mesh.pictl("clusters", "kubeconfig", CLUSTER);
+  const admin = clusterAdmin(cleanup, mesh.lan.addHost("laptop"), kubeconfig);
+  const isUsable = () =>
+    admin.shell(`
+      kubectl get serviceaccount/default deviceclass/pin.pi-controller.io
+      kubectl wait --for=condition=Established crd/gpiopins.hardware.pi-controller.io`);
+  await waitFor("the cluster accepts pods and pins", isUsable, PATIENTLY);
+  return {
+    ...mesh,
+    ...admin,
+    restartPart: (name, part) => restartPart(mesh.machine(name), part),
+    async cutPower(name) {
+      await mesh.machine(name).pullPlug();
+      await mesh.machine(name).powerOn();
+    },
+  };
+}
+
+/** @returns a directory with the files of {@link K3S_VERSION}: the stand-in as its program, and the test image */
+export async function writeClusterRelease(cleanup: Cleanup): Promise<string> {
+  const directory = cleanup.temporaryDirectory();
+  const images = await writeClusterImages(cleanup.temporaryDirectory());
+  await writeRelease(directory, K3S_VERSION, { images });
+  return directory;
+}
+
+/** Gives a mesh the files of {@link writeClusterRelease}, as people without internet do. */
+export async function importRelease(
+  { machines: [first], command }: MachineMesh,
+  directory: string,
+): Promise<void> {
+  await first.copy(directory, IMPORT_DIRECTORY);
+  await first.run(["chown", "--recursive", "pi-controller:", IMPORT_DIRECTORY]);
+  await command("POST", "k3s-releases/import", { version: K3S_VERSION });
+}
+
+/** Has a mesh create the cluster `home` on all its machines. Resolves when Kubernetes reports them ready. */
+export async function createCluster({ machines, command }: MachineMesh, servers: number): Promise<void> {
+  const { items } = await command<NodePage>("GET", "nodes");
+  const nodes = machines.map(({ name }, index) => ({
+    node: items.find((node) => node.name === name)?.id,
+    role: index < servers ? "server" : "agent",
+  }));
+  const request = { id: CLUSTER, nodes, version: K3S_VERSION };
+  const { operation } = await command<ClusterChange>("POST", "clusters", request);
+  await succeeds(command, operation, CREATED_WITHIN_MS);
+}
+
+async function restartPart(machine: Machine, part: string): Promise<void> {
+  const readPid = () => machine.run(["cat", `/run/k3s/${part}.pid`]);
+  const pid = await readPid();
+  await machine.run(["kill", "-KILL", pid]);
+  await waitFor(`${part} runs again`, async () => ![pid, ""].includes(await readPid()), PATIENTLY);
+}

@@ -13,6 +13,8 @@ export interface ClusterAdmin {
   readonly get: <T>(...args: readonly string[]) => Promise<T>;
   /** Runs `kubectl apply` on YAML text or on objects. */
   readonly apply: (manifests: string | readonly object[], ...args: readonly string[]) => Promise<string>;
+  /** Waits until an object, such as `pod/blink`, exists and is ready. */
+  readonly becomesReady: (...what: readonly string[]) => Promise<void>;
   /**
    * Runs a script that may use kubectl and helm, and stops at its first failing command.
    *
@@ -48,6 +50,11 @@ export function clusterAdmin(cleanup: Cleanup, laptop: Host, kubeconfig: string)
           ? manifests
           : JSON.stringify({ apiVersion: "v1", kind: "List", items: manifests });
       return run(["kubectl", "apply", "--filename=-", ...args], text);
+    },
+    async becomesReady(...what) {
+      for (const condition of ["create", "condition=Ready"]) {
+        await run(["kubectl", "wait", `--for=${condition}`, "--timeout=3m", ...what]);
+      }
     },
     shell(script, files = {}) {
       for (const [name, text] of Object.entries(files)) writeFileSync(join(home, name), text);

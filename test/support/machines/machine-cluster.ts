@@ -96,7 +96,8 @@ export async function createCluster({ machines, command }: MachineMesh, servers:
   await succeeds(command, operation, CREATED_WITHIN_MS);
 }
 
-async function restartPart(machine: Machine, part: string): Promise<void> {
+/** See {@link MachineCluster.restartPart}. */
+export async function restartPart(machine: Machine, part: string): Promise<void> {
   const readPid = () => machine.run(["cat", `/run/k3s/${part}.pid`]);
   const pid = await readPid();
   await machine.run(["kill", "-KILL", pid]);

@@ -61,8 +61,9 @@ export async function startMachineMesh(cleanup: Cleanup, names: readonly string[
 }
 
 async function logIn(machine: Machine, { userName, password }: MeshAccess): Promise<MachineMesh["pictl"]> {
-  const pictl = (...args: readonly string[]) =>
-    machine.run(["env", `PICTL_PASSWORD=${password}`, "pictl", ...args]);
+  // On standard input, the password stays out of the error of a command that fails.
+  const withPassword = ["sh", "-c", 'PICTL_PASSWORD=$(cat) exec "$@"', "sh"];
+  const pictl = (...args: readonly string[]) => machine.run([...withPassword, "pictl", ...args], password);
   const root = await machine.run(["curl", "--fail", "--silent", `http://127.0.0.1:${PORT}/root.pem`]);
   const { fingerprint256 } = new X509Certificate(root);
   const url = `https://${machine.host.address}:${PORT}`;

@@ -14,8 +14,8 @@ export async function install(machine: Machine, packageFile: string): Promise<st
   return machine.run(["apt-get", "install", "--yes", "--quiet", "/root/pi-controller.deb"]);
 }
 
-/** Asks the API of a machine over HTTPS, from another machine. */
-export function askOver(from: Machine, to: Machine, port = PORT): AskApi {
+/** Asks the API of a machine over HTTPS, from another host. */
+export function askOver(from: Pick<Machine, "host">, to: Machine, port = PORT): AskApi {
   return async (path, request) => {
     const { status, headers, text } = await askFrom(
       from.host,

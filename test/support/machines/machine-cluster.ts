@@ -3,6 +3,7 @@ import type { NodePage } from "@pi-controller/schema";
 import { writeRelease } from "../../k3s/mirror.ts";
 import { KUBERNETES_VERSION } from "../kubernetes-tools.ts";
 import type { Cleanup } from "../peer-process.ts";
+import { relayTo } from "../relay.ts";
 import { waitFor } from "../wait.ts";
 import { type ClusterAdmin, clusterAdmin } from "./cluster-admin.ts";
 import { writeClusterImages } from "./cluster-images.ts";
@@ -17,6 +18,7 @@ export const K3S_VERSION = `v${KUBERNETES_VERSION}+k3s1`;
 export const CLUSTER_WITHIN_MS = 900_000;
 
 const CLUSTER = "home";
+const API_PORT = 6443;
 const CREATED_WITHIN_MS = 600_000;
 const PATIENTLY = { withinMs: 120_000, everyMs: 250 };
 const IMPORT_DIRECTORY = "/var/lib/pi-controller/import";
@@ -94,6 +96,13 @@ export async function createCluster({ machines, command }: MachineMesh, servers:
   const request = { id: CLUSTER, nodes, version: K3S_VERSION };
   const { operation } = await command<ClusterChange>("POST", "clusters", request);
   await succeeds(command, operation, CREATED_WITHIN_MS);
+}
+
+/** @returns an admin's kubeconfig with which this process, outside the machines' network, reaches a server */
+export async function relayedKubeconfig(cleanup: Cleanup, server: Machine): Promise<string> {
+  const port = await relayTo(cleanup, server.host, API_PORT);
+  const kubeconfig = await server.run(["cat", "/etc/rancher/k3s/k3s.yaml"]);
+  return kubeconfig.replace(`:${API_PORT}`, `:${port}`);
 }
 
 /** See {@link MachineCluster.restartPart}. */

@@ -13,6 +13,8 @@ export interface MachineLanOptions {
   readonly system?: string;
   /** Lets the machines run a real kubelet. They get its programs in /opt/kubernetes and /opt/kubernetes-tools. */
   readonly kubernetes?: boolean;
+  /** Whether the switch carries multicast, as it does by default. */
+  readonly multicast?: boolean;
 }
 
 /**
@@ -40,7 +42,7 @@ export class MachineLan {
   static async start(cleanup: Cleanup, options: MachineLanOptions = {}): Promise<MachineLan> {
     const system = options.system ?? (await debianSystem(options.packages));
     const directory = cleanup.temporaryDirectory("pi-controller-machines-");
-    const ethernet = new Ethernet();
+    const ethernet = new Ethernet({ multicast: options.multicast ?? true });
     cleanup.add(() => ethernet.remove());
     return new MachineLan(cleanup, ethernet, directory, { system, kubernetes: options.kubernetes ?? false });
   }

@@ -399,8 +399,8 @@ spec:
     name: v1
     schema:
       openAPIV3Schema:
-        description: Limits what the objects of a namespace may hold of the pins and
-          buses of the cluster's nodes.
+        description: Limits what the objects and pods of a namespace may hold of the
+          pins and buses of the cluster's nodes.
         properties:
           apiVersion:
             type: string
@@ -415,13 +415,15 @@ spec:
                   a limit stay pending until there is room.
                 properties:
                   gpiopins:
-                    description: How many GPIOPins the namespace may have.
+                    description: How many GPIOPins and pins claimed by pods the namespace
+                      may have.
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: must be a whole number such as 10
                       rule: 'type(self) == int ? self >= 0 && self <= 999999 : self.matches(''^[0-9]{1,6}$'')'
                   i2cdevices:
-                    description: How many I2CDevices the namespace may have.
+                    description: How many I2CDevices and I2C addresses claimed by
+                      pods the namespace may have.
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: must be a whole number such as 10
@@ -441,7 +443,8 @@ spec:
                     - message: must be a whole number such as 10
                       rule: 'type(self) == int ? self >= 0 && self <= 999999 : self.matches(''^[0-9]{1,6}$'')'
                   spidevices:
-                    description: How many SPIDevices the namespace may have.
+                    description: How many SPIDevices and SPI devices claimed by pods
+                      the namespace may have.
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: must be a whole number such as 10
@@ -452,6 +455,26 @@ spec:
             type: object
           status:
             properties:
+              claims:
+                description: The allocated ResourceClaims of the namespace. A pod
+                  gets its pins once its claim is admitted.
+                items:
+                  properties:
+                    admitted:
+                      type: boolean
+                    message:
+                      description: Why the claim is not admitted.
+                      type: string
+                    name:
+                      type: string
+                    uid:
+                      type: string
+                  required:
+                  - name
+                  - uid
+                  - admitted
+                  type: object
+                type: array
               hard:
                 description: The limits that are enforced.
                 properties:
@@ -1144,14 +1167,22 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
-  # By which the cluster is told from others.
+  # To tell a pod when it waits for a pin that its own Deployment holds.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
+  # An annotation makes the kubelet retry a pod as soon as its pin is available.
+  - apiGroups: [""]
+    resources: [pods/status]
+    verbs: [patch]
+  # Its UID identifies the cluster.
   - apiGroups: [""]
     resources: [namespaces]
     resourceNames: [kube-system]
     verbs: [get]
   - apiGroups: [resource.k8s.io]
     resources: [resourceclaims]
-    verbs: [get, list]
+    verbs: [get, list, watch]
   - apiGroups: [resource.k8s.io]
     resources: [resourceslices]
     verbs: [get, list, watch, create, update]

@@ -18,14 +18,22 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
-  # By which the cluster is told from others.
+  # To tell a pod when it waits for a pin that its own Deployment holds.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
+  # An annotation makes the kubelet retry a pod as soon as its pin is available.
+  - apiGroups: [""]
+    resources: [pods/status]
+    verbs: [patch]
+  # Its UID identifies the cluster.
   - apiGroups: [""]
     resources: [namespaces]
     resourceNames: [kube-system]
     verbs: [get]
   - apiGroups: [resource.k8s.io]
     resources: [resourceclaims]
-    verbs: [get, list]
+    verbs: [get, list, watch]
   - apiGroups: [resource.k8s.io]
     resources: [resourceslices]
     verbs: [get, list, watch, create, update]

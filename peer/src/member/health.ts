@@ -1,4 +1,5 @@
 import type { Documents } from "@pi-controller/document";
+import type { Feature } from "@pi-controller/feature";
 import type { Health, StorageProblem } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
 import type { OwnHost } from "../machine/host.ts";
@@ -10,6 +11,7 @@ export interface HealthComponents {
   readonly documents: Pick<Documents, "status">;
   readonly trust: Pick<Trust, "clockStatus">;
   readonly host: Pick<OwnHost, "describe">;
+  readonly features: readonly Pick<Feature, "healthChecks">[];
   /** Why nothing was written from the start on. */
   readonly disk: DiskRefusal | undefined;
 }
@@ -21,7 +23,7 @@ export function storageProblem({ disk, documents }: HealthComponents): StoragePr
 }
 
 /** Whether this peer does its work: for supervisors and load balancers. */
-export function healthOf({ disk, documents, host, trust }: HealthComponents, phase: Phase): Health {
+export function healthOf({ disk, documents, features, host, trust }: HealthComponents, phase: Phase): Health {
   const refusal = disk?.refusal.message ?? documents.status().refusal;
   const behind = trust.clockStatus();
   return {
@@ -39,6 +41,7 @@ export function healthOf({ disk, documents, host, trust }: HealthComponents, pha
       },
       // A peer does all the rest without it.
       { name: "machine", ok: true, detail: host.describe() },
+      ...features.flatMap(({ healthChecks }) => healthChecks?.() ?? []),
     ],
   };
 }

@@ -265,7 +265,7 @@ export async function createMemberStage(
   if (identity.isContested) void pins.suspend(contested([]));
   const [installation] = core.features.flatMap((feature) => feature.installation ?? []);
   if (installation === undefined) throw new Error("No feature installs new machines");
-  const health = { documents, trust, host: ownHost, disk };
+  const health = { documents, trust, host: ownHost, disk, features: core.features };
   const api: Api = createApi(
     {
       ...component("api"),

@@ -12,7 +12,7 @@ import type { Member } from "../member/feature-context.ts";
 /** Connects pins for Kubernetes with clusters and with the owners of pins. */
 export function kubernetesPorts(
   member: Member,
-  clusters: Pick<Clusters, "askServer" | "nodesOf" | "ownNode">,
+  clusters: Pick<Clusters, "askServer" | "nodesOf" | "ownNode" | "reportProblem">,
 ): KubernetesPorts {
   return {
     clusters,

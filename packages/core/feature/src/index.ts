@@ -9,7 +9,7 @@ import type { CallContext, Implementation, Procedures, Requester } from "@pi-con
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
-import type { Access, Board, NodeId } from "@pi-controller/schema";
+import type { Access, Board, Health, NodeId } from "@pi-controller/schema";
 
 /** What a feature adds to a peer. */
 export interface Feature {
@@ -28,6 +28,8 @@ export interface Feature {
   readonly verify?: (evidence: string) => Promise<Requester> | undefined;
   /** Addresses at which all nodes answer in turn; they go into each node's certificate. */
   readonly sharedAddresses?: () => readonly string[];
+  /** Listed by `/healthz` and `/readyz`. They do not affect the peer's readiness, since everything else still works. */
+  readonly healthChecks?: () => Health["checks"];
 }
 
 /** What the peer offers to every feature. A feature picks what it uses; what it needs of another feature is a port of its own. */

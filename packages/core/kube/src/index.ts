@@ -1,6 +1,6 @@
 export { KubeClient, KubeError, type KubeEvent, unlessNotFound, withKube } from "./kube-client.ts";
 export { KubeConnection } from "./kube-connection.ts";
-export { type KubeObject, KubeWatch, type KubeWatchComponents } from "./kube-watch.ts";
+export { isNewer, type KubeObject, KubeWatch, type KubeWatchComponents } from "./kube-watch.ts";
 export {
   formatKubeconfig,
   type KubeAccess,

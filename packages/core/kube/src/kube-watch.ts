@@ -11,6 +11,11 @@ export interface KubeObject {
   };
 }
 
+/** Compares two versions of one object. Kubernetes guarantees that resource versions are increasing integers. */
+export function isNewer(one: KubeObject, other: KubeObject): boolean {
+  return BigInt(one.metadata.resourceVersion) > BigInt(other.metadata.resourceVersion);
+}
+
 export interface KubeWatchComponents {
   readonly kube: Pick<KubeClient, "get" | "watch">;
   readonly clock: Clock;
@@ -25,11 +30,15 @@ export interface KubeWatchOptions<T extends KubeObject> {
   readonly onChange: (object: T, isGone: boolean) => void;
   /** The whole list is known, after the calls about what is in it: at first, and whenever it had to be read again. */
   readonly onListed?: () => void;
+  /** Called when the API refuses the list or the watch. The list is read again until `onListed` follows. */
+  readonly onRefused?: (error: KubeError) => void;
 }
 
 /** After that long the server ends a watch, which then goes on from where it was. */
 const WATCH_SECONDS = 300;
 const TOO_OLD = 410;
+/** Not authenticated, forbidden, or no such kind. */
+const REFUSED: ReadonlySet<number> = new Set([401, 403, 404]);
 /** A watch that ends sooner counts as one that failed, whatever ended it: a server that is going answers, too. */
 const STEADY_MS = 10_000;
 /** All is to be right a few seconds after the server is back. */
@@ -81,6 +90,10 @@ export class KubeWatch<T extends KubeObject> implements Service {
       if (error instanceof KubeError && error.status === TOO_OLD) this.#version = undefined;
       else if (error !== undefined && failures === 0)
         logger.info({ error, path: this.#options.path }, "A watch of Kubernetes has ended");
+      if (error instanceof KubeError && REFUSED.has(error.status)) {
+        this.#version = undefined;
+        this.#options.onRefused?.(error);
+      }
       failures++;
       await sleep(clock, backoffMs(failures, RETRY, random), signal).catch(() => undefined);
     }

@@ -11,7 +11,10 @@ import type { MeshPinsPort, OwnKubeNode } from "./ports.ts";
 
 /** What pins for Kubernetes need of clusters, of pins, and of the HTTP edge. */
 export interface KubernetesPorts extends Pick<PinDriverComponents, "openSocket"> {
-  readonly clusters: Pick<OverviewComponents, "askServer" | "nodesOf" | "ownNode">;
+  readonly clusters: Pick<OverviewComponents, "askServer" | "nodesOf" | "ownNode"> & {
+    /** Marks this node's cluster as degraded; undefined clears that. */
+    readonly reportProblem: (problem: string | undefined) => void;
+  };
   readonly meshPins: MeshPinsPort;
   readonly ownPins: PinDriverComponents["pins"];
 }
@@ -56,14 +59,23 @@ export function kubernetesFeature(
     places,
   };
   const evidence = new ClusterEvidence(components, options);
+  let controllerProblem: string | undefined;
+  const onProblem = (problem: string | undefined) => {
+    controllerProblem = problem;
+    clusters.reportProblem(problem);
+  };
   return {
     procedures: overviewProcedures(components),
     services: [
       guest,
       new LeftCluster(components, options),
-      new ElectedController(components, options),
+      new ElectedController({ ...components, onProblem }, options),
       new PinDriver({ ...components, host: nodeHost, openSocket, pins: ownPins }),
     ],
     verify: (text) => evidence.verify(text),
+    healthChecks: () =>
+      controllerProblem === undefined
+        ? []
+        : [{ name: "pins-controller", ok: false, detail: controllerProblem }],
   };
 }

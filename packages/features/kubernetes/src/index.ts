@@ -1,5 +1,4 @@
-export { GROUP, resourceKinds, VERSION } from "./contract/index.ts";
-export { customResourceDefinition } from "./definitions/custom-resources.ts";
+export { GROUP, VERSION } from "./contract/index.ts";
 export type { HeldDevice, NodeHostPort, NodePinsPort, OpenDeviceSocket } from "./driver/ports.ts";
 export { ClusterEvidence } from "./evidence/cluster-evidence.ts";
 export { type KubernetesPorts, kubernetesFeature } from "./feature.ts";

@@ -50,6 +50,17 @@ export function awaitsStop(placement: Placement, candidates: readonly Candidate[
   return candidates.some((candidate) => obstacleAt(placement, candidate) === STOPPED);
 }
 
+export function matchesSelector(
+  labels: Candidate["labels"],
+  nodeSelector: Placement["nodeSelector"],
+): boolean {
+  return missingLabel(labels, nodeSelector) === undefined;
+}
+
+function missingLabel(labels: Candidate["labels"], nodeSelector: Placement["nodeSelector"]) {
+  return Object.entries(nodeSelector).find(([name, value]) => labels?.[name] !== value);
+}
+
 /** How it is called whatever way it was written, for nodes whose pins are known. */
 export function promisedName(resource: string, pins: Candidate["pins"]): string {
   const gpio = typeof pins === "string" ? undefined : headerPinOf(resource, pins.header)?.gpio;
@@ -66,7 +77,7 @@ function heldAt({ pins, promised }: Candidate): number {
 function obstacleAt({ mode, nodeSelector, refusals, resource }: Placement, candidate: Candidate) {
   const { labels, node, pins, promised } = candidate;
   if (labels === undefined) return "not listed by Kubernetes";
-  const missing = Object.entries(nodeSelector).find(([name, value]) => labels[name] !== value);
+  const missing = missingLabel(labels, nodeSelector);
   if (missing !== undefined) return `has no label ${missing.join("=")}`;
   const refusal = refusals.get(node);
   if (typeof pins === "string") return refusal ?? pins;

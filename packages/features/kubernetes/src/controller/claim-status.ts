@@ -24,19 +24,65 @@ export function unreachable(kubeName: string, why = "it does not answer"): Situa
   return { kind: "unknown", message: `${kubeName} cannot say how the pin is: ${why}` };
 }
 
+/** For a node that Kubernetes lists, but that is not in the cluster according to the mesh. */
+export function unknownNode(kubeName: string): Situation {
+  const advice = "If it has gone for good, delete it with kubectl delete node, and the pin moves";
+  return unreachable(kubeName, `the mesh does not know it. ${advice}`);
+}
+
+/** @param kubeName the node that still holds an earlier reservation under the object's name, if known */
+export function awaitingRelease(kubeName: string | undefined): Situation {
+  const message = `${kubeName ?? "Its previous node"} has not yet released the pin that it held under this name`;
+  return { kind: "pending", reason: "AwaitingRelease", message };
+}
+
+/** An object that was requested during an emergency stop is not driven automatically when the stop is cleared. */
+export const STOPPED = {
+  kind: "pending",
+  reason: "Stopped",
+  message: "An emergency stop stands. Once it is cleared, change the spec (renewTime) to have the pin",
+} as const satisfies Situation;
+
+/** Whoever ended a reservation wanted the pin, so it is not requested again at once. */
+const AFTER_LOSS_MS = 30_000;
+
+/** @returns why an object that has lost its pin does not request it again now; undefined if it may */
+export function lostPin({ object, spec }: Claim, nowMs: number): Situation | undefined {
+  const { conditions, observedGeneration, reservation } = object.status ?? {};
+  const reserved = conditions?.find(({ type }) => type === "Reserved");
+  if (reservation === undefined || reserved === undefined) return undefined;
+  const wasHeld = reserved.status !== "False";
+  const watchdog = "watchdogSeconds" in spec ? spec.watchdogSeconds : undefined;
+  if (spec.leaseDurationSeconds !== undefined || watchdog !== undefined) {
+    if (!wasHeld && reserved.reason !== "Expired") return undefined;
+    if (observedGeneration !== object.metadata.generation) return undefined;
+    const message = "Nobody has renewed it in time. Set renewTime to the present time to have the pin again";
+    return { kind: "pending", reason: "Expired", message };
+  }
+  const sinceMs = nowMs - Date.parse(reserved.lastTransitionTime);
+  if (!wasHeld && (reserved.reason !== "Released" || sinceMs >= AFTER_LOSS_MS)) return undefined;
+  const message =
+    "Somebody has ended the reservation in the mesh. The pin is asked for again in half a minute";
+  return { kind: "pending", reason: "Released", message };
+}
+
 /**
  * Pure: what people see of an object.
  *
  * @param assignedNode the Kubernetes node that it is at; undefined for none
+ * @param generation of the spec that `situation` is about
  * @param now ISO 8601
  */
 export function statusFor(
   claim: Claim,
   situation: Situation,
-  { assignedNode, now }: { readonly assignedNode: string | undefined; readonly now: string },
+  {
+    assignedNode,
+    generation,
+    now,
+  }: { readonly assignedNode: string | undefined; readonly generation: number; readonly now: string },
 ): ClaimStatus {
-  const { metadata, status: before = {} } = claim.object;
-  const { generation = 1 } = metadata;
+  const { status: before = {} } = claim.object;
   const isObserved = situation.kind === "pending" || (situation.kind === "held" && situation.isSet);
   const observedGeneration = isObserved ? generation : before.observedGeneration;
   const conditions = conditionsOf(situation, assignedNode).map((condition): Condition => {

@@ -1,12 +1,12 @@
 import { type KubeClient, unlessNotFound } from "@pi-controller/kube";
 import type { Clock } from "@pi-controller/runtime";
-import { claimKinds, GROUP, VERSION } from "../contract/index.ts";
+import { claimKinds, collectionPath, GROUP, VERSION } from "../contract/index.ts";
 import { type KubeNews, tellOf } from "../kube-event.ts";
 import type { Claim, ClaimObject, ClaimStatus } from "./wanted.ts";
 
 /** Keeps an object until its pin is free. */
 const FINALIZER = `${GROUP}/pin`;
-/** By Kubernetes' name: the node that was chosen, before it is asked. So no other one is asked while nobody knows its answer. */
+/** A copy of `status.assignedNode`, which controllers of earlier releases read. Users can change or drop it. */
 const NODE = `${GROUP}/node`;
 
 export interface ClaimsApiComponents {
@@ -16,15 +16,20 @@ export interface ClaimsApiComponents {
 
 export function pathOf(kind: Claim["kind"], { name, namespace }: ClaimObject["metadata"]): string {
   const plural = claimKinds.find((resource) => resource.kind === kind)?.plural ?? "";
-  return `/apis/${GROUP}/${VERSION}/namespaces/${namespace}/${plural}/${name}`;
+  return `${collectionPath(plural, namespace)}/${name}`;
 }
 
-export function assignedNodeOf({ metadata }: ClaimObject): string | undefined {
+export function annotatedNodeOf({ metadata }: ClaimObject): string | undefined {
   return metadata.annotations?.[NODE];
 }
 
 export function hasFinalizer({ metadata }: ClaimObject): boolean {
   return metadata.finalizers?.includes(FINALIZER) ?? false;
+}
+
+/** Whether an object has the finalizer, and the annotation for that node. */
+export function isMarked(object: ClaimObject, kubeName: string): boolean {
+  return hasFinalizer(object) && annotatedNodeOf(object) === kubeName;
 }
 
 /** What the controller writes to objects. All of it throws KubeError, with status 409 when somebody else has written meanwhile. */
@@ -35,8 +40,26 @@ export class ClaimsApi {
     this.#components = components;
   }
 
-  /** Notes the node that is going to be asked, and keeps the object until that one has let go: one request for both. */
-  assign({ kind, object }: Claim, kubeName: string): Promise<ClaimObject> {
+  /**
+   * Records the node in the status, which `kubectl replace`, `apply` and `edit` cannot change.
+   *
+   * @param options.isBound whether the reservation that the status names was on that node
+   */
+  async assign(
+    { kind, object }: Claim,
+    kubeName: string,
+    { isBound }: { readonly isBound: boolean },
+  ): Promise<ClaimObject> {
+    if (object.status?.assignedNode === kubeName) return object;
+    return this.#components.kube.merge(`${pathOf(kind, object.metadata)}/status`, {
+      metadata: { resourceVersion: object.metadata.resourceVersion },
+      status: { assignedNode: kubeName, ...(isBound ? {} : { reservation: null }) },
+    });
+  }
+
+  /** Adds the finalizer and the annotation, or puts them back. */
+  async mark({ kind, object }: Claim, kubeName: string): Promise<ClaimObject> {
+    if (isMarked(object, kubeName)) return object;
     const { finalizers = [], resourceVersion } = object.metadata;
     return this.#components.kube.merge(pathOf(kind, object.metadata), {
       metadata: {
@@ -60,6 +83,8 @@ export class ClaimsApi {
     const removed = Object.keys(object.status ?? {}).filter((field) => status[field] === undefined);
     const lastUpdated = new Date(this.#components.clock.now()).toISOString();
     const change = {
+      // Without it, the status could land on a new object of the same name.
+      metadata: { resourceVersion: object.metadata.resourceVersion },
       status: { ...Object.fromEntries(removed.map((field) => [field, null])), ...status, lastUpdated },
     };
     const path = `${pathOf(kind, object.metadata)}/status`;

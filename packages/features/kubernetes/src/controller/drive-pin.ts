@@ -1,6 +1,6 @@
 import type { CallContext } from "@pi-controller/procedures";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
-import type { ClusterNode, HeldPin, MeshPinsPort } from "../ports.ts";
+import type { ClusterNode, Grant, HeldPin, MeshPinsPort } from "../ports.ts";
 import { type Situation, unreachable } from "./claim-status.ts";
 import { type Claim, hasBegunWith, valueFor } from "./wanted.ts";
 
@@ -28,7 +28,7 @@ export function isOver(error: unknown): error is MeshError {
 export interface DrivePinComponents {
   readonly pins: Pick<MeshPinsPort, "i2c" | "renew" | "write">;
   readonly context: () => CallContext;
-  /** As that of `PinClaims`. */
+  /** @throws if this peer is no longer the leader */
   readonly demandTerm: () => void;
 }
 
@@ -67,6 +67,26 @@ export async function drivePin(
     // Not tried again by itself: under an emergency stop somebody has to decide that the pin may go on.
     const reason = held.observed.stopped ? "Stopped" : "Refused";
     return { kind: "held", held, isSet: true, problem: { reason, message } };
+  }
+}
+
+/** @returns whether the reservation is known to have ended */
+export async function releasePin(
+  {
+    context,
+    demandTerm,
+    pins,
+  }: Omit<DrivePinComponents, "pins"> & { readonly pins: Pick<MeshPinsPort, "release"> },
+  { node }: ClusterNode,
+  grant: Grant,
+): Promise<boolean> {
+  demandTerm();
+  try {
+    await pins.release(node, grant, context());
+    return true;
+  } catch (error) {
+    if (!(error instanceof MeshError)) throw error;
+    return isOver(error);
   }
 }
 

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { rootCertificates } from "node:tls";
+import type { Documents } from "@pi-controller/document";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, onTestFinished } from "vitest";
@@ -37,7 +38,11 @@ async function controllerAt(onConnection: (socket: Socket) => void, onLook = () 
         ].join("\n");
       },
       pins: {} as MeshPinsPort,
+      documents: {} as Documents,
       nodesOf: () => [],
+      members: () => [],
+      isAlive: () => true,
+      onProblem: () => undefined,
       clock,
       random: seededRandom(1),
       logger: silentLogger,

@@ -28,11 +28,16 @@ class PlayedLease {
       replace: async <T>(_path: string, object: object): Promise<T> => {
         reach();
         const written = object as KubeObject;
+        if (this.#object === undefined) throw new KubeError(404, "not found");
         if (written.metadata.resourceVersion !== this.#object?.metadata.resourceVersion)
           throw new KubeError(409, "changed");
         return this.#put(written) as T;
       },
     };
+  }
+
+  delete(): void {
+    this.#object = undefined;
   }
 
   #put(object: KubeObject): KubeObject {
@@ -56,11 +61,12 @@ class Candidate {
 }
 
 describe("the leadership of the controller", () => {
+  let lease: PlayedLease;
   let first: Candidate;
   let second: Candidate;
 
   beforeEach(async () => {
-    const lease = new PlayedLease();
+    lease = new PlayedLease();
     [first, second] = [new Candidate("pi-a", lease), new Candidate("pi-b", lease)];
     await first.leadership.start();
     await run(100);
@@ -85,6 +91,18 @@ describe("the leadership of the controller", () => {
     await run(15_000);
     expect([first.terms, second.terms]).toEqual([[true, false], [true]]);
   });
+
+  it.each([0, 1_000, 2_000, 2_900])(
+    "never belongs to two when the lease is deleted after %i ms",
+    async (delayMs) => {
+      // The two candidates poll at different moments.
+      await run(1_500, [second]);
+      await run(delayMs);
+      lease.delete();
+      await run(15_000);
+      expect([first.leadership.isLeading, second.leadership.isLeading]).toEqual([true, false]);
+    },
+  );
 
   it("passes on at once when the leader stops", async () => {
     await first.leadership.stop();

@@ -7,6 +7,7 @@ const LEASE_MS = 10_000;
 const RENEW_MS = 3_000;
 /** A leader stops before others may begin. */
 const MARGIN_MS = 2_000;
+const NOT_FOUND = 404;
 const CONFLICT = 409;
 
 interface Lease extends KubeObject {
@@ -38,6 +39,8 @@ export class Leadership implements Service {
   #lease: Lease | undefined;
   /** When the lease was first seen as it is. */
   #seenMs = 0;
+  /** The last holder that was seen. It outlives a deleted lease, whose holder leads on until it notices. */
+  #holder = "";
   #leadsUntilMs = Number.NEGATIVE_INFINITY;
   #isInTerm = false;
   #running: Promise<void> | undefined;
@@ -119,8 +122,8 @@ export class Leadership implements Service {
         this.#seenMs = clock.monotonic();
       }
       this.#lease = found;
-      const holder = found?.spec?.holderIdentity ?? "";
-      const isFree = holder === "" || holder === this.#identity;
+      if (found !== undefined) this.#holder = found.spec?.holderIdentity ?? "";
+      const isFree = this.#holder === "" || this.#holder === this.#identity;
       if (!isFree && clock.monotonic() < this.#seenMs + LEASE_MS) return;
     }
     await this.#put(this.#identity);
@@ -148,10 +151,12 @@ export class Leadership implements Service {
         before === undefined
           ? await kube.create<Lease>(this.#leases, object)
           : await kube.replace<Lease>(`${this.#leases}/${NAME}`, object);
+      this.#holder = holderIdentity;
       if (holderIdentity === this.#identity) this.#leadsUntilMs = askedMs + LEASE_MS - MARGIN_MS;
     } catch (error) {
-      if (!(error instanceof KubeError) || error.status !== CONFLICT) throw error;
-      // Somebody else was faster.
+      const isStale = before !== undefined && error instanceof KubeError && error.status === NOT_FOUND;
+      if (!isStale && !(error instanceof KubeError && error.status === CONFLICT)) throw error;
+      // Another candidate was faster, or the lease was deleted.
       this.#lease = undefined;
       this.#leadsUntilMs = Number.NEGATIVE_INFINITY;
     }

@@ -1,7 +1,7 @@
-import { silentLogger } from "@pi-controller/runtime";
-import type { ReservationRecord } from "@pi-controller/schema";
+import { MeshError, type ReservationRecord } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { clusterContext } from "../evidence/cluster-context.ts";
+import { ClusterReservations } from "./cluster-reservations.ts";
 import { OrphanedPins } from "./orphaned-pins.ts";
 
 const [PUMP, GONE] = ["0a1b2c3d-0000-4000-8000-000000000001", "0a1b2c3d-0000-4000-8000-000000000002"];
@@ -20,23 +20,33 @@ it("releases what no object stands behind at that node, once it was found twice"
     b: [record("pump", `gpiopin-${PUMP}`)],
   };
   const released: string[] = [];
+  const remembered: string[] = [];
+  const reservations = new ClusterReservations(
+    {
+      pins: { recordsOf: (node) => records[node] ?? [], observe: () => () => undefined },
+      nodes: () => ["a", "b"].map((node) => ({ node, kubeName: `pi-${node}` })),
+      members: () => ["a", "b"],
+      isAlive: () => true,
+    },
+    { holder: holder.userName },
+  );
   const orphans = new OrphanedPins({
     pins: {
-      recordsOf: (node) => records[node] ?? [],
       async release(_node, { id }) {
         released.push(id);
-        // One that fails keeps no other one.
-        throw new Error("away");
+        // One failure must not hold up the others.
+        throw new MeshError("UNAVAILABLE", "away");
       },
     },
-    nodes: () => ["a", "b"].map((node) => ({ node, kubeName: `pi-${node}` })),
+    reservations,
+    formerNodes: { remember: async (_purpose, kubeName) => void remembered.push(kubeName) },
     isWanted: (uid, kubeName) => uid === PUMP && kubeName === "pi-b",
     context: () => clusterContext({ cluster: "home" }),
     demandTerm: () => undefined,
-    logger: silentLogger,
   });
   await orphans.release();
   expect(released).toEqual([]);
   await orphans.release();
   expect(released).toEqual(["pump, before it was moved to b", "deleted while a was away"]);
+  expect(remembered).toEqual(["pi-a", "pi-a"]);
 });

@@ -1,54 +1,48 @@
 import type { CallContext } from "@pi-controller/procedures";
-import type { Logger } from "@pi-controller/runtime";
-import type { ClusterNode, MeshPinsPort } from "../ports.ts";
+import type { MeshPinsPort } from "../ports.ts";
+import type { ClusterReservations } from "./cluster-reservations.ts";
+import { releasePin } from "./drive-pin.ts";
+import type { FormerNodes } from "./former-nodes.ts";
 import { claimUidOf } from "./wanted.ts";
 
 export interface OrphanedPinsComponents {
-  readonly pins: Pick<MeshPinsPort, "recordsOf" | "release">;
-  readonly nodes: () => readonly ClusterNode[];
-  /** Whether there is an object of that uid which has its pin at that node, by Kubernetes' name. */
+  readonly pins: Pick<MeshPinsPort, "release">;
+  readonly reservations: Pick<ClusterReservations, "all">;
+  readonly formerNodes: Pick<FormerNodes, "remember">;
+  /** Whether an object with that uid is assigned to that Kubernetes node. */
   readonly isWanted: (uid: string, kubeName: string) => boolean;
   readonly context: () => CallContext;
-  /** As that of `PinClaims`. */
+  /** @throws if this peer is no longer the leader */
   readonly demandTerm: () => void;
-  readonly logger: Logger;
 }
 
 /**
- * Reservations that no object stands behind: it was deleted while their node was away, or somebody took the finalizer from it, or
- * it has its pin at another node meanwhile.
+ * Releases reservations whose object is gone or on another node: it was deleted while its node was offline, or without its
+ * finalizer while no controller ran.
  */
 export class OrphanedPins {
   readonly #components: OrphanedPinsComponents;
-  /** By id, when they were looked for last. */
+  /** The ids that the previous call found. */
   #before: ReadonlySet<string> = new Set();
 
   constructor(components: OrphanedPinsComponents) {
     this.#components = components;
   }
 
-  /** Releases those that were found the last time, too: what the mesh and the cluster say may be some seconds apart. */
+  /** Releases only what the previous call found too, because the mesh and the cluster may be seconds apart. */
   async release(): Promise<void> {
-    const { context, demandTerm, isWanted, logger, nodes, pins } = this.#components;
-    const call = context();
-    const found = nodes().flatMap(({ kubeName, node }) =>
-      pins.recordsOf(node).flatMap((record) => {
-        const uid = claimUidOf(record.name);
-        const isOwn = record.holder.userName === call.requester.userName && uid !== undefined;
-        return isOwn && !isWanted(uid, kubeName) ? [{ node, record }] : [];
-      }),
-    );
-    const before = this.#before;
+    const { formerNodes, isWanted, reservations } = this.#components;
+    const found = reservations.all().filter(({ node, record }) => {
+      const uid = claimUidOf(record.name);
+      return uid !== undefined && !isWanted(uid, node.kubeName);
+    });
+    const confirmed = found.filter(({ record }) => this.#before.has(record.id));
     this.#before = new Set(found.map(({ record }) => record.id));
-    demandTerm();
     await Promise.all(
-      found
-        .filter(({ record }) => before.has(record.id))
-        .map(({ node, record }) =>
-          pins.release(node, record, call).catch((error: unknown) => {
-            logger.debug({ error, node }, "A pin that Kubernetes holds no more is not free yet");
-          }),
-        ),
+      confirmed.map(async ({ node, record }) => {
+        await formerNodes.remember(record.purpose, node.kubeName);
+        await releasePin(this.#components, node, record);
+      }),
     );
   }
 }

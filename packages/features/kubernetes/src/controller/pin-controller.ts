@@ -1,44 +1,23 @@
-import { KubeClient, type KubeObject, KubeWatch, parseKubeAccess } from "@pi-controller/kube";
-import {
-  type Clock,
-  type Logger,
-  type Random,
-  repeat,
-  type Service,
-  type Timer,
-} from "@pi-controller/runtime";
-import { claimKinds, type GpioQuotaSpec, GROUP, gpioQuota, VERSION } from "../contract/index.ts";
-import { installDefinitions } from "../definitions/install.ts";
+import { KubeClient, parseKubeAccess } from "@pi-controller/kube";
+import { repeat, type Service, type Timer } from "@pi-controller/runtime";
+import { DefinitionKeeper } from "../definitions/definition-keeper.ts";
 import { ownAccount } from "../definitions/roles.ts";
+import { StalledRollouts } from "../driver/stalled-rollouts.ts";
 import { clusterContext } from "../evidence/cluster-context.ts";
 import { ServiceAccountTokens } from "../evidence/service-account-tokens.ts";
-import type { ClusterNode, MeshPinsPort, OwnKubeNode, ServiceAccount } from "../ports.ts";
-import { ClaimsApi } from "./claims-api.ts";
-import { ClusterPins } from "./cluster-pins.ts";
-import { OrphanedPins } from "./orphaned-pins.ts";
-import { PinClaims } from "./pin-claims.ts";
-import { quotaStatus, usageOf } from "./quotas.ts";
-import type { Claim, ClaimObject } from "./wanted.ts";
-import { WorkQueue } from "./work-queue.ts";
+import type { ClusterNode, OwnKubeNode, ServiceAccount } from "../ports.ts";
+import { ControllerHealth, type ControllerHealthComponents } from "./controller-health.ts";
+import { PinReconciler, type PinReconcilerComponents } from "./pin-reconciler.ts";
 
 const TOKEN_CHECK_MS = 60_000;
-/** What no object stands behind is looked for so often. */
-const ORPHANS_MS = 15_000;
 
-export interface PinControllerComponents {
-  /** The way to the cluster as its admin: see `Host`. */
+export interface PinControllerComponents
+  extends Omit<PinReconcilerComponents, "context" | "demandTerm" | "health" | "kube" | "nodes">,
+    ControllerHealthComponents {
+  /** The kubeconfig of the cluster's admin: see `Host`. */
   readonly kubeconfig: () => Promise<string>;
-  readonly pins: MeshPinsPort;
-  /** Nodes of the mesh that are in a cluster. */
+  /** The nodes of the mesh that are in a cluster. */
   readonly nodesOf: (cluster: OwnKubeNode["cluster"]) => readonly ClusterNode[];
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-}
-
-interface Quota extends KubeObject {
-  readonly spec: GpioQuotaSpec;
-  readonly status?: object;
 }
 
 export interface PinControllerOptions {
@@ -50,157 +29,92 @@ export interface PinControllerOptions {
   readonly isLeading: () => boolean;
 }
 
-/** Fulfils the custom resources of a cluster, for as long as this peer leads. */
+/** One term of the leader: keeps the definitions installed and the account's token fresh, and reconciles the pin objects. */
 export class PinController implements Service {
-  readonly name = "controller of pins";
+  readonly name = "pins controller";
   readonly #components: PinControllerComponents;
   readonly #options: PinControllerOptions;
-  readonly #services: Service[] = [];
-  readonly #timers: Timer[] = [];
-  #close: () => void = () => undefined;
-  #nodes: ClusterPins | undefined;
-  #claims: PinClaims | undefined;
-  #quotaWork: WorkQueue | undefined;
+  readonly #health: ControllerHealth;
+  readonly #clients: KubeClient[] = [];
+  #keeper: DefinitionKeeper | undefined;
+  #reconciler: PinReconciler | undefined;
+  /** What runs under the account. It starts once there is a token. */
+  readonly #workers: Service[] = [];
+  #renewals: Timer | undefined;
+  #token = "";
 
   constructor(components: PinControllerComponents, options: PinControllerOptions) {
     this.#components = components;
     this.#options = options;
+    this.#health = new ControllerHealth(components);
   }
 
   async start(signal: AbortSignal): Promise<void> {
-    const { clock, kubeconfig, logger, nodesOf } = this.#components;
-    const { account, buildDateMs, cluster } = this.#options;
+    const { clock, kubeconfig } = this.#components;
+    const { account } = this.#options;
     const access = parseKubeAccess(await kubeconfig());
+    signal.throwIfAborted();
     const admin = new KubeClient(access);
-    // All that it does with objects it does as an account that may do nothing else.
+    // Everything but definitions and tokens goes through an account with few rights.
+    const kube = new KubeClient({
+      authority: access.authority,
+      server: access.server,
+      token: () => this.#token,
+    });
+    this.#clients.push(admin, kube);
+    signal.addEventListener("abort", () => this.#closeClients(), { once: true });
     const tokens = new ServiceAccountTokens({ kube: admin, clock }, account ?? ownAccount);
-    let token = "";
-    const { authority, server } = access;
-    const kube = new KubeClient({ authority, server, token: () => token });
-    this.#close = () => {
-      admin.close();
-      kube.close();
+    const signIn = async () => {
+      tokens.forget();
+      this.#token = await tokens.get();
+      signal.throwIfAborted();
+      if (this.#reconciler === undefined) await this.#startWorkers(kube, tokens, signal);
+      else this.#reconciler.retryAll();
     };
-    signal.addEventListener("abort", () => this.#close(), { once: true });
-    // Where somebody has installed this peer, that has brought the definitions.
-    if (account === undefined) await installDefinitions(admin, { buildDateMs });
-    const renew = async () => {
-      token = await tokens.get();
-    };
-    await renew();
-    if (signal.aborted) return;
-    this.#timers.push(
-      repeat(clock, TOKEN_CHECK_MS, renew, (error) =>
-        logger.info({ error }, "The token of the controller of pins cannot be renewed"),
-      ),
-    );
-    const context = (key?: string) => clusterContext({ tokens, cluster: cluster.id }, key);
-    const api = new ClaimsApi({ kube, clock });
-    const quotas = new KubeWatch<Quota>(
-      { ...this.#components, kube },
-      {
-        path: pathOf(gpioQuota.plural),
-        onChange: ({ metadata: { namespace = "" } }) => claims.freed(namespace),
-      },
-    );
-    const quotasIn = (namespace: string) =>
-      quotas.items.filter(({ metadata }) => metadata.namespace === namespace);
-    const nodes: ClusterPins = new ClusterPins({
-      ...this.#components,
-      kube,
-      context,
-      nodes: () => nodesOf(cluster),
-      onChange: (node, name) => claims.nodeChanged(node, name),
-    });
-    const quotaWork = new WorkQueue({
-      ...this.#components,
-      work: async (namespace) => {
-        const used = usageOf(claims.admittedIn(namespace));
-        for (const quota of quotasIn(namespace)) {
-          const status = quotaStatus(quota.spec, used);
-          if (JSON.stringify(quota.status) === JSON.stringify(status)) continue;
-          this.#demandTerm();
-          await kube.merge(`${pathOf(gpioQuota.plural, namespace)}/${quota.metadata.name}/status`, {
-            status,
-          });
-        }
-        return false;
-      },
-    });
-    const claims: PinClaims = new PinClaims({
-      ...this.#components,
-      api,
-      nodes,
-      context,
-      quotas: (namespace) =>
-        quotasIn(namespace).map(({ metadata: { name }, spec: { hard } }) => ({ name, hard })),
-      demandTerm: () => this.#demandTerm(),
-      onUsage: (namespace) => {
-        if (quotasIn(namespace).length > 0) quotaWork.addLater(namespace, 500);
-      },
-    });
-    const orphans = new OrphanedPins({
-      ...this.#components,
-      nodes: () => nodesOf(cluster),
-      isWanted: (uid, kubeName) => claims.isAt(uid, kubeName),
-      context,
-      demandTerm: () => this.#demandTerm(),
-    });
-    this.#nodes = nodes;
-    this.#claims = claims;
-    this.#quotaWork = quotaWork;
-    const listed = new Set<string>();
-    const watches = claimKinds.map(
-      ({ kind, plural }) =>
-        new KubeWatch<ClaimObject>(
-          { ...this.#components, kube },
-          {
-            path: pathOf(plural),
-            onChange(object, isGone) {
-              const claim = { kind, object, spec: object.spec } as Claim;
-              if (isGone) claims.gone(claim);
-              else claims.changed(claim);
-            },
-            onListed: () => listed.add(kind),
-          },
-        ),
-    );
-    // Limits first: what comes before them would not know them.
-    this.#services.push(quotas, ...watches);
-    for (const service of this.#services) await service.start(signal);
-    this.#timers.push(
-      repeat(
-        clock,
-        ORPHANS_MS,
-        async () => {
-          if (listed.size < claimKinds.length) return;
-          nodes.keep((node) =>
-            nodesOf(cluster).some((each) => each.node === node && claims.isUsed(each.kubeName)),
-          );
-          await orphans.release();
-        },
-        (error) => logger.info({ error }, "What Kubernetes holds no more cannot be released yet"),
-      ),
-    );
+    // In a cluster that the mesh has not created, the definitions belong to whoever installed this peer.
+    if (account !== undefined) return signIn();
+    const onProblem = (problem: string | undefined) => this.#health.set("definitions", problem);
+    const parts = { ...this.#components, kube: admin, onComplete: signIn, onProblem };
+    this.#keeper = new DefinitionKeeper(parts, this.#options);
+    await this.#keeper.start(signal);
   }
 
-  /** What is under way at the API ends here: the next leader finishes it. */
+  /** Aborts the requests that are under way; the next leader repeats them. */
   async stop(): Promise<void> {
-    for (const timer of this.#timers) timer.cancel();
-    this.#close();
-    this.#nodes?.stop();
-    await this.#claims?.stop();
-    await this.#quotaWork?.stop();
-    await Promise.all(this.#services.map((service) => service.stop()));
+    this.#closeClients();
+    this.#health.stop();
+    await this.#keeper?.stop();
+    this.#renewals?.cancel();
+    await Promise.all(this.#workers.map((worker) => worker.stop()));
   }
 
-  /** A controller that was stopped in the middle of something ends it here. */
-  #demandTerm(): void {
-    if (!this.#options.isLeading()) throw new Error("Another peer controls pins for Kubernetes now");
+  async #startWorkers(kube: KubeClient, tokens: ServiceAccountTokens, signal: AbortSignal): Promise<void> {
+    const { clock, logger, nodesOf } = this.#components;
+    const { cluster, isLeading } = this.#options;
+    const renew = async () => {
+      this.#token = await tokens.get();
+    };
+    this.#renewals = repeat(clock, TOKEN_CHECK_MS, renew, (error) =>
+      logger.info({ error }, "The token of the pins controller cannot be renewed"),
+    );
+    this.#reconciler = new PinReconciler(
+      {
+        ...this.#components,
+        kube,
+        health: this.#health,
+        nodes: () => nodesOf(cluster),
+        context: (key) => clusterContext({ tokens, cluster: cluster.id }, key),
+        demandTerm() {
+          if (!isLeading()) throw new Error("Another peer controls pins for Kubernetes now");
+        },
+      },
+      { cluster },
+    );
+    this.#workers.push(this.#reconciler, new StalledRollouts({ ...this.#components, kube }));
+    for (const worker of this.#workers) await worker.start(signal);
   }
-}
 
-function pathOf(plural: string, namespace?: string): string {
-  const scope = namespace === undefined ? "" : `namespaces/${namespace}/`;
-  return `/apis/${GROUP}/${VERSION}/${scope}${plural}`;
+  #closeClients(): void {
+    for (const client of this.#clients) client.close();
+  }
 }

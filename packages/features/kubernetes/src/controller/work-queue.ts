@@ -12,17 +12,23 @@ export interface WorkQueueComponents {
   readonly work: (key: string) => Promise<boolean>;
 }
 
-/** Looks after many things: at each one at a time, again when it was asked for meanwhile, and at some of them at once. */
+/** Runs `work` for several keys at once, but never twice at once for one key. Keys that are added before `start` wait. */
 export class WorkQueue {
   readonly #components: WorkQueueComponents;
   readonly #waiting = new Set<string>();
   readonly #running = new Map<string, Promise<void>>();
   readonly #failures = new Map<string, number>();
   readonly #timers = new Map<string, Timer>();
+  #isStarted = false;
   #isStopped = false;
 
   constructor(components: WorkQueueComponents) {
     this.#components = components;
+  }
+
+  start(): void {
+    this.#isStarted = true;
+    this.#next();
   }
 
   add(key: string): void {
@@ -50,6 +56,7 @@ export class WorkQueue {
   }
 
   #next(): void {
+    if (!this.#isStarted) return;
     for (const key of this.#waiting) {
       if (this.#running.size >= MAX_RUNNING) return;
       if (this.#running.has(key)) continue;
@@ -64,6 +71,8 @@ export class WorkQueue {
 
   async #run(key: string): Promise<void> {
     const { logger, random, work } = this.#components;
+    // `work` may add its own key, which must by then count as running.
+    await Promise.resolve();
     const isUnfinished = await work(key).catch((error: unknown) => {
       logger.info({ error, key }, "Will be tried again");
       return true;

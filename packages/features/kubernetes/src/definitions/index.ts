@@ -1,7 +1,7 @@
 import { resourceKinds } from "../contract/index.ts";
 import { customResourceDefinition } from "./custom-resources.ts";
 import { deviceClasses } from "./device-classes.ts";
-import { controllerAccount, userRoles } from "./roles.ts";
+import { controllerAccount, nodeRole, userRoles } from "./roles.ts";
 
 /** What a cluster is taught of pins, by the files of `crds` that show it. */
 export const definitionFiles: Readonly<Record<string, readonly DefinedObject[]>> = {
@@ -9,7 +9,7 @@ export const definitionFiles: Readonly<Record<string, readonly DefinedObject[]>>
     resourceKinds.map((resource) => [`${resource.plural}.yaml`, [customResourceDefinition(resource)]]),
   ),
   "roles.yaml": userRoles,
-  "controller.yaml": controllerAccount,
+  "controller.yaml": [...controllerAccount, ...nodeRole],
   "deviceclasses.yaml": deviceClasses,
 };
 

@@ -1,59 +1,72 @@
 import { type KubeClient, unlessNotFound } from "@pi-controller/kube";
-import { GROUP, resourceKinds } from "../contract/index.ts";
-import { deviceClasses } from "./device-classes.ts";
+import { GROUP } from "../contract/index.ts";
 import { type DefinedObject, definitionFiles } from "./index.ts";
 
-/** When the program was built whose definitions these are. */
+/** The build date of the program that installed an object. */
 const BUILT = `${GROUP}/built`;
+/** The label by which installed objects are watched. */
+const INSTALLED = `${GROUP}/installed`;
 
 interface Installed {
-  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
+  readonly metadata: {
+    readonly annotations?: Readonly<Record<string, string>>;
+    readonly labels?: Readonly<Record<string, string>>;
+    readonly deletionTimestamp?: string;
+  };
 }
 
-const collections: Readonly<Record<string, string>> = {
-  CustomResourceDefinition: "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
-  ClusterRole: "/apis/rbac.authorization.k8s.io/v1/clusterroles",
-  ClusterRoleBinding: "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings",
-  Namespace: "/api/v1/namespaces",
-  DeviceClass: "/apis/resource.k8s.io/v1/deviceclasses",
-};
+const definedObjects = Object.values(definitionFiles).flat();
+
+/** The lists that contain all installed objects, and no others. */
+export const installedLists: readonly string[] = [...new Set(definedObjects.map(collectionOf))].map(
+  (collection) => `${collection}?labelSelector=${INSTALLED}`,
+);
 
 /**
- * Teaches a cluster the custom resources of pins, with their roles. Those of this program, or of one that was built later, stay as
- * they are: peers of two versions may lead in turns while a mesh is upgraded, and a new leader has no time to lose.
+ * Installs every definition that is missing or outdated. Those of a later build stay, because peers of two versions may lead in
+ * turns during an upgrade.
  *
+ * @returns kind and name of the objects that are being deleted, and can be put back only after that
  * @throws KubeError
  */
 export async function installDefinitions(
   kube: Pick<KubeClient, "apply" | "get">,
   { buildDateMs }: { readonly buildDateMs: number },
-): Promise<void> {
+): Promise<readonly string[]> {
   const built = new Date(buildDateMs).toISOString();
-  const builtOf = async (path: string) => {
-    const installed = await kube.get<Installed>(path).catch(unlessNotFound);
-    return installed?.metadata.annotations?.[BUILT] ?? "";
-  };
-  const [firstKind] = resourceKinds;
-  const [firstClass] = deviceClasses;
-  const marks = [
-    `${collections["CustomResourceDefinition"]}/${firstKind.plural}.${GROUP}`,
-    // Missing as well where Kubernetes has been upgraded since.
-    pathOf(firstClass),
-  ];
-  if ((await Promise.all(marks.map(builtOf))).every((found) => found >= built)) return;
-  // The one that says which they are comes last, so that all of them are there when it is.
-  const objects = Object.values(definitionFiles).flat().toReversed();
-  for (const object of objects.toSorted(
-    (a, b) => Number(b.kind === "Namespace") - Number(a.kind === "Namespace"),
-  )) {
-    const { annotations, ...metadata } = { annotations: { [BUILT]: built }, ...object.metadata };
-    const applied = kube.apply(pathOf(object), { ...object, metadata: { ...metadata, annotations } });
-    // Pods have devices since Kubernetes 1.34 alone; the rest works before.
+  const found = await Promise.all(
+    definedObjects.map((object) => kube.get<Installed>(pathOf(object)).catch(unlessNotFound)),
+  );
+  const terminating = definedObjects.filter(
+    (_, index) => found[index]?.metadata.deletionTimestamp !== undefined,
+  );
+  const isBlocked = (object: DefinedObject) =>
+    terminating.some(
+      (other) =>
+        other === object || (other.kind === "Namespace" && other.metadata.name === object.metadata.namespace),
+    );
+  for (const [index, object] of definedObjects.entries()) {
+    if (isBlocked(object) || isCurrent(found[index], built)) continue;
+    const metadata = { ...object.metadata, annotations: { [BUILT]: built }, labels: { [INSTALLED]: "true" } };
+    const applied = kube.apply(pathOf(object), { ...object, metadata });
+    // Kubernetes before 1.34 has no device classes; everything else works there.
     await (object.kind === "DeviceClass" ? applied.catch(unlessNotFound) : applied);
   }
+  return terminating.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
 }
 
-function pathOf({ kind, metadata: { name, namespace } }: DefinedObject): string {
-  const collection = collections[kind] ?? `/api/v1/namespaces/${namespace}/${kind.toLowerCase()}s`;
-  return `${collection}/${name}`;
+function isCurrent(installed: Installed | undefined, built: string): boolean {
+  const { annotations = {}, labels = {} } = installed?.metadata ?? {};
+  const installedBuild = annotations[BUILT] ?? "";
+  return installedBuild > built || (installedBuild === built && INSTALLED in labels);
+}
+
+function collectionOf({ apiVersion, kind, metadata: { namespace } }: DefinedObject): string {
+  const group = apiVersion === "v1" ? "/api/v1" : `/apis/${apiVersion}`;
+  const scope = namespace === undefined ? "" : `/namespaces/${namespace}`;
+  return `${group}${scope}/${kind.toLowerCase()}${kind.endsWith("s") ? "es" : "s"}`;
+}
+
+function pathOf(object: DefinedObject): string {
+  return `${collectionOf(object)}/${object.metadata.name}`;
 }

@@ -12,6 +12,13 @@ const clusterRole = (name: string, rules: readonly object[]) => ({
   metadata: { name: `pi-controller:${name}` },
   rules,
 });
+const clusterRoleBinding = (name: string, subject: object) => ({
+  apiVersion: `${rbac}/v1`,
+  kind: "ClusterRoleBinding",
+  metadata: { name: `pi-controller:${name}` },
+  roleRef: { apiGroup: rbac, kind: "ClusterRole", name: `pi-controller:${name}` },
+  subjects: [subject],
+});
 const see = ["get", "list", "watch"];
 const claims = ["gpiopins", "pwmcontrollers", "i2cdevices", "spidevices"];
 
@@ -40,13 +47,19 @@ export const controllerAccount = [
   clusterRole(SERVICE_ACCOUNT, [
     { apiGroups: [GROUP], resources: ["*"], verbs: [...see, "patch"] },
     { apiGroups: [""], resources: ["nodes"], verbs: see },
+    { apiGroups: [""], resources: ["pods"], verbs: ["list", "watch"] },
+    { apiGroups: ["resource.k8s.io"], resources: ["resourceclaims"], verbs: see },
     { apiGroups: [""], resources: ["events"], verbs: ["create"] },
   ]),
-  {
-    apiVersion: `${rbac}/v1`,
-    kind: "ClusterRoleBinding",
-    metadata: { name: `pi-controller:${SERVICE_ACCOUNT}` },
-    roleRef: { apiGroup: rbac, kind: "ClusterRole", name: `pi-controller:${SERVICE_ACCOUNT}` },
-    subjects: [{ kind: "ServiceAccount", name: SERVICE_ACCOUNT, namespace: NAMESPACE }],
-  },
+  clusterRoleBinding(SERVICE_ACCOUNT, {
+    kind: "ServiceAccount",
+    name: SERVICE_ACCOUNT,
+    namespace: NAMESPACE,
+  }),
+] as const;
+
+/** Lets each node read, with its kubelet's credentials, whether a quota has admitted a pod's claim. */
+export const nodeRole = [
+  clusterRole("node", [{ apiGroups: [GROUP], resources: ["gpioquotas"], verbs: ["list"] }]),
+  clusterRoleBinding("node", { apiGroup: rbac, kind: "Group", name: "system:nodes" }),
 ] as const;

@@ -46,6 +46,11 @@ export class ServiceAccountTokens {
     return (await made).text;
   }
 
+  /** Drops all tokens: they become invalid when the account is deleted, even if it is created again. */
+  forget(): void {
+    this.#tokens.clear();
+  }
+
   async #make(audience: string): Promise<Token> {
     const { clock, kube } = this.#components;
     const { name, namespace } = this.#account;

@@ -1,6 +1,6 @@
 import type { KubeObject } from "@pi-controller/kube";
 import type { ClusterPin } from "../contract/cluster-pins.ts";
-import { resourceOf } from "../driver/devices.ts";
+import { deviceLabel } from "../driver/devices.ts";
 import { DRIVER } from "../driver/names.ts";
 import type { ResourceClaim } from "../driver/resource-claim.ts";
 import type { KnownPins } from "./known-pins.ts";
@@ -88,7 +88,7 @@ function viewOfClaim(claim: PodClaim, all: PodClaims, known: KnownPins): Cluster
   const resources =
     reserved.length > 0
       ? reserved.map(({ resource }) => resource)
-      : devices.map(({ device }) => (device.startsWith("i2c-") ? device : resourceOf(device)));
+      : devices.map(({ device }) => deviceLabel(device));
   const standing = (): Pick<ClusterPin, "state" | "message"> => {
     if (deletionTimestamp !== undefined) return { state: "releasing", message: null };
     if (devices.length === 0) return { state: "pending", message: whyUnallocated(pods, namespace, all) };

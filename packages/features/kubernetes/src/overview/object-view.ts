@@ -1,5 +1,5 @@
 import type { ClusterPin } from "../contract/cluster-pins.ts";
-import { assignedNodeOf } from "../controller/claims-api.ts";
+import { annotatedNodeOf } from "../controller/claims-api.ts";
 import { type Claim, reservationFor } from "../controller/wanted.ts";
 import type { KnownPins } from "./known-pins.ts";
 
@@ -13,7 +13,7 @@ export function viewOfObject(claim: Claim, known: KnownPins): ClusterPin {
   const find = (wanted: string) => conditions.find(({ type }) => type === wanted);
   const [reserved, ready] = [find("Reserved"), find("Ready")];
   const state = stateOf(claim, reserved?.status, ready?.status);
-  const kubeName = assignedNode ?? (state === "releasing" ? assignedNodeOf(object) : undefined);
+  const kubeName = assignedNode ?? (state === "releasing" ? annotatedNodeOf(object) : undefined);
   const why = ready?.message ?? "The cluster's controller of pins has not looked at it yet";
   return {
     kind,

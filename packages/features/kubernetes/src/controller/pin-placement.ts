@@ -1,0 +1,160 @@
+import type { CallContext } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
+import type { ClusterNode, HeldPin, MeshPinsPort } from "../ports.ts";
+import type { QuotaLedger } from "../quota/quota-ledger.ts";
+import { awaitsStop, type Candidate, chooseNode, matchesSelector, promisedName } from "./choose-node.ts";
+import { awaitingRelease, type Situation, STOPPED, unknownNode, unreachable } from "./claim-status.ts";
+import { annotatedNodeOf, type ClaimsApi } from "./claims-api.ts";
+import type { ClusterPins } from "./cluster-pins.ts";
+import type { ClusterReservations } from "./cluster-reservations.ts";
+import { isRefusal, releasePin } from "./drive-pin.ts";
+import type { FormerNodes } from "./former-nodes.ts";
+import type { TrackedClaim } from "./tracked-claim.ts";
+import { claimUidOf, reservationFor, reservationName } from "./wanted.ts";
+
+export interface PinPlacementComponents {
+  readonly api: ClaimsApi;
+  readonly nodes: ClusterPins;
+  readonly pins: MeshPinsPort;
+  readonly reservations: Pick<ClusterReservations, "all" | "isHeldOutside">;
+  readonly formerNodes: Pick<FormerNodes, "get" | "remember">;
+  readonly ledger: QuotaLedger;
+  readonly context: (idempotencyKey?: string) => CallContext;
+  /** @throws if this peer is no longer the leader */
+  readonly demandTerm: () => void;
+  /** All objects of the cluster. */
+  readonly tracked: () => readonly TrackedClaim[];
+}
+
+export interface Granted {
+  readonly kind: "granted";
+  readonly node: ClusterNode;
+  readonly held: HeldPin;
+}
+
+/** Reasons by node id. */
+type Refusals = Map<string, string>;
+
+/** Gets a reservation for an object that has none, on the object's own node if it has one. */
+export class PinPlacement {
+  readonly #components: PinPlacementComponents;
+
+  constructor(components: PinPlacementComponents) {
+    this.#components = components;
+  }
+
+  /** Asks one node after another, until one grants the pin or leaves the outcome unknown. @throws KubeError */
+  async reserve(entry: TrackedClaim): Promise<Granted | Situation> {
+    const { ledger, nodes } = this.#components;
+    const obstacle = await this.#releaseLeftovers(entry);
+    if (obstacle !== undefined) return obstacle;
+    const refusals: Refusals = new Map();
+    for (let node = nodes.find(entry.node); ; node = undefined) {
+      const overQuota = ledger.refusal(entry.charge);
+      if (overQuota !== undefined) return quotaExceeded(overQuota);
+      const chosen = node ?? (await this.#choose(entry, refusals));
+      if ("kind" in chosen) return chosen;
+      // Checked again, because others may have been admitted while the node was chosen.
+      const refusal = ledger.admit(entry.charge);
+      if (refusal !== undefined) return quotaExceeded(refusal);
+      const outcome = await this.#ask(entry, chosen);
+      if (typeof outcome !== "string") return outcome;
+      refusals.set(chosen.node, outcome);
+      nodes.outdated();
+    }
+  }
+
+  /**
+   * Ends the reservations of a deleted object of the same name, and the object's own on other nodes, so that it never drives
+   * two nodes at once.
+   *
+   * @returns what the object has to wait for, if anything
+   */
+  async #releaseLeftovers(entry: TrackedClaim): Promise<Situation | undefined> {
+    const { formerNodes, reservations, tracked } = this.#components;
+    const { purpose, uid } = entry;
+    const predecessor = tracked().find((other) => other !== entry && other.purpose === purpose);
+    if (predecessor !== undefined) return awaitingRelease(predecessor.node);
+    if (reservations.isHeldOutside(reservationName(entry.claim))) return awaitingRelease(undefined);
+    for (const { node, record } of reservations.all()) {
+      const holderUid = record.purpose === purpose ? claimUidOf(record.name) : undefined;
+      if (holderUid === undefined || (holderUid === uid && node.kubeName === entry.node)) continue;
+      await formerNodes.remember(purpose, node.kubeName);
+      if (!(await releasePin(this.#components, node, record))) return awaitingRelease(node.kubeName);
+    }
+    return undefined;
+  }
+
+  /** Sets `entry.node` to the result. */
+  async #choose(entry: TrackedClaim, refusals: Refusals): Promise<ClusterNode | Situation> {
+    const { nodes } = this.#components;
+    const { nodeSelector = {} } = entry.claim.spec;
+    const former = entry.isBound ? entry.node : await this.#formerNode(entry);
+    const isUnknown = former !== undefined && nodes.find(former) === undefined;
+    if (isUnknown && (await nodes.isListed(former))) return unknownNode(former);
+    const all = await nodes.candidates();
+    // Nothing is awaited from here on, so the next object sees this choice.
+    const home = all.find(
+      ({ kubeName, labels }) =>
+        kubeName === former && (entry.isBound || matchesSelector(labels, nodeSelector)),
+    );
+    if (entry.isBound && home === undefined) return unreachable(former ?? "");
+    const candidates = (home === undefined ? all : [home]).map((node) => this.#withPromises(node, entry));
+    const { mode, resource } = reservationFor(entry.claim);
+    const placement = { resource, mode, nodeSelector, refusals };
+    const chosen = chooseNode(placement, candidates);
+    if (typeof chosen !== "string") {
+      entry.node = chosen.kubeName;
+      return chosen;
+    }
+    if (awaitsStop(placement, candidates)) return STOPPED;
+    const advice = `. It stays on ${former}; to move it, create it again with a nodeSelector for another node`;
+    return { kind: "pending", reason: "NoNodeFits", message: home === undefined ? chosen : chosen + advice };
+  }
+
+  /** The node of a deleted object of the same name, or the one that an exported manifest names. */
+  async #formerNode({ claim: { object }, purpose }: TrackedClaim): Promise<string | undefined> {
+    const { formerNodes } = this.#components;
+    const annotated = object.status === undefined ? annotatedNodeOf(object) : undefined;
+    if (annotated === undefined) return formerNodes.get(purpose);
+    await formerNodes.remember(purpose, annotated);
+    return annotated;
+  }
+
+  #withPromises(node: Omit<Candidate, "promised">, entry: TrackedClaim): Candidate {
+    const others = this.#components
+      .tracked()
+      .filter((other) => other !== entry && other.node === node.kubeName);
+    const promised = others.map(({ claim }) => promisedName(reservationFor(claim).resource, node.pins));
+    return { ...node, promised: new Set(promised) };
+  }
+
+  /** @returns the reason as a string if the node refuses */
+  async #ask(entry: TrackedClaim, node: ClusterNode): Promise<Granted | Situation | string> {
+    const { api, context, demandTerm, nodes, pins } = this.#components;
+    // Recorded first, so that no later leader asks another node while this one may hold the pin.
+    demandTerm();
+    entry.update(await api.assign(entry.claim, node.kubeName, entry));
+    entry.update(await api.mark(entry.claim, node.kubeName));
+    // The owner remembers keys, so each new reservation of the object needs its own.
+    const previous = entry.endedReservation ?? entry.claim.object.status?.reservation;
+    const key = previous === undefined ? entry.uid : `${entry.uid}.${previous.slice(9)}`;
+    const nodePins = nodes.at(node);
+    try {
+      demandTerm();
+      const held = await pins.reserve(node.node, reservationFor(entry.claim), context(key));
+      nodePins.put(reservationName(entry.claim), held);
+      return { kind: "granted", node, held };
+    } catch (error) {
+      if (!(error instanceof MeshError)) throw error;
+      // An earlier request was granted, with a value that has changed since.
+      const isGranted = error.message.includes("Idempotency-Key");
+      if (isGranted) nodePins.ask(0);
+      return isGranted || !isRefusal(error) ? unreachable(node.kubeName, error.message) : error.message;
+    }
+  }
+}
+
+function quotaExceeded(message: string): Situation {
+  return { kind: "pending", reason: "QuotaExceeded", message };
+}

@@ -1,0 +1,132 @@
+import { type KubeClient, type KubeObject, KubeWatch } from "@pi-controller/kube";
+import type { CallContext } from "@pi-controller/procedures";
+import { type Random, repeat, type Service, type Timer } from "@pi-controller/runtime";
+import { holderOf } from "../contract/holder.ts";
+import { claimKinds, collectionPath, gpioQuota, type QuotaObject } from "../contract/index.ts";
+import type { ResourceClaim } from "../driver/resource-claim.ts";
+import type { MeshPinsPort, OwnKubeNode } from "../ports.ts";
+import { QuotaController } from "../quota/quota-controller.ts";
+import { ClaimsApi } from "./claims-api.ts";
+import { ClusterPins } from "./cluster-pins.ts";
+import { ClusterReservations, type ClusterReservationsComponents } from "./cluster-reservations.ts";
+import type { ControllerHealth } from "./controller-health.ts";
+import { FormerNodes, type FormerNodesComponents } from "./former-nodes.ts";
+import { OrphanedPins } from "./orphaned-pins.ts";
+import { PinClaims } from "./pin-claims.ts";
+import type { Claim, ClaimObject } from "./wanted.ts";
+
+const ORPHAN_INTERVAL_MS = 15_000;
+const RESOURCE_CLAIMS = "/apis/resource.k8s.io/v1/resourceclaims";
+
+export interface PinReconcilerComponents extends ClusterReservationsComponents, FormerNodesComponents {
+  readonly kube: Pick<KubeClient, "create" | "get" | "merge" | "watch">;
+  readonly pins: MeshPinsPort;
+  readonly health: Pick<ControllerHealth, "set" | "setIfLasting">;
+  readonly random: Random;
+  readonly context: (idempotencyKey?: string) => CallContext;
+  /** @throws if this peer is no longer the leader */
+  readonly demandTerm: () => void;
+}
+
+/** Watches a cluster's pin objects, quotas and claims, and hands their changes to `PinClaims` and `QuotaController`. */
+export class PinReconciler implements Service {
+  readonly name = "pin objects";
+  readonly #components: PinReconcilerComponents;
+  readonly #nodes: ClusterPins;
+  readonly #claims: PinClaims;
+  readonly #quotas: QuotaController;
+  readonly #orphans: OrphanedPins;
+  readonly #watches: readonly Service[];
+  /** The paths that have not been listed yet. */
+  readonly #unlisted = new Set<string>();
+  #sweeps: Timer | undefined;
+  #isStopped = false;
+
+  constructor(components: PinReconcilerComponents, { cluster }: Pick<OwnKubeNode, "cluster">) {
+    this.#components = components;
+    const parts = {
+      ...components,
+      reservations: new ClusterReservations(components, { holder: holderOf(cluster.id) }),
+      formerNodes: new FormerNodes(components, { clusterUid: cluster.uid }),
+    };
+    this.#nodes = new ClusterPins({
+      ...parts,
+      onChange: (node, name) => this.#claims.nodeChanged(node, name),
+    });
+    this.#quotas = new QuotaController({
+      ...parts,
+      onRoom: (namespace) => this.#claims.quotaFreed(namespace),
+    });
+    const { ledger } = this.#quotas;
+    this.#claims = new PinClaims({ ...parts, api: new ClaimsApi(parts), nodes: this.#nodes, ledger });
+    this.#orphans = new OrphanedPins({ ...parts, isWanted: (uid, node) => this.#claims.isAt(uid, node) });
+    this.#watches = [
+      this.#watch<QuotaObject>(collectionPath(gpioQuota.plural), (quota, isGone) =>
+        this.#quotas.quotaChanged(quota, isGone),
+      ),
+      this.#watch<ResourceClaim>(RESOURCE_CLAIMS, (claim, isGone) =>
+        this.#quotas.claimChanged(claim, isGone),
+      ),
+      ...claimKinds.map(({ kind, plural }) =>
+        this.#watch<ClaimObject>(collectionPath(plural), (object, isGone) => {
+          const claim = { kind, object, spec: object.spec } as Claim;
+          if (isGone) this.#claims.gone(claim);
+          else this.#claims.changed(claim);
+        }),
+      ),
+    ];
+  }
+
+  async start(signal: AbortSignal): Promise<void> {
+    for (const watch of this.#watches) await watch.start(signal);
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#sweeps?.cancel();
+    this.#nodes.stop();
+    await Promise.all([this.#claims, this.#quotas, ...this.#watches].map((part) => part.stop()));
+    // Work that was still running may have begun to follow another node.
+    this.#nodes.stop();
+  }
+
+  /** Skips all backoff, after the controller's account or roles were put back. */
+  retryAll(): void {
+    this.#claims.retryAll();
+  }
+
+  #watch<T extends KubeObject>(path: string, onChange: (object: T, isGone: boolean) => void): Service {
+    this.#unlisted.add(path);
+    return new KubeWatch<T>(this.#components, {
+      path,
+      onChange,
+      onListed: () => this.#listed(path),
+      onRefused: ({ message, status }) => {
+        // Kubernetes before 1.34 has no ResourceClaims.
+        if (path === RESOURCE_CLAIMS && status === 404) return this.#listed(path);
+        this.#components.health.setIfLasting(path, `it cannot watch ${path.split("/").at(-1)}: ${message}`);
+      },
+    });
+  }
+
+  /** Nothing is granted or released until every list is known. */
+  #listed(path: string): void {
+    const { clock, health, logger } = this.#components;
+    health.set(path, undefined);
+    if (!this.#unlisted.delete(path) || this.#unlisted.size > 0 || this.#isStopped) return;
+    this.#quotas.start();
+    this.#claims.start();
+    this.#sweeps = repeat(
+      clock,
+      ORPHAN_INTERVAL_MS,
+      () => this.#sweep(),
+      (error) => logger.info({ error }, "Orphaned pins cannot be released yet"),
+    );
+  }
+
+  async #sweep(): Promise<void> {
+    const used = this.#components.nodes().filter(({ kubeName }) => this.#claims.isUsed(kubeName));
+    this.#nodes.keep((id) => used.some(({ node }) => node === id));
+    await this.#orphans.release();
+  }
+}

@@ -1,0 +1,68 @@
+import { type KubeClient, KubeError, KubeWatch } from "@pi-controller/kube";
+import type { Service } from "@pi-controller/runtime";
+import { Upkeep, type UpkeepComponents } from "../driver/upkeep.ts";
+import { installDefinitions, installedLists } from "./install.ts";
+
+/** Deleting a namespace or a manifest changes many objects at once. */
+const GATHER_MS = 200;
+
+export interface DefinitionKeeperComponents extends UpkeepComponents {
+  /** With an admin's rights. */
+  readonly kube: Pick<KubeClient, "apply" | "get" | "watch">;
+  /** Called whenever all definitions have been found or put in place. It is repeated if it rejects. */
+  readonly onComplete: () => Promise<void>;
+  /** Called with what keeps the definitions incomplete, and with undefined once they are complete. */
+  readonly onProblem: (problem: string | undefined) => void;
+}
+
+/** Installs the definitions, and puts back any of them that is deleted. */
+export class DefinitionKeeper implements Service {
+  readonly name = "Kubernetes definitions";
+  readonly #components: DefinitionKeeperComponents;
+  readonly #options: { readonly buildDateMs: number };
+  readonly #upkeep: Upkeep;
+  readonly #watches: readonly Service[];
+
+  constructor(components: DefinitionKeeperComponents, options: { readonly buildDateMs: number }) {
+    this.#components = components;
+    this.#options = options;
+    this.#upkeep = new Upkeep(components, {
+      what: "Installing the Kubernetes definitions",
+      gatherMs: GATHER_MS,
+      work: () => this.#install(),
+    });
+    const check = () => this.#upkeep.ask();
+    this.#watches = installedLists.map(
+      (path) => new KubeWatch(components, { path, onChange: check, onListed: check }),
+    );
+  }
+
+  async start(signal: AbortSignal): Promise<void> {
+    this.#upkeep.ask();
+    for (const watch of this.#watches) await watch.start(signal);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.#upkeep, ...this.#watches].map((part) => part.stop()));
+  }
+
+  async #install(): Promise<void> {
+    const { kube, onComplete, onProblem } = this.#components;
+    const terminating = await installDefinitions(kube, this.#options).catch((error: unknown) => {
+      // The cluster's state already shows an API that does not answer, and a 404 means that something was deleted just now.
+      if (error instanceof KubeError && error.status !== 0 && error.status !== 404) {
+        onProblem(`its definitions cannot be installed: ${error.message}`);
+      }
+      throw error;
+    });
+    if (terminating.length > 0) {
+      onProblem(
+        `waiting for the deletion of ${terminating.join(", ")} to finish, so that it can be put back`,
+      );
+      // An object without our label is not watched, so keep polling.
+      throw new Error(`${terminating.join(", ")} is being deleted`);
+    }
+    await onComplete();
+    onProblem(undefined);
+  }
+}

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { hostWith } from "@pi-controller/hosts";
+import { hostWith, K3S_VOLUMES_FOLDER } from "@pi-controller/hosts";
 import { HELPER_SOCKET, helperHost } from "@pi-controller/hosts/helper";
 import { fetchHostKey, SshConnection, sshAccess } from "@pi-controller/hosts/ssh";
 import {
@@ -9,7 +9,7 @@ import {
   writeK3sFiles,
   writePeerPackage,
 } from "@pi-controller/hosts/testing";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { buildHelper } from "../../scripts/build-helper.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -22,6 +22,8 @@ const SYSTEM_WITHIN_MS = 900_000;
 const PROGRAM = "/usr/lib/pi-controller";
 const FIRST_PACKAGE = "/root/0.1.0.deb";
 const UPGRADES = "/var/lib/pi-controller-upgrade";
+const K3S_DATA = "/var/lib/rancher/k3s";
+const VOLUME = `${K3S_VOLUMES_FOLDER}/pvc-1_default_data`;
 const PASSWORD = 'it\'s $HOME `id` \\ "quoted"';
 /** Plays the peer: says on the socket where a kubelet asks for its driver which process it is. */
 const PEER_UNIT = `[Service]
@@ -156,6 +158,54 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
     expect(identity()).toBeUndefined();
     await machine.run(["systemctl", "stop", "pi-controller"]);
   }, 120_000);
+
+  describe("what pods have left in the running system", () => {
+    const host = () => helperHost({ socket: machine.path(HELPER_SOCKET), access: ownView });
+    const shell = (script: string) => machine.run(["sh", "-ec", script]);
+    const leftovers = () =>
+      shell(`{ cat /proc/self/mounts; ls /run/netns; ip -brief link; iptables-save; } |
+        grep -E 'kubelet|cni|CNI' || true`);
+
+    /** Installs K3s on a disk of its own, with a volume on another one, and leaves what a running pod would. */
+    async function installWithPod(): Promise<void> {
+      await shell(`mkdir -p ${K3S_DATA} && mount -t tmpfs disk ${K3S_DATA} && mkdir ${K3S_DATA}/lost+found`);
+      await host().installK3s(files.files);
+      await shell(`mkdir ${K3S_VOLUMES_FOLDER} && mount -t tmpfs disk ${K3S_VOLUMES_FOLDER}
+        mkdir -p ${VOLUME} "/var/lib/kubelet/pods/1/my volume" && echo rows > ${VOLUME}/table
+        mount --bind ${VOLUME} "/var/lib/kubelet/pods/1/my volume"
+        ip netns add cni-1234
+        ip link add cni0 type bridge
+        iptables -t nat -N CNI-HOSTPORT-DNAT && iptables -t nat -N OWNERS-CHAIN`);
+      expect(await leftovers()).toMatch(/kubelet.*cni-1234.*cni0.*CNI-HOSTPORT/s);
+    }
+
+    async function expectOnlyOwnersThings(): Promise<void> {
+      expect(await leftovers()).toBe("");
+      expect(await shell(`mountpoint -q ${K3S_DATA} && cat ${VOLUME}/table`)).toBe("rows");
+      expect(await shell("iptables-save")).toContain("OWNERS-CHAIN");
+    }
+
+    afterEach(async () => {
+      await host().removeK3s();
+      await shell(`umount -R ${K3S_DATA} && rm -r /var/lib/rancher && iptables -t nat -X OWNERS-CHAIN`);
+    }, 120_000);
+
+    it("goes with K3s, while disks that are mounted for it stay", async () => {
+      await installWithPod();
+      await host().removeK3s();
+      await expectOnlyOwnersThings();
+      expect((await host().k3s()).state).toBe("removed");
+      await host().deleteK3sVolumes();
+      expect(await shell(`find ${K3S_DATA} -mindepth 1 -printf '%P\\n' | sort`)).toBe("lost+found\nstorage");
+    }, 120_000);
+
+    it("is cleared by k3s-killall.sh, which keeps K3s installed", async () => {
+      await installWithPod();
+      await machine.run(["/usr/local/bin/k3s-killall.sh"]);
+      await expectOnlyOwnersThings();
+      expect((await host().k3s()).version).toBe(files.files.version);
+    }, 120_000);
+  });
 
   it("lets nobody but the peer's group use the helper", async () => {
     expect(await machine.run(["stat", "--format=%U:%G %a", HELPER_SOCKET])).toBe("root:pi-controller 660");

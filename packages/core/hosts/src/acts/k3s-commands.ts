@@ -1,5 +1,6 @@
 import type { RootAccess } from "../root-access.ts";
 import { killAllScript } from "./k3s-leftovers.ts";
+import { runChecked } from "./run-checked.ts";
 import { UNIT_MARK } from "./systemd.ts";
 
 const FOLDER = "/usr/local/bin";
@@ -14,8 +15,7 @@ const KILL_ALL = `${FOLDER}/k3s-killall.sh`;
 export async function installCommands(access: RootAccess): Promise<void> {
   for (const name of LINKS) {
     if (await hasCommand(access, name)) continue;
-    // Fails if a dangling link is in the way, which then stays.
-    await access.run("ln", ["--symbolic", LINK_TARGET, `${FOLDER}/${name}`]);
+    await runChecked(access, "ln", ["--symbolic", LINK_TARGET, `${FOLDER}/${name}`]);
   }
   if (!(await access.exists(KILL_ALL)) || (await ownsKillAll(access))) {
     await access.write(KILL_ALL, killAllScript(), 0o755);
@@ -31,11 +31,10 @@ export async function removeCommands(access: RootAccess): Promise<void> {
   if (await ownsKillAll(access)) await access.remove(KILL_ALL);
 }
 
+/** A dangling link counts as well. */
 async function hasCommand(access: RootAccess, name: string): Promise<boolean> {
-  for (const folder of SEARCH_PATH) {
-    if (await access.exists(`${folder}/${name}`)) return true;
-  }
-  return false;
+  const { stdout } = await access.run("ls", ["--directory", ...SEARCH_PATH.map((it) => `${it}/${name}`)]);
+  return stdout !== "";
 }
 
 async function ownsKillAll(access: RootAccess): Promise<boolean> {

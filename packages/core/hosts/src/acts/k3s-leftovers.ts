@@ -36,14 +36,23 @@ async function killPods(access: RootAccess): Promise<void> {
   await access.run("systemctl", ["stop", PODS_SLICE]);
 }
 
+/** @throws MeshError INTERNAL if a mount stays: deleting the kubelet's folder would reach into the volume behind it */
 async function unmount(access: RootAccess): Promise<void> {
-  const mounts = ((await access.read("/proc/self/mounts")) ?? "")
-    .split("\n")
-    // The kernel writes spaces in names in octal.
-    .map((line) => (line.split(" ")[1] ?? "").replaceAll("\\040", " "))
-    .filter((path) => new RegExp(MOUNTS).test(path) && !new RegExp(KEPT_MOUNTS).test(path));
-  // The last mount is on top.
-  for (const path of mounts.toReversed()) await runChecked(access, "umount", ["--lazy", path]);
+  // The last mount is on top. Failures are expected here, because one unmount can propagate to others.
+  for (const path of (await findMounts(access)).toReversed()) await access.run("umount", ["--lazy", path]);
+  for (const path of (await findMounts(access)).toReversed()) {
+    await runChecked(access, "umount", ["--lazy", path]);
+  }
+}
+
+async function findMounts(access: RootAccess): Promise<readonly string[]> {
+  return (
+    ((await access.read("/proc/self/mounts")) ?? "")
+      .split("\n")
+      // The kernel writes spaces in names in octal.
+      .map((line) => (line.split(" ")[1] ?? "").replaceAll("\\040", " "))
+      .filter((path) => new RegExp(MOUNTS).test(path) && !new RegExp(KEPT_MOUNTS).test(path))
+  );
 }
 
 /** Unmounting a network namespace leaves the file that it was mounted on. */

@@ -101,7 +101,7 @@ function serverSettings(configuration: K3sConfiguration): Readonly<Record<string
 
 /**
  * The systemd unit, with the settings that K3s needs: it starts containers, so it is the one to look after their cgroups
- * (`Delegate`), and they outlive it (`KillMode`). A server says when it is ready, an agent does not.
+ * (`Delegate`), and they outlive it (`KillMode`). Both roles report when they are ready (`Type`).
  */
 export function unitText(role: K3sConfiguration["role"]): string {
   return `${UNIT_MARK}
@@ -112,7 +112,7 @@ Wants=network-online.target
 After=network-online.target
 
 [Service]
-Type=${role === "server" ? "notify" : "exec"}
+Type=notify
 ExecStartPre=-/sbin/modprobe --all br_netfilter overlay
 ExecStart=${PROGRAM} ${role}
 KillMode=process
@@ -136,7 +136,7 @@ export async function startK3s(access: RootAccess): Promise<void> {
   await runChecked(access, "systemctl", ["enable", unit]);
   // Forgets earlier failures, which would be taken for those of this start.
   await access.run("systemctl", ["reset-failed", unit]);
-  // A server would be waited for until it is ready.
+  // Does not wait: K3s may take minutes to report that it is ready.
   await startUnit(access, unit);
 }
 

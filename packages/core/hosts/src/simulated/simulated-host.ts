@@ -37,6 +37,7 @@ export interface SimulatedHostOptions {
 
 /** Where the API of K3s listens. */
 const K3S_PORT = 6_443;
+const KUBELET_PORT = 10_250;
 const FIRST_UNPRIVILEGED_PORT = 1_024;
 const COMMAND_LINE = "/boot/firmware/cmdline.txt";
 /** When the clock of a machine without a battery starts. */
@@ -69,7 +70,8 @@ export function simulatedMachineRoot(
     root,
     start: async ([program = "", ...args], onLine) =>
       startKept(commandOf(program, args), await environment(), onLine),
-    isReady: () => answers(K3S_PORT),
+    // Node cannot receive on the datagram socket of sd_notify, so an open port stands in for the message.
+    isReady: (command) => answers(command.includes("agent") ? KUBELET_PORT : K3S_PORT),
     reboot: () => void reboot(),
   });
   /** Told once, not at every look. */

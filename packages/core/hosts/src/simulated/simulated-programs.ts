@@ -138,6 +138,15 @@ const simulatedPrograms: Readonly<Record<string, Program>> = {
       .map(async (path) => `${await sizeOf(join(root, path))}\t${path}\0`);
     return done((await Promise.all(lines)).join(""));
   },
+  ls: async ([, ...paths], { root }) => {
+    const found = paths.map((path) =>
+      lstat(join(root, path)).then(
+        () => `${path}\n`,
+        () => "",
+      ),
+    );
+    return done((await Promise.all(found)).join(""));
+  },
   ln: ([, target = "", path = ""], { root }) => resultOf(symlink(target, join(root, path))),
   readlink: ([path = ""], { root }) => resultOf(readlink(join(root, path))),
   find: async ([folder = "", ...args], { root }) => {

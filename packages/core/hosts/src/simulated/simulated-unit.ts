@@ -26,7 +26,7 @@ export interface UnitComponents {
   /** The text of its file. */
   readUnit(): Promise<string>;
   /** Whether a program that says when it is ready has done so. */
-  isReady(): Promise<boolean>;
+  isReady(command: readonly string[]): Promise<boolean>;
 }
 
 /** One service of a simulated machine, from its start to its stop, with all restarts between them. */
@@ -35,6 +35,7 @@ export class SimulatedUnit {
   readonly #log: LoggedLine[] = [];
   #life: { readonly stopping: AbortController; readonly over: Promise<void> } | undefined;
   #process: KeptProcess | undefined;
+  #command: readonly string[] = [];
   #waitsForReadiness = false;
   #waitsForRestart = false;
   #failed = false;
@@ -70,7 +71,8 @@ export class SimulatedUnit {
   async state(): Promise<"inactive" | "activating" | "auto-restart" | "active" | "failed"> {
     if (this.#life === undefined) return this.#failed ? "failed" : "inactive";
     if (this.#process === undefined) return this.#waitsForRestart ? "auto-restart" : "activating";
-    if (this.#waitsForReadiness && (await this.#components.isReady())) this.#waitsForReadiness = false;
+    if (this.#waitsForReadiness && (await this.#components.isReady(this.#command)))
+      this.#waitsForReadiness = false;
     return this.#waitsForReadiness ? "activating" : "active";
   }
 
@@ -84,6 +86,7 @@ export class SimulatedUnit {
       while (!signal.aborted) {
         const unit = await this.#components.readUnit();
         const command = settingOf(unit, "ExecStart")?.split(/\s+/) ?? [];
+        this.#command = command;
         this.#waitsForReadiness = settingOf(unit, "Type") === "notify";
         this.#process = await this.#components.start(command, (line) => this.#write(line));
         // Stopped while it was being started.

@@ -241,6 +241,24 @@ export function describeHostContract(name: string, make: () => Promise<HostUnder
       await host.removeK3s();
     });
 
+    it("does not call an agent running before a server has accepted it, also after a crash", async () => {
+      const agent = {
+        ...firstServer(),
+        role: "agent",
+        joinUrl: `https://${machine.address}:${K3S_PORT}`,
+      } as const;
+      await host.installK3s(machine.files);
+      await host.configureK3s({ ...agent, token: "wrong" });
+      await host.startK3s();
+      await reaches("failed");
+      await host.configureK3s({ ...agent, token: "expired" });
+      await expect
+        .poll(() => host.k3s(), { timeout: WITHIN_MS })
+        .toMatchObject({ state: "starting", reason: expect.stringContaining("does not accept this node") });
+      expect((await host.k3s()).restarts).toBeGreaterThan(0);
+      await host.removeK3s();
+    });
+
     it("names the field that is wrong, and changes nothing", async () => {
       const fieldOf = async (act: Promise<unknown>) =>
         (await refusal(act)).details.fields?.map(({ field }) => field);

@@ -23,6 +23,11 @@ if (command === "token") {
     console.log('time="2026-12-01T00:00:00Z" level=fatal msg="token ' + /token: "(.*)"/.exec(settings)[1] + ' is invalid"');
     process.exit(1);
   }
+  if (command === "agent") {
+    // No server lets it in: K3s keeps trying without ever reporting that it is ready.
+    console.log('level=error msg="the server does not accept this node"');
+    return setInterval(() => {}, 60_000);
+  }
   // Many versions of K3s make this folder although they use SQLite.
   mkdirSync(root + "/var/lib/rancher/k3s/server/db/etcd", { recursive: true });
   const database = new DatabaseSync(root + "/var/lib/rancher/k3s/server/db/state.db");

@@ -168,7 +168,13 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
 
     /** Installs K3s on a disk of its own, with a volume on another one, and leaves what a running pod would. */
     async function installWithPod(): Promise<void> {
-      await shell(`mkdir -p ${K3S_DATA} && mount -t tmpfs disk ${K3S_DATA} && mkdir ${K3S_DATA}/lost+found`);
+      await shell(
+        `mkdir -p ${K3S_DATA} && mount -t tmpfs -o size=8m disk ${K3S_DATA} && mkdir ${K3S_DATA}/lost+found`,
+      );
+      expect(await host().facts([6_443])).toMatchObject({
+        k3s: { state: "removed" },
+        disk: { totalBytes: 8 * 2 ** 20 },
+      });
       await host().installK3s(files.files);
       await shell(`mkdir ${K3S_VOLUMES_FOLDER} && mount -t tmpfs disk ${K3S_VOLUMES_FOLDER}
         mkdir -p ${VOLUME} "/var/lib/kubelet/pods/1/my volume" && echo rows > ${VOLUME}/table

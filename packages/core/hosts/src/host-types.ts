@@ -58,7 +58,7 @@ export const hostFactsSchema = z.object({
   /** Interface of the default route. K3s does not start without one. */
   defaultRoute: z.string().nullable(),
   iptables: z.enum(["nft", "legacy", "missing"]),
-  /** Where `/var/lib` is. */
+  /** The disk that holds K3s' data, or would hold it. */
   disk: z.object({
     type: z.enum(["sd-card", "emmc", "nvme", "ssd", "hdd", "usb", "unknown"]),
     totalBytes: z.int(),

@@ -1,7 +1,7 @@
 import { MeshError } from "@pi-controller/schema";
 import type { HostFacts } from "../host-types.ts";
 import type { RootAccess } from "../root-access.ts";
-import { k3sState } from "./k3s-state.ts";
+import { DATA_FOLDER, k3sState, RANCHER_FOLDER, SYNC_TEST_FILE } from "./k3s-state.ts";
 import { memoryCgroupState } from "./memory-cgroup.ts";
 import { findAddresses, findBusyPorts, findDefaultRoute, findIptables } from "./network-facts.ts";
 import { runChecked } from "./run-checked.ts";
@@ -61,8 +61,6 @@ function kibibytes(text: string, name: string): number {
   return Number(new RegExp(`^${name}:\\s+(\\d+) kB`, "m").exec(text)?.[1] ?? 0) * 1024;
 }
 
-const DATA_FOLDER = "/var/lib";
-const TEST_FILE = `${DATA_FOLDER}/.pi-controller-sync-test`;
 /** As etcd's documentation measures a disk: writes of 2,300 bytes, each of them synced. */
 const WRITE_BYTES = 2_300;
 const WRITES = 8;
@@ -83,14 +81,23 @@ async function findDisk(
   access: RootAccess,
   { measure }: { readonly measure: boolean },
 ): Promise<HostFacts["disk"]> {
-  const table = await runChecked(access, "df", ["--block-size=1", "--output=source,size,avail", DATA_FOLDER]);
+  const folder = await nearestDataFolder(access);
+  const table = await runChecked(access, "df", ["--block-size=1", "--output=source,size,avail", folder]);
   const [source = "", total, free] = table.trim().split("\n").at(-1)?.trim().split(/\s+/) ?? [];
   return {
     type: await diskType(access, source),
     totalBytes: Number(total),
     freeBytes: Number(free),
-    syncMs: measure ? await measureSync(access) : null,
+    syncMs: measure ? await measureSync(access, `${folder}/${SYNC_TEST_FILE}`) : null,
   };
+}
+
+/** K3s' data folder, or else its nearest parent that exists: any of them may be a disk of its own. */
+async function nearestDataFolder(access: RootAccess): Promise<string> {
+  for (const folder of [DATA_FOLDER, RANCHER_FOLDER]) {
+    if (await access.exists(folder)) return folder;
+  }
+  return "/var/lib";
 }
 
 async function diskType(access: RootAccess, source: string): Promise<HostFacts["disk"]["type"]> {
@@ -114,15 +121,15 @@ async function diskType(access: RootAccess, source: string): Promise<HostFacts["
 }
 
 /** @returns how long one small synced write takes, in ms; null when the disk takes none */
-async function measureSync(access: RootAccess): Promise<number | null> {
+async function measureSync(access: RootAccess, testFile: string): Promise<number | null> {
   const { exitCode, stderr } = await access.run("dd", [
     "if=/dev/zero",
-    `of=${TEST_FILE}`,
+    `of=${testFile}`,
     `bs=${WRITE_BYTES}`,
     `count=${WRITES}`,
     "oflag=dsync",
   ]);
-  await access.remove(TEST_FILE);
+  await access.remove(testFile);
   const seconds = /copied, ([\d.e-]+) s/.exec(stderr)?.[1];
   return exitCode !== 0 || seconds === undefined ? null : (Number(seconds) * 1_000) / WRITES;
 }

@@ -18,6 +18,8 @@ export const DATA_FOLDER = `${RANCHER_FOLDER}/k3s`;
 export const AGENT_FOLDER = `${DATA_FOLDER}/agent`;
 export const IMAGES_FOLDER = `${AGENT_FOLDER}/images`;
 export const SERVER_TOKEN = `${DATA_FOLDER}/server/token`;
+/** Briefly in the data folder while the speed of its disk is measured. */
+export const SYNC_TEST_FILE = ".pi-controller-sync-test";
 
 type Role = K3sConfiguration["role"];
 export const roles: readonly Role[] = ["server", "agent"];
@@ -61,7 +63,8 @@ async function findRecord(access: RootAccess): Promise<K3sRecord | "foreign" | u
 
 /** What K3s itself keeps in its data folder: everything but the volumes, which belong to the user. */
 export async function k3sDataPaths(access: RootAccess): Promise<readonly string[]> {
-  const paths = (await listFolder(access, DATA_FOLDER)).map((name) => `${DATA_FOLDER}/${name}`);
+  const names = (await listFolder(access, DATA_FOLDER)).filter((name) => name !== SYNC_TEST_FILE);
+  const paths = names.map((name) => `${DATA_FOLDER}/${name}`);
   return paths.filter((path) => path !== K3S_VOLUMES_FOLDER);
 }
 

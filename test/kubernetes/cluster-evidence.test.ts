@@ -1,7 +1,7 @@
 import { ClusterEvidence } from "@pi-controller/kubernetes";
 import { systemClock } from "@pi-controller/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { textAt } from "../k3s/api/object.ts";
+import { capabilities, skipWithout } from "../capabilities.ts";
 import { type K3sMachine, K3sMachines } from "../support/k3s-machines.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { codeOf } from "../support/pins.ts";
@@ -10,10 +10,10 @@ const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 const SELF = "12D3KooWSelf";
-const ACCOUNTS = "/api/v1/namespaces/pi-controller/serviceaccounts";
+const NAMESPACE = "--namespace=pi-controller";
 
 /** A node of one cluster, which is shown tokens that a cluster has made. */
-describe("the evidence of a cluster", () => {
+describe.skipIf(skipWithout(capabilities.kubernetes))("the evidence of a cluster", () => {
   let server: K3sMachine;
   let stranger: K3sMachine;
   let evidence: ClusterEvidence;
@@ -26,9 +26,9 @@ describe("the evidence of a cluster", () => {
     [server, stranger] = [machines.add("pi-a"), machines.add("pi-x")];
     for (const machine of [server, stranger]) {
       await machine.startServer();
-      const { client } = machine.cluster;
-      await client.create("/api/v1/namespaces", { metadata: { name: "pi-controller" } });
-      for (const name of ["pins-controller", "other"]) await client.create(ACCOUNTS, { metadata: { name } });
+      await machine.kubectl("create", "namespace", "pi-controller");
+      for (const name of ["pins-controller", "other"])
+        await machine.kubectl("create", "serviceaccount", name, NAMESPACE);
     }
     evidence = new ClusterEvidence(
       {
@@ -41,12 +41,10 @@ describe("the evidence of a cluster", () => {
       },
       { self: SELF },
     );
-  }, 60_000);
+  });
 
-  async function token(machine: K3sMachine, audience = `pi-controller:${SELF}`, account = "pins-controller") {
-    const spec = { audiences: [audience], expirationSeconds: 3_600 };
-    const answer = await machine.cluster.client.create(`${ACCOUNTS}/${account}/token`, { spec });
-    return textAt(answer, "status", "token") ?? "";
+  function token(machine: K3sMachine, audience = `pi-controller:${SELF}`, account = "pins-controller") {
+    return machine.kubectl("create", "token", account, NAMESPACE, `--audience=${audience}`, "--duration=1h");
   }
 
   const outcome = async (text: string) => codeOf(Promise.resolve(evidence.verify(`kubernetes ${text}`)));

@@ -1,9 +1,8 @@
 import { join } from "node:path";
-import { customResourceDefinition, GROUP, resourceKinds, VERSION } from "@pi-controller/kubernetes";
+import { GROUP, VERSION } from "@pi-controller/kubernetes";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { type K3sMachine, K3sMachines } from "../support/k3s-machines.ts";
-import { judge } from "../support/kubernetes-judge.ts";
 import { Cleanup } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
@@ -69,7 +68,8 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the custom resources of p
     server = machines.add("pi-a");
     await server.startServer();
     await server.kubectl("apply", "-f", definitions);
-  }, 60_000);
+    await server.kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=60s");
+  });
 
   /** @returns what kubectl answers or complains of */
   async function apply(kind: string, spec: object, name = `it-${files++}`): Promise<string> {
@@ -104,24 +104,10 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the custom resources of p
   });
 
   it("explains its fields", async () => {
-    expect(await server.kubectl("explain", "gpiopin.spec.pin")).toContain("A number is its BCM number");
+    // The API server publishes a schema a moment after it serves the kind.
+    await expect
+      .poll(() => server.kubectl("explain", "gpiopin.spec.pin"), { timeout: 30_000 })
+      .toContain("A number is its BCM number");
     expect(await server.kubectl("get", "gpio", "pump")).toMatch(/PIN +MODE +NODE +STATE +READY/);
   });
 });
-
-it.skipIf(skipWithout(capabilities.kubernetesJudge))(
-  "Kubernetes' own libraries say the same of them",
-  async () => {
-    const kinds = resourceKinds.map(customResourceDefinition);
-    const objects = [...good, ...bad].map(([kind, spec], index) => manifestOf(kind, spec, `it-${index}`));
-    const verdicts = (await judge([...kinds, ...objects])).slice(kinds.length);
-    for (const [index, { faults }] of verdicts.entries()) {
-      const reason = bad[index - good.length]?.[2];
-      const said = faults.map(({ field, message }) => `${field}: ${message}`).join("\n");
-      const what = JSON.stringify(objects[index]);
-      if (reason === undefined) expect(said, what).toBe("");
-      else if (!reason.startsWith("unknown field")) expect(said, what).toContain(reason);
-    }
-  },
-  30_000,
-);

@@ -1,12 +1,13 @@
 // `npm run container`: images for Docker, Podman and containerd, without any of them.
-import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { statSync } from "node:fs";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { makeContainerImage } from "./container/container-image.ts";
+import { writeDeploymentFiles } from "./container/deployment-files.ts";
 import { architectures, wantedArchitectures } from "./package/architecture.ts";
 import { packagesDirectory } from "./package/debian-package.ts";
 import { makePackages } from "./package.ts";
-import { repositoryManifest, repositoryRoot, secondsSince } from "./processes.ts";
+import { repositoryManifest, secondsSince } from "./processes.ts";
 
 const USAGE = `Usage: npm run container -- [--arch ARCHITECTURE]...
 
@@ -33,25 +34,7 @@ async function main(): Promise<void> {
     const megabytes = (statSync(file).size / 1_000_000).toFixed(1);
     console.log(`Made the image for ${architecture} (${megabytes} MB, ${secondsSince(startedMs)}).\n${file}`);
   }
-  copyForVersion("packaging/container/compose.yaml", "compose.yaml", version);
-  copyForVersion("packaging/kubernetes/pi-controller.yaml", "kubernetes.yaml", version);
-  const chart = "packaging/kubernetes/chart";
-  // The definitions are a link there, which is not followed otherwise.
-  for (const file of globSync(["**/*.yaml", "definitions/*.yaml"], { cwd: join(repositoryRoot, chart) }))
-    copyForVersion(join(chart, file), join("chart", file), version);
-}
-
-/** Puts what runs the images beside them. */
-function copyForVersion(from: string, to: string, version: string): void {
-  const target = join(packagesDirectory, to);
-  const text = readFileSync(join(repositoryRoot, from), "utf8");
-  mkdirSync(dirname(target), { recursive: true });
-  writeFileSync(
-    target,
-    text
-      .replace("pi-controller:latest", `pi-controller:${version}`)
-      .replace(/^version: 0\.0\.0$/m, `version: ${version}`),
-  );
+  writeDeploymentFiles(packagesDirectory, version);
 }
 
 await main().catch((error: unknown) => {

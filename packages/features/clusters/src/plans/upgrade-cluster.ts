@@ -35,11 +35,14 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
     );
   }
   const present = members.filter(({ isAlive }) => isAlive);
-  const behind = present.filter((member) => member.version !== to);
+  const outdated = present.filter((member) => member.version !== to);
+  // After a failed upgrade, the last node may have kept the new version. The steps then only check that all servers are ready.
+  const behind = outdated.length === 0 && version !== to ? servers : outdated;
   if (behind.length === 0) {
     throw new MeshError("FAILED_PRECONDITION", `All online nodes of cluster ${id} already run ${to}`);
   }
   const away = members.filter(({ isAlive }) => !isAlive).map(({ name }) => name);
+  const saved = { name: snapshot, node: first.node };
   const fetches = behind.map((member) => fetchStep(member, to, []));
   const fetched = fetches.map((step) => step.id);
   const steps = [...fetches, snapshotStep(id, first, snapshot, fetched)];
@@ -75,6 +78,9 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
     steps,
     remarks: [
       `The data of the cluster is backed up first, as ${snapshot} on ${first.name}.`,
+      ...(isSameMinor(version, to)
+        ? []
+        : [`A server that fails with ${to} cannot go back by itself: that needs a restore of the data.`]),
       ...(servers.length === 1
         ? ["Its API is unavailable for about a minute while its only server restarts."]
         : []),
@@ -96,6 +102,7 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
       from: member.version ?? version,
       to,
       servers: servers.filter((it) => it.node !== node).map((it) => it.node),
+      snapshot: saved,
     };
     const change: PlannedStep = {
       id: `upgrade.${kubeName}`,

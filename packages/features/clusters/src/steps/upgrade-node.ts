@@ -3,17 +3,20 @@ import { type StepContext, StepFailure, stepAction } from "@pi-controller/operat
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type ClusterKey, clusterKeySchema } from "../records.ts";
+import { isSameMinor } from "../survey/k3s-version.ts";
 import { ask, questions } from "./questions.ts";
 import type { StepComponents } from "./run-k3s.ts";
 import { waitUntil } from "./waiting.ts";
 
 const inputSchema = z.object({
   cluster: clusterKeySchema,
-  /** What this node ran when the upgrade was planned: it goes back there when the new one does not get ready. */
+  /** What this node ran when the upgrade was planned: it goes back there, if it can, when the new one does not get ready. */
   from: k3sVersionSchema,
   to: k3sVersionSchema,
   /** The other servers. */
   servers: z.array(nodeIdSchema),
+  /** Of the cluster's data before the upgrade. Plans of earlier releases do not name it. */
+  snapshot: z.object({ name: z.string(), node: nodeIdSchema }).optional(),
 });
 
 /** How long the other servers may take until all of them are well: only then does this one go down. */
@@ -24,7 +27,7 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
   return stepAction({
     name: "clusters.upgrade",
     input: inputSchema,
-    async run({ cluster, from, to, servers }, context) {
+    async run({ cluster, from, to, servers, snapshot }, context) {
       const record = k3s.recordOf(cluster);
       const missing = (version: string) => k3s.lookAtNode(record, version, servers, context);
       // Interrupted between installing and restarting, the version before runs on.
@@ -37,6 +40,8 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
         await k3s.untilReady(context, () => missing(to));
       } catch (error) {
         if (!(error instanceof StepFailure) || from === to) throw error;
+        if (record.role === "server" && !isSameMinor(from, to))
+          throw noWayBack({ from, to, snapshot }, error);
         await goBack(from, () => missing(from), error, context);
       }
     },
@@ -63,6 +68,20 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
         if (problem !== null) return `The server ${nodes.nameOf(node)} has a problem: ${problem}`;
       }
       return undefined;
+    });
+  }
+
+  /** A newer minor version may have changed the cluster's data, so an older server must not run on it ("Rolling Back K3s"). */
+  function noWayBack(
+    { from, to, snapshot }: Pick<z.infer<typeof inputSchema>, "from" | "to" | "snapshot">,
+    problem: StepFailure,
+  ): StepFailure {
+    const saved =
+      snapshot === undefined
+        ? "the snapshot that this upgrade took on its first server"
+        : `the snapshot ${snapshot.name} on ${nodes.nameOf(snapshot.node)}`;
+    return new StepFailure(`${problem.message}. This server keeps ${to}, which may have changed the data`, {
+      advice: `Fix the cause and run the upgrade again. Going back to ${from} needs the earlier data: restore a backup of the cluster, or ${saved}.`,
     });
   }
 

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Clusters, clustersFeature, type K3sReleases } from "@pi-controller/clusters";
 import type { WritableDocument } from "@pi-controller/document";
+import type { FeatureContext, SignatureCheck } from "@pi-controller/feature";
 import type { Host, K3sFiles } from "@pi-controller/hosts";
 import { simulatedHost, simulatedPlace } from "@pi-controller/hosts/simulated";
 import type { OperationPlan, Operations, OperationView } from "@pi-controller/operations";
@@ -54,6 +55,8 @@ export class PlayedMesh {
   /** Of all machines. */
   readonly clock: HurriedClock;
   readonly #answers = new Map<NodeId, Map<string, Answer>>();
+  /** By node and method. */
+  readonly #handlers = new Map<string, Parameters<FeatureContext["network"]["handle"]>[1]>();
   /** Each operation that was started, as it goes. */
   readonly #runs = new Map<string, Promise<void>>();
   readonly #plans: { readonly plan: OperationPlan; state: OperationView["state"] }[] = [];
@@ -161,6 +164,8 @@ export class PlayedMesh {
         node: (id: NodeId) => (id === node ? own : (this.#byNode(id)?.[1].own ?? memoryDocument())),
       },
       operations: this.#operationsAt(node),
+      network: this.#networkAt(node),
+      signatures: { current: () => isSigned, accepted: () => isSigned, former: () => isSigned },
       calls: this,
       clock: this.clock,
       random: systemRandom(),
@@ -184,6 +189,22 @@ export class PlayedMesh {
 
   #byNode(node: NodeId): readonly [string, PlayedMachine] | undefined {
     return [...this.machines].find(([, machine]) => machine.node === node);
+  }
+
+  #networkAt(self: NodeId): FeatureContext["network"] {
+    return {
+      self,
+      handle: (method, handler) => {
+        this.#handlers.set(`${self} ${method}`, handler);
+        return () => void this.#handlers.delete(`${self} ${method}`);
+      },
+      request: async (node, method, payload, { timeoutMs }) => {
+        const handler = this.#handlers.get(`${node} ${method}`);
+        if (handler === undefined || this.away.has(node))
+          throw new MeshError("UNAVAILABLE", `${node} is away`);
+        return handler({ from: self, payload, signal: AbortSignal.timeout(timeoutMs) });
+      },
+    };
   }
 
   #operationsAt(node: NodeId): Operations {
@@ -249,8 +270,10 @@ const admin: CallContext = {
   idempotencyKey: undefined,
   timeoutMs: 10_000,
   evidence: () => unused(),
-  signIntent: () => unused(),
+  signIntent: async (digest) => `signed ${digest}`,
 };
+
+const isSigned: SignatureCheck = async (signature, digest) => signature === `signed ${digest}`;
 
 async function buildFiles(directory: string, version: string): Promise<K3sFiles> {
   const path = join(directory, `k3s-${version}`);

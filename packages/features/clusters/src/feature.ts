@@ -23,10 +23,11 @@ import {
   clustersCollection,
   type KubeNodeRecord,
 } from "./records.ts";
-import { healthTeller, watchHealth } from "./status/kube-node-watch.ts";
+import { healthTeller, tellHealthOnJoining } from "./status/kube-node-watch.ts";
 import { answerQuestions } from "./steps/answer-questions.ts";
 import { clusterSteps } from "./steps/index.ts";
 import { K3S_PORTS } from "./survey/find-obstacles.ts";
+import { startUpkeep } from "./upkeep/index.ts";
 import { reachableUrl } from "./views/api-urls.ts";
 import { clusterView } from "./views/cluster-view.ts";
 import { seenClusters } from "./views/seen-clusters.ts";
@@ -169,7 +170,11 @@ export function clustersFeature(
     actions: clusterSteps(components),
     services: [
       backgroundService("clusters", (subscriptions) =>
-        subscriptions.add(...answerQuestions(components), ...watchHealth(components)),
+        subscriptions.add(
+          ...answerQuestions(components),
+          tellHealthOnJoining(components),
+          ...startUpkeep({ ...components, directory }, (id) => runningOn(id) !== undefined),
+        ),
       ),
     ],
   };

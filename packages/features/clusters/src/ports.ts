@@ -14,7 +14,7 @@ export interface ClustersPorts {
 export interface ClustersComponents
   extends ClustersPorts,
     Pick<FeatureContext, "clock" | "random" | "logger" | "newId" | "calls" | "operations">,
-    Pick<FeatureContext, "nodes" | "boardOf" | "hostNames" | "host"> {
+    Pick<FeatureContext, "nodes" | "boardOf" | "hostNames" | "host" | "network" | "signatures"> {
   readonly documents: Omit<FeatureContext["documents"], "status">;
 }
 

@@ -29,8 +29,10 @@ const passwordOf = (name: string) =>
   `/api/v1/namespaces/kube-system/secrets/${encodeURIComponent(name)}.node-password.k3s`;
 const pathOf = (name: string) => `/api/v1/nodes/${encodeURIComponent(name)}`;
 
-export async function listKubeNodes(kube: KubeClient): Promise<readonly KubeNode[]> {
-  return (await kube.get<{ readonly items: readonly KubeNode[] }>("/api/v1/nodes")).items;
+/** @param labelSelector as `key=value`; all nodes when left out */
+export async function listKubeNodes(kube: KubeClient, labelSelector?: string): Promise<readonly KubeNode[]> {
+  const query = labelSelector === undefined ? "" : `?labelSelector=${encodeURIComponent(labelSelector)}`;
+  return (await kube.get<{ readonly items: readonly KubeNode[] }>(`/api/v1/nodes${query}`)).items;
 }
 
 /** @returns undefined when there is none of that name */

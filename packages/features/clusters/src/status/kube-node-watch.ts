@@ -1,12 +1,13 @@
+import { X509Certificate } from "node:crypto";
 import { connect } from "node:tls";
-import type { HostFacts, K3sState } from "@pi-controller/hosts";
-import { jitter, repeat, SerialQueue, type Timer, type Unsubscribe } from "@pi-controller/runtime";
-import { type KubeNodeRecord, kubeHealthCollection } from "../records.ts";
+import type { Host, HostFacts, K3sState } from "@pi-controller/hosts";
+import { parseKubeconfig } from "@pi-controller/kube";
+import { SerialQueue, type Unsubscribe } from "@pi-controller/runtime";
+import { clustersCollection, type KubeNodeRecord, kubeHealthCollection } from "../records.ts";
 import type { NodeComponents } from "../steps/run-k3s.ts";
 import { addressOf } from "../survey/find-obstacles.ts";
+import { ingressFindings } from "../survey/ingress-ports.ts";
 
-/** A look starts a dozen small programs. */
-const EVERY_MS = 120_000;
 const KUBELET_PORT = 10_250;
 const API_PORT = 6_443;
 
@@ -27,6 +28,14 @@ export function healthTeller(
       logger.warn({ error }, "This node's Kubernetes could not be looked at");
     });
 
+  /** Programs that have moved to the ingress ports since the cluster was created. */
+  async function blockedPrograms({ cluster }: KubeNodeRecord): Promise<readonly string[]> {
+    const settings = documents.mesh.collection(clustersCollection).get(cluster.id);
+    if (settings === undefined) return [];
+    const findings = ingressFindings(await host.listeners(), settings.disable);
+    return findings.map(({ message }) => `${message}: move that program to another port`);
+  }
+
   /** Costs nothing on a node that is in no cluster. */
   async function look(): Promise<void> {
     const record = own.get();
@@ -34,7 +43,10 @@ export function healthTeller(
     const facts = await host.facts();
     const ports = record.role === "server" ? [KUBELET_PORT, API_PORT] : [KUBELET_PORT];
     const ends = await Promise.all(ports.map((port) => certificateEnd(record.address as string, port)));
+    if (record.role === "server" && ends.some((end) => end !== undefined))
+      ends.push(await adminCertificateEnd(host));
     const certificateEndMs = ends.filter((end) => end !== undefined).sort((a, b) => a - b)[0];
+    const blocked = await blockedPrograms(record);
     const health = documents.own.collection(kubeHealthCollection);
     // It may have left its cluster meanwhile.
     if (own.get() === undefined) return;
@@ -46,27 +58,21 @@ export function healthTeller(
         certificateEndMs === undefined
           ? (health.get(nodes.self)?.certificateExpiresAt ?? null)
           : new Date(certificateEndMs).toISOString(),
-      drift: [...findDrift(record, facts, certificateEndMs), reportedProblem()]
+      drift: [...findDrift(record, facts, certificateEndMs), ...blocked, reportedProblem()]
         .filter((text) => text !== undefined)
         .map((text) => text.slice(0, 300)),
     });
   }
 }
 
-/** Has this node's health told every few minutes, and when it has become a member. */
-export function watchHealth(components: NodeComponents): readonly (Timer | Unsubscribe)[] {
-  const { clock, own, random, tellHealth } = components;
-  const intervalMs = () => jitter(random, EVERY_MS, 0.2);
+/** People look at a cluster as soon as it is there, and not at the next periodic check. */
+export function tellHealthOnJoining({ own, tellHealth }: NodeComponents): Unsubscribe {
   let wasMember = own.get()?.state === "member";
-  return [
-    repeat(clock, intervalMs, tellHealth, () => undefined),
-    // People look at a cluster as soon as it is there, and not in two minutes.
-    own.observe(() => {
-      const isMember = own.get()?.state === "member";
-      if (isMember && !wasMember) void tellHealth();
-      wasMember = isMember;
-    }),
-  ];
+  return own.observe(() => {
+    const isMember = own.get()?.state === "member";
+    if (isMember && !wasMember) void tellHealth();
+    wasMember = isMember;
+  });
 }
 
 const SOON_MS = 30 * 24 * 3_600_000;
@@ -91,7 +97,7 @@ function findDrift(
     facts.disk.freeBytes < LEAST_FREE_BYTES
       ? "Its disk is nearly full: Kubernetes will soon move pods away"
       : undefined,
-    // K3s renews what ends within 120 days, but only when it starts.
+    // The automatic restart has not happened, or has not helped.
     certificateEndMs !== undefined && certificateEndMs - facts.nowMs < SOON_MS
       ? "Its certificates expire soon: restart K3s on this node to renew them"
       : undefined,
@@ -104,6 +110,19 @@ function k3sDrift({ state, role, reason }: K3sState, record: KubeNodeRecord): st
   if (state === "stopped") return "K3s is stopped: start it with systemctl start k3s or k3s-agent";
   if (state === "removed" || state === "foreign") return "K3s was removed or replaced manually";
   return role === record.role ? undefined : `K3s runs as ${role}, not as ${record.role}`;
+}
+
+/**
+ * When a server's client certificates end, which K3s issues together. Those at its ports can be much newer.
+ *
+ * @returns ms since 1970; undefined when there is no kubeconfig
+ */
+function adminCertificateEnd(host: Pick<Host, "kubeconfig">): Promise<number | undefined> {
+  return host.kubeconfig().then(
+    (text) =>
+      Date.parse(new X509Certificate(Buffer.from(parseKubeconfig(text).certificate, "base64")).validTo),
+    () => undefined,
+  );
 }
 
 const WITHIN_MS = 5_000;

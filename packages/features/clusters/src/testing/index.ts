@@ -1,4 +1,7 @@
+export { evictPods } from "../kube/evict-pods.ts";
 export { isReady, listKubeNodes } from "../kube/kube-nodes.ts";
 export { planCreation } from "../plans/create-cluster.ts";
 export { kubeHealthCollection } from "../records.ts";
+export { removalNoticesCollection } from "../removal-notices.ts";
+export { admittedAgentsCollection } from "../upkeep/admitted-agents.ts";
 export { clusterRecord } from "./members.fixture.ts";

@@ -56,7 +56,9 @@ function nodeView(
     drift.push(`It runs K3s ${version} instead of ${cluster.version}: run the upgrade again`);
   }
   if (seenNodes !== undefined && seen === undefined && record.state === "member" && operation === undefined) {
-    drift.push("Kubernetes no longer knows this node: remove it from the cluster and add it again");
+    drift.push(
+      "Kubernetes no longer knows this node: if it does not join again within 20 minutes, remove it from the cluster and add it again",
+    );
   }
   return {
     node: record.node,

@@ -1,0 +1,65 @@
+// What a member does by itself, outside any operation, to stay in its cluster or to stay out of it.
+import { jitter, repeat, SerialQueue, type Timer, type Unsubscribe } from "@pi-controller/runtime";
+import { findRemovalNotice, isSigned, removalNoticesCollection } from "../removal-notices.ts";
+import { noteAgents, serveAgentTokens } from "./admitted-agents.ts";
+import { certificateRenewal } from "./certificate-renewal.ts";
+import type { UpkeepComponents } from "./components.ts";
+import { agentRejoin } from "./refused-agent.ts";
+import { expelRemovedServers, leaveCluster } from "./removed-nodes.ts";
+
+/** Each health check starts a dozen small programs. */
+const EVERY_MS = 120_000;
+
+/**
+ * Checks this node's health and does its upkeep every few minutes; also when the peer starts, and when a removal is announced.
+ *
+ * @param isChanging whether an operation is changing the cluster of this id; upkeep then restarts nothing
+ */
+export function startUpkeep(
+  components: UpkeepComponents,
+  isChanging: (cluster: string) => boolean,
+): readonly (Timer | Unsubscribe)[] {
+  const { clock, directory, documents, logger, own, random, signatures, tellHealth } = components;
+  const renewCertificates = certificateRenewal(components);
+  const rejoinIfRefused = agentRejoin(components);
+  const stopping = new AbortController();
+  const passes = new SerialQueue();
+  const run = () => passes.run(() => attempt(pass));
+  const check = async () => {
+    await tellHealth();
+    await run();
+  };
+  void run();
+  return [
+    repeat(clock, () => jitter(random, EVERY_MS, 0.2), check, warn),
+    documents.mesh.collection(removalNoticesCollection).observe(() => void run()),
+    serveAgentTokens(components),
+    () => stopping.abort(),
+  ];
+
+  async function pass(): Promise<void> {
+    const record = own.get();
+    if (record === undefined || stopping.signal.aborted) return;
+    const notice = findRemovalNotice(documents, record);
+    if (notice !== undefined && (await isSigned(signatures, notice))) {
+      return leaveCluster(components, record, stopping.signal);
+    }
+    const cluster = directory.clusterOf(record.node);
+    if (record.state !== "member" || cluster === undefined || isChanging(cluster.id)) return;
+    if (record.role === "server") {
+      await attempt(() => expelRemovedServers(components, cluster));
+      await attempt(() => noteAgents(components, cluster));
+    } else {
+      await attempt(() => rejoinIfRefused(record, cluster));
+    }
+    await renewCertificates(record, cluster);
+  }
+
+  function attempt(task: () => Promise<void>): Promise<void> {
+    return task().catch(warn);
+  }
+
+  function warn(error: unknown): void {
+    if (!stopping.signal.aborted) logger.warn({ error }, "The upkeep of K3s failed, and will be tried again");
+  }
+}

@@ -1,0 +1,40 @@
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { describe, expect, it, vi } from "vitest";
+import type { RemovalNotice } from "../removal-notices.ts";
+import type { UpkeepComponents } from "./components.ts";
+import { startUpkeep } from "./index.ts";
+
+const cluster = { id: "home", uid: "01KCWQ7M1V0000000000000000" };
+const record = { node: "b", cluster, role: "agent", state: "member", addedBy: "first" };
+
+/** Whether an agent disables K3s when its peer starts and finds this notice. */
+async function obeys(changes: Partial<RemovalNotice>): Promise<boolean> {
+  const notice = { ...record, signature: "by an admin", ...changes };
+  const collection = () => ({ get: () => notice, observe: () => () => {}, delete: async () => {} });
+  const clock = new VirtualClock();
+  const disableK3s = vi.fn<() => Promise<void>>();
+  const components = {
+    clock,
+    logger: silentLogger,
+    random: { next: () => 0.5 },
+    network: { handle: () => () => {} },
+    documents: { mesh: { collection }, own: { collection } },
+    directory: { clusterOf: () => undefined },
+    own: { get: () => record, delete: async () => {} },
+    signatures: { accepted: () => async (signature: string) => signature === "by an admin" },
+    host: { k3s: async () => ({ state: "running", role: "agent" }), disableK3s },
+  };
+  startUpkeep(components as unknown as UpkeepComponents, () => false);
+  await clock.advance(1_000);
+  return disableK3s.mock.calls.length > 0;
+}
+
+describe("a removal notice", () => {
+  it("is obeyed when a user has signed it", async () => expect(await obeys({})).toBe(true));
+
+  it.each([
+    ["nobody has signed it", { signature: "forged" }],
+    ["the node has been added again since", { addedBy: "earlier" }],
+  ])("is ignored when %s", async (_what, changes) => expect(await obeys(changes)).toBe(false));
+});

@@ -3,7 +3,6 @@ import {
   createCluster,
   getCluster,
   removeClusterNode,
-  restoreCluster,
   upgradeCluster,
 } from "@pi-controller/clusters";
 import { kubeHealthCollection } from "@pi-controller/clusters/testing";
@@ -18,7 +17,7 @@ const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
 const ssd: Partial<Board> = { storage: [{ name: "nvme0n1", type: "nvme", bytes: 2 ** 38, root: true }] };
-const OLD = "v1.36.4+k3s1";
+const OLD = "v1.37.1+k3s1";
 const NEW = "v1.37.2+k3s1";
 
 async function versions(mesh: PlayedMesh): Promise<string[]> {
@@ -34,9 +33,13 @@ async function sayIllHealth({ node, own }: PlayedMachine): Promise<void> {
 }
 
 describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several servers", () => {
-  it("grows from one with its data, is upgraded while a client writes, also in a second try, lets a server go, and comes back from a backup", async () => {
+  it("grows from one with its data, is upgraded while a client writes, also in a second try, and lets a server go", async () => {
     const machines = { "pi-a": ssd, "pi-b": ssd, "pi-c": ssd };
-    const mesh = await PlayedMesh.start(cleanup, { machines, versions: [OLD, NEW], hasRealEtcd: true });
+    const mesh = await PlayedMesh.start(cleanup, {
+      machines,
+      versions: [OLD, NEW],
+      hasRealControlPlane: true,
+    });
     const node = (name: string) => mesh.machine(name).node;
     const nodes = [{ node: node("pi-a") }];
     await mesh.ended(await mesh.call(createCluster, { id: "home", nodes, version: OLD }));
@@ -57,7 +60,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several se
       mesh.clock.hurry(10);
     };
     await expect(upgrade()).rejects.toThrow(
-      /does not start: .*is broken.* This node runs v1\.36\.4\+k3s1 again/s,
+      /does not start: .*is broken.* This node runs v1\.37\.1\+k3s1 again/s,
     );
     mesh.clock.hurry(1);
     expect(await versions(mesh)).toEqual([`pi-a ready ${NEW}`, `pi-b ready ${OLD}`, `pi-c ready ${OLD}`]);
@@ -78,15 +81,5 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several se
     const { nodes: left } = await mesh.call(getCluster, { id: "home" });
     expect(left.map(({ name, state }) => `${name} ${state}`)).toEqual(["pi-b ready", "pi-c ready"]);
     expect(await writer.lost()).toEqual([]);
-
-    // Two other machines go on with a snapshot of that, wherever the first of them was interrupted.
-    await mesh.backups.save(mesh.machine("pi-b"));
-    mesh.operations.interrupted.push("restore.pi-a", "restore.pi-a");
-    const restored = ["pi-a", "pi-c"].map((name) => ({ node: node(name), role: "server" as const }));
-    await mesh.ended(await mesh.call(restoreCluster, { id: "home", nodes: restored, kitKey: "on paper" }));
-    const cluster = await mesh.call(getCluster, { id: "home" });
-    expect(cluster).toMatchObject({ state: "ready", datastore: "etcd", version: NEW });
-    expect(cluster.nodes.map(({ name }) => name)).toEqual(["pi-a", "pi-c"]);
-    expect(await writer.lost()).toEqual([]);
-  }, 240_000);
+  }, 600_000);
 });

@@ -106,9 +106,9 @@ describe.skipIf(skipWithout(capabilities.images))("makeImage", () => {
     );
     expect(String(await system.read(UNIT))).toContain("dpkg --configure --pending");
     expect(String(await system.read(NOTICE))).toContain("is being installed");
-    expect(list(UNIT.replace(/[^/]*$/, "multi-user.target.wants"))).toMatch(
-      /120777.*pi-controller-install\.service/,
-    );
+    const enabled = list(UNIT.replace(/[^/]*$/, "multi-user.target.wants"));
+    expect(enabled).toMatch(/120777.*pi-controller-install\.service/);
+    expect(enabled).toMatch(/120777.*pi-controller-skip-user-dialog\.service/);
     const boot = new FatPartition(to, cardOffsets.boot);
     expect(String(await boot.read("setup-code.txt"))).toBe("ABCDE\r\n");
     expect(String(await boot.read("cmdline.txt"))).toContain("rootwait");

@@ -11,6 +11,7 @@ import type { InitFormat } from "./imager-manifest.ts";
 import { PACKAGE_LIST, unpackPackage } from "./unpacked-package.ts";
 
 const UNIT = "pi-controller-install.service";
+const SKIP_DIALOG_UNIT = "pi-controller-skip-user-dialog.service";
 const UNITS = "etc/systemd/system";
 /** What a display shows above its login prompt until the unit has done its work. */
 const NOTICE = "pi-controller-install.issue";
@@ -70,7 +71,7 @@ export async function makeImage({
           `${megabytes(bytes + SPARE_BYTES)} MB are needed. Take an image as it was downloaded`,
       );
     }
-    await addUnit(files);
+    await addUnits(files);
     await system.add(files);
     const others = (await system.read(PACKAGE_LIST))?.toString() ?? "";
     await system.write(PACKAGE_LIST, others + entry, 0o644);
@@ -135,16 +136,17 @@ async function checkSystem(system: Ext4Partition, architecture: Architecture): P
 }
 
 /** What finishes the installation when the system starts. */
-async function addUnit(files: string): Promise<void> {
+async function addUnits(files: string): Promise<void> {
   for (const [directory, name] of [
     [NOTICES, NOTICE],
     [UNITS, UNIT],
+    [UNITS, SKIP_DIALOG_UNIT],
   ] as const) {
     await cp(join(repositoryRoot, "packaging/image", name), join(files, directory, name));
   }
   const wanted = join(files, UNITS, "multi-user.target.wants");
   await mkdir(wanted);
-  await symlink(`/${UNITS}/${UNIT}`, join(wanted, UNIT));
+  for (const unit of [UNIT, SKIP_DIALOG_UNIT]) await symlink(`/${UNITS}/${unit}`, join(wanted, unit));
 }
 
 const megabytes = (bytes: number) => Math.ceil(bytes / 1_000_000);

@@ -56,6 +56,8 @@ describe.skipIf(
       "/dev/p2 / ext4 noatime 0 1\n/dev/p1 /boot/firmware vfat defaults 0 2\n",
     );
     mkdirSync(join(system, "boot/firmware"));
+    // Raspberry Pi OS has a swap file here.
+    writeFileSync(join(system, "var/swap"), "swap");
     // Nothing is loaded from elsewhere.
     rmSync(join(system, "etc/apt/sources.list"), { force: true });
     const list = "deb [trusted=yes] file:/srv/packages ./\n";
@@ -88,6 +90,13 @@ describe.skipIf(
     });
     const second = card.start("ls -d /etc/kept /var/lib/kept /home/kept /forgotten 2>/dev/null");
     expect(second).toEqual({ problem: undefined, output: "/etc/kept\n/home/kept\n/var/lib/kept\n" });
+  });
+
+  it("keeps no copy of the swap file, and configures initramfs-tools for a root without a block device", () => {
+    const { output } = card.start(
+      "ls /var/swap /.pi-controller/system/var/swap 2>/dev/null; cat /etc/initramfs-tools/conf.d/*",
+    );
+    expect(output).toBe("MODULES=most\nFSTYPE=ext4\n");
   });
 
   it("has packages installed on the system partition", () => {

@@ -51,6 +51,8 @@ describe.skipIf(skipWithout(capabilities.emulatedPi))("a Pi that is started from
         console.log(`Its page was there after ${Math.round(pageMs / 1000)} s.`);
         await allSee([member], ["pi-kitchen"], "alive", JOINS_WITHIN_MS);
         console.log(`It was a member after ${Math.round((performance.now() - startedMs) / 1000)} s.`);
+        const hasBooted = () => shown().includes("The boot has finished");
+        await waitFor("the user dialog does not block the boot", hasBooted, { withinMs: JOINS_WITHIN_MS });
       } catch (error) {
         throw new Error(`The display has shown:\n${shown().slice(-3_000)}`, { cause: error });
       }

@@ -22,7 +22,7 @@ export async function setHostName(access: RootAccess, name: string): Promise<voi
   await restart(access, "avahi-daemon.service");
 }
 
-/** @throws Error when the system has no NetworkManager, or when the password was taken for another network */
+/** @throws Error when the system has no NetworkManager, the radio cannot be turned on, or the password was taken for another network */
 export async function setWifi(access: RootAccess, wifi: Wifi): Promise<void> {
   if (!(await access.exists("/etc/NetworkManager"))) {
     throw new Error("this system has no NetworkManager, which it takes");
@@ -31,7 +31,9 @@ export async function setWifi(access: RootAccess, wifi: Wifi): Promise<void> {
   // As numbers nothing in a name has a meaning.
   const name = `ssid=${[...Buffer.from(wifi.name)].join(";")};`;
   const lines = [
-    ...["[connection]", "id=pi-controller", "uuid=8d1f6a52-6a0e-4c3b-9a57-2f3c1c4f7e90", "type=wifi", ""],
+    ...["[connection]", "id=pi-controller", "uuid=8d1f6a52-6a0e-4c3b-9a57-2f3c1c4f7e90", "type=wifi"],
+    // 0 means without limit.
+    ...["autoconnect-retries=0", ""],
     ...["[wifi]", "mode=infrastructure", name, `hidden=${wifi.hidden}`, ""],
   ];
   if (wifi.password !== undefined) {
@@ -39,10 +41,12 @@ export async function setWifi(access: RootAccess, wifi: Wifi): Promise<void> {
       wifi.password.value === TAKEN ? await keptKey(access, name) : keyOf(wifi.password.value, wifi.name);
     lines.push("[wifi-security]", "key-mgmt=wpa-psk", `psk=${key}`, "");
   }
-  if (!(await replace(access, WIFI_FILE, lines.join("\n"), 0o600))) return;
-  // Where NetworkManager does not run yet it reads the file when it starts; where the network is out of reach it goes on trying.
-  await access.run("nmcli", ["connection", "reload"]);
-  await access.run("nmcli", ["--wait", "0", "connection", "up", "pi-controller"]);
+  const isChanged = await replace(access, WIFI_FILE, lines.join("\n"), 0o600);
+  if (isChanged) await access.run("nmcli", ["connection", "reload"]);
+  // Raspberry Pi OS comes with this switch off, and Imager leaves it off when it only sets the country.
+  await runChecked(access, "nmcli", ["radio", "wifi", "on"]);
+  // If this attempt fails, pi-controller-wifi.timer repeats it.
+  if (isChanged) await access.run("nmcli", ["--wait", "0", "connection", "up", "pi-controller"]);
 }
 
 /** Until it is known, Raspberry Pi OS leaves Wi-Fi off. */

@@ -29,6 +29,30 @@ mkdir -p boot/firmware etc/systemd/system/multi-user.target.wants
 printf '/dev/vda2 / ext4 noatime 0 1\n/dev/vda1 /boot/firmware vfat defaults 0 2\n' > etc/fstab
 ln -s /lib/systemd/system/systemd-networkd.service etc/systemd/system/multi-user.target.wants/
 
+# Raspberry Pi OS without a user: a dialog replaces the login prompt and blocks multi-user.target, and so cloud-init's last stage.
+cat > usr/lib/systemd/system/userconfig.service << 'END'
+[Service]
+Type=oneshot
+ExecStart=/bin/sleep infinity
+[Install]
+WantedBy=multi-user.target
+END
+cat > usr/lib/systemd/system/cloud-final.service << 'END'
+[Unit]
+After=multi-user.target
+[Service]
+Type=oneshot
+StandardOutput=journal+console
+ExecStart=/bin/echo The boot has finished
+END
+for unit in userconfig cloud-final; do
+  ln -s "/lib/systemd/system/$unit.service" etc/systemd/system/multi-user.target.wants/
+done
+rm -f etc/systemd/system/getty.target.wants/getty@tty1.service
+# It also keeps its journal in memory.
+mkdir -p usr/lib/systemd/journald.conf.d
+printf '[Journal]\nStorage=volatile\n' > usr/lib/systemd/journald.conf.d/40-rpi-volatile-storage.conf
+
 # Debian's kernel finds its disk with modules alone.
 version=$(ls usr/lib/modules)
 depmod --basedir "$PWD" "$version"

@@ -137,6 +137,14 @@ start() {
 
 # --- The first start ---
 
+# Raspberry Pi OS creates this file again when it is missing. It has up to 2 GiB, which would be counted and copied as data.
+remove_swap_file() {
+  # A swap file in fstab is the user's own, and nothing would create it again.
+  if [ ! -f /var/swap ] || grep -qs '^[[:space:]]*/var/swap[[:space:]]' /etc/fstab; then return; fi
+  mount -o remount,rw / && rm /var/swap
+  mount -o remount,ro /
+}
+
 # A partition cannot be changed while it is in use. So all that is needed goes to memory, and this script goes on there.
 leave_system() {
   mount -t tmpfs -o mode=0755 memory /mnt || return 1
@@ -225,6 +233,9 @@ fill_data() {
   rm -rf /data/var/lib/dpkg && mkdir /data/var/lib/dpkg || return 1
   # What is mounted at / is no partition any more.
   sed -i 's|^[^#[:space:]]*[[:space:]][[:space:]]*/[[:space:]]|#&|' /data/etc/fstab || return 1
+  # MODULES=dep, the setting of Raspberry Pi OS, fails without a block device behind /. FSTYPE keeps fsck in the initramfs.
+  mkdir -p /data/etc/initramfs-tools/conf.d || return 1
+  printf 'MODULES=most\nFSTYPE=ext4\n' > /data/etc/initramfs-tools/conf.d/pi-controller-read-only-root || return 1
   mkdir -p /data/etc/dpkg/dpkg.cfg.d || return 1
   printf 'pre-invoke="%s --write"\npost-invoke="%s --read"\n' "$program" "$program" \
     > /data/etc/dpkg/dpkg.cfg.d/pi-controller-read-only-root || return 1
@@ -289,6 +300,7 @@ if [ ! -e $problem ]; then
   elif [ "$type" = $finished ]; then
     start "$@"
   else
+    remove_swap_file
     leave_system "$@" || fail "the tools that make the data partition are missing"
   fi
 fi

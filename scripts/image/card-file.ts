@@ -28,6 +28,11 @@ setup-code: ${setupCode}
 #  country: DE
 #time-server: 192.168.1.1
 #ssh-key: ssh-ed25519 AAAA... me@laptop
+#i2c: yes
+#spi: yes
+#pwm: yes
+#1-wire: yes
+#uart: yes
 #read-only-root: yes
 #second-system: yes
 `;

@@ -1,6 +1,7 @@
 // pi-controller.yaml: what people write onto a card's boot partition for the Pi that starts from it.
 
 import { isIP } from "node:net";
+import { type InterfaceName, interfaceNames } from "@pi-controller/hosts/contract";
 import { decodeTyped, withoutQuotes } from "@pi-controller/runtime";
 import { parseJoinToken, parseSetupCode } from "@pi-controller/trust";
 import yaml, { type Node } from "yaml";
@@ -35,8 +36,11 @@ export interface Wifi {
   readonly hidden: boolean;
 }
 
+/** Whether to turn each interface of the GPIO header on or off. */
+type InterfaceSettings = { readonly [Name in InterfaceName]?: Setting<boolean> | undefined };
+
 /** What is undefined stays on the Pi as it is. */
-export interface CardSettings {
+export interface CardSettings extends InterfaceSettings {
   readonly name?: Setting<string> | undefined;
   readonly setupCode?: SecretSetting | undefined;
   readonly joinToken?: SecretSetting | undefined;
@@ -59,6 +63,7 @@ export interface CardReading {
 const KEYS = [
   ...["name", "setup-code", "join-token", "wifi", "time-server", "ssh-key"],
   ...["read-only-root", "second-system"],
+  ...interfaceNames,
 ];
 const WIFI_KEYS = ["name", "password", "country", "hidden"];
 const YES = ["yes", "true", "on"];
@@ -71,7 +76,10 @@ const WIFI_PASSWORD = /^(?:[ -~]{8,63}|[0-9a-f]{64})$/i;
 /** Reads the file, whatever editor wrote it. Each setting stands for itself: one that is wrong leaves the others as they are. */
 export function readCardSettings(bytes: Uint8Array): CardReading {
   // Without the space after the colon YAML would see one long word.
-  const text = plainYaml(decodeTyped(bytes)).replaceAll(/^( *[a-z][a-z_-]*):(?=[^\s:/])/gim, "$1: ");
+  const text = plainYaml(decodeTyped(bytes)).replaceAll(
+    /^( *(?:[a-z][a-z_-]*|i2c|1[-_]wire)):(?=[^\s:/])/gim,
+    "$1: ",
+  );
   const counter = new yaml.LineCounter();
   // All values are text in this schema: a password may look like a number.
   const document = yaml.parseDocument(text, {
@@ -122,6 +130,7 @@ function settingsOf(contents: Node | null, reader: Reader): CardSettings {
       split: /\n/,
       accepts: isPublicKey,
     }),
+    ...Object.fromEntries(interfaceNames.map((name) => [name, reader.yesOrNo(found.get(name), name)])),
     readOnlyRoot: reader.yesOrNo(found.get("read-only-root"), "read-only-root"),
     secondSystem: reader.yesOrNo(found.get("second-system"), "second-system"),
   };

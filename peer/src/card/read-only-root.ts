@@ -5,11 +5,11 @@ import {
   PROTECTION_PROBLEM,
   PROTECTION_SCRIPT,
   type RootAccess,
-  runChecked,
   usesDataPartition,
   withKernelParameter,
   withoutKernelParameter,
 } from "@pi-controller/hosts";
+import { restartIfBooting } from "./restart.ts";
 
 const INIT = `init=${FIRST_PROGRAM}`;
 /** Has the script make room for a second system beside the data partition. */
@@ -30,7 +30,7 @@ export async function setReadOnlyRoot(access: RootAccess, place: string, wanted:
     if ((await access.exists(CHOSEN_WRITABLE)) !== wanted) return;
     if (wanted) await access.remove(CHOSEN_WRITABLE);
     else await access.write(CHOSEN_WRITABLE, "", 0o644);
-    return restart(access);
+    return restartIfBooting(access);
   }
   const path = `${place}/cmdline.txt`;
   const commandLine = await access.read(path);
@@ -54,7 +54,7 @@ export async function setReadOnlyRoot(access: RootAccess, place: string, wanted:
   await access.write(path, withKernelParameter(commandLine, INIT), 0o644);
   // Of an attempt before that.
   await access.remove(PROTECTION_PROBLEM);
-  await restart(access);
+  await restartIfBooting(access);
 }
 
 /**
@@ -78,7 +78,7 @@ export async function setSecondSystem(
   else await access.remove(TWO_SYSTEMS);
   if (!isProtected || !(await access.exists(PROTECTION_PROBLEM))) return;
   await access.remove(PROTECTION_PROBLEM);
-  await restart(access);
+  await restartIfBooting(access);
 }
 
 /** Whether there is one, in use or damaged. */
@@ -90,13 +90,4 @@ async function hasDataPartition(access: RootAccess): Promise<boolean> {
   const onlyType = ["--match-tag", "PART_ENTRY_TYPE", "--output", "value"];
   const { stdout } = await access.run("blkid", ["--probe", ...onlyType, device]);
   return stdout.trim() === FINISHED;
-}
-
-/** When this is a start of the machine, and not of the peer alone, and once nothing is being installed. */
-async function restart(access: RootAccess): Promise<void> {
-  const { stdout } = await access.run("systemctl", ["is-system-running"]);
-  if (!["initializing", "starting"].includes(stdout.trim())) return;
-  const after = "--property=After=pi-controller-install.service cloud-final.service";
-  const unit = ["--no-block", "--collect", "--unit=pi-controller-restart", after];
-  await runChecked(access, "systemd-run", [...unit, "systemctl", "reboot"]);
 }

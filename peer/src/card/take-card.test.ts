@@ -7,6 +7,7 @@ const TOKEN = `picjoin_${"a".repeat(16)}_${"b".repeat(32)}_${"A".repeat(43)}`;
 const FILE = "/boot/firmware/pi-controller.yaml";
 const ERRORS = "/boot/firmware/pi-controller-errors.txt";
 const WIFI = "/etc/NetworkManager/system-connections/pi-controller.nmconnection";
+const CONFIG = "/boot/firmware/config.txt";
 const STATE = "/var/lib/pi-controller";
 /** Why the machine has started without protection. */
 const PROBLEM = "/run/pi-controller-read-only-root";
@@ -18,6 +19,7 @@ class PlayedPi {
     ["/etc/hosts", "127.0.0.1\tlocalhost\n127.0.1.1\traspberrypi\n"],
     ["/etc/NetworkManager", ""],
     ["/usr/bin/raspi-config", ""],
+    ["/proc/uptime", "41.07 80.12\n"],
   ]);
   readonly modes = new Map<string, number>();
   readonly commands: string[] = [];
@@ -103,7 +105,7 @@ describe("takeCard", () => {
     pi.files.delete("/proc/cmdline");
     expect(pi.log).toEqual([]);
     expect(pi.files).toEqual(before);
-    expect(pi.commands.filter((command) => !/^(getent|usermod)/.test(command))).toEqual([]);
+    expect(pi.commands.filter((command) => !/^(getent|usermod|nmcli radio)/.test(command))).toEqual([]);
   });
 
   it("names lines with errors in a file beside it, until they are gone", async () => {
@@ -236,6 +238,47 @@ describe("takeCard", () => {
     await pi.start();
     expect([pi.log, pi.files.has(mark), pi.files.has(PROBLEM)]).toEqual([[], false, false]);
     expect(pi.commands.filter((command) => command.endsWith("systemctl reboot"))).toHaveLength(1);
+  });
+
+  it("turns the Wi-Fi radio on even if Imager has set the country, and reports a failure", async () => {
+    pi.files.set("/proc/cmdline", "quiet cfg80211.ieee80211_regdom=DE");
+    pi.files.set(FILE, "wifi:\n  name: Home\n  password: my password\n  country: DE\n");
+    await pi.start();
+    expect(pi.commands).toContain("nmcli radio wifi on");
+    expect(pi.files.get(WIFI)).toContain("autoconnect-retries=0\n");
+    pi.failing.add("nmcli");
+    await pi.start();
+    expect(pi.files.get(ERRORS)).toContain("wifi could not be set: nmcli radio failed");
+  });
+
+  it("turns interfaces on, and reboots only when that has changed something", async () => {
+    pi.files.set(CONFIG, "dtparam=audio=on\n");
+    pi.files.set(FILE, "i2c:yes\nspi: no\n1-wire: on\nuart: maybe\n");
+    await pi.start();
+    expect(pi.log).toEqual(["pi-controller.yaml, line 4: uart: expected yes or no"]);
+    expect(pi.files.get(CONFIG)?.match(/^dt.*/gm)).toEqual([
+      "dtparam=audio=on",
+      "dtparam=i2c_arm=on",
+      "dtoverlay=w1-gpio",
+    ]);
+    expect(pi.commands.at(-1)).toMatch(/JobTimeoutSec=.*JobTimeoutAction=reboot systemctl reboot$/);
+    await pi.start();
+    expect(pi.commands).toEqual([]);
+  });
+
+  it.each([
+    ["has been starting for hours", () => pi.files.set("/proc/uptime", "79200.00 1.00\n")],
+    [
+      "already runs its peer",
+      () => Object.assign(pi.outputs, { "systemctl is-active pi-controller.service": "active\n" }),
+    ],
+  ])("does not reboot a machine that %s", async (_state, arrange) => {
+    pi.files.set(CONFIG, "");
+    pi.files.set(FILE, "spi: yes\n");
+    arrange();
+    await pi.start();
+    expect(pi.files.get(CONFIG)).toContain("dtparam=spi=on");
+    expect(pi.commands.join()).not.toContain("reboot");
   });
 
   it("asks for the password again when the network is another one", async () => {

@@ -3,6 +3,8 @@ import {
   CARD_PLACES,
   CARD_PROBLEMS_FILE,
   CARD_SETTINGS_FILES,
+  configureInterface,
+  interfaceNames,
   type RootAccess,
   runChecked,
 } from "@pi-controller/hosts";
@@ -10,6 +12,7 @@ import { errorMessage } from "@pi-controller/runtime";
 import { setHostName, setSshKeys, setTimeServers, setWifi } from "./card-acts.ts";
 import { type CardReading, readCardSettings, type SecretSetting, TAKEN } from "./card-settings.ts";
 import { setReadOnlyRoot, setSecondSystem } from "./read-only-root.ts";
+import { restartIfBooting } from "./restart.ts";
 
 const STATE_DIRECTORY = "/var/lib/pi-controller";
 const USER = "pi-controller";
@@ -103,10 +106,14 @@ async function takeSettings(
   await act("ssh-key", sshKeys, (value) => setSshKeys(access, value));
   if (setupCode !== undefined) await act("setup-code", setupCode, keep("setup-code", setupCode));
   if (joinToken !== undefined) await act("join-token", joinToken, keep("join-token", joinToken));
+  for (const key of interfaceNames) {
+    await act(key, settings[key], async (enabled) => {
+      if (await configureInterface(access, { name: key, enabled })) await restartIfBooting(access);
+    });
+  }
   await act("second-system", secondSystem, (value) =>
     setSecondSystem(access, value, readOnlyRoot?.value ?? false),
   );
-  // Last: the machine may start again after it.
   await act("read-only-root", readOnlyRoot, (value) => setReadOnlyRoot(access, place, value));
 
   const sorted = problems.toSorted((one, other) => one.line - other.line);

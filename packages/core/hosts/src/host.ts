@@ -12,6 +12,7 @@ import type {
   ServiceLogQuery,
   SystemProtection,
 } from "./host-types.ts";
+import type { InterfaceChange, InterfaceState } from "./interfaces/interface-types.ts";
 import type { InstalledPeer, InstalledSystem, PeerUpgrade, SystemUpgrade } from "./peer-types.ts";
 import type { SharedAddress } from "./shared-address-types.ts";
 
@@ -48,6 +49,14 @@ export interface Host {
    * @throws MeshError FAILED_PRECONDITION that says why it cannot be
    */
   protectSystem(wanted: boolean): Promise<void>;
+  /** Which interfaces of the GPIO header are on; none on a machine without a config.txt. Needs no root. */
+  interfaces(): Promise<readonly InterfaceState[]>;
+  /**
+   * Turns an interface on or off in config.txt, which takes effect at the next boot.
+   *
+   * @throws MeshError FAILED_PRECONDITION with the reason why it cannot be changed
+   */
+  setInterface(change: InterfaceChange): Promise<void>;
 
   /** Installs K3s' program and images, each checked against its SHA-256, and commands such as `kubectl`. Starts nothing. */
   installK3s(files: K3sFiles): Promise<void>;

@@ -1,6 +1,7 @@
 export { isUnderWay } from "./acts/begun-upgrade.ts";
 export { firewallText } from "./acts/firewall.ts";
 export { hostWith } from "./acts/host-with.ts";
+export { memoryCgroupState } from "./acts/memory-cgroup.ts";
 export { findBusyPorts } from "./acts/network-facts.ts";
 export { DEVICE_DRIVER, DEVICE_KIND, deviceSpecification, podDevicesIn } from "./acts/pod-devices.ts";
 export { runChecked } from "./acts/run-checked.ts";
@@ -8,6 +9,8 @@ export * from "./card-file.ts";
 export * from "./firewall-types.ts";
 export type { Host } from "./host.ts";
 export * from "./host-types.ts";
+export * from "./interfaces/interface-types.ts";
+export { configureInterface } from "./interfaces/interfaces.ts";
 export * from "./kernel-command-line.ts";
 export { localAccess } from "./local/local-access.ts";
 export { runProgram } from "./local/run-program.ts";

@@ -15,6 +15,8 @@ import {
   snapshotQuerySchema,
   tokenLifetimeSchema,
 } from "../host-types.ts";
+import { interfaceChangeSchema } from "../interfaces/interface-types.ts";
+import { readInterfaces, setInterface } from "../interfaces/interfaces.ts";
 import { peerUpgradeSchema, systemUpgradeSchema, upgradeIdSchema } from "../peer-types.ts";
 import type { RootAccess } from "../root-access.ts";
 import { sharedAddressSchema } from "../shared-address-types.ts";
@@ -65,6 +67,8 @@ export function hostWith(access: RootAccess, changes = new SerialQueue()): Host 
     reboot: () => change(async () => void (await runChecked(access, "systemctl", ["reboot"]))),
     systemProtection: () => systemProtection(access),
     protectSystem: checkedChange(protectSystem, z.boolean(), "protection of the system"),
+    interfaces: () => readInterfaces(access),
+    setInterface: checkedChange(setInterface, interfaceChangeSchema, "interface"),
     installK3s: checkedChange(installK3s, k3sFilesSchema, "files of K3s"),
     configureK3s: checkedChange(configureK3s, k3sConfigurationSchema, "configuration of K3s"),
     startK3s: () => change(() => startK3s(access)),

@@ -81,7 +81,7 @@ async function takeSettings(access: RootAccess): Promise<void> {
 }
 
 /** Where the kernel's command line is, and so the boot partition. */
-async function findPlace(access: Reading): Promise<string | undefined> {
+export async function findPlace(access: Reading): Promise<string | undefined> {
   for (const place of CARD_PLACES) {
     // The older place may hold a note instead, which says that the file has moved.
     if (/\S=/.test((await access.read(`${place}/cmdline.txt`)) ?? "")) return place;
@@ -90,7 +90,7 @@ async function findPlace(access: Reading): Promise<string | undefined> {
 }
 
 /** The one that counts, or the place for it. */
-async function settingsFile(access: Reading, place: string): Promise<string> {
+export async function settingsFile(access: Reading, place: string): Promise<string> {
   for (const path of CARD_PLACES.flatMap((folder) =>
     CARD_SETTINGS_FILES.map((name) => `${folder}/${name}`),
   )) {

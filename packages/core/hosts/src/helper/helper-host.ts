@@ -12,6 +12,7 @@ import { systemProtection } from "../acts/system-protection.ts";
 import { installedPeer } from "../acts/upgrade-peer.ts";
 import { installedSystem } from "../acts/upgrade-system.ts";
 import type { Host } from "../host.ts";
+import { readInterfaces } from "../interfaces/interfaces.ts";
 import { localAccess } from "../local/local-access.ts";
 import type { SourceFile } from "../root-access.ts";
 import {
@@ -62,6 +63,7 @@ export function helperHost({ socket = HELPER_SOCKET, access = localAccess() }: H
     sharesAddress: () => sharesAddress(access),
     installedPeer: () => installedPeer(access),
     systemProtection: () => systemProtection(access),
+    interfaces: () => readInterfaces(access),
     installedSystem: () => installedSystem(access),
   };
 }

@@ -21,6 +21,7 @@ export const acts = [
   "setClock",
   "reboot",
   "protectSystem",
+  "setInterface",
   "installK3s",
   "configureK3s",
   "startK3s",

@@ -1,9 +1,12 @@
 import { mkdir, rename } from "node:fs/promises";
 import { join } from "node:path";
+import { interfaceSetting } from "../interfaces/interface-settings.ts";
+import { readInterfaces } from "../interfaces/interfaces.ts";
 import { CHOSEN_WRITABLE, PROTECTED_SYSTEM, PROTECTION_SCRIPT } from "../protected-root.ts";
 import type { RootAccess } from "../root-access.ts";
 
 const SETTINGS = "/boot/firmware/pi-controller.yaml";
+const CONFIG = "/boot/firmware/config.txt";
 /** Where the folder is that stands for the protected system while that is not protected. */
 const WRITABLE_SYSTEM = "/.pi-controller/writable-system";
 
@@ -22,6 +25,16 @@ export async function startSystem(files: Files, root: string): Promise<void> {
   if (await files.exists(from)) await rename(join(root, from), join(root, to));
   // Not the folders above it: the machine may have been thrown away while it started.
   else if (!(await files.exists(to))) await mkdir(join(root, to));
+}
+
+/** What firmware and kernel do at each boot: they create the devices of the interfaces that config.txt turns on. */
+export async function startInterfaces(files: Files): Promise<void> {
+  // Simulated boards have these two buses.
+  if (!(await files.exists(CONFIG))) await files.write(CONFIG, "dtparam=i2c_arm=on\ndtparam=spi=on\n", 0o644);
+  for (const { name, active, afterRestart } of await readInterfaces(files)) {
+    const [device = ""] = interfaceSetting(name, "").devices;
+    if (active !== afterRestart) await (afterRestart ? files.write(device, "", 0o644) : files.remove(device));
+  }
 }
 
 /** `pi-controller-card.service`, for the one setting of that file that counts on a simulated machine. */

@@ -9,7 +9,7 @@ import { localFiles } from "../local/local-access.ts";
 import { runProgram } from "../local/run-program.ts";
 import type { ProgramResult, RootAccess, RunOptions } from "../root-access.ts";
 import { startKept } from "./kept-process.ts";
-import { installProtection, startSystem } from "./simulated-card.ts";
+import { installProtection, startInterfaces, startSystem } from "./simulated-card.ts";
 import { installFirstPackage, programFolder } from "./simulated-package.ts";
 import {
   type HostFaults,
@@ -142,6 +142,7 @@ export function simulatedMachineRoot(
     await files.remove("/run").catch(() => undefined);
     commandLine = (await files.read(COMMAND_LINE)) ?? "";
     await startSystem(files, root).catch(() => undefined);
+    await startInterfaces(files).catch(() => undefined);
     await systemd.boot();
   }
 

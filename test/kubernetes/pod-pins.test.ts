@@ -1,0 +1,382 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { GpioPage, GpioView, Level, NodePage } from "@pi-controller/schema";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { repositoryRoot } from "../../scripts/processes.ts";
+import { capabilities, skipWithout } from "../capabilities.ts";
+import {
+  claimingDeployment,
+  claimingPod,
+  claimSpec,
+  type DeviceRequest,
+  podWithClaim,
+} from "../support/claiming-pods.ts";
+import { examplesIn } from "../support/examples.ts";
+import {
+  CLUSTER_WITHIN_MS,
+  type MachineCluster,
+  startMachineCluster,
+} from "../support/machines/machine-cluster.ts";
+import { Cleanup } from "../support/peer-process.ts";
+import { waitFor } from "../support/wait.ts";
+
+const PATIENTLY = { withinMs: 120_000, everyMs: 250 };
+/** How soon a pod must run once nothing is in its way. The kubelet's own retry takes at least 60 s. */
+const PROMPTLY = { withinMs: 15_000, everyMs: 250 };
+const SLICE = "resourceslice/pi-b-pins.pi-controller.io";
+const HARDWARE = "hardware.pi-controller.io/v1";
+
+const led: DeviceRequest = {
+  deviceClass: "pin",
+  selector: "it.gpio == 17",
+  config: { mode: "output", onExpire: "low" },
+};
+const i2c = (address: string): DeviceRequest => ({
+  deviceClass: "bus",
+  selector: "it.kind == 'i2c'",
+  config: { addresses: [address] },
+});
+const gpioPin = (name: string, pin: number): object => ({
+  apiVersion: HARDWARE,
+  kind: "GPIOPin",
+  metadata: { name },
+  spec: { nodeSelector: { "kubernetes.io/hostname": "pi-a" }, pin, mode: "output", state: "high" },
+});
+
+const cleanup = new Cleanup();
+let cluster: MachineCluster;
+/** The mesh's id of `pi-b`, the agent that runs the pods. */
+let nodeId: string;
+/** An input of `pi-b` that is wired to its GPIO17. */
+let probe: GpioView;
+
+const peerOfAgent = (action: string) => cluster.machine("pi-b").run(["systemctl", action, "pi-controller"]);
+const reserve = (resource: string, mode: object) =>
+  cluster.command<GpioView>("POST", "gpio", { node: nodeId, resource, mode, ttlMs: null });
+const takeAway = ({ id }: GpioView) => cluster.command("DELETE", `gpio/${id}?force=true`);
+const shell = (name: string, script: string) => cluster.kubectl("exec", name, "--", "sh", "-c", script);
+const curl = (name: string, request: string) =>
+  shell(name, `curl -sS --unix-socket $GPIO17_SOCKET http://pin${request}`);
+const setHigh = async (name: string): Promise<unknown> => JSON.parse(await curl(name, "/ -X PUT -d high"));
+
+async function post(name: string, socket: string, path: string, body: object): Promise<unknown> {
+  const script = `curl -sS --unix-socket $${socket} http://bus${path} -d '${JSON.stringify(body)}'`;
+  return JSON.parse(await shell(name, script));
+}
+
+/** All reservations of the mesh but the probe. */
+async function reservations(): Promise<readonly GpioView[]> {
+  const { items } = await cluster.command<GpioPage>("GET", "gpio");
+  return items.filter(({ id }) => id !== probe.id);
+}
+
+function heldFor(purpose: string): Promise<GpioView> {
+  const find = async () => (await reservations()).find((each) => each.purpose === purpose);
+  return waitFor(`${purpose} holds a pin`, find, PATIENTLY);
+}
+
+async function allPinsAreFree(): Promise<void> {
+  await waitFor("all pins are free", async () => (await reservations()).length === 0, PATIENTLY);
+}
+
+async function wireIs(level: Level): Promise<void> {
+  const read = async () => (await cluster.command<GpioView>("GET", `gpio/${probe.id}`)).observed.value?.level;
+  await waitFor(`the wire is ${level}`, async () => (await read()) === level, PATIENTLY);
+}
+
+async function gpio17IsOffered(isOffered: boolean): Promise<void> {
+  const names = () => cluster.kubectl("get", SLICE, "--output=jsonpath={.spec.devices[*].name}");
+  const isSo = async () => (await names()).includes("gpio17") === isOffered;
+  await waitFor(`gpio17 is ${isOffered ? "offered" : "withdrawn"}`, isSo, PATIENTLY);
+}
+
+/** Waits until a condition holds, and adds the cluster's events to the error if it does not. */
+async function until(what: string, condition: () => Promise<boolean>, deadline = PATIENTLY): Promise<void> {
+  await waitFor(what, condition, deadline).catch(async (cause: unknown) => {
+    const events = (await cluster.kubectl("events")).split("\n").slice(-15).join("\n");
+    throw new Error(`Not within ${deadline.withinMs} ms: ${what}\n${events}`, { cause });
+  });
+}
+
+function runs(name: string, deadline = PATIENTLY): Promise<void> {
+  const phase = () => cluster.kubectl("get", "pod", name, "--output=jsonpath={.status.phase}");
+  return until(`${name} runs`, async () => (await phase()) === "Running", deadline);
+}
+
+function readsHigh(name: string, deadline = PATIENTLY): Promise<void> {
+  return until(`${name} reads its pin`, async () => (await curl(name, "/value")) === "high", deadline);
+}
+
+function hasEvent(name: string, pattern: RegExp): Promise<void> {
+  const events = () => cluster.kubectl("events", `--for=pod/${name}`);
+  return until(`${name} has an event ${pattern}`, async () => pattern.test(await events()));
+}
+
+async function start(...args: Parameters<typeof claimingPod>): Promise<void> {
+  await cluster.apply(claimingPod(...args));
+  await runs(args[0]);
+}
+
+describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim pins", () => {
+  beforeAll(async () => {
+    cluster = await startMachineCluster(cleanup);
+    const { items } = await cluster.command<NodePage>("GET", "nodes");
+    nodeId = items.find(({ name }) => name === "pi-b")?.id ?? "";
+    const wiring = ["runuser", "--user=pi-controller", "tee", "/var/lib/pi-controller/simulated-pins"];
+    await cluster.machine("pi-b").run(wiring, "wire GPIO17 GPIO27\n");
+    await cluster.machine("pi-b").run(["sync", "/var/lib/pi-controller/simulated-pins"]);
+    probe = await reserve("GPIO27", { kind: "input" });
+    await gpio17IsOffered(true);
+  }, CLUSTER_WITHIN_MS);
+  afterEach(async () => {
+    const kinds = "deployments,pods,resourceclaims,resourceclaimtemplates,gpiopins,gpioquotas";
+    await cluster.kubectl("delete", "--all", "--timeout=120s", kinds);
+    await allPinsAreFree();
+  });
+  afterAll(() => cleanup.run());
+
+  it("work as the manual says", async () => {
+    const page = readFileSync(join(repositoryRoot, "docs/pods.md"), "utf8");
+    const [manifests = "", commands = ""] = examplesIn("docs/pods.md", page).map(({ text }) => text);
+    expect(await cluster.shell(commands, { "blink.yaml": manifests })).toMatch(/high/);
+    await allPinsAreFree();
+  });
+
+  it("drive the wire from a restricted container that sees nothing else of the board", async () => {
+    const label = (value: string) =>
+      cluster.kubectl("label", "namespace", "default", `pod-security.kubernetes.io/enforce${value}`);
+    const securityContext = {
+      runAsNonRoot: true,
+      runAsUser: 1234,
+      allowPrivilegeEscalation: false,
+      capabilities: { drop: ["ALL"] },
+      seccompProfile: { type: "RuntimeDefault" },
+    };
+    await label("=restricted");
+    try {
+      await start("restricted", [led], { container: { securityContext } });
+    } finally {
+      await label("-");
+    }
+    expect(await heldFor("Pod default/restricted")).toMatchObject({
+      resource: "GPIO17",
+      namespace: "default",
+      holder: { userName: "kubernetes:home", userId: null },
+    });
+    expect(await setHigh("restricted")).toMatchObject({ level: "high" });
+    await wireIs("high");
+    const visible = await shell(
+      "restricted",
+      "ls /run/pins; ls /dev | grep -c -e gpio -e i2c -e spi || true",
+    );
+    expect(visible).toBe("gpio17\n0");
+  });
+
+  it("wait while another pod has the pin, which becomes safe when that pod ends", async () => {
+    await start("first", [led]);
+    await setHigh("first");
+    await wireIs("high");
+    await cluster.apply(claimingPod("second", [{ ...led, config: { mode: "input", pullResistor: "down" } }]));
+    await hasEvent("second", /cannot allocate all claims/);
+    await expect(reserve("GPIO17", { kind: "output" })).rejects.toThrow("ALREADY_EXISTS");
+    await cluster.kubectl("delete", "pod", "first");
+    await wireIs("low");
+    await runs("second");
+    await heldFor("Pod default/second");
+  });
+
+  it("learn of an emergency stop, and that a person took the pin by force", async () => {
+    await start("loser", [led]);
+    await cluster.command("POST", `nodes/${nodeId}/gpio-stop`, { reason: "smoke" });
+    expect(await setHigh("loser")).toMatchObject({ status: 412 });
+    await cluster.command("DELETE", `nodes/${nodeId}/gpio-stop`);
+    await setHigh("loser");
+    await wireIs("high");
+
+    const held = await heldFor("Pod default/loser");
+    await expect(cluster.command("DELETE", `gpio/${held.id}`)).rejects.toThrow();
+    await takeAway(held);
+    await wireIs("low");
+    const person = await reserve("GPIO17", { kind: "output" });
+    expect(await setHigh("loser")).toMatchObject({
+      status: 409,
+      detail: expect.stringContaining("forced"),
+    });
+    await hasEvent("loser", /PinTaken.* taken GPIO17 from this pod/);
+    await gpio17IsOffered(false);
+    await cluster.kubectl("delete", "pod", "loser");
+    expect(await reservations()).toMatchObject([{ id: person.id }]);
+    await takeAway(person);
+    await gpio17IsOffered(true);
+  });
+
+  it("say in their events what is wrong with a claim", async () => {
+    await cluster.apply(claimingPod("wrong", [{ ...led, config: { mode: "input", initialState: "high" } }]));
+    await hasEvent("wrong", /initialState: is only for mode output/);
+  });
+
+  it("select devices by any documented attribute, whatever their class", async () => {
+    const readsAll =
+      "it.kind != '' && it.board != '' && it.gpio + it.position + it.bus + it.chipSelect < 1000 && " +
+      "(it.hardwarePwm ? 1 : 0) >= 0";
+    await start("picky", [
+      { deviceClass: "bus", selector: `${readsAll} && it.chipSelect == 0` },
+      { deviceClass: "pin", selector: `${readsAll} && it.position == 11` },
+    ]);
+    expect(await shell("picky", "ls /run/pins")).toBe("gpio17\nspi-0-0");
+    const answer = await post("picky", "SPI_0_0_SOCKET", "/spi", { transfers: [{ bytes: [1, 2] }] });
+    expect(answer).toEqual({ results: [[1, 2]] });
+  });
+
+  it("share an I2C bus at different addresses, and take turns at the same one", async () => {
+    const operations = [{ op: "read-register", register: 0, length: 2 }];
+    const read = (name: string, address: string) =>
+      post(name, "I2C_1_SOCKET", `/i2c/${address}`, { operations });
+    const twoBytes = { results: [[expect.any(Number), expect.any(Number)]] };
+    // The simulated bus has one device, at 0x48. A request for another address gets as far as the wire.
+    const noAnswer = { detail: expect.stringContaining("No answer from 0x50 on I2C bus 1") };
+    await start("thermometer", [i2c("0x48")]);
+    await cluster.apply(claimingPod("rival", [i2c("0x48")]));
+    await hasEvent("rival", /i2c-1:0x48 is reserved by Pod default\/thermometer/);
+    await start("memory", [i2c("0x50")]);
+    expect(await read("thermometer", "0x48")).toEqual(twoBytes);
+    expect(await read("memory", "0x50")).toMatchObject(noAnswer);
+    expect(await read("memory", "0x48")).toMatchObject({ status: 400 });
+
+    await cluster.kubectl("delete", "pod", "thermometer");
+    await runs("rival", PROMPTLY);
+    expect(await read("rival", "0x48")).toEqual(twoBytes);
+    expect(await read("memory", "0x50")).toMatchObject(noAnswer);
+  });
+
+  it("are told that their Deployment needs the strategy Recreate, with which it rolls out", async () => {
+    const rollout = (...args: readonly string[]) => cluster.kubectl("rollout", ...args, "deployment/porch");
+    await cluster.apply(claimingDeployment("porch", [led]));
+    await rollout("status", "--timeout=120s");
+    const [before] = await reservations();
+    await rollout("restart");
+    const warnings = () => cluster.kubectl("get", "events", "--field-selector=reason=PinHeldByOldPod");
+    const advice = /holds GPIO17.*Deployment porch needs strategy: Recreate/;
+    await until("an event names the strategy", async () => advice.test(await warnings()));
+
+    const change = { spec: { strategy: { type: "Recreate", rollingUpdate: null } } };
+    await cluster.kubectl("patch", "deployment/porch", "--type=merge", `--patch=${JSON.stringify(change)}`);
+    await rollout("status", "--timeout=120s");
+    const hasMoved = async () => (await reservations()).some(({ purpose }) => purpose !== before?.purpose);
+    await until("the new pod holds the pin", hasMoved);
+    // Otherwise its ReplicaSet replaces the pod that the clean-up deletes.
+    await cluster.kubectl("delete", "deployment/porch", "--cascade=foreground");
+  });
+
+  it("wait for room in their namespace's GPIOQuota", async () => {
+    const spec = { hard: { gpiopins: "1" } };
+    await cluster.apply([{ apiVersion: HARDWARE, kind: "GPIOQuota", metadata: { name: "one" }, spec }]);
+    await cluster.apply([gpioPin("lamp", 20)]);
+    await cluster.becomesReady("gpiopin/lamp");
+    await cluster.apply(claimingPod("extra", [led]));
+    await hasEvent("extra", /GPIOQuota one allows 1/);
+    expect(await reservations()).toMatchObject([{ resource: "GPIO20" }]);
+    await cluster.kubectl("delete", "gpiopin/lamp");
+    await runs("extra", PROMPTLY);
+  });
+
+  it("give their pins back when their namespace is deleted", async () => {
+    await cluster.kubectl("create", "namespace", "team");
+    const account = () => cluster.kubectl("get", "--namespace=team", "serviceaccount/default");
+    await waitFor("the namespace accepts pods", account, PATIENTLY);
+    await cluster.apply([...claimingPod("member", [led]), gpioPin("lamp", 20)], "--namespace=team");
+    await until("both hold a pin", async () => (await reservations()).length === 2);
+    await cluster.kubectl("delete", "namespace", "team", "--timeout=180s");
+    await allPinsAreFree();
+  });
+
+  it("start promptly after a forced deletion, even while the old container runs", async () => {
+    const ignoresTerm = { command: ["sh", "-c", "trap '' TERM; sleep 3600"] };
+    await start("stubborn", [led], { spec: { terminationGracePeriodSeconds: 40 }, container: ignoresTerm });
+    await cluster.apply(claimingPod("successor", [led]));
+    await cluster.kubectl("delete", "pod", "stubborn", "--wait=false");
+    await hasEvent("stubborn", /Stopping container/);
+    await cluster.kubectl("delete", "pod", "stubborn", "--force");
+    await runs("successor", PROMPTLY);
+    await setHigh("successor");
+    await wireIs("high");
+  });
+
+  it("start promptly after a forced deletion when their claim has the name of the old one", async () => {
+    const metadata = { name: "named" };
+    const claim = {
+      apiVersion: "resource.k8s.io/v1",
+      kind: "ResourceClaim",
+      metadata,
+      spec: claimSpec([led]),
+    };
+    await cluster.apply([claim, podWithClaim("old", "named")]);
+    await runs("old");
+    await cluster.kubectl("delete", "--force", "pod/old", "resourceclaim/named");
+    await until("the claim is gone", async () => (await cluster.kubectl("get", "resourceclaims")) === "");
+    await cluster.apply([claim, podWithClaim("new", "named")]);
+    await runs("new", PROMPTLY);
+  });
+
+  it("start promptly when the kubelet asked before the driver had registered", async () => {
+    await peerOfAgent("stop");
+    try {
+      await cluster.apply(claimingPod("early", [led]));
+      await hasEvent("early", /is not registered/);
+    } finally {
+      await peerOfAgent("start");
+    }
+    await runs("early", PROMPTLY);
+  });
+
+  it("keep their pins while kubelet, peer and API server are killed", async () => {
+    await cluster.apply([gpioPin("pump", 20)]);
+    await start("steady", [led]);
+    await setHigh("steady");
+    const { id, token } = await heldFor("Pod default/steady");
+    await cluster.restartPart("pi-b", "kubelet");
+    await cluster
+      .machine("pi-b")
+      .run(["systemctl", "kill", "--kill-whom=main", "--signal=KILL", "pi-controller"]);
+    await cluster.restartPart("pi-a", "apiserver");
+    await readsHigh("steady");
+    await wireIs("high");
+    expect(await heldFor("Pod default/steady")).toMatchObject({ id, token });
+
+    await cluster.kubectl("patch", "gpiopin/pump", "--type=merge", '--patch={"spec":{"state":"low"}}');
+    const pump = async () => (await reservations()).find(({ resource }) => resource === "GPIO20");
+    await until("the GPIOPin follows", async () => (await pump())?.observed.value?.level === "low");
+    await cluster.kubectl("delete", "--ignore-not-found", SLICE);
+    await gpio17IsOffered(true);
+  });
+
+  it("lose their pins when they were deleted while the kubelet forgot them", async () => {
+    const agent = cluster.machine("pi-b");
+    await start("forgotten", [led]);
+    await setHigh("forgotten");
+    await wireIs("high");
+    await agent.run(["systemctl", "stop", "k3s-agent"]);
+    await agent.run(["rm", "/var/lib/kubelet/dra_manager_state"]);
+    await cluster.kubectl("delete", "pod", "forgotten", "--force");
+    await agent.run(["systemctl", "start", "k3s-agent"]);
+    await wireIs("low");
+  });
+
+  it("have their pins again promptly after a power cut", async () => {
+    const node = (path: string) => cluster.kubectl("get", "node/pi-b", `--output=jsonpath=${path}`);
+    const bootId = "{.status.nodeInfo.bootID}";
+    await start("survivor", [led]);
+    await setHigh("survivor");
+    const before = await node(bootId);
+    await cluster.cutPower("pi-b");
+    await until("the node is ready again", async () => {
+      const [boot, ready] = (await node(`${bootId} {.status.conditions[?(@.type=="Ready")].status}`)).split(
+        " ",
+      );
+      return boot !== before && ready === "True";
+    });
+    await readsHigh("survivor", PROMPTLY);
+    await wireIs("high");
+    expect(await cluster.kubectl("events", "--for=pod/survivor")).not.toContain("is not registered");
+  });
+});

@@ -18,15 +18,13 @@ import { waitFor } from "../support/wait.ts";
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
-async function peersOf(meshName: string, count: number): Promise<readonly PeerProcess[]> {
-  const peers = await startMesh(cleanup, count, { meshName });
-  await allSee(
-    peers,
-    peers.map(({ name }) => name),
-    "alive",
-    20_000,
-  );
-  return peers;
+function peersOf(meshName: string, count: number): Promise<readonly PeerProcess[]> {
+  return startMesh(cleanup, count, { meshName });
+}
+
+/** Leases start long and are shortened once a test has seen the pin driven, so that they cannot expire before that. */
+async function shortenLease(client: Client, held: GpioView, ttlMs: number): Promise<void> {
+  await client.gpio.renew(held.id, { token: tokenOf(held), ttlMs });
 }
 
 async function eventsOf(peer: PeerProcess, type: string): Promise<EventPage["items"]> {
@@ -92,9 +90,10 @@ describe("a pin of another node", () => {
     const [near, far] = [clientOf(second), clientOf(first)];
     simulate(second, ["wire GPIO17 GPIO27"]);
     const sensor = await reserveInput(far, owner, "GPIO27");
-    const heater = await reserveOutput(far, owner, "GPIO17", { ttlMs: 1_000, onExpire: "low" });
+    const heater = await reserveOutput(far, owner, "GPIO17", { ttlMs: 60_000, onExpire: "low" });
     await drive(far, heater, "high");
     await shows(near, sensor, "high");
+    await shortenLease(far, heater, 1_000);
     // The peer through which the holder speaks stops answering: the owner needs nobody to end the lease.
     first.signal("SIGSTOP");
     await shows(near, sensor, "low");
@@ -184,9 +183,10 @@ describe("an owner that is killed", () => {
     const lamp = await reserveOutput(before, owner, "GPIO17", { ttlMs: null });
     await drive(before, lamp, "high");
     await shows(before, sensor, "high");
-    const heater = await reserveOutput(before, owner, "GPIO5", { ttlMs: 1_500, onExpire: "low" });
+    const heater = await reserveOutput(before, owner, "GPIO5", { ttlMs: 60_000, onExpire: "low" });
     await drive(before, heater, "high");
-    expect(await levelOf(before, other)).toBe("high");
+    await shows(before, other, "high");
+    await shortenLease(before, heater, 1_500);
     const endsAtMs = Date.now() + 1_500;
     await peer.kill("SIGKILL");
     await waitFor("the lease is over", () => Date.now() > endsAtMs, { withinMs: 5_000 });

@@ -17,7 +17,11 @@ export const slowTests: readonly string[] = [
   "test/e2e/nemesis-detection.test.ts",
   "test/e2e/partition.test.ts",
   "test/integration/damaged-files.test.ts",
+  "test/integration/duplicate.test.ts",
+  "test/integration/enrolment.test.ts",
+  "test/integration/gpio-power.test.ts",
   "test/integration/hostile-load.test.ts",
+  "test/integration/revocation.test.ts",
 ];
 
 /** Tests that measure how soon something happens. They never run beside a Kubernetes cluster, which loads every core. */
@@ -31,4 +35,5 @@ export const latencyTests: readonly string[] = [
   "test/e2e/stop-page.test.ts",
   "test/integration/hostile-load.test.ts",
   "test/integration/pigpiod.test.ts",
+  "test/integration/revocation.test.ts",
 ];

@@ -62,6 +62,8 @@ const [command, ...rest] = link === undefined ? args : [link, ...args];
 // Arguments can be tokens, so K3s hides them from the process list.
 process.title = ["k3s", command].join(" ").trim();
 for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => exit(0));
+// The process that read the log is gone. Logging that would only fail again.
+process.stderr.on("error", () => exit(1));
 process.on("uncaughtException", (error) => {
   log.fatal(error instanceof FatalError ? error.message : (error.stack ?? error.message));
   exit(1);

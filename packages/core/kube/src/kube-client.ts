@@ -39,8 +39,8 @@ interface Sent {
 const asJson = (body: object): Sent => ({ body, type: "application/json" });
 
 /**
- * The few calls of the Kubernetes API that this product makes, over Node's own HTTPS: the official client costs a Pi
- * 89 MB of memory.
+ * The few calls of the Kubernetes API that this product makes, over Node's own HTTPS. The README explains why this is not
+ * the official client.
  */
 export class KubeClient {
   readonly #access: KubeAccess;

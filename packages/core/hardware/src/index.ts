@@ -7,6 +7,7 @@ export { hardwareMonitor } from "./hardware-monitor.ts";
 export type { Header } from "./header/header.ts";
 export { headerOf } from "./header/header-of.ts";
 export { parsePin } from "./header/parse-pin.ts";
+export { interfaceSwitch } from "./interface-switch.ts";
 export { linuxMachine } from "./linux/linux-machine.ts";
 export { socketUser } from "./linux/socket-user.ts";
 export type { DiskCounters, Machine } from "./machine.ts";

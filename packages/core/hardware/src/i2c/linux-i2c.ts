@@ -7,6 +7,7 @@ import {
   MeshError,
 } from "@pi-controller/schema";
 import { KeptOpen } from "../device-queue.ts";
+import { interfaceSwitch } from "../interface-switch.ts";
 import { deviceError, loadNativePart } from "../native-part.ts";
 import { type I2cDriver, noSuchBus } from "./i2c-driver.ts";
 
@@ -198,7 +199,7 @@ function i2cError(
       case "ENXIO":
         return [
           "NOT_FOUND",
-          `I2C bus ${bus} not found: /dev/i2c-${bus} is missing. To turn on bus 1, set dtparam=i2c_arm=on in config.txt (see firmware-notes)`,
+          `I2C bus ${bus} not found: /dev/i2c-${bus} is missing. To turn on bus 1, ${interfaceSwitch("i2c")}, or set dtparam=i2c_arm=on in config.txt and load the module i2c-dev`,
         ];
       case "EACCES":
       case "EPERM":

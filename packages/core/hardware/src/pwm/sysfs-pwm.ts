@@ -3,6 +3,7 @@ import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { deviceQueue } from "../device-queue.ts";
 import type { PwmPin } from "../header/header.ts";
+import { interfaceSwitch } from "../interface-switch.ts";
 import { pinsOfNode } from "../linux/device-tree.ts";
 import { FileTree } from "../linux/file-tree.ts";
 import type { PwmDriver, PwmOutput } from "./pwm-driver.ts";
@@ -98,7 +99,7 @@ export function sysfsPwm(components: { readonly clock: Clock }, options: SysfsPw
 function pwmOff(): MeshError {
   return new MeshError(
     "FAILED_PRECONDITION",
-    "The PWM of the header is off: add dtoverlay=pwm-2chan to config.txt and restart (see firmware-notes)",
+    `The PWM of the header is off: ${interfaceSwitch("pwm")}, or add dtoverlay=pwm-2chan to config.txt. Then restart`,
   );
 }
 

@@ -1,5 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import { KeptOpen } from "../device-queue.ts";
+import { interfaceSwitch } from "../interface-switch.ts";
 import { deviceError, loadNativePart } from "../native-part.ts";
 import { checkWholeWords, noSuchDevice, type SpiDriver, type SpiSettings } from "./spi-driver.ts";
 
@@ -103,7 +104,7 @@ function spiError(error: unknown, device: string, settings: SpiSettings): MeshEr
       case "ENXIO":
         return [
           "NOT_FOUND",
-          `SPI device ${device} not found: /dev/spidev${device} is missing. To turn on SPI, set dtparam=spi=on in config.txt (see firmware-notes)`,
+          `SPI device ${device} not found: /dev/spidev${device} is missing. To turn on SPI, ${interfaceSwitch("spi")}, or set dtparam=spi=on in config.txt`,
         ];
       case "EACCES":
       case "EPERM":

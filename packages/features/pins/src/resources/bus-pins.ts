@@ -1,4 +1,4 @@
-import type { Header } from "@pi-controller/hardware";
+import { type Header, interfaceSwitch } from "@pi-controller/hardware";
 import type { Board } from "@pi-controller/schema";
 import { unusable } from "./resource-text.ts";
 
@@ -79,9 +79,11 @@ export function turnOn({ buses }: Pick<Header, "buses">, bus: string, chipSelect
   const suffix = buses.find((one) => one.bus === bus)?.overlaySuffix ?? "";
   const name = bus.replace("-", "");
   const overlay = `${bus.startsWith("spi-") ? `${name}-${chipSelects}cs` : name}${suffix}`;
-  const change =
-    parameter === undefined ? `add its overlay, as dtoverlay=${overlay},` : `set dtparam=${parameter}=on`;
-  return `To turn it on, ${change} in ${CONFIG} and restart`;
+  if (parameter === undefined) {
+    return `To turn it on, add its overlay, as dtoverlay=${overlay}, in ${CONFIG} and restart`;
+  }
+  const useSwitch = interfaceSwitch(bus.startsWith("spi-") ? "spi" : "i2c");
+  return `To turn it on, ${useSwitch}, or set dtparam=${parameter}=on in ${CONFIG}. Then restart`;
 }
 
 const CONFIG = "/boot/firmware/config.txt";

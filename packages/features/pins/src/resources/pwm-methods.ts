@@ -1,4 +1,4 @@
-import type { Header, PwmOutput } from "@pi-controller/hardware";
+import { type Header, interfaceSwitch, type PwmOutput } from "@pi-controller/hardware";
 import type { MeshError, PwmMode } from "@pi-controller/schema";
 import { refusal } from "./resource-text.ts";
 
@@ -71,7 +71,8 @@ function impossible(gpio: number, { method }: PwmMode, header: Header): MeshErro
   }
   if (header.pwm.some((pin) => pin.gpio === gpio)) {
     const how = "add dtoverlay=pwm-2chan with this pin to /boot/firmware/config.txt and restart";
-    return refusal("FAILED_PRECONDITION", "mode.method", `The PWM of GPIO${gpio} is off: ${how}`);
+    const message = `The PWM of GPIO${gpio} is off: ${how}. For GPIO18 and GPIO19, you can also ${interfaceSwitch("pwm")}`;
+    return refusal("FAILED_PRECONDITION", "mode.method", message);
   }
   const pins = [...new Set(header.pwm.map((pin) => `GPIO${pin.gpio}`))];
   const who = pins.length === 0 ? "no pin of this board has" : `use ${pins.join(", ")}`;

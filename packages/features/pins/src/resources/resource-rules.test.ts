@@ -156,7 +156,7 @@ describe("buses that are on", () => {
 
   it.each([
     ["i2c-3:0x48", i2c, /i2c-3 is off.*dtoverlay=i2c3/],
-    ["spi-0.1", spi, /spi-0.1 is off.*dtparam=spi=on/],
+    ["spi-0.1", spi, /spi-0.1 is off.*set-interface NODE spi yes.*dtparam=spi=on/],
     ["spi-1.2", spi, /spi-1.2 is off.*dtoverlay=spi1-3cs/],
     ["i2c-20:0x50", i2c, /not on the header/],
     ["i2c-0:0x50", i2c, /used for the ID EEPROM/],

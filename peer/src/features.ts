@@ -6,7 +6,7 @@ import { firewallFeature } from "@pi-controller/firewall";
 import type { InstallationPort } from "@pi-controller/http";
 import { kubernetesFeature } from "@pi-controller/kubernetes";
 import { logsFeature } from "@pi-controller/logs";
-import { machineFeature } from "@pi-controller/machine";
+import { doctorFeature, interfacesFeature, machineFeature } from "@pi-controller/machine";
 import { meshAddressFeature } from "@pi-controller/mesh-address";
 import { nodeProcedures } from "@pi-controller/nodes";
 import { operationProcedures } from "@pi-controller/operations";
@@ -17,6 +17,7 @@ import { portsForOthers } from "./network/addresses.ts";
 import { buildDateMs } from "./version.ts";
 import { backupsOptions, backupsPorts } from "./wiring/backups/ports.ts";
 import { kubernetesPorts } from "./wiring/kubernetes.ts";
+import { doctorPorts, interfacesPorts } from "./wiring/machine.ts";
 import { provisioningPorts } from "./wiring/provisioning.ts";
 
 export interface MemberFeature extends Feature {
@@ -54,6 +55,8 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     { procedures: operationProcedures(member.operations) },
     logsFeature({ ...context("peer"), lines: recentLog, run: String(bootEpoch) }),
     machineFeature(context("peer")),
+    interfacesFeature(context("peer"), interfacesPorts(member)),
+    doctorFeature(context("peer"), doctorPorts(member)),
     releases,
     clusters,
     kubernetesFeature(context("kubernetes"), kubernetesPorts(member, clusters), {

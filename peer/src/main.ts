@@ -23,6 +23,7 @@ async function main(argv: readonly string[]): Promise<void> {
     return;
   }
   const [command] = argv;
+  if (command === "doctor") return doctor(argv.slice(1));
   const isStatus = command === "status";
   const isBoardPlugin = command === "board-plugin";
   // A backup is tried in this one: see wiring/backups/throw-away-peer.ts.
@@ -46,15 +47,29 @@ async function main(argv: readonly string[]): Promise<void> {
   await runPeer(config.uiDir === "" ? { ...config, uiDir: builtUi() } : config, { leave });
 }
 
+async function doctor(args: readonly string[]): Promise<void> {
+  const { readDoctorFlags } = await import("@pi-controller/machine/contract");
+  const flags = await orUsageError(async () => readDoctorFlags(args));
+  const config = flags && (await readConfig(flags.rest));
+  if (flags === undefined || config === undefined) return;
+  const { runDoctor } = await import("./doctor/run-doctor.ts");
+  process.exitCode = await runDoctor(config, flags);
+}
+
 /** The web UI beside the bundle, or that of the repository; whether it is there is for the API to say. */
 function builtUi(): string {
   const beside = fileURLToPath(new URL("ui", import.meta.url));
   return existsSync(beside) ? beside : fileURLToPath(new URL("../../ui/dist", import.meta.url));
 }
 
-async function readConfig(argv: readonly string[]): Promise<Config | undefined> {
+function readConfig(argv: readonly string[]): Promise<Config | undefined> {
+  return orUsageError(() => loadConfig({ argv, env: process.env }));
+}
+
+/** @returns undefined if `read` fails; its error has been printed */
+async function orUsageError<Value>(read: () => Promise<Value>): Promise<Value | undefined> {
   try {
-    return await loadConfig({ argv, env: process.env });
+    return await read();
   } catch (error) {
     process.stderr.write(`${errorMessage(error)}\n`);
     process.exitCode = EXIT_USAGE;

@@ -5,6 +5,7 @@ import { completionScript } from "./completion/scripts.ts";
 import { readSettings, settingsFile, writeSettings } from "./connection/contexts.ts";
 import { findPages, pageTable } from "./connection/discover.ts";
 import { login } from "./connection/login.ts";
+import { DOCTOR_HELP, doctorCommand } from "./doctor.ts";
 import { exitCodes } from "./exit-codes.ts";
 import { LOGS_HELP, logsCommand } from "./logs/logs-command.ts";
 import { plainText } from "./output/plain-text.ts";
@@ -50,6 +51,7 @@ The environment variable PICTL_PASSWORD holds the password for scripts.
 const HELP: Readonly<Record<string, string>> = {
   discover:
     "List the nodes on your network, of all meshes, and those that are not set up yet.\n\nUsage: pictl discover\n",
+  doctor: DOCTOR_HELP,
   login: LOGIN_HELP,
   logs: LOGS_HELP,
   restore: RESTORE_HELP,
@@ -142,6 +144,7 @@ const builtIns: Readonly<Record<string, BuiltIn>> = {
     if (settings.contexts[wanted] === undefined) throw new UsageError(`You are not logged in to ${wanted}`);
     await writeSettings(file, { ...settings, current: wanted });
   },
+  doctor: doctorCommand,
   logs: logsCommand,
   async completion(args, { terminal }) {
     terminal.print(completionScript(parsed(args).positionals[0]));

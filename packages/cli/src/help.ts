@@ -30,6 +30,7 @@ Usage: pictl NOUN VERB [ARGUMENT ...] [--FLAG VALUE ...]
   login [ADDRESS]   log in to a mesh; without an address, to that of this machine or one on your network
   logout            forget the login
   logs [NODE ...]   show the logs of nodes; -f goes on with what comes
+  doctor NODE       check a node, and show how to fix each problem
   restore           make a mesh of a backup, on a new node
   contexts [NAME]   list the meshes that you are logged in to, or choose one
   completion SHELL  print the completion for bash, zsh or fish

@@ -16,8 +16,11 @@ export function helpText(): string {
 
 Usage: pi-controller [flags]
        pi-controller status [flags]
+       pi-controller doctor [--jumper PIN,PIN] [--report [FILE]] [flags]
 
   status  show the state of the peer on this machine: its address, mesh, set-up code and problems
+  doctor  check this machine and show how to fix each problem. --jumper also drives and tests two pins that are
+          connected by a jumper wire, and --report writes the results to a file for a bug report
 
 ${rows.map(({ flag, help }) => `  ${flag.padEnd(width)}  ${help}`).join("\n")}
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { readMachineNames } from "@pi-controller/hardware/names";
 import { errorCode, urlHost } from "@pi-controller/runtime";
-import { healthSchema, sessionStatusSchema } from "@pi-controller/schema";
+import { healthSchema, type SessionStatus, sessionStatusSchema } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Config } from "../config/config.ts";
 import { pageUrls } from "../network/reachable-names.ts";
@@ -28,7 +28,7 @@ export async function printStatus(config: Config): Promise<number> {
 
 async function findStatus(config: Config): Promise<PeerStatus> {
   const [session, health, unitState] = await Promise.all([
-    ask(config, "/api/v1/session", sessionStatusSchema),
+    askSession(config),
     ask(config, "/readyz", healthSchema),
     stateOfUnit(),
   ]);
@@ -42,6 +42,11 @@ async function findStatus(config: Config): Promise<PeerStatus> {
     certificateFingerprint: session === undefined ? undefined : await certificateFingerprint(config),
     lastError: session === undefined && unitState !== undefined ? await lastError() : undefined,
   };
+}
+
+/** @returns undefined if no peer answers on this machine */
+export function askSession(config: Config): Promise<SessionStatus | undefined> {
+  return ask(config, "/api/v1/session", sessionStatusSchema);
 }
 
 function ownHost({ listen: [address = ""] }: Config): string {

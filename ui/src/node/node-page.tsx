@@ -21,6 +21,8 @@ import { RemoveDialog, RevokeDialog } from "./removal-dialogs.tsx";
 /** Most nodes run a peer, and need none of it. */
 const InstallationPanel = lazyPage(async () => (await import("./installation-panel.tsx")).InstallationPanel);
 const FirewallPanel = lazyPage(async () => (await import("../firewall/firewall-panel.tsx")).FirewallPanel);
+const InterfacesPanel = lazyPage(async () => (await import("./interfaces-panel.tsx")).InterfacesPanel);
+const DoctorPanel = lazyPage(async () => (await import("./doctor-panel.tsx")).DoctorPanel);
 const LogPanel = lazyPage(async () => (await import("./log-panel.tsx")).LogPanel);
 
 /** Everything about one node. */
@@ -118,7 +120,9 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
       )}
       {maySeePins && <PinsPanel node={node} />}
       {node.kind === "peer" && may("get", "metrics", node.id) && <WearPanel id={node.id} />}
+      {node.kind === "peer" && <InterfacesPanel node={node} />}
       {node.kind === "peer" && <MachinePanel node={node} />}
+      {node.kind === "peer" && may("get", "metrics", node.id) && <DoctorPanel key={node.id} node={node} />}
       <NodeFacts node={node} />
       {node.kind === "peer" && may("list", "firewall") && <FirewallPanel node={node.id} />}
       {may("list", "events") && <NodeEvents id={node.id} />}

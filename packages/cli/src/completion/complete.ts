@@ -7,7 +7,7 @@ import { type Field, fieldsOf, type ValueType } from "../input/fields.ts";
 import { outputText } from "../output/show.ts";
 import type { Environment } from "../terminal.ts";
 
-const OWN = ["get", "discover", "login", "logout", "contexts", "logs", "completion"];
+const OWN = ["get", "discover", "login", "logout", "contexts", "logs", "doctor", "completion"];
 
 /**
  * What may come next. Names of nodes and other things are asked of the mesh.
@@ -29,8 +29,9 @@ async function candidatesAfter(
   isFlag: boolean,
   env: NodeJS.ProcessEnv,
 ): Promise<readonly string[]> {
-  // `pictl logs` takes what `pictl nodes logs` does.
-  const before = typedBefore[0] === "logs" ? ["nodes", ...typedBefore] : typedBefore;
+  if (typedBefore[0] === "doctor" && isFlag) return ["--jumper", "--report", "--context", "--help"];
+  // These take a node, as `pictl nodes logs` and `pictl nodes doctor` do.
+  const before = ["logs", "doctor"].includes(typedBefore[0] ?? "") ? ["nodes", ...typedBefore] : typedBefore;
   const [first, second] = before;
   if (first === undefined) return [...nouns(), ...OWN];
   if (second === undefined) {

@@ -9,6 +9,15 @@ import {
 } from "@pi-controller/firewall/contract";
 import { listClusterPins, shownHolder } from "@pi-controller/kubernetes/contract";
 import { logFieldsText, showLog } from "@pi-controller/logs/contract";
+import {
+  type Check,
+  diagnoseNode,
+  hasFailedCheck,
+  headerInterfaces,
+  setInterface,
+  showInterfaces,
+  testPins,
+} from "@pi-controller/machine/contract";
 import { getMeshAddress, setMeshAddress } from "@pi-controller/mesh-address/contract";
 import { listEvents, listNodes } from "@pi-controller/nodes/contract";
 import { listOperations } from "@pi-controller/operations/contract";
@@ -50,6 +59,31 @@ const reservationColumns: readonly Column<GpioView>[] = [
   { title: "Token", isWide: true, of: ({ token }) => token },
 ];
 
+const checkColumns: readonly Column<Check>[] = [
+  { title: "Check", of: ({ name }) => name },
+  { title: "Result", of: ({ status }) => status },
+  { title: "Details", of: ({ detail }) => detail },
+];
+
+/** Below the table, where a command is not cut to the width of a column. */
+function checksNote({ checks, simulated }: z.infer<typeof testPins.output>): string | null {
+  const fixes = checks.flatMap(({ fix, name }) => (fix === undefined ? [] : [`${name}: ${fix}`]));
+  return [...(simulated ? ["This board is simulated."] : []), ...fixes].join("  ") || null;
+}
+
+function interfacesNote({
+  items,
+  restartNeeded,
+  simulated,
+}: z.infer<typeof showInterfaces.output>): string | null {
+  if (items.length === 0) return "This machine has no config.txt, so it has no interfaces to turn on or off";
+  const notes = [
+    ...(simulated ? ["This board is simulated."] : []),
+    ...(restartNeeded ? ["Restart the node to apply the change: pictl nodes restart NODE"] : []),
+  ];
+  return notes.join(" ") || null;
+}
+
 const NO_ADDRESS =
   "The mesh has no virtual address, at which a node that is on would answer. To set a free one of your network: " +
   "pictl mesh-address set --address 192.168.1.50";
@@ -88,6 +122,30 @@ export const tables: ReadonlyMap<string, Table> = new Map([
     { title: "Part", of: ({ component }) => component },
     { title: "Message", of: ({ fields, message }) => `${message}  ${logFieldsText(fields)}`.trimEnd() },
   ]),
+  ...[showInterfaces, setInterface].map((command) =>
+    table(
+      command,
+      ({ items }) => items,
+      [
+        { title: "Interface", of: ({ name }) => name },
+        { title: "Now", of: ({ active }) => (active ? "on" : "off") },
+        { title: "After a restart", of: ({ afterRestart }) => (afterRestart ? "on" : "off") },
+        {
+          title: "Default pins",
+          of: ({ name }) => headerInterfaces[name].pins.map((pin) => `GPIO${pin}`).join(" "),
+        },
+      ],
+      { note: interfacesNote },
+    ),
+  ),
+  table(diagnoseNode, ({ checks }) => checks, checkColumns, {
+    hasFailed: ({ checks }) => hasFailedCheck(checks),
+    note: checksNote,
+  }),
+  table(testPins, ({ checks }) => checks, checkColumns, {
+    hasFailed: ({ checks }) => hasFailedCheck(checks),
+    note: checksNote,
+  }),
   table(listReservations, ({ items }) => items, reservationColumns),
   table(reservePin, (reservation) => [reservation], reservationColumns),
   table(writePin, (reservation) => [reservation], reservationColumns),

@@ -5,6 +5,9 @@ import { NO_HELPER } from "@pi-controller/hosts/helper";
 import { implement } from "@pi-controller/procedures";
 import { changeMachine, protectNode, restartNode, showProtection } from "./contract/index.ts";
 
+export { type DoctorPorts, doctorFeature } from "./doctor/feature.ts";
+export { type InterfacesPorts, interfacesFeature } from "./interfaces.ts";
+
 export interface MachineContext extends Pick<FeatureContext, "calls" | "confirm" | "hasRoot"> {
   readonly host: Pick<Host, "protectSystem" | "reboot" | "systemProtection">;
 }

@@ -8,6 +8,7 @@ export type { OwnedReservation, PinOwner } from "./owner/pin-owner.ts";
 export type { Seal } from "./owner/records/sealing.ts";
 export { StoredAtStart } from "./owner/records/sealing.ts";
 export { pinProcedures } from "./procedures.ts";
+export { boardRules } from "./resources/resource-rules.ts";
 export { AgreedSettings } from "./settings/agreed-settings.ts";
 export { firstSettings, putFirstSettings } from "./settings/setting.ts";
 export type { GpioUseCases } from "./use-cases.ts";

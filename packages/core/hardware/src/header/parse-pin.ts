@@ -1,5 +1,10 @@
 import { fieldError, type MeshError } from "@pi-controller/schema";
-import type { Header, HeaderPlace } from "./header.ts";
+import type { HeaderPlace } from "./header.ts";
+
+/** What is needed of a header, which `GET .../gpio` has too. */
+interface PinLayout {
+  readonly places: readonly Pick<HeaderPlace, "gpio" | "kind" | "position">[];
+}
 
 const EXPECTED = "must be a pin such as GPIO18, 18 or header:12";
 const PIN = /^(?:GPIO)?(0|[1-9]\d?)$/i;
@@ -17,7 +22,7 @@ const nameOfKind: Readonly<Record<HeaderPlace["kind"], string>> = {
  * @returns the BCM number; also of a pin that is reserved for something on the board
  * @throws MeshError INVALID_ARGUMENT that names the field `resource` and what was expected there
  */
-export function parsePin(text: string, header: Header): number {
+export function parsePin(text: string, header: PinLayout): number {
   const position = PLACE.exec(text)?.[1];
   if (position !== undefined) return gpioAt(Number(position), header);
   const number = PIN.exec(text)?.[1];
@@ -29,7 +34,7 @@ export function parsePin(text: string, header: Header): number {
   return gpio;
 }
 
-function gpioAt(position: number, header: Header): number {
+function gpioAt(position: number, header: PinLayout): number {
   const place = header.places.find((candidate) => candidate.position === position);
   if (place === undefined) {
     const { length } = header.places;
@@ -45,7 +50,7 @@ function gpioAt(position: number, header: Header): number {
   return place.gpio;
 }
 
-function range({ places }: Header): string {
+function range({ places }: PinLayout): string {
   const gpios = places.flatMap(({ gpio }) => (gpio === null ? [] : [gpio]));
   if (gpios.length === 0) return "this machine has none";
   return `must be GPIO${Math.min(...gpios)} to GPIO${Math.max(...gpios)}`;

@@ -3,6 +3,10 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
+export * from "./doctor.ts";
+export * from "./doctor-report.ts";
+export * from "./interfaces.ts";
+
 export const nodeProtectionSchema = systemProtectionSchema.extend({
   /** Why neither that nor a restart can be asked of this node; left out when both can. */
   obstacle: z.string().optional(),

@@ -1,0 +1,60 @@
+import { interfaceChangeSchema, interfaceStateSchema } from "@pi-controller/hosts/contract";
+import { procedure } from "@pi-controller/procedures/contract";
+import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+export { headerInterfaces, type InterfaceState } from "@pi-controller/hosts/contract";
+
+export const nodeInterfacesSchema = z.object({
+  /** Empty on a machine without a config.txt. */
+  items: z.array(interfaceStateSchema).readonly(),
+  /** Whether a change is waiting for the next boot. */
+  restartNeeded: z.boolean(),
+  simulated: z.boolean(),
+  /** Why they cannot be changed from here; left out if they can. */
+  obstacle: z.string().optional(),
+});
+export type NodeInterfaces = z.infer<typeof nodeInterfacesSchema>;
+
+const path = "/api/v1/nodes/{id}/interfaces";
+const right = { verb: "update", resource: "machines", name: "id" } as const;
+
+export const showInterfaces = procedure({
+  name: "nodes.interfaces",
+  summary: "Show whether I2C, SPI, hardware PWM, 1-Wire and UART are on",
+  input: z.strictObject({ id: nodeIdSchema }),
+  output: nodeInterfacesSchema,
+  right: { verb: "get", resource: "nodes", name: "id" },
+  at: ({ id }) => id,
+  errors: ["UNAVAILABLE"],
+  http: { method: "GET", path },
+});
+
+export const setInterface = procedure({
+  name: "nodes.set-interface",
+  summary: "Turn I2C, SPI, hardware PWM, 1-Wire or UART on or off",
+  description:
+    "Edits the node's `config.txt` and keeps a copy of it. The change takes effect when the machine restarts. An interface " +
+    "cannot be turned on while one of its pins is reserved.",
+  input: z.strictObject({
+    id: nodeIdSchema,
+    ...interfaceChangeSchema.shape,
+    password: passwordSchema.describe("Your own"),
+  }),
+  output: nodeInterfacesSchema,
+  right,
+  effect: "write",
+  errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
+  http: { method: "PUT", path },
+});
+
+/** Called by the node that has checked the user's password. */
+export const changeInterface = procedure({
+  name: "nodes.change-interface",
+  summary: "Turn an interface of this node on or off",
+  input: interfaceChangeSchema.extend({ id: nodeIdSchema }),
+  output: nodeInterfacesSchema,
+  right,
+  at: ({ id }) => id,
+  effect: "write",
+});

@@ -1,0 +1,185 @@
+import type { RootAccess } from "@pi-controller/hosts";
+import type { Board } from "@pi-controller/schema";
+import { beforeEach, describe, expect, it } from "vitest";
+import { diagnosisText } from "../contract/index.ts";
+import { diagnose } from "./diagnose.ts";
+import type { ExaminedMachine } from "./examined-machine.ts";
+
+const BOARD: Board = {
+  ...{
+    model: "Raspberry Pi 4 Model B Rev 1.4",
+    family: "pi-4",
+    revision: "c03114",
+    serial: "10000000abcdef01",
+  },
+  ...{ architecture: "arm64", cpuCores: 4, memoryBytes: 4e9, storage: [], simulated: false },
+  ...{ operatingSystem: "Debian GNU/Linux 13", kernel: "6.12.47", hostname: "pi-bedroom" },
+  gpioChips: [{ name: "gpiochip0", label: "pinctrl-bcm2711", lines: 58 }],
+  ...{ i2cBuses: [], spiDevices: ["0.0"], pwmChips: [] },
+};
+const THROTTLING = {
+  ...{ underVoltage: false, frequencyCapped: false, throttled: false, softTemperatureLimit: false },
+  ...{ underVoltageOccurred: false, throttledOccurred: false },
+};
+const BUILD_DATE_MS = 1e12;
+
+let files: Map<string, string>;
+/** What programs print, by the start of their command lines. Other programs are missing. */
+let outputs: Map<string, string>;
+let machine: ExaminedMachine;
+
+const change = (changes: Partial<ExaminedMachine>) => Object.assign(machine, changes);
+const stopPeer = () => change({ peer: { ...machine.peer, isRunning: false } });
+const voltage = (changes: Partial<typeof THROTTLING>) =>
+  change({ sample: { temperatureCelsius: 50, throttling: { ...THROTTLING, ...changes } } });
+const notOk = async () => (await diagnose(machine)).checks.filter(({ status }) => status !== "ok");
+
+function playedAccess(): RootAccess {
+  const refuse = () => Promise.reject(new Error("the doctor changes nothing"));
+  return {
+    ...{ simulated: true, readPart: refuse, write: refuse, remove: refuse, copyIn: refuse },
+    read: async (path) => files.get(path),
+    exists: async (path) => files.has(path),
+    async run(program, args) {
+      const command = [program, ...args].join(" ");
+      const [, stdout] = [...outputs].findLast(([start]) => command.startsWith(start)) ?? [];
+      return { exitCode: stdout === undefined ? 127 : 0, stdout: stdout ?? "", stderr: "not found" };
+    },
+  };
+}
+
+beforeEach(() => {
+  files = new Map([
+    ...["/dev/gpiochip0", "/dev/spidev0.0", "/dev/i2c-1"].map((path) => [path, ""] as const),
+    ...["/lib/modules/6.12.47/modules.order", "/sys/class/spidev", "/var/log/journal"].map(
+      (path) => [path, ""] as const,
+    ),
+    ["/sys/fs/cgroup/cgroup.controllers", "cpu io memory pids\n"],
+    ["/sys/class/ieee80211", ""],
+  ]);
+  outputs = new Map([
+    ["id --user", "pi-controller\n"],
+    ["id --groups", "pi-controller video gpio i2c spi\n"],
+    ["stat", "crw-rw---- root gpio\n"],
+    ["timedatectl", "yes\n"],
+    ["findmnt", "12000000000 rw,errors=remount-ro\n"],
+    ["systemctl", "inactive\n"],
+    ["systemd-analyze", "[Journal]\n#Storage=auto\n"],
+    ["iw dev", "phy#0\n\tInterface wlan1\n\t\ttype managed\n\tInterface wlan0\n\t\tssid bedroom\n"],
+    ["iw dev wlan1", "Power save: on\n"],
+    ["iw dev wlan0", "Power save: off\n"],
+    ["ss", ""],
+  ]);
+  machine = {
+    board: BOARD,
+    sample: { temperatureCelsius: 50, throttling: THROTTLING },
+    interfaces: (["i2c", "spi"] as const).map((name) => ({ name, active: true, afterRestart: true })),
+    access: playedAccess(),
+    nowMs: BUILD_DATE_MS + 1,
+    hasRootHelper: true,
+    peer: {
+      ...{ version: "1.2.3", buildDateMs: BUILD_DATE_MS, user: "pi-controller", isRunning: true },
+      ...{ dataDirectory: "/var/lib/pi-controller", ports: [8080, 4101] },
+    },
+    countMulticastNeighbours: async () => 2,
+  };
+});
+
+describe("diagnose", () => {
+  it("finds nothing wrong with a healthy Pi", async () => {
+    expect(await notOk()).toEqual([]);
+  });
+
+  it.each<[name: string, status: string, fix: string, arrange: () => unknown]>([
+    ["Devices", "failed", "udevadm", () => outputs.set("stat", "crw------- root root")],
+    ["Devices", "failed", "pass the device", () => files.delete("/dev/gpiochip0")],
+    ["Groups", "warning", "--groups i2c,video pi-controller", () => outputs.set("id --groups", "gpio spi")],
+    ["Kernel modules", "failed", "modprobe i2c-dev", () => files.delete("/dev/i2c-1")],
+    ["Kernel modules", "warning", "modprobe spidev", () => files.delete("/sys/class/spidev")],
+    ["Kernel modules", "failed", "Restart", () => files.delete("/lib/modules/6.12.47/modules.order")],
+    [
+      "Interfaces",
+      "warning",
+      "Restart",
+      () => change({ interfaces: [{ name: "pwm", active: false, afterRestart: true }] }),
+    ],
+    ["Power supply", "failed", "power supply", () => voltage({ underVoltage: true })],
+    ["Power supply", "warning", "power supply", () => voltage({ underVoltageOccurred: true })],
+    [
+      "Temperature",
+      "warning",
+      "fan",
+      () => change({ sample: { temperatureCelsius: 83, throttling: THROTTLING } }),
+    ],
+    ["Clock", "failed", "set-ntp", () => change({ nowMs: 0 })],
+    ["Clock", "warning", "time-server", () => outputs.set("timedatectl", "no\n")],
+    ["Disk", "failed", "replace the card", () => outputs.set("findmnt", "12000000000 ro")],
+    ["Disk", "failed", "Free some space", () => outputs.set("findmnt", "9000000000 rw\n 4096 rw")],
+    ["Disk", "warning", "Free some space", () => outputs.set("findmnt", "500000000 rw")],
+    [
+      "Cgroups",
+      "warning",
+      "cgroup_enable=memory",
+      () =>
+        files.set("/sys/fs/cgroup/cgroup.controllers", "cpu").set("/proc/cmdline", "cgroup_disable=memory"),
+    ],
+    ["Boot", "warning", "userconfig", () => outputs.set("systemctl is-active userconfig", "activating\n")],
+    [
+      "Journal",
+      "warning",
+      "Storage=persistent",
+      () => outputs.set("systemd-analyze", "Storage=auto\nStorage=volatile\n"),
+    ],
+    ["Root helper", "warning", "helper.socket", () => change({ hasRootHelper: false })],
+    [
+      "Wi-Fi power saving",
+      "warning",
+      "wifi.powersave 2",
+      () => outputs.set("iw dev wlan0", "Power save: on\n"),
+    ],
+    ["Multicast", "warning", "5353", () => change({ countMulticastNeighbours: async () => 0 })],
+    ["Ports", "warning", "in ufw", () => outputs.set("systemctl is-active ufw", "active\n")],
+    ["Ports", "failed", "pi-controller status", stopPeer],
+  ])("reports %s as %s, with the fix %j", async (name, status, fix, arrange) => {
+    arrange();
+    expect(await notOk()).toMatchObject([{ name, status, fix: expect.stringContaining(fix) }]);
+  });
+
+  it("does not take kernel modules for missing when systemd hides them from the peer", async () => {
+    const { read } = machine.access;
+    const hiding = (path: string) =>
+      path.startsWith("/lib/") ? Promise.reject(new Error("EACCES")) : read(path);
+    files.delete("/lib/modules/6.12.47/modules.order");
+    change({ access: { ...machine.access, read: hiding } });
+    expect(await notOk()).toEqual([]);
+  });
+
+  it("names the program that has taken the port of a stopped peer", async () => {
+    stopPeer();
+    outputs.set("ss", 'tcp LISTEN 0 511 0.0.0.0:8080 0.0.0.0:* users:(("nginx",pid=7,fd=6))\n');
+    expect(await notOk()).toMatchObject([{ detail: expect.stringContaining("8080 is in use by nginx") }]);
+  });
+
+  it("skips a check whose program is missing, and says why", async () => {
+    outputs.delete("iw dev");
+    expect(await notOk()).toMatchObject([
+      { status: "skipped", detail: expect.stringContaining("iw dev failed") },
+    ]);
+  });
+
+  it("does not present the computer behind a simulated board as that board", async () => {
+    change({ board: { ...BOARD, simulated: true } });
+    const diagnosis = await diagnose(machine);
+    const made = diagnosis.checks.filter(({ status }) => status !== "skipped").map(({ name }) => name);
+    expect(made).toEqual(["Interfaces", "Power supply", "Temperature"]);
+    expect(diagnosisText(diagnosis)).toContain("Rev 1.4 (simulated)");
+  });
+
+  it("writes a report with the fixes, and without host name or serial number", async () => {
+    voltage({ underVoltage: true });
+    const text = diagnosisText(await diagnose(machine));
+    expect(text).toMatch(/^FAILED +Power supply +The voltage is too low\.\n +Fix: Use the official/m);
+    expect(text).toMatch(/\n1 check failed\.\n$/);
+    expect(text).not.toMatch(/bedroom|abcdef01/);
+  });
+});

@@ -1,0 +1,60 @@
+import type { Check, Diagnosis } from "../contract/index.ts";
+import { checkDevices, checkGroups, checkInterfaces, checkModules } from "./device-checks.ts";
+import type { ExaminedMachine } from "./examined-machine.ts";
+import { type Finding, skipped } from "./finding.ts";
+import { checkMulticast, checkPorts, checkWifiPowerSaving } from "./network-checks.ts";
+import {
+  checkBoot,
+  checkCgroups,
+  checkClock,
+  checkDisk,
+  checkJournal,
+  checkPowerSupply,
+  checkRootHelper,
+  checkTemperature,
+} from "./system-checks.ts";
+
+type Examination = (machine: ExaminedMachine) => Finding | Promise<Finding>;
+
+const examinations: Readonly<Record<string, Examination>> = {
+  Devices: checkDevices,
+  Groups: checkGroups,
+  "Kernel modules": checkModules,
+  Interfaces: checkInterfaces,
+  "Power supply": checkPowerSupply,
+  Temperature: checkTemperature,
+  Clock: checkClock,
+  Disk: checkDisk,
+  Cgroups: checkCgroups,
+  Boot: checkBoot,
+  Journal: checkJournal,
+  "Root helper": checkRootHelper,
+  "Wi-Fi power saving": checkWifiPowerSaving,
+  Multicast: checkMulticast,
+  Ports: checkPorts,
+};
+
+/** The other checks would examine the computer that runs the simulation. */
+const FOR_SIMULATED_BOARDS: readonly Examination[] = [checkInterfaces, checkPowerSupply, checkTemperature];
+
+/** Runs all checks at once. Never rejects: a check that cannot be made is reported as skipped, with the reason. */
+export async function diagnose(machine: ExaminedMachine): Promise<Diagnosis> {
+  const { kernel, model, operatingSystem, simulated } = machine.board;
+  const checks = await Promise.all(
+    Object.entries(examinations).map(
+      async ([name, examination]): Promise<Check> => ({ name, ...(await run(examination, machine)) }),
+    ),
+  );
+  return { version: machine.peer.version, model, operatingSystem, kernel, simulated, checks };
+}
+
+async function run(examination: Examination, machine: ExaminedMachine): Promise<Finding> {
+  if (machine.board.simulated && !FOR_SIMULATED_BOARDS.includes(examination)) {
+    return skipped("The board is simulated.");
+  }
+  try {
+    return await examination(machine);
+  } catch (error) {
+    return skipped(`Could not be checked: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}

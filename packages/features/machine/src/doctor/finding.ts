@@ -1,0 +1,9 @@
+import type { Check } from "../contract/index.ts";
+
+/** The result of a check, without its name. */
+export type Finding = Omit<Check, "name">;
+
+export const ok = (detail: string): Finding => ({ status: "ok", detail });
+export const skipped = (detail: string): Finding => ({ status: "skipped", detail });
+export const warning = (detail: string, fix: string): Finding => ({ status: "warning", detail, fix });
+export const failed = (detail: string, fix: string): Finding => ({ status: "failed", detail, fix });

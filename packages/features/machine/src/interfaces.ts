@@ -1,0 +1,58 @@
+// Turns the interfaces of a node's GPIO header on and off.
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { type Host, headerInterfaces, type InterfaceName } from "@pi-controller/hosts";
+import { NO_HELPER } from "@pi-controller/hosts/helper";
+import { type CallContext, implement } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
+import { changeInterface, type NodeInterfaces, setInterface, showInterfaces } from "./contract/index.ts";
+
+export interface InterfacesContext
+  extends Pick<FeatureContext, "calls" | "confirm" | "hasRoot" | "isSimulated"> {
+  readonly host: Pick<Host, "interfaces" | "setInterface">;
+}
+
+export interface InterfacesPorts {
+  /** BCM numbers of this node's pins that are reserved as pins, not as part of a bus. */
+  readonly reservedPins: (context: CallContext) => Promise<readonly number[]>;
+}
+
+export function interfacesFeature(
+  { calls, confirm, hasRoot, host, isSimulated }: InterfacesContext,
+  { reservedPins }: InterfacesPorts,
+): Feature {
+  async function show(): Promise<NodeInterfaces> {
+    const items = await host.interfaces();
+    return {
+      items,
+      restartNeeded: items.some(({ active, afterRestart }) => active !== afterRestart),
+      simulated: isSimulated,
+      ...(hasRoot() ? {} : { obstacle: `Changing interfaces from here needs ${NO_HELPER}` }),
+    };
+  }
+
+  /** After the restart, the interface would drive whatever is connected to such a pin. */
+  async function requireFreePins(name: InterfaceName, context: CallContext): Promise<void> {
+    if ((await host.interfaces()).some((state) => state.name === name && state.active)) return;
+    const { label, pins } = headerInterfaces[name];
+    const reserved = (await reservedPins(context)).find((pin) => pins.includes(pin));
+    if (reserved === undefined) return;
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `${label} needs GPIO${reserved}, which is reserved. Release that pin first`,
+    );
+  }
+
+  const procedures = [
+    implement(showInterfaces, show),
+    implement(setInterface, async ({ password, ...change }, context) => {
+      await confirm(password, context);
+      return calls.call(changeInterface, change, context);
+    }),
+    implement(changeInterface, async ({ name, enabled }, context) => {
+      if (enabled) await requireFreePins(name, context);
+      await host.setInterface({ name, enabled });
+      return show();
+    }),
+  ];
+  return { procedures };
+}

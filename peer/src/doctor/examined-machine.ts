@@ -1,0 +1,43 @@
+import { networkInterfaces } from "node:os";
+import { type Host, localAccess } from "@pi-controller/hosts";
+import type { ExaminedMachine } from "@pi-controller/machine/doctor";
+import { isLoopback } from "@pi-controller/runtime";
+import type { Config } from "../config/config.ts";
+import { buildDateMs, productVersion } from "../version.ts";
+import { countMulticastNeighbours } from "./multicast-probe.ts";
+
+/** What a running peer knows already, and `pi-controller doctor` has to find out. */
+export interface KnownFacts
+  extends Pick<ExaminedMachine, "board" | "hasRootHelper" | "nowMs" | "sample">,
+    Pick<ExaminedMachine["peer"], "isRunning" | "ports" | "user"> {
+  readonly host: Pick<Host, "interfaces">;
+}
+
+/** This machine, as the doctor sees it. */
+export async function examinedMachine(
+  { dataDir, listen, mdns }: Pick<Config, "dataDir" | "listen" | "mdns">,
+  { host, isRunning, ports, user, ...facts }: KnownFacts,
+): Promise<ExaminedMachine> {
+  const usesMulticast = mdns && !listen.every(isLoopback);
+  return {
+    ...facts,
+    interfaces: await host.interfaces(),
+    access: localAccess(),
+    peer: {
+      version: productVersion(),
+      buildDateMs: buildDateMs(),
+      dataDirectory: dataDir,
+      isRunning,
+      ports,
+      user,
+    },
+    countMulticastNeighbours: usesMulticast ? () => countMulticastNeighbours(ownAddresses()) : undefined,
+  };
+}
+
+function ownAddresses(): readonly string[] {
+  return Object.values(networkInterfaces())
+    .flatMap((infos) => infos ?? [])
+    .filter(({ family, internal }) => family === "IPv4" && !internal)
+    .map(({ address }) => address);
+}

@@ -1,0 +1,76 @@
+// `pi-controller doctor`: checks this machine, whether or not its peer is running or set up.
+import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { localAccess } from "@pi-controller/hosts";
+import { HELPER_SOCKET, helperHost } from "@pi-controller/hosts/helper";
+import {
+  type Check,
+  type DoctorFlags,
+  diagnosisText,
+  hasFailedCheck,
+  type Jumper,
+} from "@pi-controller/machine/contract";
+import { diagnose } from "@pi-controller/machine/doctor";
+import { errorMessage, silentLogger, systemClock, systemRandom } from "@pi-controller/runtime";
+import type { Board, SessionStatus } from "@pi-controller/schema";
+import type { Config } from "../config/config.ts";
+import { createMachine } from "../machine/board.ts";
+import { askSession } from "../status/print-status.ts";
+import { examinedMachine } from "./examined-machine.ts";
+import { testDirectly, testThroughPeer } from "./local-jumper-test.ts";
+
+const PACKAGE_USER = "pi-controller";
+
+/** Prints the results, and writes the report if one was asked for. @returns the exit code: 1 if a check failed */
+export async function runDoctor(config: Config, { jumper, reportFile }: DoctorFlags): Promise<number> {
+  const clock = systemClock();
+  const { machine } = createMachine({ clock, random: systemRandom(), logger: silentLogger }, config);
+  const [board, session] = await Promise.all([machine.detect(), askSession(config)]);
+  const diagnosis = await diagnose(
+    await examinedMachine(config, {
+      board,
+      sample: await machine.sample(),
+      nowMs: clock.now(),
+      host: helperHost(),
+      hasRootHelper: existsSync(HELPER_SOCKET),
+      isRunning: session !== undefined,
+      ports: [config.port, config.meshPort].filter((port) => port !== 0),
+      user: (await localAccess().run("id", [PACKAGE_USER])).exitCode === 0 ? PACKAGE_USER : undefined,
+    }),
+  );
+  const pinChecks = jumper === undefined ? [] : await testJumper(jumper, { board, config, session });
+  const checks = [...diagnosis.checks, ...pinChecks];
+  const text = diagnosisText({ ...diagnosis, checks });
+  process.stdout.write(text);
+  const isSaved = reportFile === undefined || (await saveReport(reportFile, text));
+  return isSaved && !hasFailedCheck(checks) ? 0 : 1;
+}
+
+interface LocalNode {
+  readonly board: Board;
+  readonly config: Config;
+  /** Undefined if no peer answers. */
+  readonly session: SessionStatus | undefined;
+}
+
+/** A test that cannot start is a failed check, so that the report shows why. */
+async function testJumper(jumper: Jumper, { board, config, session }: LocalNode): Promise<readonly Check[]> {
+  try {
+    return session?.state === "member"
+      ? await testThroughPeer(session.node, jumper)
+      : await testDirectly(config, board, jumper);
+  } catch (error) {
+    return [{ name: "Jumper", status: "failed", detail: errorMessage(error) }];
+  }
+}
+
+async function saveReport(file: string, text: string): Promise<boolean> {
+  try {
+    await writeFile(file, text);
+    process.stderr.write(`Wrote the report to ${file}\n`);
+    return true;
+  } catch (error) {
+    process.stderr.write(`Cannot write the report: ${errorMessage(error)}\n`);
+    return false;
+  }
+}

@@ -1,0 +1,132 @@
+import { execFile, execFileSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { simulatedPlace } from "@pi-controller/hosts/simulated";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { bundleDirectory } from "../../scripts/processes.ts";
+import { nodeOf } from "../support/acts.ts";
+import { allSee, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
+import { clientOf, levelOf, reserveInput, reserveOutput, simulate, tokenOf } from "../support/pins.ts";
+import { waitFor } from "../support/wait.ts";
+
+const WITHIN_MS = 60_000;
+const WIRE = "wire GPIO23 GPIO24";
+/** Without the verdict on PWM, whose timing depends on how busy this computer is. */
+const JUMPER_PASSED =
+  /^ok +Pulls .*\nok +Jumper .*\nok +Output and input .*\nok +Edges .*\n\w+ +PWM .* measured /m;
+const cleanup = new Cleanup();
+afterAll(() => cleanup.run());
+
+let near: PeerProcess;
+let far: PeerProcess;
+let env: NodeJS.ProcessEnv;
+
+function runProgram(name: string, args: readonly string[]) {
+  return new Promise<{ readonly code: number; readonly stdout: string; readonly stderr: string }>(
+    (resolve) => {
+      execFile(join(bundleDirectory, name), args, { env }, (error, stdout, stderr) =>
+        resolve({ code: Number(error?.code ?? 0), stdout, stderr }),
+      );
+    },
+  );
+}
+
+const pictl = (...args: readonly string[]) => runProgram("pictl", args);
+const doctor = (...args: readonly string[]) =>
+  runProgram("pi-controller", ["doctor", "--listen", "127.0.0.1", ...args]);
+
+/** Connects the two pins, and waits until the simulated board has noticed. */
+async function plugJumper(peer: PeerProcess): Promise<void> {
+  simulate(peer, [WIRE, "GPIO25 high"]);
+  const client = clientOf(peer);
+  const sensor = await reserveInput(client, await nodeOf(peer), "GPIO25");
+  await waitFor("the jumper is in", async () => (await levelOf(client, sensor)) === "high", {
+    withinMs: WITHIN_MS,
+  });
+}
+
+beforeAll(async () => {
+  const directory = cleanup.temporaryDirectory();
+  const peers = await startMesh(cleanup, 2, {
+    meshName: "doctor",
+    flags: ["--login-group", execFileSync("id", ["-gn"], { encoding: "utf8" }).trim()],
+    env: [{ RUNTIME_DIRECTORY: directory }],
+  });
+  [near, far] = peers as [PeerProcess, PeerProcess];
+  await allSee(peers, ["pi-a", "pi-b"], "alive", WITHIN_MS);
+  await Promise.all(peers.map(plugJumper));
+  env = {
+    ...process.env,
+    NODE: process.execPath,
+    PICTL_CONFIG: join(directory, "config.json"),
+    PICTL_SOCKET: join(directory, "pictl.sock"),
+    PICTL_PASSWORD: near.access.password,
+  };
+  expect(await pictl("login", near.url, "--user", near.access.userName)).toMatchObject({ code: 0 });
+}, 4 * WITHIN_MS);
+
+describe("the doctor", { timeout: 3 * WITHIN_MS }, () => {
+  it("checks another node and its pins from pictl, and writes a report", async () => {
+    const report = join(cleanup.temporaryDirectory(), "report.txt");
+    const { stdout } = await pictl("doctor", "pi-b", "--jumper", "GPIO23,header:18", "--report", report);
+    expect(stdout).toMatch(/^Pi-Controller .* on Raspberry Pi 4 .*\(simulated\)\n/);
+    expect(stdout).toMatch(JUMPER_PASSED);
+    expect(readFileSync(report, "utf8")).toBe(stdout);
+    const { items } = await clientOf(far).gpio.list({ node: await nodeOf(far) });
+    expect(items.map(({ resource }) => resource)).toEqual(["GPIO25"]);
+  });
+
+  it("goes through the peer that runs on this machine, and so leaves a reserved pin alone", async () => {
+    await reserveOutput(clientOf(near), await nodeOf(near), "GPIO24", { ttlMs: null });
+    const flags = ["--board", "simulated-pi-4", "--port", new URL(near.url).port, "--jumper", "23,24"];
+    expect(await doctor(...flags)).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/^FAILED +Jumper +GPIO24 .*reserved/m),
+    });
+  });
+
+  it("tests the pins by itself where no peer runs", async () => {
+    const directory = cleanup.temporaryDirectory();
+    writeFileSync(join(directory, "simulated-pins"), `${WIRE}\n`);
+    const flags = ["--board", "simulated-pi-4", "--port", "0", "--data-dir", directory];
+    expect((await doctor(...flags, "--jumper", "23,24")).stdout).toMatch(JUMPER_PASSED);
+    expect(await doctor(...flags, "--jumper", "23")).toMatchObject({ code: 2, stdout: "" });
+  });
+
+  it("checks a real machine, and fails while its peer is not running", async () => {
+    const { code, stdout } = await doctor("--port", "0", "--mesh-port", "0");
+    expect([code, stdout]).toEqual([1, expect.stringMatching(/^FAILED +Ports +The peer is not running/m)]);
+    expect(stdout).toMatch(/ Disk +\d+\.\d GB are free/);
+  });
+});
+
+describe("an interface of another node", { timeout: 3 * WITHIN_MS }, () => {
+  it("is turned on with a password once its pins are free, and is on after a restart", async () => {
+    const node = await nodeOf(far);
+    const path = `/api/v1/nodes/${node}/interfaces`;
+    const { password } = near.access;
+    const turnOn = (given: string) =>
+      near.send("PUT", path, { name: "1-wire", enabled: true, password: given });
+    const config = () =>
+      readFileSync(join(simulatedPlace(far.dataDirectory).root, "boot/firmware/config.txt"), "utf8");
+    const client = clientOf(far);
+    const relay = await reserveOutput(client, node, "GPIO4");
+    expect((await turnOn(password)).body).toMatchObject({
+      detail: expect.stringContaining("GPIO4, which is reserved"),
+    });
+    await client.gpio.release(relay.id, { token: tokenOf(relay) });
+    expect((await turnOn("not the password")).status).toBe(401);
+    expect(config()).not.toContain("w1-gpio");
+
+    expect((await turnOn(password)).body).toMatchObject({ restartNeeded: true });
+    expect(config()).toContain("dtoverlay=w1-gpio\n");
+    expect(await pictl("nodes", "interfaces", "pi-b")).toMatchObject({
+      stdout: expect.stringMatching(/^1-wire +off +on +GPIO4/m),
+      stderr: expect.stringContaining("Restart the node"),
+    });
+    await near.send("POST", `/api/v1/nodes/${node}/restart`, { password });
+    const isApplied = async () =>
+      !((await near.request(path)).body as { restartNeeded: boolean }).restartNeeded;
+    await waitFor("1-Wire is on", isApplied, { withinMs: WITHIN_MS });
+  });
+});

@@ -3,13 +3,17 @@ import { openAsBlob } from "node:fs";
 import { MeshError } from "@pi-controller/schema";
 import { type CopyTarget, type TargetSettings, wrongField } from "./copy-target.ts";
 
-/** Of one request. */
+/** For one request, in addition to the time that its upload may take. */
 const TIMEOUT_MS = 60_000;
+/** A quarter of a 500 kbit/s uplink, as s3mini sends four parts at once. */
+const SLOWEST_BYTES_PER_MS = 500 / 8 / 4;
+/** As in `s3.eu-central-1.amazonaws.com`, `s3.dualstack.us-east-2.amazonaws.com` or `s3-us-west-2.amazonaws.com`. */
+const AMAZON_REGION = /[.-]([a-z]{2}(?:-gov)?-[a-z]+-\d+)\.amazonaws\.com(?:\.cn)?$/;
 const PART_BYTES = 8 * 1024 ** 2;
 
 /** A bucket of a service that speaks S3, by path: `https://s3.example.org/BUCKET`, or with a folder after it. */
 export async function s3Target(settings: TargetSettings): Promise<CopyTarget> {
-  const { place, region = "auto", targetPassword, userName } = settings;
+  const { place, region, targetPassword, userName } = settings;
   const url = URL.canParse(place) ? new URL(place) : undefined;
   const [bucket = "", ...folders] = url?.pathname.split("/").filter(Boolean) ?? [];
   if (url === undefined || !/^https?:$/.test(url.protocol) || bucket === "" || url.username !== "") {
@@ -22,8 +26,8 @@ export async function s3Target(settings: TargetSettings): Promise<CopyTarget> {
     accessKeyId: userName,
     secretAccessKey: targetPassword,
     endpoint: `${url.origin}/${bucket}`,
-    region,
-    requestAbortTimeout: TIMEOUT_MS,
+    region: region ?? defaultRegion(url.hostname),
+    fetch: (input, init) => fetch(input, { ...init, signal: AbortSignal.timeout(timeoutMsFor(init?.body)) }),
   });
   const keyOf = (name: string) => [...folders, name].join("/");
   const guarded = async <T>(work: () => Promise<T>): Promise<T> => {
@@ -64,10 +68,31 @@ export async function s3Target(settings: TargetSettings): Promise<CopyTarget> {
   };
 }
 
+/** Amazon refuses a signature for any region but the bucket's. Most other services accept `auto`. */
+export function defaultRegion(hostname: string): string {
+  return AMAZON_REGION.exec(hostname)?.[1] ?? (hostname.endsWith(".amazonaws.com") ? "us-east-1" : "auto");
+}
+
+/** How long a request with this body may take. */
+export function timeoutMsFor(body: RequestInit["body"]): number {
+  const isBinary = body instanceof ArrayBuffer || ArrayBuffer.isView(body);
+  const bytes = body instanceof Blob ? body.size : isBinary ? body.byteLength : 0;
+  return TIMEOUT_MS + Math.ceil(bytes / SLOWEST_BYTES_PER_MS);
+}
+
 type ServiceError = Error & { readonly status?: number; readonly serviceCode?: string };
 
 /** Without what the service says: it repeats the request, signature included. */
 function problemOf({ serviceCode, status }: ServiceError, host: string, bucket: string): MeshError {
+  if (serviceCode === "AuthorizationHeaderMalformed") {
+    return wrongField("region", `must be the region of the bucket ${bucket}, such as eu-central-1`);
+  }
+  if (serviceCode === "PermanentRedirect") {
+    return wrongField(
+      "place",
+      "must name the bucket's region, as in https://s3.eu-central-1.amazonaws.com/BUCKET",
+    );
+  }
   if (status === 403 || status === 401) {
     return new MeshError("PERMISSION_DENIED", `${host} refuses these keys for the bucket ${bucket}`);
   }

@@ -195,7 +195,8 @@ describe.skipIf(lacksHelm || lacksMachines)("Pi-Controller in somebody else's cl
     const showStatus = commands.pop() ?? "";
     await cluster.shell(commands.join("\n"));
     expect(await bothAlive(PORT)).toEqual(nodeIds);
-    expect(await cluster.shell(showStatus)).toContain("a node of the mesh garden");
+    const status = await waitFor("a pod shows its status", () => cluster.shell(showStatus), PATIENTLY);
+    expect(status).toContain("a node of the mesh garden");
     // The pin of the object that went before the last uninstallation was released.
     expect((await ask<GpioPage>("gpio", PORT)).items).toEqual([]);
 

@@ -30,7 +30,18 @@ const PATHS = [
   // Last, because it holds the record that marks this K3s as ours.
   SETTINGS_FOLDER,
 ];
-const PARENT_FOLDERS = [K3S_VOLUMES_FOLDER, DATA_FOLDER, RANCHER_FOLDER, "/etc/rancher", "/etc/cdi"];
+const PARENT_FOLDERS = [
+  K3S_VOLUMES_FOLDER,
+  DATA_FOLDER,
+  RANCHER_FOLDER,
+  "/etc/rancher",
+  "/etc/cdi",
+  // The kubelet creates these for FlexVolume plugins.
+  "/usr/libexec/kubernetes/kubelet-plugins/volume/exec",
+  "/usr/libexec/kubernetes/kubelet-plugins/volume",
+  "/usr/libexec/kubernetes/kubelet-plugins",
+  "/usr/libexec/kubernetes",
+];
 
 /** As `Host.removeK3s`. */
 export async function removeK3s(access: RootAccess): Promise<void> {

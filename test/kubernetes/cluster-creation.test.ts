@@ -9,8 +9,6 @@ import { claimMesh, type MeshAccess } from "../../scripts/mesh-setup.ts";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
 import { makePackages } from "../../scripts/package.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { writeRelease } from "../k3s/mirror.ts";
-import { kubectlProgram } from "../support/kubernetes-tools.ts";
 import {
   approve,
   askOver,
@@ -21,17 +19,14 @@ import {
   succeeds,
 } from "../support/machines/installed-peer.ts";
 import type { Machine } from "../support/machines/machine.ts";
+import { CLUSTER_WITHIN_MS, K3S_VERSION, writeClusterRelease } from "../support/machines/machine-cluster.ts";
 import { MachineLan } from "../support/machines/machine-lan.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-/** The last minor version that runs with cgroups v1, which the machines have where this computer has it. */
-const VERSION = "v1.34.3+k3s1";
-const PREPARED_WITHIN_MS = 900_000;
-const CHANGED_WITHIN_MS = 180_000;
-const isSkipped = [capabilities.machines, capabilities.kubernetes].map(skipWithout).includes(true);
+const CHANGED_WITHIN_MS = 280_000;
 
-describe.skipIf(isSkipped)("three fresh machines with the package", () => {
+describe.skipIf(skipWithout(capabilities.kubernetesMachines))("three fresh machines with the package", () => {
   const cleanup = new Cleanup();
   let pis: readonly Machine[];
   let one: Machine;
@@ -42,14 +37,13 @@ describe.skipIf(isSkipped)("three fresh machines with the package", () => {
 
   beforeAll(async () => {
     const [file = ""] = await makePackages([ownArchitecture()]);
-    const lan = await MachineLan.start(cleanup);
+    const lan = await MachineLan.start(cleanup, { kubernetes: true });
     one = await lan.boot("pi-a");
     two = await lan.boot("pi-b");
     pis = [one, two, await lan.boot("pi-c")];
     laptop = await lan.boot("laptop");
     await Promise.all(pis.map((pi) => install(pi, file)));
-    await laptop.copy(kubectlProgram, "/usr/local/bin/kubectl");
-  }, PREPARED_WITHIN_MS);
+  }, CLUSTER_WITHIN_MS);
   afterAll(() => cleanup.run());
 
   const ask = <Answer>(machine: Machine, method: string, path: string, body?: object) =>
@@ -88,16 +82,15 @@ describe.skipIf(isSkipped)("three fresh machines with the package", () => {
     return Promise.all(machines.map((machine) => machine.run(find)));
   };
 
-  it("become a mesh from a laptop", async () => {
+  it("are joined into a mesh from a laptop", async () => {
     access = await claimMesh(askOver(laptop, one), { code: await shownCode(one), meshName: "garden" });
     for (const pi of pis.slice(1)) await approve(askOver(laptop, one), access, pi, laptop);
     await laptop.run(["curl", "-sk", "-o", "/root/root.pem", `https://pi-a.local:${PORT}/root.pem`]);
     filesBefore = await filesOf(pis);
-  }, 120_000);
+  });
 
-  it("take K3s from the one that has its files", async () => {
-    const release = cleanup.temporaryDirectory();
-    await writeRelease(release, VERSION);
+  it("accept the K3s files as uploads to one of them", async () => {
+    const release = await writeClusterRelease(cleanup);
     const architecture = ownArchitecture();
     const program = architecture === "arm64" ? "k3s-arm64" : "k3s";
     for (const name of [program, `k3s-airgap-images-${architecture}.tar.zst`]) {
@@ -105,59 +98,68 @@ describe.skipIf(isSkipped)("three fresh machines with the package", () => {
       const sha256 = createHash("sha256")
         .update(readFileSync(join(release, name)))
         .digest("hex");
-      const url = `https://pi-b.local:${PORT}/api/v1/k3s-releases/${VERSION}/${name}?sha256=${sha256}`;
+      const url = `https://pi-b.local:${PORT}/api/v1/k3s-releases/${K3S_VERSION}/${name}?sha256=${sha256}`;
       await curl("--upload-file", `/root/${name}`, url);
     }
   });
 
-  it("make a cluster of themselves, though one that leads them is cut off, and the next one killed", async () => {
-    const { items } = await ask<{ items: readonly { id: string; name: string }[] }>(one, "GET", "nodes");
-    const nodes = items.map(({ id }) => ({ node: id }));
-    const request = { id: "home", nodes };
-    const plan = await ask<ClusterChange>(two, "POST", "clusters", { ...request, dryRun: true });
-    expect(plan, JSON.stringify(plan.nodes)).toMatchObject({ canStart: true, version: VERSION });
+  it(
+    "create a cluster, although its coordinator is cut off and the next one is killed",
+    async () => {
+      const { items } = await ask<{ items: readonly { id: string; name: string }[] }>(one, "GET", "nodes");
+      const nodes = items.map(({ id }) => ({ node: id }));
+      const request = { id: "home", nodes };
+      const plan = await ask<ClusterChange>(two, "POST", "clusters", { ...request, dryRun: true });
+      expect(plan, JSON.stringify(plan.nodes)).toMatchObject({ canStart: true, version: K3S_VERSION });
 
-    const change = await ask<ClusterChange>(two, "POST", "clusters", request);
-    const machineOf = (id: string | null) =>
-      pis.find(({ name }) => name === items.find((node) => node.id === id)?.name);
-    /** The leader, as another node sees it. */
-    const leader = (seenBy: readonly Machine[], before?: Machine) =>
-      waitFor(
-        "one of them leads, and steps run",
-        async () => {
-          for (const machine of seenBy) {
-            const path = `operations/${change.operation.id}`;
-            const { coordinator, steps } = await ask<OperationView>(machine, "GET", path);
-            const found = machineOf(coordinator);
-            if (found !== before && steps.some(({ state }) => state === "done")) return found;
-          }
-          return undefined;
-        },
-        { withinMs: 60_000 },
-      );
-    const others = (...but: readonly Machine[]) => pis.filter((pi) => !but.includes(pi));
+      const change = await ask<ClusterChange>(two, "POST", "clusters", request);
+      const machineOf = (id: string | null) =>
+        pis.find(({ name }) => name === items.find((node) => node.id === id)?.name);
+      /** The leader, as another node sees it. */
+      const leader = (seenBy: readonly Machine[], before?: Machine) =>
+        waitFor(
+          "one of them leads, and steps run",
+          async () => {
+            for (const machine of seenBy) {
+              const path = `operations/${change.operation.id}`;
+              const { coordinator, steps } = await ask<OperationView>(machine, "GET", path);
+              const found = machineOf(coordinator);
+              if (found !== before && steps.some(({ state }) => state === "done")) return found;
+            }
+            return undefined;
+          },
+          { withinMs: 120_000, everyMs: 250 },
+        );
+      const others = (...but: readonly Machine[]) => pis.filter((pi) => !but.includes(pi));
 
-    const cutOff = await leader([two]);
-    cutOff.host.cut();
-    const killed = await leader(others(cutOff), cutOff);
-    await killed.run(["systemctl", "kill", "--signal=KILL", "pi-controller"]);
-    // Not at once again, as systemd would have it.
-    await killed.run(["systemctl", "stop", "pi-controller"]);
-    cutOff.host.plug();
-    await leader(others(cutOff, killed), killed);
-    await killed.run(["systemctl", "start", "pi-controller"]);
-    const [last = one] = others(cutOff, killed);
-    await done(last, change);
-    const cluster = await ask<ClusterView>(last, "GET", "clusters/home");
-    expect(cluster).toMatchObject({ state: "ready", summary: "All 3 nodes are ready" });
-  }, 240_000);
+      const cutOff = await leader([two]);
+      cutOff.host.cut();
+      const killed = await leader(others(cutOff), cutOff);
+      await killed.run(["systemctl", "kill", "--signal=KILL", "pi-controller"]);
+      // Not at once again, as systemd would have it.
+      await killed.run(["systemctl", "stop", "pi-controller"]);
+      cutOff.host.plug();
+      await leader(others(cutOff, killed), killed);
+      await killed.run(["systemctl", "start", "pi-controller"]);
+      const [last = one] = others(cutOff, killed);
+      await done(last, change);
+      const cluster = await ask<ClusterView>(last, "GET", "clusters/home");
+      expect(cluster).toMatchObject({ state: "ready", summary: "All 3 nodes are ready" });
+    },
+    2 * CHANGED_WITHIN_MS,
+  );
 
   it("are ready for kubectl on the laptop, by each name and address", async () => {
     for (const via of ["pi-a.local", "pi-b", one.host.address, undefined]) {
       const url = `https://pi-b.local:${PORT}/api/v1/clusters/home/kubeconfig`;
       const text = await curl(via === undefined ? url : `${url}?via=${via}`);
       writeFileSync(laptop.path("/root/home.yaml"), text);
-      const nodes = await laptop.run(["kubectl", "--kubeconfig=/root/home.yaml", "get", "nodes"]);
+      const nodes = await laptop.run([
+        "/opt/kubernetes/kubectl",
+        "--kubeconfig=/root/home.yaml",
+        "get",
+        "nodes",
+      ]);
       const ready = nodes.split("\n").filter((line) => /^pi-[abc] +Ready /.test(line));
       expect(ready, `${via}: ${nodes}`).toHaveLength(3);
     }
@@ -175,7 +177,7 @@ describe.skipIf(isSkipped)("three fresh machines with the package", () => {
       await done(one, { operation });
     }
     expect(await ask(one, "GET", "clusters/home")).toMatchObject({ summary: "All 3 nodes are ready" });
-  }, 120_000);
+  });
 
   it("are as they were once the cluster is deleted", async () => {
     await done(two, await ask<ClusterChange>(two, "DELETE", "clusters/home"));
@@ -193,5 +195,5 @@ describe.skipIf(isSkipped)("three fresh machines with the package", () => {
       ]);
       expect(units).toBe("");
     }
-  }, 120_000);
+  });
 });

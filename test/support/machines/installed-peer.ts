@@ -52,16 +52,22 @@ export function commandOver(ask: AskApi, access: MeshAccess): Command {
   };
 }
 
-/** Waits until an operation has ended. @throws Error with what went wrong, if anything did */
+/**
+ * Waits until an operation has ended.
+ *
+ * @returns the finished operation
+ * @throws Error with what went wrong, if anything did
+ */
 export async function succeeds(
   command: Command,
   { id, title }: OperationView,
   withinMs: number,
-): Promise<void> {
+): Promise<OperationView> {
   const ended = await endOf(() => command<OperationView>("GET", `operations/${id}`), withinMs);
   if (ended.state !== "done") {
     throw new Error(`"${title}" is ${ended.state}: ${JSON.stringify([ended.problem, ended.steps])}`);
   }
+  return ended;
 }
 
 /** What `pi-controller status` says on a machine. */

@@ -1,4 +1,5 @@
 import type { ClusterChange } from "@pi-controller/clusters";
+import type { OperationView } from "@pi-controller/operations";
 import type { NodePage } from "@pi-controller/schema";
 import { writeRelease } from "../../k3s/mirror.ts";
 import { KUBERNETES_VERSION } from "../kubernetes-tools.ts";
@@ -87,7 +88,10 @@ export async function importRelease(
 }
 
 /** Has a mesh create the cluster `home` on all its machines. Resolves when Kubernetes reports them ready. */
-export async function createCluster({ machines, command }: MachineMesh, servers: number): Promise<void> {
+export async function createCluster(
+  { machines, command }: MachineMesh,
+  servers: number,
+): Promise<OperationView> {
   const { items } = await command<NodePage>("GET", "nodes");
   const nodes = machines.map(({ name }, index) => ({
     node: items.find((node) => node.name === name)?.id,
@@ -95,7 +99,7 @@ export async function createCluster({ machines, command }: MachineMesh, servers:
   }));
   const request = { id: CLUSTER, nodes, version: K3S_VERSION };
   const { operation } = await command<ClusterChange>("POST", "clusters", request);
-  await succeeds(command, operation, CREATED_WITHIN_MS);
+  return succeeds(command, operation, CREATED_WITHIN_MS);
 }
 
 /** @returns an admin's kubeconfig with which this process, outside the machines' network, reaches a server */

@@ -2,8 +2,10 @@ import { Readable } from "node:stream";
 import { MeshError } from "@pi-controller/schema";
 
 const PREFIX = "AGE-SECRET-KEY-1";
-/** 32 bytes and a checksum in Bech32's alphabet (BIP 173). */
-const DATA = /AGESECRETKEY1([02-9AC-HJ-NP-Z]{58})/;
+/** The prefix as people read it from paper, then 32 bytes and a checksum in Bech32 (BIP 173). */
+const TYPED_KEY = /A[G6]E[S5]ECRETKEY[1IL]([0-9A-Z]{58})/;
+/** Bech32 leaves out these four characters, so each can only stand for the one that it resembles. */
+const LOOKALIKES: Readonly<Record<string, string>> = { O: "0", B: "8", I: "L", 1: "L" };
 
 /** A key pair of age (age-encryption.org/v1). */
 export interface AgeKey {
@@ -20,12 +22,14 @@ export async function newAgeKey(): Promise<AgeKey> {
 
 /**
  * Finds the key in what somebody typed, scanned or copied, with line ends and spaces, in small letters, or the whole kit.
+ * Characters that cannot be part of a key are read as the ones they resemble; the checksum catches a wrong guess.
  *
  * @throws MeshError INVALID_ARGUMENT naming `field`
  */
 export async function readAgeKey(text: string, field = "key"): Promise<AgeKey> {
-  const [, data] = DATA.exec(text.toUpperCase().replace(/[^0-9A-Z]/g, "")) ?? [];
-  if (data === undefined) throw wrongKey(`must begin with ${PREFIX} and have 74 characters`, field);
+  const [, typed] = TYPED_KEY.exec(text.toUpperCase().replace(/[^0-9A-Z]/g, "")) ?? [];
+  if (typed === undefined) throw wrongKey(`must begin with ${PREFIX} and have 74 characters`, field);
+  const data = typed.replaceAll(/./g, (character) => LOOKALIKES[character] ?? character);
   try {
     return await keyOf(PREFIX + data);
   } catch {

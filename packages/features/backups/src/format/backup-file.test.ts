@@ -113,6 +113,20 @@ describe("the key of a kit", () => {
     for (const text of typed) expect(await readAgeKey(text ?? "")).toEqual(kit);
   });
 
+  it.each([
+    ["0", "O"],
+    ["0", "o"],
+    ["8", "B"],
+    ["1", "I"],
+    ["1", "l"],
+    ["L", "1"],
+    ["L", "I"],
+  ])("is accepted with every %s typed as %s", async (printed, typed) => {
+    let key = kit;
+    while (!key.identity.includes(printed)) key = await newAgeKey();
+    expect(await readAgeKey(key.identity.replaceAll(printed, typed))).toEqual(key);
+  });
+
   it("is refused with a typing error", async () => {
     const last = kit.identity.at(-1) === "Q" ? "P" : "Q";
     await expect(readAgeKey(kit.identity.slice(0, -1) + last)).rejects.toMatchObject(

@@ -60,7 +60,7 @@ describe.skipIf(skipWithout(capabilities.machines))("a fresh machine with nothin
   }
 
   it("is found on the network, and once, though a DHCP server knows it at an earlier address", async () => {
-    const lease = `1766600000 ${MAC_ADDRESS} 10.99.0.77 raspberrypi *\n`;
+    const lease = `0 ${MAC_ADDRESS} 10.99.0.77 raspberrypi *\n`;
     writeFileSync(one.path("/var/lib/misc/dnsmasq.leases"), lease);
     const found = { macAddress: MAC_ADDRESS, name: "raspberrypi" };
     const { items, ranges } = await command<FoundMachines>("POST", "machines/find", {

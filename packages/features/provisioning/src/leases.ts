@@ -1,5 +1,7 @@
 // What DHCP servers note of the machines that they have given an address.
 
+import { errorCode } from "@pi-controller/runtime";
+
 export interface Lease {
   readonly address: string;
   /** In lower case, with colons. */
@@ -8,50 +10,133 @@ export interface Lease {
   readonly name: string | undefined;
 }
 
-/** Where Debian's packages keep leases of IPv4, and what reads them. */
-export const leaseFiles: readonly { readonly path: string; readonly parse: (text: string) => Lease[] }[] = [
-  { path: "/var/lib/misc/dnsmasq.leases", parse: dnsmasqLeases },
-  { path: "/var/lib/dhcp/dhcpd.leases", parse: iscLeases },
-  { path: "/var/lib/kea/kea-leases4.csv", parse: keaLeases },
-];
+export interface LeaseFiles {
+  readonly read: (path: string) => Promise<string>;
+  /** @returns the names in a directory */
+  readonly list: (directory: string) => Promise<readonly string[]>;
+}
 
-/** One a line: expiry, MAC address, address, name or `*`, client id (dnsmasq(8), `--dhcp-leasefile`). */
-function dnsmasqLeases(text: string): Lease[] {
-  return text.split("\n").flatMap((line) => {
-    const [, macAddress, address, name] = line.split(" ");
-    return leaseOf(address, macAddress, name === "*" ? undefined : name);
+/** One record of a lease file. A later record for the same address replaces it. */
+interface LeaseRecord {
+  readonly address: string | undefined;
+  readonly macAddress: string | undefined;
+  readonly name: string | undefined;
+  readonly isActive: boolean;
+  /** In ms since 1970; infinite if the file gives no end. */
+  readonly expiresMs: number;
+}
+
+/** Debian's dnsmasq, and Pi-hole's. */
+const DNSMASQ_FILES = ["/var/lib/misc/dnsmasq.leases", "/etc/pihole/dhcp.leases"];
+const NETWORK_MANAGER = "/var/lib/NetworkManager";
+const ISC_FILE = "/var/lib/dhcp/dhcpd.leases";
+const KEA_FILE = "/var/lib/kea/kea-leases4.csv";
+/** Below this, dnsmasq's first column is no date: 0 means forever, and builds without a real-time clock store a duration. */
+const EARLIEST_DATE_S = 1_000_000_000;
+
+/**
+ * Reads the IPv4 leases of the DHCP servers on this machine.
+ *
+ * @param nowMs leases that ended before this time are left out
+ * @returns the leases, and a sentence for each file that exists but cannot be read
+ */
+export async function readLeases(
+  files: LeaseFiles,
+  nowMs: number,
+): Promise<{ readonly leases: readonly Lease[]; readonly problems: string[] }> {
+  const problems: string[] = [];
+  const read = (path: string): Promise<string | undefined> =>
+    files.read(path).catch((error: unknown) => {
+      const code = errorCode(error);
+      if (code !== "ENOENT") problems.push(`${path} cannot be read (${code ?? "unknown error"})`);
+      return undefined;
+    });
+  const servers: LeaseRecord[][] = [];
+  for (const path of [...DNSMASQ_FILES, ...(await hotspotFiles(files))]) {
+    servers.push(dnsmasqRecords((await read(path)) ?? ""));
+  }
+  servers.push(iscRecords((await read(ISC_FILE)) ?? ""));
+  const keaCurrent = await read(KEA_FILE);
+  // A directory that cannot be entered is reported once, not for each of its files.
+  if (!problems.some((problem) => problem.startsWith(KEA_FILE))) {
+    const texts = [...(await keaEarlierTexts(read)), keaCurrent];
+    servers.push(texts.flatMap((text) => keaRecords(text ?? "")));
+  }
+  return { leases: servers.flatMap((records) => currentLeases(records, nowMs)), problems };
+}
+
+/**
+ * NetworkManager runs a dnsmasq for each shared connection. Often only root may list its directory, so the pid files say
+ * which lease files should exist: that way a running hotspot is reported as unreadable, and other machines report nothing.
+ */
+async function hotspotFiles({ list }: LeaseFiles): Promise<string[]> {
+  const listings = await Promise.all([NETWORK_MANAGER, "/run"].map((path) => list(path).catch(() => [])));
+  const interfaces = listings
+    .flat()
+    .flatMap(
+      (name) => (/^dnsmasq-(.+)\.leases$/.exec(name) ?? /^nm-dnsmasq-(.+)\.pid$/.exec(name))?.[1] ?? [],
+    );
+  return [...new Set(interfaces)].map((name) => `${NETWORK_MANAGER}/dnsmasq-${name}.leases`);
+}
+
+/** Kea's periodic cleanup merges `.2` and `.1` into `.completed`, which then becomes `.2` (kea-lfc(8)). Oldest first. */
+async function keaEarlierTexts(
+  read: (path: string) => Promise<string | undefined>,
+): Promise<(string | undefined)[]> {
+  const completed = await read(`${KEA_FILE}.completed`);
+  return completed === undefined ? [await read(`${KEA_FILE}.2`), await read(`${KEA_FILE}.1`)] : [completed];
+}
+
+/** One per line: expiry, MAC address, address, name or `*`, client id (dnsmasq(8), `--dhcp-leasefile`). */
+function dnsmasqRecords(text: string): LeaseRecord[] {
+  return text.split("\n").map((line) => {
+    const [expiry, macAddress, address, name] = line.trim().split(/\s+/);
+    const expiresMs = Number(expiry) < EARLIEST_DATE_S ? Infinity : Number(expiry) * 1_000;
+    return { address, macAddress, name: name === "*" ? undefined : name, isActive: true, expiresMs };
   });
 }
 
-/** Declarations, of which the last one of an address counts (dhcpd.leases(5)). */
-function iscLeases(text: string): Lease[] {
-  const byAddress = new Map<string, Lease | undefined>();
-  for (const [, address = "", body = ""] of text.matchAll(/^lease (\S+) \{\n(.*?)^\}/gms)) {
-    const isActive = /^\s*binding state active;/m.test(body);
-    const macAddress = /^\s*hardware ethernet ([^;]+);/m.exec(body)?.[1];
-    const [lease] = leaseOf(address, macAddress, /^\s*client-hostname "([^"]*)";/m.exec(body)?.[1]);
-    byAddress.set(address, isActive ? lease : undefined);
-  }
-  return [...byAddress.values()].filter((lease) => lease !== undefined);
+/** Declarations as in dhcpd.leases(5). */
+function iscRecords(text: string): LeaseRecord[] {
+  return [...text.matchAll(/^lease (\S+) \{$(.*?)^\}/gms)].map(([, address, body = ""]) => ({
+    address,
+    macAddress: /^\s*hardware ethernet ([^;]+);/m.exec(body)?.[1],
+    name: /^\s*client-hostname "([^"]*)";/m.exec(body)?.[1],
+    isActive: /^\s*binding state active;/m.test(body),
+    expiresMs: iscExpiryMs(body),
+  }));
 }
 
-/** CSV with a header, to which changes are appended: the last line of an address counts. State 0 is a lease in use. */
-function keaLeases(text: string): Lease[] {
-  const [header = "", ...lines] = text.split("\n");
-  const columns = header.trim().split(",");
-  const byAddress = new Map<string, Lease | undefined>();
-  for (const line of lines) {
-    const values = line.trim().split(",");
-    const field = (name: string) => values[columns.indexOf(name)];
-    const isInUse = field("state") === "0" && field("valid_lifetime") !== "0";
-    const [lease] = leaseOf(field("address"), field("hwaddr"), field("hostname")?.replace(/\.$/, ""));
-    byAddress.set(field("address") ?? "", isInUse ? lease : undefined);
-  }
-  return [...byAddress.values()].filter((lease) => lease !== undefined);
+/** `ends` has a weekday and a date in UTC, or seconds since 1970 (`db-time-format local`), or `never`. */
+function iscExpiryMs(body: string): number {
+  const [, date, time] = /^\s*ends \d (\S+) (\S+);/m.exec(body) ?? [];
+  if (date !== undefined) return Date.parse(`${date.replaceAll("/", "-")}T${time}Z`);
+  return Number(/^\s*ends epoch (\d+);/m.exec(body)?.[1] ?? Infinity) * 1_000;
 }
 
-/** None for a line that is something else, or half written. */
-function leaseOf(address = "", macAddress = "", name = ""): Lease[] {
-  if (!/^[\d.]+$/.test(address) || !/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/i.test(macAddress)) return [];
-  return [{ address, macAddress: macAddress.toLowerCase(), name: name === "" ? undefined : name }];
+/** CSV with a header. State 0 is a lease in use, and a lifetime of 0 deletes one. */
+function keaRecords(text: string): LeaseRecord[] {
+  const [columns = [], ...rows] = text.split("\n").map((line) => line.trim().split(","));
+  // Kea may be in the middle of appending a row, which must not replace the complete one before it.
+  const complete = rows.filter((values) => values.length > columns.indexOf("state"));
+  return complete.map((values) => {
+    const field = (name: string): string | undefined => values[columns.indexOf(name)];
+    return {
+      address: field("address"),
+      macAddress: field("hwaddr"),
+      name: field("hostname")?.replace(/\.$/, ""),
+      isActive: field("state") === "0" && field("valid_lifetime") !== "0",
+      expiresMs: Number(field("expire")) * 1_000,
+    };
+  });
+}
+
+/** The last record of each address, if it is still in force. Lines that are no IPv4 lease are left out. */
+function currentLeases(records: readonly LeaseRecord[], nowMs: number): Lease[] {
+  const latest = new Map(records.map((record) => [record.address, record]));
+  return [...latest.values()].flatMap(({ address = "", macAddress = "", name, isActive, expiresMs }) => {
+    const isLease = /^[\d.]+$/.test(address) && /^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/i.test(macAddress);
+    if (!isLease || !isActive || expiresMs <= nowMs) return [];
+    return [{ address, macAddress: macAddress.toLowerCase(), name: name === "" ? undefined : name }];
+  });
 }

@@ -58,11 +58,13 @@ const KEA = `address,hwaddr,client_id,valid_lifetime,expire,subnet_id,fqdn_fwd,f
 192.168.1.41,d8:3a:dd:00:00:41,,4000,1766600000,1,0,0,old,2,
 192.168.1.42,d8:3a:d`;
 
+const BEFORE_EXPIRY_MS = 1_766_599_000_000;
+
 function world(
   files: Readonly<Record<string, string>>,
   isKnown: MachineFinderParts["machines"]["isKnown"] = () => false,
 ) {
-  const clock = new VirtualClock();
+  const clock = new VirtualClock({ startMs: BEFORE_EXPIRY_MS });
   const knocked: string[] = [];
   const find = machineFinder({
     machines: { isKnown },
@@ -74,6 +76,7 @@ function world(
       if (text === undefined || text === "") throw Object.assign(new Error(code), { code });
       return text;
     },
+    list: async () => [],
     async knock(address) {
       knocked.push(address);
     },

@@ -1,10 +1,10 @@
-import { readFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { networkInterfaces } from "node:os";
-import { type Clock, errorCode, RateLimiter } from "@pi-controller/runtime";
+import { type Clock, RateLimiter } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { FoundMachine, FoundMachines } from "./contract/index.ts";
-import { type Lease, leaseFiles } from "./leases.ts";
+import { type Lease, type LeaseFiles, readLeases } from "./leases.ts";
 import type { MachinesPort } from "./ports.ts";
 import { addressesIn, privateRanges } from "./ranges.ts";
 
@@ -26,7 +26,8 @@ export interface MachineFinderParts {
   readonly clock: Clock;
   /** These are only given in tests. */
   readonly interfaces?: typeof networkInterfaces;
-  readonly read?: (path: string) => Promise<string>;
+  readonly read?: LeaseFiles["read"];
+  readonly list?: LeaseFiles["list"];
   /** Has the kernel look for a machine; settles when it answers, or after a moment. */
   readonly knock?: (address: string) => Promise<void>;
 }
@@ -40,16 +41,18 @@ export interface MachineFinderParts {
  */
 export function machineFinder(parts: MachineFinderParts): (range?: string) => Promise<FoundMachines> {
   const { clock, machines, interfaces = networkInterfaces, read = readText, knock = knockAtSsh } = parts;
+  const files: LeaseFiles = { read, list: parts.list ?? ((directory) => readdir(directory)) };
   const limiter = new RateLimiter(SEARCHES);
 
   return async (range) => {
     const ranges = privateRanges(interfaces());
     const neighbours =
       range === undefined ? await readNeighbours() : await search(addressesIn(range, ranges));
-    const { leases, problems } = await readLeases();
+    const { leases, problems } = await readLeases(files, clock.now());
+    const leased = leases.map((lease): Found => ({ ...lease, foundBy: "leases" }));
     const byMacAddress = new Map<string, FoundMachine>();
     // Where it is now counts for more than where it was when it got its lease, which in turn has its name.
-    for (const { address, macAddress, name, foundBy } of [...neighbours, ...leases]) {
+    for (const { address, macAddress, name, foundBy } of [...neighbours, ...leased]) {
       if (!RASPBERRY_PI.test(macAddress)) continue;
       const before = byMacAddress.get(macAddress);
       byMacAddress.set(macAddress, {
@@ -94,22 +97,6 @@ export function machineFinder(parts: MachineFinderParts): (range?: string) => Pr
       const hasAnswered = (Number(flags) & 2) !== 0;
       return hasAnswered ? [{ address, macAddress, name: undefined, foundBy: "neighbours" as const }] : [];
     });
-  }
-
-  async function readLeases(): Promise<{ readonly leases: readonly Found[]; readonly problems: string[] }> {
-    const problems: string[] = [];
-    const leases = await Promise.all(
-      leaseFiles.map(async ({ path, parse }) => {
-        try {
-          return parse(await read(path));
-        } catch (error) {
-          const code = errorCode(error);
-          if (code !== "ENOENT") problems.push(`${path} cannot be read (${code ?? "unknown error"})`);
-          return [];
-        }
-      }),
-    );
-    return { leases: leases.flat().map((lease) => ({ ...lease, foundBy: "leases" as const })), problems };
   }
 }
 

@@ -441,7 +441,11 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
-  packages/core/runtime: {}
+  packages/core/runtime:
+    dependencies:
+      yaml:
+        specifier: 2.9.1
+        version: 2.9.1
 
   packages/core/schema:
     dependencies:
@@ -970,9 +974,6 @@ importers:
       uqr:
         specifier: 0.1.3
         version: 0.1.3
-      yaml:
-        specifier: 2.9.1
-        version: 2.9.1
       zod:
         specifier: 4.6.7
         version: 4.6.7

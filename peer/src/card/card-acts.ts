@@ -2,7 +2,8 @@
 // text that was checked before; no shell sees them.
 import { pbkdf2Sync } from "node:crypto";
 import { type RootAccess, runChecked } from "@pi-controller/hosts";
-import { TAKEN, type Wifi } from "./card-settings.ts";
+import { TAKEN } from "./card-reader.ts";
+import type { Wifi } from "./card-settings.ts";
 
 const WIFI_FILE = "/etc/NetworkManager/system-connections/pi-controller.nmconnection";
 const TIME_FILE = "/etc/systemd/timesyncd.conf.d/pi-controller.conf";

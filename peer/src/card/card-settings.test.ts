@@ -67,6 +67,12 @@ describe("readCardSettings", () => {
     expect(wifi("00001234").settings.wifi?.value.password?.value).toBe("00001234");
     for (const password of [
       "secret #123",
+      "#secret123",
+      "# secret123",
+      "  #secret123",
+      "&secret 12345678",
+      "!secret 12345678",
+      "!!secret123",
       "&secret123",
       "!secret123",
       "*secret123",
@@ -93,6 +99,15 @@ describe("readCardSettings", () => {
     [`ssh-key: ${KEY.slice(0, -4)}`, 1, /^ssh-key: expected a public key/],
     [`ssh-key: command="secret" ${KEY}`, 1, /^ssh-key: expected a public key/],
     ["read-only-root: secret", 1, /^read-only-root: expected yes or no/],
+    ["read-only-root: taken", 1, /^read-only-root: expected yes or no/],
+    ["name: #secret", 1, /^name: expected letters/],
+    ["time-server: #secret", 1, /^time-server: expected/],
+    ["time-server: 192.168.1.300", 1, /^time-server: expected/],
+    ["setup-code: taken\nSetup_Code: secret", 2, /twice/],
+    [`ssh-key:\n  ${KEY} a\n  from="secret" ${KEY} b`, 2, /^ssh-key: expected/],
+    [`ssh-key:\n  ${KEY} a\n  restrict ${KEY} b`, 2, /^ssh-key: expected/],
+    [`ssh-key:\n  ${KEY} a\n  ${KEY.replace("ssh-ed25519", "ed25519")} b`, 2, /^ssh-key: expected/],
+    ["wifi:\n  name: Home\n  country: DE\n  password: null", 4, /^wifi password: expected 8 to 63/],
     ["wifi: Home", 1, /^wifi: expected lines with name, password/],
     ["wifi:\n  name: Home", 2, /^wifi: country is missing/],
     ["wifi:\n  name: Home\n  country: Germany", 3, /^wifi country: expected two letters/],
@@ -111,6 +126,43 @@ describe("readCardSettings", () => {
     ["false", false],
   ])("takes %s for read-only-root", (text, value) => {
     expect(read(`read-only-root: ${text}\n`).settings.readOnlyRoot?.value).toBe(value);
+  });
+
+  it.each([
+    `ssh-key:\n  ${KEY} a\n  ${KEY} b`,
+    `ssh-key: ${KEY} a\n  ${KEY} b`,
+    `ssh-key: ${KEY} a, ${KEY} b`,
+    `ssh-key: >\n  ${KEY} a\n  ${KEY} b`,
+    `ssh-key: |\n\t${KEY} a\n\t${KEY} b`,
+    `ssh-key:\n- ${KEY} a\n- ${KEY} b`,
+    `ssh-key: ${KEY} a\nssh-key: ${KEY} b`,
+    `ssh-key: ${KEY.replace(" ", "\n  ")}\n  a\nSSH_Key: ${KEY} b`,
+  ])("reads both keys of %j", (text) => {
+    expect(valuesOf(read(text))).toMatchObject({ problems: [], sshKeys: [`${KEY} a`, `${KEY} b`] });
+  });
+
+  it.each([
+    ["wifi:\n  name: Home\n  country: DE\npassword: 12345678", "wifi"],
+    ["wifi:\n  name: Home\n  country: DE\npsk: 12345678", "wifi"],
+    ["wifi:\n  name: Home\n  country: DE\n  password: 12345678\nhidden: yes", "wifi"],
+    ["wifi: { name: Home, country: DE, pasword: 12345678 }", "wifi"],
+    ["wifi:\nname: Home\npassword: 12345678\ncountry: DE", "name"],
+    ["#wifi:\n  name: Home\n  password: 12345678\n  country: DE", "name"],
+    ["wifi:\n  password: 12345678\n  country: DE\nname: Home", "name"],
+    ["name: a\nName: b", "name"],
+    ["read-only-root: yes\nsecond-sytem: yes", "readOnlyRoot"],
+    ["read-only-root: yes\nsecond-system: yse", "readOnlyRoot"],
+  ] as const)("does not apply what %j may not mean", (text, setting) => {
+    const { settings, problems } = read(text);
+    expect(settings[setting]).toBeUndefined();
+    expect(problems).not.toEqual([]);
+  });
+
+  it("sets up an open network when the password is left out", () => {
+    for (const line of ["", "  password:", "  password:   # none"]) {
+      const reading = valuesOf(read(`wifi:\n  name: Cafe\n  country: DE\n${line}\n`));
+      expect(reading).toMatchObject({ problems: [], wifi: { name: "Cafe", password: undefined } });
+    }
   });
 
   it("takes what is right beside what is wrong", () => {

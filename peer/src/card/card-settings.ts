@@ -3,29 +3,10 @@
 import { isIP } from "node:net";
 import { type InterfaceName, interfaceNames } from "@pi-controller/hosts/contract";
 import { decodeTyped, withoutQuotes } from "@pi-controller/runtime";
+import { matchKey, parseTypedYaml, type TypedNode } from "@pi-controller/runtime/yaml";
 import { parseJoinToken, parseSetupCode } from "@pi-controller/trust";
-import yaml, { type Node } from "yaml";
-import { plainYaml } from "../config/plain-yaml.ts";
-
-/** Stands in the place of a secret that the Pi has taken off the card. */
-export const TAKEN = "taken";
-
-export interface CardProblem {
-  /** Counted from 1. */
-  readonly line: number;
-  /** What was expected; never what is there, which may be a secret. */
-  readonly message: string;
-}
-
-interface Setting<Value> {
-  readonly line: number;
-  readonly value: Value;
-}
-
-/** Its place in the text, to take it out there. */
-export interface SecretSetting extends Setting<string> {
-  readonly range: readonly [start: number, end: number];
-}
+import { type CardProblem, CardReader, type SecretSetting, type Setting } from "./card-reader.ts";
+import { publicKeysIn } from "./ssh-keys.ts";
 
 export interface Wifi {
   readonly name: string;
@@ -66,43 +47,69 @@ const KEYS = [
   ...interfaceNames,
 ];
 const WIFI_KEYS = ["name", "password", "country", "hidden"];
-const YES = ["yes", "true", "on"];
-const YES_OR_NO = /^(?:yes|no|true|false|on|off)$/i;
 const HOST_LABEL = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/i;
-const QUOTES = "put it into single quotes: 'like this'";
 /** Of a password, as WPA has it: 8 to 63 characters of ASCII, or the key that is made of them. */
 const WIFI_PASSWORD = /^(?:[ -~]{8,63}|[0-9a-f]{64})$/i;
 
-/** Reads the file, whatever editor wrote it. Each setting stands for itself: one that is wrong leaves the others as they are. */
+/**
+ * Reads the file, whatever editor wrote it. A wrong setting leaves the others in force, unless it puts their meaning in
+ * doubt. After a syntax error, none is in force.
+ */
 export function readCardSettings(bytes: Uint8Array): CardReading {
-  // Without the space after the colon YAML would see one long word.
-  const text = plainYaml(decodeTyped(bytes)).replaceAll(
-    /^( *(?:[a-z][a-z_-]*|i2c|1[-_]wire)):(?=[^\s:/])/gim,
-    "$1: ",
-  );
-  const counter = new yaml.LineCounter();
-  // All values are text in this schema: a password may look like a number.
-  const document = yaml.parseDocument(text, {
-    schema: "failsafe",
-    lineCounter: counter,
-    prettyErrors: false,
-  });
-  const reader = new Reader(text, (position) => counter.linePos(position).line);
-  for (const { pos, code } of document.errors) {
-    reader.add(
-      pos[0],
-      code === "DUPLICATE_KEY"
-        ? "this setting is there twice"
-        : "cannot be understood. Expected `name: value`; if the value has special characters, put it into single quotes",
-    );
-  }
-  const settings = document.errors.length === 0 ? settingsOf(document.contents, reader) : {};
-  return { settings, problems: reader.problems, text };
+  // Text that was copied from a web page has no-break spaces inside quotes, too.
+  const typed = decodeTyped(bytes).replaceAll("\u00A0", " ");
+  const { text, root, problems } = parseTypedYaml(typed, [...KEYS, ...WIFI_KEYS]);
+  if (root === undefined) return { settings: {}, problems, text };
+  const reader = new CardReader();
+  const found = reader.map(root, KEYS, "", ["time-server", "ssh-key"]);
+  const settings = settingsOf(found, reader);
+  const doubts = reader.problems.length === 0 ? [] : doubtsAbout(settings, root, reader);
+  for (const { key, message } of doubts) reader.add(settings[key]?.line ?? 1, message);
+  const withheld = Object.fromEntries(doubts.map(({ key }) => [key, undefined]));
+  return { settings: { ...settings, ...withheld }, problems: reader.problems, text };
 }
 
-function settingsOf(contents: Node | null, reader: Reader): CardSettings {
-  if (contents === null || (yaml.isScalar(contents) && contents.value === "")) return {};
-  const found = reader.map(contents, KEYS, "");
+interface Doubt {
+  readonly key: keyof CardSettings;
+  readonly message: string;
+}
+
+/** The settings that are valid by themselves, but may mean something else because of a wrong line. */
+function doubtsAbout(settings: CardSettings, root: TypedNode, reader: CardReader): Doubt[] {
+  const entries = root.kind === "map" ? root.entries : [];
+  const entryOf = (key: string) => entries.findLast((entry) => matchKey(entry.key, KEYS) === key);
+  const unknown = entries.filter(({ key }) => matchKey(key, KEYS) === undefined);
+  const hasStrayWifiKey = unknown.some(({ key }) => matchKey(key, WIFI_KEYS) !== undefined);
+  const { name, wifi, readOnlyRoot } = settings;
+  const doubts: Doubt[] = [];
+
+  const wifiEntry = entryOf("wifi");
+  const wifiLines = wifiEntry?.value.kind === "map" ? wifiEntry.value.entries : [];
+  const isWifiNamed = wifiLines.some(({ key }) => matchKey(key, ["name"]) !== undefined);
+  const followsWifi = wifiLines.length > 0 && (name?.line ?? 0) > (wifiEntry?.line ?? 0);
+  if (name !== undefined && !isWifiNamed && (hasStrayWifiKey || followsWifi)) {
+    const message =
+      "name was not applied: it may be the Wi-Fi's name. Indent the Wi-Fi's lines below `wifi:`";
+    doubts.push({ key: "name", message });
+  }
+  if (wifi !== undefined && (hasStrayWifiKey || (unknown.length > 0 && wifi.value.password === undefined))) {
+    const message =
+      "wifi was not applied: an unknown setting may belong to it. Indent its lines below `wifi:`";
+    doubts.push({ key: "wifi", message });
+  }
+  // The partitions are made only once, so a second system cannot be added after the typo is corrected.
+  const mayWantSecondSystem =
+    settings.secondSystem === undefined &&
+    (unknown.length > 0 || reader.hasProblemAt(entryOf("second-system")?.line));
+  if (readOnlyRoot?.value === true && mayWantSecondSystem) {
+    const message =
+      "read-only-root was not applied: it partitions the card, so correct the other lines first";
+    doubts.push({ key: "readOnlyRoot", message });
+  }
+  return doubts;
+}
+
+function settingsOf(found: ReadonlyMap<string, TypedNode>, reader: CardReader): CardSettings {
   const wifi = found.get("wifi");
   return {
     name: reader.text(found.get("name"), {
@@ -120,15 +127,12 @@ function settingsOf(contents: Node | null, reader: Reader): CardSettings {
     wifi: wifi && wifiOf(wifi, reader),
     timeServers: reader.list(found.get("time-server"), {
       expected: "time-server: expected a name or an address, as in 192.168.1.1",
-      split: /[\s,]+/,
-      accepts: (text) =>
-        isIP(text) !== 0 || (text.length < 254 && text.split(".").every((label) => HOST_LABEL.test(label))),
+      parse: timeServersIn,
     }),
     sshKeys: reader.list(found.get("ssh-key"), {
       expected:
         "ssh-key: expected a public key in one line, as in the file id_ed25519.pub: ssh-ed25519 AAAA...",
-      split: /\n/,
-      accepts: isPublicKey,
+      parse: publicKeysIn,
     }),
     ...Object.fromEntries(interfaceNames.map((name) => [name, reader.yesOrNo(found.get(name), name)])),
     readOnlyRoot: reader.yesOrNo(found.get("read-only-root"), "read-only-root"),
@@ -136,8 +140,21 @@ function settingsOf(contents: Node | null, reader: Reader): CardSettings {
   };
 }
 
-function wifiOf(node: Node, reader: Reader): Setting<Wifi> | undefined {
-  const before = reader.problems.length;
+function timeServersIn(text: string): string[] | undefined {
+  const servers = text
+    .split(/[\s,]+/)
+    .map(withoutQuotes)
+    .filter((word) => word !== "");
+  // A name cannot end in a number: that is an address with a typo.
+  const isName = (word: string): boolean =>
+    word.length < 254 &&
+    !/(?:^|\.)\d+$/.test(word) &&
+    word.split(".").every((label) => HOST_LABEL.test(label));
+  return servers.every((server) => isIP(server) !== 0 || isName(server)) ? servers : undefined;
+}
+
+function wifiOf(node: TypedNode, reader: CardReader): Setting<Wifi> | undefined {
+  const before = reader.refusals;
   const found = reader.map(node, WIFI_KEYS, "wifi: ");
   const name = reader.text(found.get("name"), {
     expected: "wifi name: expected at most 32 characters",
@@ -155,156 +172,16 @@ function wifiOf(node: Node, reader: Reader): Setting<Wifi> | undefined {
     parse: (text) => (/^[a-z]{2}$/i.test(text) ? text.toUpperCase() : undefined),
   });
   const hidden = reader.yesOrNo(found.get("hidden"), "wifi hidden");
-  const line = reader.lineOf(node);
-  if (reader.problems.length > before) return undefined;
+  const { line } = node;
+  if (reader.refusals > before) return undefined;
   if (name === undefined || country === undefined) {
-    reader.problems.push({
+    return reader.add(
       line,
-      message: `wifi: ${name === undefined ? "name" : "country"} is missing. Expected name, password and country (two letters), each in a line of its own, indented`,
-    });
-    return undefined;
+      `wifi: ${name === undefined ? "name" : "country"} is missing. Expected name, password and country (two letters), each in a line of its own, indented`,
+    );
   }
   return {
     line,
     value: { name: name.value, password, country: country.value, hidden: hidden?.value ?? false },
   };
-}
-
-interface TextRule {
-  readonly expected: string;
-  /** @returns undefined for what is wrong */
-  readonly parse: (text: string) => string | undefined;
-  /** Every character counts: what YAML takes for a comment or a sign of its own needs quotes. */
-  readonly exact?: boolean;
-  /** `taken` is a value; otherwise there is nothing to do. */
-  readonly keepsTaken?: boolean;
-}
-
-interface ListRule {
-  readonly expected: string;
-  readonly split: RegExp;
-  readonly accepts: (text: string) => boolean;
-}
-
-/** Reads values of nodes, and notes what is wrong with them. */
-class Reader {
-  readonly problems: CardProblem[] = [];
-  readonly #text: string;
-  readonly #lineAt: (position: number) => number;
-
-  constructor(text: string, lineAt: (position: number) => number) {
-    this.#text = text;
-    this.#lineAt = lineAt;
-  }
-
-  add(position: number, message: string): void {
-    const line = this.#lineAt(position);
-    // YAML often has more to say of one line.
-    if (!this.problems.some((problem) => problem.line === line)) this.problems.push({ line, message });
-  }
-
-  lineOf(node: Node): number {
-    return this.#lineAt(node.range?.[0] ?? 0);
-  }
-
-  map(node: Node, keys: readonly string[], prefix: string): Map<string, Node> {
-    const found = new Map<string, Node>();
-    const expected = `expected lines with ${keys.join(", ")}, each with a colon and a value`;
-    if (!yaml.isMap(node)) {
-      if (!isEmpty(node)) this.add(node.range?.[0] ?? 0, `${prefix}${expected}`);
-      return found;
-    }
-    for (const { key, value } of node.items) {
-      const name = String(key).trim().toLowerCase().replaceAll(/[_ ]/g, "-");
-      // The key may be a secret in the wrong place: it is not repeated.
-      if (!keys.includes(name))
-        this.add(yaml.isNode(key) ? (key.range?.[0] ?? 0) : 0, `${prefix}unknown setting; ${expected}`);
-      else if (yaml.isNode(value) && !isEmpty(value)) found.set(name, value);
-    }
-    return found;
-  }
-
-  text(node: Node | undefined, rule: TextRule): SecretSetting | undefined {
-    if (node === undefined) return undefined;
-    const [start, end] = node.range ?? [0, 0];
-    const refuse = (message: string): undefined => {
-      this.add(start, message);
-      return undefined;
-    };
-    if (!yaml.isScalar(node)) return refuse(`${rule.expected}. If it has special characters, ${QUOTES}`);
-    const written = String(node.value);
-    const isPlain = node.type === "PLAIN";
-    const isMarked = node.anchor !== undefined || node.tag !== undefined;
-    if (rule.exact && isPlain && (isMarked || this.#restOfLine(start) !== written)) {
-      return refuse(`${rule.expected.split(":")[0]}: it has special characters, ${QUOTES}`);
-    }
-    const bare = isPlain ? withoutQuotes(written) : written;
-    const value = bare === TAKEN ? TAKEN : rule.parse(bare);
-    if (value === undefined) return refuse(rule.expected);
-    return { line: this.lineOf(node), value, range: [start, end] };
-  }
-
-  yesOrNo(node: Node | undefined, name: string): Setting<boolean> | undefined {
-    const found = this.text(node, {
-      expected: `${name}: expected yes or no`,
-      parse: (text) => (YES_OR_NO.test(text) ? text.toLowerCase() : undefined),
-    });
-    return found && { line: found.line, value: YES.includes(found.value) };
-  }
-
-  #restOfLine(start: number): string {
-    return (this.#text.slice(start).split("\n", 1)[0] ?? "").trim();
-  }
-
-  /** A text that is to be taken out of the file; nothing when that has been done. */
-  secret(node: Node | undefined, rule: TextRule): SecretSetting | undefined {
-    const found = this.text(node, rule);
-    return found?.value === TAKEN && !rule.keepsTaken ? undefined : found;
-  }
-
-  list(
-    node: Node | undefined,
-    { expected, split, accepts }: ListRule,
-  ): Setting<readonly string[]> | undefined {
-    if (node === undefined) return undefined;
-    const nodes = yaml.isSeq(node) ? node.items : [node];
-    const values: string[] = [];
-    for (const item of nodes) {
-      const words = yaml.isScalar(item)
-        ? String(item.value)
-            .split(split)
-            .map(withoutQuotes)
-            .filter((word) => word !== "")
-        : [""];
-      if (!words.every(accepts)) {
-        this.add(yaml.isNode(item) ? (item.range?.[0] ?? 0) : 0, expected);
-        return undefined;
-      }
-      values.push(...words);
-    }
-    return values.length === 0 ? undefined : { line: this.lineOf(node), value: values };
-  }
-}
-
-/** A setting whose value was left out. */
-function isEmpty(node: Node): boolean {
-  return yaml.isScalar(node) && node.value === "" && node.tag === undefined && node.anchor === undefined;
-}
-
-const PUBLIC_KEY =
-  /^((?:ssh-(?:ed25519|rsa)|ecdsa-sha2-nistp(?:256|384|521)|sk-(?:ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com)) ([A-Za-z0-9+/]+={0,2})(?: [^\p{Cc}]*)?$/u;
-
-/** Whether this is a whole public key as OpenSSH writes it, in one line, without options. */
-export function isPublicKey(text: string): boolean {
-  const [, type = "", encoded = ""] = PUBLIC_KEY.exec(text) ?? [];
-  const blob = Buffer.from(encoded, "base64");
-  const fields: string[] = [];
-  // Each field follows its length; a key that was cut ends too early.
-  let offset = 0;
-  while (offset + 4 <= blob.length) {
-    const end = offset + 4 + blob.readUInt32BE(offset);
-    fields.push(blob.toString("latin1", offset + 4, end));
-    offset = end;
-  }
-  return fields.length > 1 && offset === blob.length && fields[0] === type;
 }

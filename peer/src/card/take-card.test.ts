@@ -1,3 +1,4 @@
+import { basename, dirname } from "node:path";
 import type { RootAccess } from "@pi-controller/hosts";
 import { beforeEach, describe, expect, it } from "vitest";
 import { takeCard } from "./take-card.ts";
@@ -60,7 +61,9 @@ class PlayedPi {
       const text = files.get(path);
       return text === undefined ? undefined : Buffer.from(text);
     };
-    await takeCard({ access, readBytes, log: (line) => void this.log.push(line) });
+    const listFiles = async (directory: string) =>
+      [...files.keys()].filter((path) => dirname(path) === directory).map((path) => basename(path));
+    await takeCard({ access, readBytes, listFiles, log: (line) => void this.log.push(line) });
   }
 }
 
@@ -290,6 +293,54 @@ describe("takeCard", () => {
     await pi.start();
     expect(pi.files.get(ERRORS)).toContain("has no password for this network");
     expect(pi.files.get(WIFI)).toBe(before);
+  });
+
+  it.each([
+    ["pi-controller.txt", "pi-controller.yaml"],
+    ["pi_controller.yaml", "pi-controller.yaml"],
+    ["PiControler.yml", "pi-controller.yaml"],
+    ["pi-controller (1).yaml", "pi-controller.yaml"],
+    ["pi-controller.yaml.rtf", "pi-controller.yaml"],
+    ["settings.yaml", "pi-controller.yaml"],
+    ["setup_code.txt", "setup-code.txt"],
+    ["join token.rtf", "join-token.txt"],
+  ])("says what %s should be called, and does not apply it", async (name, expected) => {
+    pi.files.set(`/boot/firmware/${name}`, "name: kitchen\ntime-server: 10.0.0.1\n");
+    await pi.start();
+    expect(pi.files.get(ERRORS)).toContain(
+      `${name} was not read: save it as plain text, with the name ${expected}`,
+    );
+    expect(pi.files.get("/etc/hostname")).toBe("raspberrypi\n");
+  });
+
+  it("names a second settings file, but not leftovers or other programs' files", async () => {
+    pi.files.set(FILE, "name: kitchen\n");
+    for (const name of [
+      "._pi-controller.yaml",
+      "pi-controller.yaml.bak",
+      "pi-controller_1.0_arm64.deb",
+      "other.yaml",
+    ]) {
+      pi.files.set(`/boot/firmware/${name}`, "name: other\n");
+    }
+    await pi.start();
+    expect(pi.log).toEqual([]);
+    pi.files.set(`${FILE}.txt`, "name: garage\n");
+    await pi.start();
+    expect(pi.files.get(ERRORS)).toContain(`pi-controller.yaml.txt was not read: only ${FILE} is`);
+    expect(pi.files.get("/etc/hostname")).toBe("kitchen\n");
+  });
+
+  it("does not report the copy on the second system's boot partition", async () => {
+    for (const path of [FILE, "/boot/card/pi-controller.yaml"]) pi.files.set(path, "name: kitchen\n");
+    await pi.start();
+    expect(pi.log).toEqual([]);
+  });
+
+  it("keeps the next line when it takes out a password that was written as a block", async () => {
+    pi.files.set(FILE, "wifi:\n  name: Home\n  password: >-\n    my password\n  country: DE\n");
+    await pi.start();
+    expect(pi.files.get(FILE)).toBe("wifi:\r\n  name: Home\r\n  password: taken\r\n  country: DE\r\n");
   });
 
   it("takes over the older files, whatever Windows called them", async () => {

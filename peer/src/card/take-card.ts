@@ -2,7 +2,6 @@ import {
   CARD_ENDINGS,
   CARD_PLACES,
   CARD_PROBLEMS_FILE,
-  CARD_SETTINGS_FILES,
   configureInterface,
   interfaceNames,
   type RootAccess,
@@ -10,17 +9,23 @@ import {
 } from "@pi-controller/hosts";
 import { errorMessage } from "@pi-controller/runtime";
 import { setHostName, setSshKeys, setTimeServers, setWifi } from "./card-acts.ts";
-import { type CardReading, readCardSettings, type SecretSetting, TAKEN } from "./card-settings.ts";
+import {
+  type CardFile,
+  type CardFiles,
+  findSettingsFile,
+  findUnreadFiles,
+  SECRET_FILES,
+} from "./card-files.ts";
+import { type SecretSetting, TAKEN } from "./card-reader.ts";
+import { type CardReading, readCardSettings } from "./card-settings.ts";
 import { setReadOnlyRoot, setSecondSystem } from "./read-only-root.ts";
 import { restartIfBooting } from "./restart.ts";
 
 const STATE_DIRECTORY = "/var/lib/pi-controller";
 const USER = "pi-controller";
 
-export interface CardAccess {
+export interface CardAccess extends CardFiles {
   readonly access: RootAccess;
-  /** @returns undefined when there is no such file */
-  readonly readBytes: (path: string) => Promise<Uint8Array | undefined>;
   /** For people who read the journal; never has a secret in it. */
   readonly log: (line: string) => void;
 }
@@ -31,21 +36,25 @@ export interface CardAccess {
  */
 export async function takeCard(card: CardAccess): Promise<void> {
   await takeSecretFiles(card);
-  for (const place of CARD_PLACES) {
-    for (const name of CARD_SETTINGS_FILES) {
-      const bytes = await card.readBytes(`${place}/${name}`);
-      if (bytes === undefined) continue;
-      await takeSettings(card, { place, name, reading: readCardSettings(bytes) });
-      return;
+  const file = await findSettingsFile(card);
+  const unread = await findUnreadFiles(card, file);
+  const problems = file === undefined ? [] : await takeSettings(card, file, readCardSettings(file.bytes));
+  const lines = [...problems, ...unread.map(({ message }) => message)];
+  for (const line of lines) card.log(line);
+  const reportPlace = (file ?? unread[0])?.place;
+  // Without a file, an earlier report may be in any of the places.
+  for (const place of reportPlace === undefined ? CARD_PLACES : [reportPlace]) {
+    try {
+      await report(card.access, `${place}/${CARD_PROBLEMS_FILE}`, lines);
+    } catch (error) {
+      card.log(`${place}/${CARD_PROBLEMS_FILE} cannot be written. ${errorMessage(error)}`);
     }
   }
-  // Nobody has settings any more, and so no errors.
-  for (const place of CARD_PLACES) await report(card.access, `${place}/${CARD_PROBLEMS_FILE}`, []);
 }
 
 /** `setup-code` and `join-token`, each a file of its own. */
 async function takeSecretFiles({ access, log }: CardAccess): Promise<void> {
-  for (const name of ["setup-code", "join-token"]) {
+  for (const name of SECRET_FILES) {
     for (const path of CARD_PLACES.flatMap((place) =>
       CARD_ENDINGS.map((ending) => `${place}/${name}${ending}`),
     )) {
@@ -69,10 +78,12 @@ async function takeSecretFiles({ access, log }: CardAccess): Promise<void> {
   }
 }
 
+/** @returns the lines for the errors file */
 async function takeSettings(
   { access, log }: CardAccess,
-  { place, name, reading }: { readonly place: string; readonly name: string; readonly reading: CardReading },
-): Promise<void> {
+  { place, name }: CardFile,
+  reading: CardReading,
+): Promise<string[]> {
   const { settings } = reading;
   const problems = [...reading.problems];
   const taken: SecretSetting[] = [];
@@ -116,15 +127,13 @@ async function takeSettings(
   );
   await act("read-only-root", readOnlyRoot, (value) => setReadOnlyRoot(access, place, value));
 
-  const sorted = problems.toSorted((one, other) => one.line - other.line);
-  const lines = sorted.map(({ line, message }) => `${name}, line ${line}: ${message}`);
-  for (const line of lines) log(line);
   try {
     await takeOut(access, `${place}/${name}`, reading.text, taken);
-    await report(access, `${place}/${CARD_PROBLEMS_FILE}`, lines);
   } catch (error) {
     log(`${place} cannot be written, so what is secret in ${name} stays there. ${errorMessage(error)}`);
   }
+  const sorted = problems.toSorted((one, other) => one.line - other.line);
+  return sorted.map(({ line, message }) => `${name}, line ${line}: ${message}`);
 }
 
 /** Writes `taken` where the secrets stood. */

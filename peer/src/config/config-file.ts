@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { decodeTyped, errorMessage } from "@pi-controller/runtime";
+import type { TypedScalar } from "@pi-controller/runtime/yaml";
 import type { FieldProblem } from "@pi-controller/schema";
 import { optionDefinitions } from "./options.ts";
-import { plainYaml } from "./plain-yaml.ts";
 
 export interface Setting {
   readonly value: unknown;
@@ -26,35 +26,43 @@ export async function readSettings(
   const add = (message: string) => void problems.push({ field: path, message });
   let text: string;
   try {
-    text = plainYaml(decodeTyped(readFileSync(path)));
+    text = decodeTyped(readFileSync(path));
   } catch (error) {
     add(errorMessage(error));
     return settings;
   }
   // Loaded only when there is a file: most peers have none.
-  // By its default: from a CommonJS module in the bundle nothing else can be imported.
-  const { default: yaml } = await import("yaml");
-  const { contents, errors } = yaml.parseDocument(text);
-  for (const { message } of errors) add(message);
-  if (errors.length > 0 || contents === null || (yaml.isScalar(contents) && contents.value === null)) {
-    return settings;
-  }
-  if (!yaml.isMap(contents)) {
+  const yaml = await import("@pi-controller/runtime/yaml");
+  const keys = optionDefinitions.map(({ key }) => key);
+  const { root, problems: syntaxErrors } = yaml.parseTypedYaml(text, keys);
+  for (const { line, message } of syntaxErrors) add(`line ${line}: ${message}`);
+  if (root === undefined) return settings;
+  if (root.kind !== "map") {
     add("must contain settings as `key: value` lines");
     return settings;
   }
-  const known = new Set<string>(optionDefinitions.map(({ key }) => key));
-  for (const { key: written, value } of contents.items) {
-    const name = String(written);
-    // As flags and variables are written.
-    const key = name.toLowerCase().replaceAll("_", "-").replace(/^--/, "");
+  for (const { key: name, value } of root.entries) {
+    const key = yaml.matchKey(name, keys);
     const origin = `${name} (in ${path})`;
-    if (!known.has(key)) problems.push({ field: origin, message: "unknown setting" });
+    const scalar = value.kind === "scalar" ? value : undefined;
+    if (key === undefined) problems.push({ field: origin, message: "unknown setting" });
     else if (settings.has(key)) problems.push({ field: origin, message: "is set twice" });
-    else {
-      const source = yaml.isScalar(value) && typeof value.value !== "string" ? value.source : undefined;
-      settings.set(key, { value: yaml.isNode(value) ? value.toJSON() : value, origin, source });
+    else if (scalar !== undefined && isAltered(key, scalar)) {
+      problems.push({ field: origin, message: `has special characters, ${yaml.USE_QUOTES}` });
+    } else {
+      const source = typeof scalar?.value === "string" ? undefined : scalar?.text;
+      settings.set(key, { value: yaml.plainValue(value), origin, source });
     }
   }
   return settings;
+}
+
+/**
+ * Whether YAML dropped a part of a free text, as in `Office #2`. Other comments stay comments: a file that is refused
+ * keeps the peer from starting.
+ */
+function isAltered(key: string, { text, value, comment, lostPrefix }: TypedScalar): boolean {
+  if (lostPrefix) return typeof value === "string" || value === null;
+  const schema = optionDefinitions.find((definition) => definition.key === key)?.schema;
+  return /^ #\d/.test(comment) && schema?.safeParse(text + comment).success === true;
 }

@@ -59,6 +59,8 @@ describe("loadConfig", () => {
     ["port:\u00A081\rmesh_port: 82\r--Name: pi-a", { port: 81, meshPort: 82, name: "pi-a" }],
     ["oidc-client-id: 12345678901234567890\n", { oidcClientId: "12345678901234567890" }],
     ["data-dir: ~/pi\n", { dataDir: join(homedir(), "pi") }],
+    ["port:81\nmeshPort: 82 #2nd\njoin:\n  pi-b:4101\n", { port: 81, meshPort: 82, join: ["pi-b:4101"] }],
+    ["oidc-label: 'Office #2'\ndata-dir: /srv/pi #ssd\n", { oidcLabel: "Office #2", dataDir: "/srv/pi" }],
     ["", { port: 8080 }],
     ["\r\n# port: 1\r\n", { port: 8080 }],
   ])("understands a file as people type it: %j", async (content, expected) => {
@@ -81,6 +83,8 @@ describe("loadConfig", () => {
     ['allow-from: ","\n', "must be networks"],
     ["port=81\n", "key: value"],
     ["port: 81\nPORT: 82\n", "is set twice"],
+    ["oidc-label: Office #2\n", "single quotes"],
+    ["oidc-client-id: !abc def\n", "single quotes"],
     ["mdns: maybe\n", "must be true or false"],
   ])("refuses what nobody can understand, with the cause: %j", async (content, message) => {
     await expect(loadConfig({ argv: ["--config", file(content)], env: {} })).rejects.toThrow(message);

@@ -35,6 +35,8 @@ export interface Field {
   /** What people type, without the dashes in front: `network.pod-cidr`. */
   readonly flag: string;
   readonly type: ValueType;
+  /** As the procedure declares it. */
+  readonly schema: z.ZodType;
   readonly isRequired: boolean;
   /** Never typed where others can read it: asked for on the terminal, or read from a file that the flag names. */
   readonly secret: "asked" | "file" | null;
@@ -86,6 +88,7 @@ function fieldsIn(
         path,
         flag: path.map(kebab).join("."),
         type: typeOf(schema),
+        schema: given as z.ZodType,
         isRequired: !isOptional && above.length === 0,
         secret: ASKED.test(name) ? "asked" : IN_FILE.test(name) ? "file" : null,
         help,

@@ -36,7 +36,7 @@ export async function readInput(
   typed: TypedInput,
   helpers: InputHelpers,
 ): Promise<Fields> {
-  const input = typed.file === undefined ? {} : await readFields(typed.file, helpers.terminal);
+  const input = typed.file === undefined ? {} : await readFields(typed.file, fields, helpers.terminal);
   const texts = typedTexts(fields, typed);
   const all = [...fields.positional, ...fields.flags];
   const isMissing = (field: Field) =>
@@ -158,18 +158,14 @@ function put(input: Fields, path: readonly string[], value: unknown): void {
   input[name] = inner;
 }
 
-/** @throws UsageError for what is no list of fields */
-async function readFields(file: string, terminal: Terminal): Promise<Fields> {
-  const { default: yaml } = await import("yaml");
-  const text = await readText(file, terminal);
-  let content: unknown;
-  try {
-    content = yaml.parse(text);
-  } catch (error) {
-    throw new UsageError(`${file} is neither YAML nor JSON: ${(error as Error).message}`, { cause: error });
-  }
-  if (typeof content === "object" && content !== null && !Array.isArray(content)) return { ...content };
-  throw new UsageError(`${file} must have fields, as NAME: VALUE`);
+async function readFields(
+  file: string,
+  { positional, flags }: InputFields,
+  terminal: Terminal,
+): Promise<Fields> {
+  // Most commands have no file, and start faster without the YAML parser.
+  const { readFileFields } = await import("./read-file-fields.ts");
+  return readFileFields(file, await readText(file, terminal), [...positional, ...flags]);
 }
 
 async function readText(file: string, terminal: Terminal): Promise<string> {

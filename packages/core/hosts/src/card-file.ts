@@ -11,6 +11,12 @@ export const CARD_PROBLEMS_FILE = "pi-controller-errors.txt";
 
 const BLANKS = "[^\\S\\r\\n]*";
 
+/** A regular expression for a setting's name in every spelling that the card's reader accepts, to be used without case. */
+export function cardKeyPattern(name: string): string {
+  const gap = "[-_ \u00A0\u200B\u2010-\u2015]*";
+  return `["']?(?:--)?${name.replaceAll("-", "").split("").join(gap)}["']?`;
+}
+
 /**
  * Pure: that file with a setting in it: in the place of the line that has it, or has it as an example, or else at the end.
  *
@@ -21,7 +27,7 @@ export function withCardSetting(text: string, name: string, value: string): stri
   const typed = text.slice(begin);
   // What was pasted may be indented as a whole.
   const indentation = /^([^\S\r\n]*)["'\w]/m.exec(typed)?.[1] ?? "";
-  const key = `["']?${name.replaceAll("-", "[-_ \u00A0]")}["']?${BLANKS}:`;
+  const key = `${cardKeyPattern(name)}${BLANKS}:`;
   const lines = new RegExp(`^(?:${indentation}|${BLANKS}#${BLANKS})${key}.*$`, "gim");
   const found = [...typed.matchAll(lines)];
   const old = found.find(([written]) => !written.trimStart().startsWith("#")) ?? found[0];

@@ -1,6 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import { findPlace, settingsFile } from "../acts/system-protection.ts";
-import { withCardSetting } from "../card-file.ts";
+import { cardKeyPattern, withCardSetting } from "../card-file.ts";
 import type { RootAccess } from "../root-access.ts";
 import { effectiveLines, splitBlock, withBlock } from "./config-txt.ts";
 import { type InterfaceSetting, interfaceSetting, isEnabledBy } from "./interface-settings.ts";
@@ -94,7 +94,7 @@ async function updatedCardFile(
   if (place === undefined) return undefined;
   const path = await settingsFile(access, place);
   const text = (await access.read(path)) ?? "";
-  const line = new RegExp(`^[^\\w#\\n]*${name.replace("-", "[-_ ]")}["']?\\s*:`, "im");
+  const line = new RegExp(`^[^\\w#\\n]*${cardKeyPattern(name)}\\s*:`, "im");
   // In UTF-16, every other byte of a name is zero.
   if (!line.test(text.replaceAll("\0", ""))) return undefined;
   requireUtf8(path, text);

@@ -1,0 +1,149 @@
+import { withoutQuotes } from "@pi-controller/runtime";
+import {
+  matchKey,
+  mayBeAltered,
+  parseTypedYaml,
+  plainValue,
+  type TypedEntry,
+  type TypedNode,
+  type TypedScalar,
+  USE_QUOTES,
+  uncutText,
+} from "@pi-controller/runtime/yaml";
+import { yesOrNo } from "../switches.ts";
+import { UsageError } from "../usage-error.ts";
+import type { Field, ValueType } from "./fields.ts";
+
+type Values = Record<string, unknown>;
+
+const PASSWORD = /password$|passphrase$/i;
+/** YAML takes no notice of the quotes that word processors make. */
+const IN_CURLY_QUOTES = /^[\u2018-\u201e\xab][^\u2018-\u201e\xab\xbb]*[\u2018-\u201e\xbb]$/;
+
+/**
+ * The input that a `--file` gives. Keys may be spelled like flags, and each value is read as the type of its field.
+ * Unknown keys are passed on, for the procedure's schema to refuse.
+ *
+ * @param file its name, for messages
+ * @throws UsageError naming the line of a syntax error, a repeated key or an ambiguous value
+ */
+export function readFileFields(file: string, text: string, fields: readonly Field[]): Values {
+  const { root, problems } = parseTypedYaml(text, keysOf(fields));
+  if (problems.length > 0) {
+    const lines = problems.map(({ line, message }) => `line ${line}: ${message}`);
+    throw new UsageError(`${file} is neither YAML nor JSON: ${lines.join("\n")}`);
+  }
+  if (root?.kind !== "map") throw new UsageError(`${file} must have fields, as NAME: VALUE`);
+  return new FileReader(file).object(root.entries, fields);
+}
+
+function keysOf(fields: readonly Field[]): string[] {
+  const inside = (type: ValueType): string[] => {
+    if (type.kind === "list") return inside(type.of);
+    return type.kind === "object" ? keysOf(type.fields) : [];
+  };
+  return fields.flatMap(({ path, type }) => [...path, ...inside(type)]);
+}
+
+class FileReader {
+  readonly #file: string;
+
+  constructor(file: string) {
+    this.#file = file;
+  }
+
+  /** @param depth how many parts of the fields' paths lead to this object */
+  object(entries: readonly TypedEntry[], fields: readonly Field[], depth = 0): Values {
+    const names = fields.flatMap(({ path }) => path[depth] ?? []);
+    const byName = new Map<string, TypedEntry[]>();
+    for (const entry of entries.map((typed) => withoutDots(typed, names))) {
+      const name = matchKey(entry.key, names) ?? entry.key;
+      byName.set(name, [...(byName.get(name) ?? []), entry]);
+    }
+    const values = [...byName].map(([name, given]): [string, unknown] => {
+      const below = fields.filter(({ path }) => path[depth] === name);
+      const field = below.find(({ path }) => path.length === depth + 1);
+      const maps = given.flatMap(({ value }) => (value.kind === "map" ? [value] : []));
+      if (field === undefined && below.length > 0 && maps.length === given.length) {
+        const inner = maps.flatMap((map) => map.entries);
+        return [name, this.object(inner, below, depth + 1)];
+      }
+      const { value } = this.#single(given, name);
+      return [name, field === undefined ? plainValue(value) : this.#value(value, field.type, field)];
+    });
+    return Object.fromEntries(values);
+  }
+
+  #single([first, second]: readonly TypedEntry[], name: string): TypedEntry {
+    if (first !== undefined && second === undefined) return first;
+    throw this.#problem(second?.line ?? 1, `${name} is set twice`);
+  }
+
+  #value(node: TypedNode, type: ValueType, field: Field): unknown {
+    if (node.kind === "scalar") return this.#scalar(node, type, field);
+    if (node.kind === "list") {
+      return type.kind === "list"
+        ? node.items.map((item) => this.#value(item, type.of, field))
+        : plainValue(node);
+    }
+    if (type.kind === "object") return this.object(node.entries, type.fields);
+    if (type.kind !== "entries") return plainValue(node);
+    const entries = node.entries.map(({ key, value }): [string, unknown] => {
+      const same = node.entries.filter((entry) => entry.key === key);
+      this.#single(same, `${field.flag}.${key}`);
+      return [key, value.kind === "scalar" ? this.#entry(value, key, field) : plainValue(value)];
+    });
+    return Object.fromEntries(entries);
+  }
+
+  #entry(node: TypedScalar, key: string, field: Field): unknown {
+    if (node.lostPrefix || uncutText(node) !== undefined) throw this.#ambiguous(node, `${field.flag}.${key}`);
+    const isMeant = typeof node.value !== "string" && accepts(field, { [key]: node.value });
+    return isMeant || node.value === null ? node.value : textOf(node);
+  }
+
+  #scalar(node: TypedScalar, type: ValueType, field: Field): unknown {
+    if (isAmbiguous(node, field)) throw this.#ambiguous(node, field.flag);
+    const { value } = node;
+    if (value === null) return null;
+    if (type.kind === "switch") return yesOrNo(textOf(node)) ?? value;
+    if (typeof value === "string") return textOf(node);
+    // A list's schema judges its items only as a list.
+    const isMeant = accepts(field, type === field.type ? value : [value]);
+    return isMeant || type.kind === "number" ? value : node.text;
+  }
+
+  #ambiguous({ line }: TypedScalar, name: string): UsageError {
+    const advice = `${USE_QUOTES}. A comment can follow the quotes`;
+    return this.#problem(line, `${name} has characters that YAML does not take literally: ${advice}`);
+  }
+
+  #problem(line: number, message: string): UsageError {
+    return new UsageError(`${this.#file}, line ${line}: ${message}`);
+  }
+}
+
+/** Turns `network.pod-cidr: x`, as the flag is spelled, into `network: { pod-cidr: x }`. */
+function withoutDots(entry: TypedEntry, names: readonly string[]): TypedEntry {
+  const [, outer = "", key] = /^([^.]+)\.(.+)$/.exec(entry.key) ?? [];
+  if (key === undefined || matchKey(outer, names) === undefined) return entry;
+  const { line } = entry;
+  return { key: outer, line, value: { kind: "map", line, entries: [{ ...entry, key }] } };
+}
+
+function isAmbiguous(node: TypedScalar, field: Field): boolean {
+  if (PASSWORD.test(field.flag)) {
+    // Control characters come from a backslash in double quotes, or from the line end of a block.
+    return mayBeAltered(node) || /\p{Cc}/u.test(node.text) || textOf(node) !== node.text;
+  }
+  const uncut = uncutText(node);
+  return node.lostPrefix || (uncut !== undefined && accepts(field, uncut));
+}
+
+function textOf({ text, isPlain }: TypedScalar): string {
+  return isPlain && IN_CURLY_QUOTES.test(text) ? withoutQuotes(text) : text;
+}
+
+function accepts({ schema }: Field, value: unknown): boolean {
+  return schema.safeParse(value).success;
+}

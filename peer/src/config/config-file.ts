@@ -61,8 +61,8 @@ export async function readSettings(
  * Whether YAML dropped a part of a free text, as in `Office #2`. Other comments stay comments: a file that is refused
  * keeps the peer from starting.
  */
-function isAltered(key: string, { text, value, comment, lostPrefix }: TypedScalar): boolean {
-  if (lostPrefix) return typeof value === "string" || value === null;
+function isAltered(key: string, { text, comment, lostPrefix }: TypedScalar): boolean {
   const schema = optionDefinitions.find((definition) => definition.key === key)?.schema;
-  return /^ #\d/.test(comment) && schema?.safeParse(text + comment).success === true;
+  const accepts = (whole: string): boolean => schema?.safeParse(whole).success === true;
+  return (lostPrefix && accepts(`&${text}`)) || (/^ #\d/.test(comment) && accepts(text + comment));
 }

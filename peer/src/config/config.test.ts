@@ -61,6 +61,7 @@ describe("loadConfig", () => {
     ["data-dir: ~/pi\n", { dataDir: join(homedir(), "pi") }],
     ["port:81\nmeshPort: 82 #2nd\njoin:\n  pi-b:4101\n", { port: 81, meshPort: 82, join: ["pi-b:4101"] }],
     ["oidc-label: 'Office #2'\ndata-dir: /srv/pi #ssd\n", { oidcLabel: "Office #2", dataDir: "/srv/pi" }],
+    ["name: &unused roof\n", { name: "roof" }],
     ["", { port: 8080 }],
     ["\r\n# port: 1\r\n", { port: 8080 }],
   ])("understands a file as people type it: %j", async (content, expected) => {

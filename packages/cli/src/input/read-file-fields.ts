@@ -136,8 +136,10 @@ function isAmbiguous(node: TypedScalar, field: Field): boolean {
     // Control characters come from a backslash in double quotes, or from the line end of a block.
     return mayBeAltered(node) || /\p{Cc}/u.test(node.text) || textOf(node) !== node.text;
   }
+  // Where the field cannot hold the special character, YAML's reading is the only one.
+  if (node.lostPrefix && (node.text === "" || accepts(field, `&${node.text}`))) return true;
   const uncut = uncutText(node);
-  return node.lostPrefix || (uncut !== undefined && accepts(field, uncut));
+  return uncut !== undefined && accepts(field, uncut);
 }
 
 function textOf({ text, isPlain }: TypedScalar): string {

@@ -138,7 +138,7 @@ export function mayBeAltered({ isPlain, comment, lostPrefix, spansLines }: Typed
   return lostPrefix || isCut || (isPlain && spansLines);
 }
 
-/** The value with its comment, if that reads like a part of it, as in `Pi #2` and `“Pi # 2”`. */
+/** The value with its comment, if that reads like a part of it, as in `Pi #2` or between curly quotes. */
 export function uncutText({ text, comment }: TypedScalar): string | undefined {
   const isInQuotes = /^[\u2018-\u201e\xab][^\u2018-\u201e\xbb]*$/.test(text) && comment !== "";
   return isInQuotes || /^ #\S/.test(comment) ? (text + comment).trim() : undefined;

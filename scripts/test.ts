@@ -3,6 +3,8 @@ import { capabilities, skipWithout } from "../test/capabilities.ts";
 import { buildPeer } from "./build.ts";
 import { buildUi } from "./build-ui.ts";
 import { check } from "./check.ts";
+import { ownArchitecture } from "./package/architecture.ts";
+import { makePackages } from "./package.ts";
 import { affectedTests, changesSince } from "./testing/affected.ts";
 import type { Job } from "./testing/jobs.ts";
 import { parseRequest, planJobs, SUITES } from "./testing/plan.ts";
@@ -46,8 +48,7 @@ async function main(args: readonly string[]): Promise<number> {
   }
   const isDefault = args.length === 0;
   const failedChecks = isDefault ? await check() : [];
-  await buildUi();
-  if (jobs.some(({ projects }) => projects.some(usesBuild))) await buildPeer();
+  await buildFor(jobs);
   const results: JobResult[] = [];
   await runJobs(jobs, SLOTS, async (job) => void results.push(await runJob(job)));
 
@@ -67,6 +68,18 @@ function chooseJobs(args: readonly string[]): Job[] {
     console.log(`${changed.length} changed files can affect ${tests.length} test files.`);
   }
   return planJobs(request, tests).filter(({ yearAhead }) => !yearAhead || canRunYearAhead());
+}
+
+/** Builds what the jobs share, so that two of them never build it at the same time. */
+async function buildFor(jobs: readonly Job[]): Promise<void> {
+  await buildUi();
+  if (jobs.some(({ projects }) => projects.some(usesBuild))) await buildPeer();
+  const systemJobs = jobs.filter(
+    ({ projects }) => projects.includes("e2e") || projects.includes("kubernetes"),
+  );
+  if (systemJobs.length < 2 || capabilities.machines.missing !== undefined) return;
+  // The tests that need the package will fail with the same error; the others can still run.
+  await makePackages([ownArchitecture()]).catch((error: unknown) => console.error(error));
 }
 
 function canRunYearAhead(): boolean {

@@ -14,6 +14,8 @@ import { startStranger } from "../support/strangers.ts";
 const ATTACKERS = ["127.0.0.21", "127.0.0.22", "127.0.0.23"];
 const WARM_UP_MS = 3_000;
 const LOAD_MS = 6_000;
+const MIN_ATTEMPTS = 500;
+const MIN_REQUESTS = 50;
 /** Generous: two busy cores do all of it at once, the attackers too. */
 const P99_WITHIN_MS = 1_500;
 /** Ten thousand attempts, of which not 4 kB each may stay. */
@@ -57,31 +59,27 @@ describe("while strangers try to get in over three connections", () => {
     await member.claim("hostile-load");
     const pending = await startPeer("pi-p");
     const tally: Tally = { attempts: 0, admitted: [] };
-    const stop = new AbortController();
-    const attack = async (attempt: () => Promise<void>) => {
-      while (!stop.signal.aborted) await attempt();
-    };
     const tryApi = async (from: string, url: string, request: Parameters<typeof askFrom>[2], what: string) =>
       note(tally, what, await askFrom(from, url, request).catch(() => undefined));
     const [one = "", two = "", three = ""] = ATTACKERS;
     const { request: askPending, node } = await pendingContact(pending);
     const attacks = [
-      attack(async () => {
+      async () => {
         const body = { userName: "admin", password: randomBytes(9).toString("hex") };
         await tryApi(one, `${member.url}/api/v1/session`, json("POST", body), "login");
         const authorization = `Bearer pic_${"0".repeat(16)}_${toBase64Url(randomBytes(32))}`;
         await tryApi(one, `${member.url}/api/v1/nodes`, { headers: { authorization } }, "token");
         await knock(one, Number(/\/tcp\/(\d+)/.exec(member.meshAddress)?.[1]));
-      }),
-      attack(async () => {
+      },
+      async () => {
         const code = randomBytes(10).toString("hex").toUpperCase();
         const setUp = { code, meshName: "evil", userName: "eve", password: "correct-horse-battery" };
         await tryApi(two, `${pending.url}/api/v1/setup`, json("POST", setUp), "set-up");
         const approval = { code, password: "correct-horse-battery" };
         const path = `/api/v1/pending-nodes/${node}/approve`;
         await tryApi(two, member.url + path, json("POST", approval), "approval");
-      }),
-      attack(async () => {
+      },
+      async () => {
         const nonce = toBase64Url(randomBytes(NONCE_BYTES));
         const proof = toBase64Url(randomBytes(32));
         const hello = { version: 1, meshId: "0".repeat(32), nonce };
@@ -91,44 +89,62 @@ describe("while strangers try to get in over three connections", () => {
           if (proven?.["proof"] !== undefined) tally.admitted.push("proof");
         });
         await tryApi(three, `${member.url}/api/v1/mesh/leave`, json("POST", { password: "x" }), "leave");
-      }),
+      },
     ];
 
-    const durations: number[] = [];
     const failures: string[] = [];
-    const honest = async (forMs: number, measured: boolean) => {
+    /** Lasts longer on a busy machine, until there are enough samples. @returns the duration of each request in ms */
+    const useHonestly = async (forMs: number): Promise<number[]> => {
+      const durations: number[] = [];
       const untilMs = performance.now() + forMs;
-      while (performance.now() < untilMs) {
+      const untilAttempts = tally.attempts + MIN_ATTEMPTS;
+      while (
+        performance.now() < untilMs ||
+        tally.attempts < untilAttempts ||
+        durations.length < MIN_REQUESTS
+      ) {
         const sinceMs = performance.now();
         const { status } = await member.request("/api/v1/nodes");
-        if (measured) durations.push(performance.now() - sinceMs);
+        durations.push(performance.now() - sinceMs);
         if (status !== 200) failures.push(`nodes ${status}`);
         await new Promise((resolve) => setTimeout(resolve, 20));
       }
+      return durations;
     };
-    try {
-      await honest(WARM_UP_MS, false);
-      const before = { member: rssOf(member), pending: rssOf(pending) };
-      await honest(LOAD_MS, true);
-      const after = { member: rssOf(member), pending: rssOf(pending) };
-      expect(after.member - before.member).toBeLessThan(MAX_GROWTH_BYTES);
-      expect(after.pending - before.pending).toBeLessThan(MAX_GROWTH_BYTES);
+
+    // Memory is measured between attacks, because each password check holds 64 MB while it runs.
+    await during(attacks, () => useHonestly(WARM_UP_MS));
+    const before = { member: rssOf(member), pending: rssOf(pending) };
+    const durations = await during(attacks, async () => {
+      const measured = await useHonestly(LOAD_MS);
       // With a password, too: a queue of wrong ones does not keep them out.
       await expect(logIn(member, member.access)).resolves.toHaveProperty("cookie");
-    } finally {
-      stop.abort();
-      await Promise.all(attacks);
-    }
+      return measured;
+    });
+    expect(rssOf(member) - before.member).toBeLessThan(MAX_GROWTH_BYTES);
+    expect(rssOf(pending) - before.pending).toBeLessThan(MAX_GROWTH_BYTES);
     expect(failures).toEqual([]);
     expect(tally.admitted).toEqual([]);
-    expect(tally.attempts).toBeGreaterThan(500);
     durations.sort((left, right) => left - right);
-    expect(durations.length).toBeGreaterThan(50);
     expect(durations[Math.floor(durations.length * 0.99)]).toBeLessThan(P99_WITHIN_MS);
     expect((await pending.session()).state).toBe("unclaimed");
     expect((await member.nodes()).map(({ name }) => name)).toEqual(["pi-a"]);
-  }, 60_000);
+  });
 });
+
+/** Repeats each attack while `work` runs, and waits for the last attempts to end. */
+async function during<T>(attacks: readonly (() => Promise<void>)[], work: () => Promise<T>): Promise<T> {
+  const stop = new AbortController();
+  const loops = attacks.map(async (attack) => {
+    while (!stop.signal.aborted) await attack();
+  });
+  try {
+    return await work();
+  } finally {
+    stop.abort();
+    await Promise.all(loops);
+  }
+}
 
 /** Asks a pending node over libp2p; an error is no answer. */
 async function pendingContact(pending: PeerProcess) {

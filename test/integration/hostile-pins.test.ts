@@ -152,12 +152,12 @@ describe("a hostile member that asks", () => {
     }
     expect([...codes].toSorted()).toEqual(["INVALID_ARGUMENT", "UNAUTHENTICATED"]);
     const before = rssOf(second);
-    const sinceMs = performance.now();
     const flood = Promise.allSettled(
       Array.from({ length: 2_000 }, () =>
         network.request(secondNode, CALL, garbage[4] ?? encoded({}), { timeoutMs: 5_000 }),
       ),
     );
+    const sinceMs = performance.now();
     expect((await drive(client, pump, "high")).observed.value?.level).toBe("high");
     expect(performance.now() - sinceMs).toBeLessThan(3_000);
     await flood;

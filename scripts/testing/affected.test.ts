@@ -15,7 +15,7 @@ const INSTALL = "test/e2e/install.test.ts";
 
 const files: Readonly<Record<string, string>> = {
   "pnpm-lock.yaml": "",
-  "vitest.config.ts": 'setupFiles: ["test/support/setup.ts"]',
+  "vitest.config.ts": 'setupFiles: ["test/support/setup.ts"], root: repositoryRoot, include: "**/*.test.ts"',
   "test/support/setup.ts": "",
   "guide/start.md": "",
   "packaging/lamp.service": "",

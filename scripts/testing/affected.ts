@@ -23,7 +23,8 @@ export function affectedTests(
   changed: readonly string[],
   repository: Repository,
 ): TestFile[] {
-  const dependents = dependentsOf(changed, repository);
+  const testPaths = tests.map(({ path }) => path);
+  const dependents = dependentsOf(changed, repository, testPaths);
   if (dependents.has("vitest.config.ts") || changed.some((path) => CONFIGURATION.test(path)))
     return [...tests];
   const shipped = changed.filter((path) => !NOT_SHIPPED.test(path));

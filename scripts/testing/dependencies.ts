@@ -16,9 +16,17 @@ const LOCATES_FILES = /import\.meta\.(url|dirname)|repositoryRoot/;
 /** A parent folder or a bare wildcard is only the starting point for a more specific path. */
 const UNSPECIFIC = /^[./*]+$/;
 
-/** @returns the changed files, and every module that depends on one of them, directly or not */
-export function dependentsOf(changed: readonly string[], repository: Repository): Set<string> {
+/**
+ * @param leaves files that nothing depends on, even if a glob matches them
+ * @returns the changed files, and every module that depends on one of them, directly or not
+ */
+export function dependentsOf(
+  changed: readonly string[],
+  repository: Repository,
+  leaves: readonly string[],
+): Set<string> {
   const dependents = directDependents(repository);
+  for (const leaf of leaves) dependents.delete(leaf);
   const reached = new Set(changed);
   // Iterating over a set also visits what is added meanwhile.
   for (const path of reached) for (const dependent of dependents.get(path) ?? []) reached.add(dependent);

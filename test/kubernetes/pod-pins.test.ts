@@ -377,6 +377,14 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
     });
     await readsHigh("survivor", PROMPTLY);
     await wireIs("high");
-    expect(await cluster.kubectl("events", "--for=pod/survivor")).not.toContain("is not registered");
+
+    // The kubelet registers drivers and starts pods concurrently, so it can still ask too early. The product controls this order.
+    const timeOf = async (unit: string, event: string): Promise<number> => {
+      const show = ["systemctl", "show", "--value", `--property=${event}TimestampMonotonic`, unit];
+      return Number(await cluster.machine("pi-b").run(show));
+    };
+    const listeningSince = await timeOf("pi-controller-kubelet.socket", "ActiveEnter");
+    expect(listeningSince).toBeGreaterThan(0);
+    expect(await timeOf("k3s-agent.service", "InactiveExit")).toBeGreaterThan(listeningSince);
   });
 });

@@ -11,7 +11,7 @@ export const INGRESS_PORTS: readonly number[] = [80, 443];
  * @param disable the components that the cluster leaves out
  */
 export function ingressFindings(
-  listeners: HostFacts["busyPorts"],
+  listeners: Readonly<HostFacts["busyPorts"]>,
   disable: ClusterRecord["disable"],
 ): readonly NodeFinding[] {
   if (disable.includes("traefik") || disable.includes("servicelb")) return [];

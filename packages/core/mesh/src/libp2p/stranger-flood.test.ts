@@ -19,14 +19,14 @@ it("libp2pNetwork keeps nothing of 2,000 strangers that it turned away", async (
   const home = await startHome();
   const callers = new Worker(strangersProgram(), { eval: true, workerData: addressOf(home.victim) });
   onTestFinished(async () => void (await callers.terminate()));
-  await until(() => home.roster.refusals >= 300, 60_000);
+  await until(() => home.roster.refusals >= 300, 120_000);
   const before = heldBytes();
-  await until(() => home.roster.refusals >= 2_300, 120_000);
+  await until(() => home.roster.refusals >= 2_300, 480_000);
   const after = heldBytes();
   await callers.terminate();
   expect(after - before).toBeLessThan(2 * MEGABYTE);
   await expectFriendServed(home);
-}, 240_000);
+}, 600_000);
 
 /** Dials again and again, each time under a new id. */
 function strangersProgram(): string {

@@ -14,15 +14,15 @@ export async function runJobs(
   const waiting = new Set(jobs);
   const running = new Map<Job, Promise<void>>();
   while (waiting.size > 0) {
-    const next = [...waiting].find((job) => [...running.keys()].every((other) => canShare(job, other)));
-    if (next === undefined || running.size >= slots) {
+    const ready = [...waiting].find((job) => [...running.keys()].every((other) => canShare(job, other)));
+    if (ready === undefined || running.size >= slots) {
       await Promise.race(running.values());
       continue;
     }
-    waiting.delete(next);
+    waiting.delete(ready);
     running.set(
-      next,
-      run(next).then(() => void running.delete(next)),
+      ready,
+      run(ready).then(() => void running.delete(ready)),
     );
   }
   await Promise.all(running.values());

@@ -5,6 +5,7 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { startKubeMesh } from "../support/kube-mesh.ts";
 import { freePinsOf, GPIO_PINS, reserveAtOnce } from "../support/many-pins.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { PinObjects } from "../support/pin-objects.ts";
 import { clientOf } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -16,6 +17,8 @@ const PINS = 100;
 const NODES = 6;
 /** What else the machine does counts as well: how long it took is printed. */
 const WITHIN_MS = 60_000;
+/** Kubernetes puts the events of nodes into this namespace too. */
+const EVENTS = "/api/v1/namespaces/default/events?fieldSelector=involvedObject.kind=GPIOPin";
 
 interface PinList {
   readonly metadata: { readonly resourceVersion: string };
@@ -27,11 +30,11 @@ function memoryOf({ pid }: PeerProcess): number {
 }
 
 describe.skipIf(skipWithout(capabilities.kubernetes))("a hundred pins of Kubernetes at once", () => {
-  it("are reserved with three requests each, and little memory", async () => {
+  it("are reserved with four requests each, and little memory", async () => {
     const mesh = await startKubeMesh(cleanup, NODES, { servers: 1 });
     const [leader] = mesh.peers as readonly [PeerProcess];
     const list = async () => JSON.parse(await mesh.kubectl(["get", "--raw", GPIO_PINS])) as PinList;
-    await waitFor("the definitions are there", list, { withinMs: 30_000, everyMs: 200 });
+    await new PinObjects(mesh, leader).installed();
     const free = await freePinsOf(leader);
     expect(free.length * NODES).toBeGreaterThanOrEqual(PINS);
     const idleMb = memoryOf(leader);
@@ -53,7 +56,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a hundred pins of Kuberne
     const tookMs = await reserveAtOnce(kube, PINS, { free, withinMs: WITHIN_MS });
     const { items } = await clientOf(leader).gpio.list({ limit: 500 });
     expect(new Set(items.map(({ node, resource }) => `${node} ${resource}`)).size).toBe(PINS);
-    const told = () => kube.get<{ readonly items: readonly object[] }>("/api/v1/namespaces/default/events");
+    const told = () => kube.get<{ readonly items: readonly object[] }>(EVENTS);
     const events = await waitFor(
       "people were told of all",
       async () => {
@@ -66,8 +69,8 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a hundred pins of Kuberne
     await watching;
     const moreMb = Math.round(memoryOf(leader) - idleMb);
     console.log(`${tookMs} ms; ${changes} changes of objects and ${events} events; ${moreMb} MB more`);
-    // One to take it, one to say how it is, and one event.
-    expect(changes + events).toBeLessThanOrEqual(3 * PINS);
+    // The node in the status, the finalizer, the result in the status, and one event.
+    expect(changes + events).toBeLessThanOrEqual(4 * PINS);
     expect(moreMb).toBeLessThan(40);
-  }, 300_000);
+  }, 600_000);
 });

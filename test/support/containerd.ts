@@ -1,9 +1,8 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
-import { hostname } from "node:os";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
-import { kubernetesToolsDirectory, TEST_IMAGE, testImageArchive } from "./kubernetes-tools.ts";
+import { kubernetesToolsDirectory, testImageArchive } from "./kubernetes-tools.ts";
 import type { Cleanup } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
 
@@ -12,14 +11,8 @@ const CGROUPS = "/sys/fs/cgroup";
 const env = { ...process.env, PATH: `${kubernetesToolsDirectory}:${process.env.PATH}` };
 
 export interface ContainerdOptions {
-  /** Whether it serves kubelets, by the Container Runtime Interface, instead of `ctr run`. */
-  readonly runsPods?: boolean;
-  /** Name of the network namespace whose network it and its containers have; that of this process when left out. */
-  readonly network?: string;
-  /** What its containers take for the machine's name. */
-  readonly hostName?: string;
-  /** Where it looks for files of the Container Device Interface. */
-  readonly cdiDirectories?: readonly string[];
+  /** The name of the network namespace in which it and its containers run. */
+  readonly network: string;
 }
 
 /**
@@ -39,8 +32,8 @@ export class Containerd {
     this.#options = options;
   }
 
-  /** Starts one that has the image {@link TEST_IMAGE}. */
-  static async start(cleanup: Cleanup, options: ContainerdOptions = {}): Promise<Containerd> {
+  /** Starts one that has the test image. */
+  static async start(cleanup: Cleanup, options: ContainerdOptions): Promise<Containerd> {
     const containerd = new Containerd(cleanup.temporaryDirectory(), options);
     cleanup.add(() => containerd.stop());
     await containerd.#start();
@@ -64,27 +57,13 @@ export class Containerd {
     return children === "" ? undefined : Number(children);
   }
 
-  /** What it has written. */
-  get log(): string {
-    return this.#log;
-  }
-
   /** Runs `ctr`, as `ctr("run", "--detach", IMAGE, NAME)`. @returns what it printed @throws Error with its complaint */
   async ctr(...args: readonly string[]): Promise<string> {
-    const namespace = this.#options.runsPods === true ? "k8s.io" : this.#cgroup;
     // It mounts images itself, from data that only containerd's own namespaces show.
     const there = ["--target", String(this.#pid), "--mount", "--pid", "ctr", "--address", this.socket];
-    const command = [...there, "--namespace", namespace, ...args];
+    const command = [...there, "--namespace", this.#cgroup, ...args];
     const { stdout } = await promisify(execFile)("nsenter", command, { env });
     return stdout.trim();
-  }
-
-  /** Shows containers that ask for a folder of `/var/lib` another one, as the machine that it plays for has it. */
-  async showAt(path: `/var/lib/${string}`, directory: string): Promise<void> {
-    // In its own mount namespace alone, where nothing else of this computer's folder is needed.
-    const script = 'mount -t tmpfs none /var/lib && mkdir -p "$0" && mount --bind "$1" "$0"';
-    const there = ["--target", String(this.#pid), "--mount"];
-    await promisify(execFile)("nsenter", [...there, "sh", "-c", script, path, directory], { env });
   }
 
   /** Takes images from an archive of Docker or OCI. */
@@ -96,9 +75,8 @@ export class Containerd {
     mkdirSync(this.#data);
     const configuration = join(this.directory, "config.toml");
     writeFileSync(configuration, this.#configuration());
-    const { hostName = hostname(), network } = this.#options;
     // Not `ip netns exec`, which hides the cgroups.
-    const wrapper = network === undefined ? [] : ["nsenter", `--net=/run/netns/${network}`];
+    const wrapper = ["nsenter", `--net=/run/netns/${this.#options.network}`];
     const alone = [
       "unshare",
       "--pid",
@@ -110,8 +88,8 @@ export class Containerd {
       "slave",
     ];
     // It syncs all that it writes, and nobody will read it again: memory is quicker than a disk.
-    const script = 'hostname "$2" && mount -t tmpfs containerd "$0" && exec containerd --config "$1"';
-    const command = ["sh", "-c", script, this.#data, configuration, hostName];
+    const script = 'mount -t tmpfs containerd "$0" && exec containerd --config "$1"';
+    const command = ["sh", "-c", script, this.#data, configuration];
     const [program = "", ...args] = [...wrapper, ...alone, ...command];
     const child = spawn(program, args, { env, stdio: ["ignore", "ignore", "pipe"] });
     this.#child = child;
@@ -124,20 +102,14 @@ export class Containerd {
   }
 
   #configuration(): string {
-    const { runsPods = false, cdiDirectories = [] } = this.#options;
     return `version = 2
-disabled_plugins = ${runsPods ? "[]" : '["io.containerd.grpc.v1.cri"]'}
+disabled_plugins = ["io.containerd.grpc.v1.cri"]
 root = "${this.#data}/root"
 state = "${this.#data}/state"
 [grpc]
 address = "${this.socket}"
 [plugins."io.containerd.internal.v1.opt"]
 path = "${this.#data}/opt"
-[plugins."io.containerd.grpc.v1.cri"]
-sandbox_image = "${TEST_IMAGE}"
-restrict_oom_score_adj = true
-enable_cdi = true
-cdi_spec_dirs = ${JSON.stringify(cdiDirectories)}
 `;
   }
 

@@ -66,6 +66,8 @@ export interface Host {
   startK3s(): Promise<void>;
   /** Stops the service; its pods run on. */
   stopK3s(): Promise<void>;
+  /** Has systemd restart the service, which then happens whatever becomes of the caller. Does not wait for it. */
+  restartK3s(): Promise<void>;
   /** Stops the service and its pods, and keeps it from starting at boot, until `startK3s`. Its files and data stay. */
   disableK3s(): Promise<void>;
   /**

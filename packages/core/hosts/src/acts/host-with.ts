@@ -33,7 +33,7 @@ import { offerDevices } from "./pod-devices.ts";
 import { removeK3s } from "./remove-k3s.ts";
 import { runChecked } from "./run-checked.ts";
 import { readServiceLog } from "./service-log.ts";
-import { configureK3s, disableK3s, installK3s, startK3s, stopK3s } from "./set-up-k3s.ts";
+import { configureK3s, disableK3s, installK3s, restartK3s, startK3s, stopK3s } from "./set-up-k3s.ts";
 import { shareAddress, sharesAddress } from "./shared-address.ts";
 import { protectSystem, systemProtection } from "./system-protection.ts";
 import { installedPeer, PEER_UPGRADE, upgradePeer } from "./upgrade-peer.ts";
@@ -73,6 +73,7 @@ export function hostWith(access: RootAccess, changes = new SerialQueue()): Host 
     configureK3s: checkedChange(configureK3s, k3sConfigurationSchema, "configuration of K3s"),
     startK3s: () => change(() => startK3s(access)),
     stopK3s: () => change(() => stopK3s(access)),
+    restartK3s: () => change(() => restartK3s(access)),
     disableK3s: () => change(() => disableK3s(access)),
     removeK3s: () => change(() => removeK3s(access)),
     k3sVolumes: () => listVolumes(access),

@@ -146,6 +146,12 @@ export async function stopK3s(access: RootAccess): Promise<void> {
   });
 }
 
+export async function restartK3s(access: RootAccess): Promise<void> {
+  const unit = await configuredUnit(access);
+  await runChecked(access, "systemctl", ["daemon-reload"]);
+  await runChecked(access, "systemctl", ["restart", "--no-block", unit]);
+}
+
 export async function disableK3s(access: RootAccess): Promise<void> {
   await runChecked(access, "systemctl", ["disable", "--now", await configuredUnit(access)], {
     timeoutMs: STOP_WITHIN_MS,

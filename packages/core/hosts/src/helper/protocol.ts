@@ -26,6 +26,7 @@ export const acts = [
   "configureK3s",
   "startK3s",
   "stopK3s",
+  "restartK3s",
   "disableK3s",
   "removeK3s",
   "k3sVolumes",

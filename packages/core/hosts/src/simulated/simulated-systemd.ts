@@ -93,6 +93,10 @@ export class SimulatedSystemd {
       case "stop":
         await unit?.stop();
         return done();
+      case "restart":
+        await unit?.stop();
+        unit?.start();
+        return done();
       case "reset-failed":
         unit?.resetFailed();
         return done();

@@ -25,8 +25,7 @@ async function restarts(daysLeft: number, state: K3sState["state"] = "running") 
       documents: { own: { collection: () => ({ get: () => health }) } },
       host: {
         k3s: async () => ({ state }),
-        stopK3s: async () => {},
-        startK3s: async () => void found.push({ node: record.node, atMs: clock.monotonic() }),
+        restartK3s: async () => void found.push({ node: record.node, atMs: clock.monotonic() }),
       },
     } as unknown as UpkeepComponents);
     return () => renew(record, clusterRecord());

@@ -44,8 +44,7 @@ export function certificateRenewal(
     if (role === "server" && leftMs > URGENT_WITHIN_MS && !(await areServersReady(cluster))) return;
     logger.info({ expiresAt }, "Restarting K3s to renew its certificates");
     restartedMs = clock.monotonic();
-    await host.stopK3s();
-    await host.startK3s();
+    await host.restartK3s();
   };
 
   async function areServersReady(cluster: ClusterRecord): Promise<boolean> {

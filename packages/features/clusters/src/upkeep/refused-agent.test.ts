@@ -40,8 +40,7 @@ function stuckAgent(tokens: Readonly<Record<string, string>>): (minutes: number)
       k3s: async () => ({ state: "starting" }),
       nodeKubeconfig: async () => formatKubeconfig("home", access),
       configureK3s: async (next: K3sConfiguration) => void (configuration = next),
-      stopK3s: async () => {},
-      startK3s: async () => void started.push(configuration?.token),
+      restartK3s: async () => void started.push(configuration?.token),
     },
   } as unknown as UpkeepComponents);
   return async (minutes) => {

@@ -31,8 +31,7 @@ export function agentRejoin(
     );
     restartedMs = clock.monotonic();
     await new K3sOfNode(components).configure(cluster, { settings: cluster, joining, clusterInit: false });
-    await host.stopK3s();
-    await host.startK3s();
+    await host.restartK3s();
   };
 
   async function seemsRefused({ kubeName }: KubeNodeRecord): Promise<boolean> {

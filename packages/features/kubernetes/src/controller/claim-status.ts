@@ -26,8 +26,9 @@ export function unreachable(kubeName: string, why = "it does not answer"): Situa
 
 /** For a node that Kubernetes lists, but that is not in the cluster according to the mesh. */
 export function unknownNode(kubeName: string): Situation {
-  const advice = "If it has gone for good, delete it with kubectl delete node, and the pin moves";
-  return unreachable(kubeName, `the mesh does not know it. ${advice}`);
+  const advice =
+    "If it has gone for good, remove it from the cluster, then delete this object and create it again";
+  return unreachable(kubeName, `it is not a member of the cluster now. ${advice}`);
 }
 
 /** @param kubeName the node that still holds an earlier reservation under the object's name, if known */

@@ -9,7 +9,7 @@ const MAX_RECORDS = 256;
 
 /** The node of a deleted object: key `kube-placement/<id>` in the document of the node that was the leader. */
 const placementSchema = z.object({
-  /** A hash of the cluster's uid and the object's kind, namespace and name. */
+  /** A hash of the cluster's id, which survives a restore, and the object's kind, namespace and name. */
   id: z.string().max(64),
   kubeName: z.string().min(1).max(253),
   /** In ms since 1970. Among the records of several leaders, the latest wins. */
@@ -32,11 +32,11 @@ export interface FormerNodesComponents {
  */
 export class FormerNodes {
   readonly #components: FormerNodesComponents;
-  readonly #clusterUid: string;
+  readonly #clusterId: string;
 
-  constructor(components: FormerNodesComponents, options: { readonly clusterUid: string }) {
+  constructor(components: FormerNodesComponents, options: { readonly clusterId: string }) {
     this.#components = components;
-    this.#clusterUid = options.clusterUid;
+    this.#clusterId = options.clusterId;
   }
 
   /** @returns the node's name in Kubernetes */
@@ -70,7 +70,7 @@ export class FormerNodes {
   }
 
   #idOf(purpose: string): string {
-    return hash("sha256", `${this.#clusterUid} ${purpose}`, "base64url");
+    return hash("sha256", `${this.#clusterId} ${purpose}`, "base64url");
   }
 }
 

@@ -152,10 +152,10 @@ export class PinClaims {
     if (entry.node === undefined) return this.#reserve(entry);
     const node = nodes.find(entry.node);
     if (node === undefined) {
-      // A peer that has just started may not know all nodes yet.
-      if (await nodes.isListed(entry.node)) return unknownNode(entry.node);
+      // Its node may be joining again after a restore, or still drive the pin behind a broken link. And a peer that has
+      // just started may not know all nodes yet.
+      if (entry.isBound || (await nodes.isListed(entry.node))) return unknownNode(entry.node);
       entry.node = undefined;
-      entry.isBound = false;
       return this.#reserve(entry);
     }
     const nodePins = nodes.at(node);

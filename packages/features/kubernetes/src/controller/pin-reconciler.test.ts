@@ -133,17 +133,18 @@ describe("an object that has a pin on the node that a new object would not get",
     },
   );
 
-  it("moves only when its node has left the cluster and released the pin", async () => {
+  it("waits for a node that is missing from the cluster, as during a restore", async () => {
+    const { members, listed } = cluster;
     cluster.members = ["pi-a"];
-    await cluster.lead();
-    await run();
-    expect(ready("lamp")?.status).toBe("Unknown");
     cluster.listed = ["pi-a"];
-    await run(60_000);
-    expect(ready("lamp")?.reason).toBe("AwaitingRelease");
     cluster.owners["pi-b"].held = [];
-    await run(60_000);
-    expect(cluster.driven).toEqual(["pi-a 17 high"]);
+    await cluster.lead();
+    await run(120_000);
+    expect(ready("lamp")?.message).toContain("delete this object and create it again");
+    expect(cluster.driven).toEqual([]);
+    Object.assign(cluster, { members, listed });
+    await run(120_000);
+    expect(cluster.driven).toEqual(["pi-b 17 high"]);
   });
 
   it("ends with the last of many changes that its node was too busy for", async () => {

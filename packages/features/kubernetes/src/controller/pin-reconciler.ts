@@ -47,7 +47,7 @@ export class PinReconciler implements Service {
     const parts = {
       ...components,
       reservations: new ClusterReservations(components, { holder: holderOf(cluster.id) }),
-      formerNodes: new FormerNodes(components, { clusterUid: cluster.uid }),
+      formerNodes: new FormerNodes(components, { clusterId: cluster.id }),
     };
     this.#nodes = new ClusterPins({
       ...parts,

@@ -24,7 +24,7 @@ const create = (name: string, spec: object = {}, rest: object = {}) =>
     ...rest,
   });
 const remove = (name: string) => cluster.objects.delete(GPIO_PINS, name, cluster.clock.now());
-const read = (name: string) => cluster.objects.get<ClaimObject>(GPIO_PINS, name);
+const read = (name: string) => cluster.objects.get(GPIO_PINS, name) as ClaimObject | undefined;
 const ready = (name: string) => read(name)?.status?.conditions?.find(({ type }) => type === "Ready");
 const strip = (name: string) =>
   cluster.objects.patch(GPIO_PINS, name, { metadata: { annotations: null, finalizers: null } });
@@ -214,7 +214,7 @@ describe("a new object", () => {
 
 describe("a quota", () => {
   const limit = (gpiopins: number) => cluster.objects.create(QUOTAS, "few", { spec: { hard: { gpiopins } } });
-  const status = () => cluster.objects.get<QuotaObject>(QUOTAS, "few")?.status;
+  const status = () => (cluster.objects.get(QUOTAS, "few") as QuotaObject | undefined)?.status;
   const admitted = () =>
     status()
       ?.claims?.filter((claim) => claim.admitted)

@@ -95,7 +95,7 @@ export class PinReconciler implements Service {
     this.#claims.retryAll();
   }
 
-  #watch<T extends KubeObject>(path: string, onChange: (object: T, isGone: boolean) => void): Service {
+  #watch<T extends KubeObject>(path: string, onChange: (object: T, isGone: boolean) => void): KubeWatch<T> {
     this.#unlisted.add(path);
     return new KubeWatch<T>(this.#components, {
       path,

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { KubeError, type KubeEvent, type KubeObject } from "@pi-controller/kube";
-import { type Clock, type Random, seededRandom, silentLogger, sleep } from "@pi-controller/runtime";
+import { type Random, seededRandom, silentLogger, sleep } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type GpioValue, MeshError, type ReservationRecord } from "@pi-controller/schema";
 import { collectionPath } from "../contract/index.ts";
@@ -45,8 +45,8 @@ class PlayedObjects {
   readonly #events: { readonly list: string; readonly event: KubeEvent<Stored> }[] = [];
   readonly #watchers = new Set<() => void>();
 
-  get<T>(list: string, name: string): T | undefined {
-    return this.#objects.get(`${list}/${name}`) as T | undefined;
+  get(list: string, name: string): unknown {
+    return this.#objects.get(`${list}/${name}`);
   }
 
   list(list: string) {
@@ -66,7 +66,7 @@ class PlayedObjects {
     name: string,
     patch: { readonly metadata?: Json; readonly spec?: Json; readonly status?: Json | null },
   ): Stored {
-    const before = this.get<Stored & { metadata: { generation: number } }>(list, name);
+    const before = this.get(list, name) as (Stored & { metadata: { generation: number } }) | undefined;
     if (before === undefined) throw new KubeError(404, "not found");
     const expected = patch.metadata?.["resourceVersion"] ?? before.metadata.resourceVersion;
     if (expected !== before.metadata.resourceVersion) throw new KubeError(409, "changed");
@@ -237,12 +237,10 @@ export class PlayedCluster {
     const { signal } = ending;
     const reconciler = new PinReconciler(
       {
-        ...{
-          clock: this.clock as Clock,
-          random: this.#random,
-          logger: silentLogger,
-          documents: this.documents,
-        },
+        clock: this.clock,
+        random: this.#random,
+        logger: silentLogger,
+        documents: this.documents,
         kube: this.#kube(signal),
         pins: this.#pins(signal),
         health: { set: () => undefined, setIfLasting: () => undefined },

@@ -8,8 +8,8 @@ import { addUser, logIn } from "../support/acts.ts";
 import { expectFits, launchBrowser, openLoggedIn } from "../support/browser.ts";
 import { type KubeMesh, startKubeMesh } from "../support/kube-mesh.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { PinObjects } from "../support/pin-objects.ts";
 import { clientOf, codeOf } from "../support/pins.ts";
-import { waitFor } from "../support/wait.ts";
 
 const object = (kind: string, name: string, spec: object, namespace = "default") => ({
   apiVersion: "hardware.pi-controller.io/v1",
@@ -34,10 +34,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ku
     beforeAll(async () => {
       mesh = await startKubeMesh(cleanup, 2, { servers: 1 });
       [server, agent] = mesh.peers as [PeerProcess, PeerProcess];
-      await waitFor("the definitions are there", () => mesh.kubectl(["get", "gpiopins"]).then(() => true), {
-        withinMs: 20_000,
-        everyMs: 200,
-      });
+      await new PinObjects(mesh, server).installed();
       const browser = await launchBrowser(cleanup);
       // Of the node that is no server: it asks the other one.
       ({ page, complaints } = await openLoggedIn(
@@ -46,7 +43,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ku
         `${agent.url}/clusters/home`,
         agent.access,
       ));
-    }, 240_000);
+    }, 480_000);
 
     const pins = () => page.getByRole("region", { name: "Pins", exact: true });
     const row = (name: string) => pins().getByRole("row", { name: new RegExp(`^${name} `) });

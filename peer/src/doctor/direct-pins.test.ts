@@ -65,14 +65,14 @@ describe("the jumper test on a simulated board", () => {
 
   it("notices outputs that do not drive", async () => {
     wires.connect(23, 24);
-    const { take } = pins;
+    const take = pins.take.bind(pins);
     pins = { ...pins, take: async (pin, mode) => ({ ...(await take(pin, mode)), write: async () => {} }) };
     expect(await statuses()).toBe("ok ok failed failed ok");
   });
 
   it("notices PWM at the wrong frequency", async () => {
     wires.connect(23, 24);
-    const { take } = pins;
+    const take = pins.take.bind(pins);
     pins = {
       ...pins,
       take: (pin, mode) => take(pin, mode.kind === "pwm" ? { ...mode, frequencyHz: 20 } : mode),
@@ -82,7 +82,7 @@ describe("the jumper test on a simulated board", () => {
 
   it("tests only PWM at a pin that can do nothing else, whichever is named first", async () => {
     wires.connect(18, 24);
-    const { take } = pins;
+    const take = pins.take.bind(pins);
     // Simulated hardware PWM does not reach the simulated wires.
     const bySoftware: TestPins["take"] = (pin, mode) =>
       take(pin, mode.kind === "pwm" ? { ...mode, method: "software" } : mode);

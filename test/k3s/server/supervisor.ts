@@ -38,7 +38,7 @@ export class Supervisor {
     if (request.url === "/cacerts") return files.authority("server-ca").certificate;
     const caller = await identify(request, passwords, kube);
     if (caller === undefined) throw new StatusError(401, "Unauthorized", "Unauthorized");
-    switch (request.url) {
+    switch (request.url ?? "/") {
       case "/v1-k3s/config":
         return { ...settings };
       case "/v1-k3s/apiservers":

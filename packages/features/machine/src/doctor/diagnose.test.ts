@@ -146,7 +146,7 @@ describe("diagnose", () => {
   });
 
   it("does not take kernel modules for missing when systemd hides them from the peer", async () => {
-    const { read } = machine.access;
+    const read = machine.access.read.bind(machine.access);
     const hiding = (path: string) =>
       path.startsWith("/lib/") ? Promise.reject(new Error("EACCES")) : read(path);
     files.delete("/lib/modules/6.12.47/modules.order");

@@ -306,6 +306,41 @@ describe("an emergency stop", () => {
   });
 });
 
+describe("a node that starts with outputs to restore", () => {
+  it("asks the mesh for a stop first, and restores them if nobody answers", async () => {
+    const [first, second] = await peersOf("asks", 2);
+    if (first === undefined || second === undefined) throw new Error("Two were started");
+    const motor = await reserveOutput(clientOf(first), await nodeOf(second), "GPIO17", {
+      ttlMs: null,
+      onExpire: "low",
+    });
+    await drive(clientOf(first), motor, "high");
+    await second.kill("SIGKILL");
+    await clientOf(first).gpio.stop(null, "smoke");
+    const stopped = cleanup.peer(await second.again(["--join", first.meshAddress]));
+    expect((await clientOf(stopped).gpio.get(motor.id)).observed.value).toMatchObject({
+      level: "low",
+      stopped: true,
+    });
+
+    await clientOf(stopped).gpio.clear(null);
+    await waitFor(
+      "the motor runs again",
+      async () => (await codeOf(drive(clientOf(stopped), motor, "high"))) === undefined,
+      { withinMs: 10_000 },
+    );
+    await first.kill("SIGKILL");
+    await stopped.kill("SIGTERM");
+    const alone = cleanup.peer(await stopped.again());
+    await waitFor(
+      "the motor is restored",
+      async () => (await levelOf(clientOf(alone), motor).catch(() => null)) === "high",
+      { withinMs: 20_000 },
+    );
+    expect(alone.log).toContain("No other node answered");
+  });
+});
+
 describe("what is wanted of a pin whose owner is away", () => {
   it("is applied when it returns in time, if the lease still stands", async () => {
     const [first, second] = await peersOf("away", 2);

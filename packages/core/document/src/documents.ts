@@ -1,5 +1,13 @@
 import type { Gossip, GossipMessage, Network } from "@pi-controller/mesh";
-import { randomInteger, type Service, Subscriptions, sleep, type UnsyncedPage } from "@pi-controller/runtime";
+import {
+  Emitter,
+  randomInteger,
+  type Service,
+  Subscriptions,
+  sleep,
+  type Unsubscribe,
+  type UnsyncedPage,
+} from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { Author, newlyUnchecked, noteWritten } from "./author.ts";
 import { ClockWitness, type OwnClocks } from "./clock-witness.ts";
@@ -119,6 +127,8 @@ export class Documents implements Service {
   readonly #receive: (message: GossipMessage) => Promise<void>;
   readonly #scheduler: SyncScheduler;
   readonly #firstExchange = Promise.withResolvers<void>();
+  readonly #syncedPeers = new Set<NodeId>();
+  readonly #newlySynced: Emitter<void>;
   readonly #stopped = new AbortController();
   readonly #subscriptions = new Subscriptions();
   #writable: Promise<void> = Promise.reject(
@@ -133,6 +143,7 @@ export class Documents implements Service {
     this.#writable.catch(() => undefined);
     this.synced = this.#firstExchange.promise;
     const { network, logger, store } = components;
+    this.#newlySynced = new Emitter((error) => logger.error({ error }, "A sync listener failed"));
     const set = new DocumentSet({ logger });
     const author = new Author(network.self);
     const witness = new ClockWitness({ page: components.clockPage, author, set, logger });
@@ -171,6 +182,9 @@ export class Documents implements Service {
         await pullFrom({ network, set, buckets, author, intake, logger, recovery }, peer, signal);
         this.#isSynced = true;
         this.#firstExchange.resolve();
+        if (this.#syncedPeers.has(peer)) return;
+        this.#syncedPeers.add(peer);
+        this.#newlySynced.emit();
       },
     });
     this.mesh = writableDocument(set, MESH, (change) => this.#transactMesh(change));
@@ -200,6 +214,16 @@ export class Documents implements Service {
   /** Whether there was no store at the start, or one that is damaged or has lost writes: what this node had written only others may have. */
   get wasLost(): boolean {
     return this.#wasLost;
+  }
+
+  /** The peers whose changes this one has pulled since it started. */
+  get syncedPeers(): ReadonlySet<NodeId> {
+    return this.#syncedPeers;
+  }
+
+  /** Calls back whenever `syncedPeers` grows. */
+  observeSyncedPeers(listener: () => void): Unsubscribe {
+    return this.#newlySynced.on(listener);
   }
 
   status(): DocumentsStatus {

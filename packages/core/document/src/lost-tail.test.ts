@@ -198,6 +198,7 @@ describe("restarts that lose nothing", () => {
       const clockPage: UnsyncedPage = {
         read: () => file.read(),
         write: (bytes) => (isCut ? new Promise<void>(() => undefined) : file.write(bytes)),
+        sync: () => file.sync(),
         close: () => file.close(),
       };
       await fixture.begin(peer, {}, { clockPage });
@@ -246,7 +247,7 @@ describe("the page of clocks", () => {
     await fixture.begin(
       peer,
       {},
-      { clockPage: { read: refuse, write: refuse, close: async () => undefined } },
+      { clockPage: { read: refuse, write: refuse, sync: refuse, close: async () => undefined } },
     );
     for (let n = 2; n < 5; n++) await fixture.finish(putBoth(peer, "x", n));
     expect(thingsOf(peer)).toEqual([{ id: "x", n: 4 }]);

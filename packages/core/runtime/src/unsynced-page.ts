@@ -3,14 +3,16 @@ import { crc32 } from "node:zlib";
 import { ifThere } from "./files.ts";
 
 /**
- * Port: a small file that is written over again and again, and never synced. A kill of the process loses nothing that
- * was written; a power cut may lose what is newest, or leave it torn. One user; a call after `close` opens it again.
+ * Port: a small file that is overwritten often, and synced only on request. A kill of the process loses nothing that
+ * was written; a power cut may lose unsynced writes, or leave them torn. One user; a call after `close` opens it again.
  */
 export interface UnsyncedPage {
   /** All of it; empty when nothing was ever written. @throws what the file system does */
   read(): Promise<Uint8Array>;
   /** Over its beginning: what is beyond stays as it was. @throws what the file system does */
   write(bytes: Uint8Array): Promise<void>;
+  /** Resolves when all earlier writes would survive a power cut. @throws what the file system does */
+  sync(): Promise<void>;
   /** Safe to call when it is not open. */
   close(): Promise<void>;
 }
@@ -30,6 +32,10 @@ export function unsyncedPageFile({ path }: { readonly path: string }): UnsyncedP
     async write(bytes) {
       file ??= await openOrCreate(path);
       await file.write(bytes, 0, bytes.length, 0);
+    },
+    async sync() {
+      file ??= await openOrCreate(path);
+      await file.sync();
     },
     async close() {
       const opened = file;

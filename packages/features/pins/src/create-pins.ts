@@ -16,6 +16,7 @@ import type { AlarmKind, MachineTime, PinOwnerComponents } from "./owner/compone
 import { createPinOwner } from "./owner/create-pin-owner.ts";
 import { OwnPins } from "./owner/own-pins.ts";
 import { StoredAtStart } from "./owner/records/sealing.ts";
+import { catchUpWithMesh, type MeshCatchUpComponents } from "./owner/restoring/mesh-catch-up.ts";
 import { pinProcedures } from "./procedures.ts";
 import { AgreedSettings, type AgreedSettingsComponents } from "./settings/agreed-settings.ts";
 import type { GpioUseCases } from "./use-cases.ts";
@@ -37,7 +38,8 @@ export interface PinsComponents
     Pick<GpioUseCaseComponents, "procedures" | "network" | "nodes" | "now" | "clock" | "logger"> {
   readonly machine: PinMachine;
   readonly board: () => Promise<Board>;
-  readonly documents: Pick<Documents, "mesh" | "node" | "own" | "wasLost">;
+  readonly documents: Pick<Documents, "mesh" | "node" | "own" | "wasLost"> &
+    MeshCatchUpComponents["documents"];
 }
 
 export interface MemberPins extends Pick<OwnPins, "expectRestart" | "suspend"> {
@@ -61,7 +63,7 @@ export interface MemberPins extends Pick<OwnPins, "expectRestart" | "suspend"> {
  * @param options.bootEpoch grows with each start of this peer
  */
 export function createPins(components: PinsComponents, options: { readonly bootEpoch: number }): MemberPins {
-  const { documents, logger, machine, nodes, seal } = components;
+  const { clock, documents, logger, machine, nodes, seal } = components;
   const { mesh, own } = documents;
   const { self } = components.network;
   const others = () => nodes.all().filter((id) => id !== self);
@@ -87,6 +89,8 @@ export function createPins(components: PinsComponents, options: { readonly bootE
           machineTime: machine.time,
           alarms: async () =>
             nextAlarms(noAlarms, await machine.measure(), 0).events.map(({ type }) => alarms[type].kind),
+          catchUp: (withinMs, signal) =>
+            catchUpWithMesh({ clock, documents, otherMembers: others }, withinMs, signal),
           leasePage: machine.leasePage,
           trustedNow: () => components.now(),
         },
@@ -99,7 +103,13 @@ export function createPins(components: PinsComponents, options: { readonly bootE
   return {
     useCases,
     own: pins,
-    procedures: [...ownerProcedures(() => pins.owner()), ...pinProcedures(useCases)],
+    procedures: [
+      ...ownerProcedures(
+        () => pins.owner(),
+        () => pins.ownerToStop(),
+      ),
+      ...pinProcedures(useCases),
+    ],
     disk: {
       name: "pins on disk",
       async start() {

@@ -32,6 +32,7 @@ function describeContract(name: string, make: () => { next(): UnsyncedPage }): v
       const machine = make();
       const page = machine.next();
       await page.write(Buffer.from("first"));
+      await page.sync();
       await page.write(Buffer.from("other"));
       expect(await textOf(page)).toBe("other");
       await page.close();

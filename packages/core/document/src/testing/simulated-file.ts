@@ -1,7 +1,7 @@
 import type { UnsyncedPage } from "@pi-controller/runtime";
 import { never, type SimulatedDisk } from "./simulated-disk.ts";
 
-/** One process's use of a small file on a simulated disk that is never synced. Made anew with each process. */
+/** One process's use of a small file on a simulated disk. Made anew with each process. */
 export class SimulatedFile implements UnsyncedPage {
   readonly #disk: SimulatedDisk;
   readonly #life: object;
@@ -27,6 +27,11 @@ export class SimulatedFile implements UnsyncedPage {
   async write(bytes: Uint8Array): Promise<void> {
     if (this.#isDead) return never();
     this.#disk.writeFile(this.#name, bytes);
+  }
+
+  async sync(): Promise<void> {
+    if (this.#isDead) return never();
+    this.#disk.files.sync(this.#name);
   }
 
   async close(): Promise<void> {}

@@ -15,7 +15,7 @@ interface UnsyncedFile {
   writtenBackAtMs: number | undefined;
 }
 
-/** Small files that are written and never synced: a kill loses nothing of them, a power cut what is newest. */
+/** Small files that are written without a sync: a kill loses nothing of them, a power cut what is newest. */
 export class UnsyncedFiles {
   readonly #clock: Clock;
   readonly #random: Random;
@@ -47,6 +47,13 @@ export class UnsyncedFiles {
     current.set(bytes);
     file.current = current;
     file.writtenBackAtMs ??= this.#clock.monotonic() + this.#random.next() * WRITTEN_BACK_WITHIN_MS;
+  }
+
+  sync(name: string): void {
+    const file = this.#files.get(name);
+    if (file?.writtenBackAtMs === undefined) return;
+    file.writtenBackAtMs = this.#clock.monotonic();
+    this.#writeBack(file);
   }
 
   cutPower(): void {

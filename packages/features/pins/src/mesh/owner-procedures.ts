@@ -91,8 +91,14 @@ export const pinOwner = {
   ),
 } as const;
 
-/** @param owner of this node's pins, as soon as it can be asked */
-export function ownerProcedures(owner: () => Promise<PinOwner>): readonly Implementation[] {
+/**
+ * @param owner of this node's pins, as soon as it can be asked
+ * @param ownerToStop the same owner, as soon as it takes emergency stops
+ */
+export function ownerProcedures(
+  owner: () => Promise<PinOwner>,
+  ownerToStop: () => Promise<Pick<PinOwner, "stop">> = owner,
+): readonly Implementation[] {
   return [
     implement(pinOwner.describe, async () => (await owner()).describe()),
     implement(
@@ -132,7 +138,7 @@ export function ownerProcedures(owner: () => Promise<PinOwner>): readonly Implem
     ),
     implement(pinOwner.scan, async ({ bus }, context) => (await owner()).scan(bus, context)),
     implement(pinOwner.stop, async ({ request, ofMesh }, context) =>
-      (await owner()).stop(request, context, ofMesh ?? undefined),
+      (await ownerToStop()).stop(request, context, ofMesh ?? undefined),
     ),
     implement(pinOwner.clear, async ({ ids }, context) => (await owner()).clear(ids ?? undefined, context)),
   ];

@@ -44,6 +44,8 @@ export interface PinOwnerComponents {
   readonly machineTime: MachineTime;
   /** Measures what the machine suffers from: asked at a start, before anything is driven, where outputs stop for it. */
   readonly alarms: () => Promise<readonly AlarmKind[]>;
+  /** As `catchUpWithMesh`: called at a start, before outputs are restored. Left out by an owner without a mesh. */
+  readonly catchUp?: (withinMs: number, signal: AbortSignal) => Promise<boolean>;
   /** Where renewed ends of leases and emergency stops survive this process; for this owner alone. */
   readonly leasePage: UnsyncedPage;
   readonly clock: Clock;

@@ -15,6 +15,7 @@ function opened(startOwner: (signal: AbortSignal) => Promise<void>) {
       done.push("owner starts");
       await startOwner(signal);
     },
+    onAlarm: note("owner hears an alarm"),
     makeSafe: note("owner makes outputs safe"),
     stop: note("owner stops"),
   };
@@ -51,6 +52,18 @@ describe("the pins of a peer", () => {
     await own.start();
     await expect(own.owner()).rejects.toThrow("The disk is broken");
     expect(done).toEqual(["hardware starts", "owner starts", "owner stops", "hardware stops"]);
+    await own.stop();
+  });
+
+  it("take an emergency stop and an alarm while their owner still waits to restore outputs", async () => {
+    const restored = Promise.withResolvers<void>();
+    const { done, pins } = opened(() => restored.promise);
+    const own = new OwnPins({ open: async () => pins, logger: silentLogger });
+    await own.start();
+    await own.ownerToStop();
+    own.onAlarm("under-voltage", true);
+    await expect.poll(() => done).toEqual(["hardware starts", "owner starts", "owner hears an alarm"]);
+    restored.resolve();
     await own.stop();
   });
 

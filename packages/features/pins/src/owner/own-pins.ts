@@ -27,6 +27,8 @@ export class OwnPins implements Service {
   readonly #stopping = new AbortController();
   #opening: Promise<OpenedPins> = Promise.reject(new MeshError("UNAVAILABLE", "This peer does not run"));
   #opened: OpenedPins | undefined;
+  /** Resolves when the owner begins to start: from then on it takes emergency stops. */
+  readonly #starting = Promise.withResolvers<OpenedPins>();
   /** Whether outputs are known to be in their safe states. */
   #isSafe = false;
   #comesBack = false;
@@ -78,7 +80,7 @@ export class OwnPins implements Service {
 
   /** Tells the owner of an alarm of the board; one before the owner is there is told again while it lasts. */
   onAlarm(...alarm: Parameters<OwnerService["onAlarm"]>): void {
-    this.#opening.then(
+    this.#takingStops().then(
       ({ service }) => service.onAlarm(...alarm),
       () => {
         // Said already when it failed; there are no outputs then.
@@ -95,6 +97,16 @@ export class OwnPins implements Service {
   async owner(): Promise<PinOwner> {
     if (this.#suspension !== undefined) throw this.#suspension;
     return (this.#opened ?? (await this.#opening)).service.owner;
+  }
+
+  /** As `owner`, but does not wait for outputs to be restored: a stop has to come before that. */
+  async ownerToStop(): Promise<Pick<PinOwner, "stop">> {
+    if (this.#suspension !== undefined) throw this.#suspension;
+    return (await this.#takingStops()).service.owner;
+  }
+
+  #takingStops(): Promise<OpenedPins> {
+    return Promise.race([this.#opening, this.#starting.promise]);
   }
 
   /** Empty until the owner is there. */
@@ -141,6 +153,7 @@ export class OwnPins implements Service {
     const opened = await this.#components.open();
     signal.throwIfAborted();
     await opened.hardware.start(signal);
+    this.#starting.resolve(opened);
     try {
       await opened.service.start(signal);
       // All that somebody holds is set up again: what is left over is nobody's.

@@ -30,7 +30,7 @@ export function ownerRequests(parts: RequestParts): PinOwner {
     if (!isReady()) throw new MeshError("UNAVAILABLE", "The pins of this node are not ready yet");
   }
 
-  /** A caller who is told that outputs are stopped can rely on it, also when this process is killed in the next moment. */
+  /** A caller who is told that outputs are stopped can rely on it, even if the power fails in the next moment. */
   async function reliably<T>(work: Promise<T>): Promise<T> {
     try {
       return await work;

@@ -16,6 +16,11 @@ import { Writes } from "./writing/writes.ts";
 
 /** Longer than that a start waits neither for a measurement nor for a disk. */
 const START_TIMEOUT_MS = 5_000;
+/**
+ * How long outputs wait for other nodes to report a stop. The first dial can take three seconds to begin, and after a
+ * boot the network may still be coming up.
+ */
+const CATCH_UP_MS = { afterRestart: 8_000, afterBoot: 15_000 };
 /** What is under way at a stop is waited for, as long as a disk takes that works. */
 const STOP_TIMEOUT_MS = 5_000;
 
@@ -71,7 +76,8 @@ export function ownerService(parts: OwnerServiceParts): OwnerService {
     }
     signal.throwIfAborted();
     subscriptions.add(hardware.gpio.observe((edges) => changes.edges(edges)));
-    await reconciler.start(noted);
+    const withinMs = noted?.bootId === machineTime.bootId ? CATCH_UP_MS.afterRestart : CATCH_UP_MS.afterBoot;
+    await reconciler.start(noted, () => learnOfStops(withinMs, signal));
     isRestored = true;
     signal.throwIfAborted();
     subscriptions.add(reconciler.observe());
@@ -83,6 +89,19 @@ export function ownerService(parts: OwnerServiceParts): OwnerService {
       .always(parts.onFreed)
       .catch((error: unknown) => onError(error, "Could not grant who waits in line"));
     await notes.now();
+  }
+
+  /** Finds out whether all nodes were stopped while this one was off. */
+  async function learnOfStops(withinMs: number, signal: AbortSignal): Promise<void> {
+    if (stops.current !== undefined || parts.catchUp === undefined) return;
+    if (!(await parts.catchUp(withinMs, signal))) {
+      logger.warn(
+        { withinMs },
+        "No other node answered: restoring outputs without checking for a mesh-wide stop",
+      );
+    }
+    await inTime("Checking the settings of all nodes", settings.settled());
+    stops.look();
   }
 
   async function makeSafe(signal: AbortSignal): Promise<void> {

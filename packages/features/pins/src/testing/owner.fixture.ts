@@ -109,6 +109,8 @@ export class OwnerFixture {
   };
   /** What the machine suffers from when it is measured at a start. */
   alarms: PinOwnerComponents["alarms"] = async () => [];
+  /** Stands in for the other nodes, which a start asks before it restores outputs. */
+  catchUp: NonNullable<PinOwnerComponents["catchUp"]> = async () => true;
   /** How long it takes to check who has signed a setting of all nodes. */
   settingCheckMs = 0;
   users = new Set(["ada", "bob", "eve"]);
@@ -224,6 +226,7 @@ export class OwnerFixture {
         knowsUser: (name) => (this.users.has(name) ? { userId: `id-of-${name}` } : undefined),
         machineTime: { bootId: `boot-${this.#boot}`, uptimeMs: () => this.uptimeMs() },
         alarms: () => this.alarms(),
+        catchUp: (withinMs, signal) => this.catchUp(withinMs, signal),
         clock: this.clock,
         random: this.#random,
         logger,

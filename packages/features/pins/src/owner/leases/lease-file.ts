@@ -22,13 +22,15 @@ const leasesSchema = z.object({
 export type Leases = z.infer<typeof leasesSchema>;
 
 /**
- * Keeps the ends of leases, and emergency stops, over a restart of this process. It is written with every renewal, so it must cost next to
- * nothing: one write of a page or two into the page cache, never synced. A kill loses nothing; a power cut may lose or
- * tear it, which the checksum shows, and then what the document says counts.
+ * Keeps lease ends and emergency stops across restarts. Every renewal writes it, so a write only goes to the page cache,
+ * unless the stops have changed: then it is synced. A kill loses nothing. A power cut may lose renewals or tear the
+ * file, which the checksum shows, and then the document counts.
  */
 export class LeaseFile {
   readonly #page: UnsyncedPage;
   readonly #snapshot: () => Leases;
+  /** The stops that are on the disk, as JSON; undefined if unknown. */
+  #syncedStops: string | undefined = "[]";
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
 
@@ -40,7 +42,10 @@ export class LeaseFile {
 
   /** @returns undefined when there is none, or none that is whole. @throws what the file system does */
   async load(): Promise<Leases | undefined> {
-    return decodeLeases(await this.#page.read());
+    const leases = decodeLeases(await this.#page.read());
+    // A killed process may have left its stops in the page cache only, so the next write has to sync in any case.
+    if (leases !== undefined && leases.stops.length > 0) this.#syncedStops = undefined;
+    return leases;
   }
 
   /** Resolves when what stands now is in the file. @throws what the file system does */
@@ -70,7 +75,13 @@ export class LeaseFile {
   }
 
   async #write(): Promise<void> {
-    await this.#page.write(encodePage(this.#snapshot()));
+    const leases = this.#snapshot();
+    const stops = JSON.stringify(leases.stops);
+    await this.#page.write(encodePage(leases));
+    if (stops === this.#syncedStops) return;
+    this.#syncedStops = undefined;
+    await this.#page.sync();
+    this.#syncedStops = stops;
   }
 }
 

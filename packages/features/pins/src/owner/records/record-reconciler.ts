@@ -8,7 +8,7 @@ import type { Genuine } from "./sealing.ts";
 
 export interface RecordReconciler {
   /** Goes on with what the disk says, and with what has come since it was read. Only then anything may be granted. */
-  start(leases: Leases | undefined): Promise<void>;
+  start(leases: Leases | undefined, beforeDriving: () => Promise<void>): Promise<void>;
   observe(): Unsubscribe;
 }
 
@@ -33,7 +33,8 @@ export function recordReconciler(parts: OwnerParts): RecordReconciler {
     const admitted = admit(unknown).map(take);
     const without = unknown.filter((id) => !admitted.some((record) => record.id === id));
     if (admitted.length > 0) {
-      await restore(parts, admitted, undefined);
+      // A stop of all nodes may have arrived together with these grants.
+      await restore(parts, admitted, undefined, () => parts.settings.settled());
       notes.soon();
       await onFreed();
     }
@@ -67,12 +68,12 @@ export function recordReconciler(parts: OwnerParts): RecordReconciler {
   }
 
   return {
-    async start(leases) {
+    async start(leases, beforeDriving) {
       stored.read();
       const onDisk = [...stored.reservations.values()];
       const late = admit(records.ids().filter((id) => !stored.reservations.has(id)));
       const found = [...onDisk, ...late].map(take);
-      await restore(parts, found, leases);
+      await restore(parts, found, leases, beforeDriving);
     },
 
     observe() {

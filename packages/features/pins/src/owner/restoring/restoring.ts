@@ -10,14 +10,21 @@ import { planRestore, type RestorePlan } from "./restore-plan.ts";
 /**
  * Goes on with what the disk says was granted: fills the registry and sets the pins up. What is over goes to its safe
  * state at once; its records are taken away in the queue, since the disk may take some time after a start.
+ *
+ * @param beforeDriving awaited before any pin is set up, if there are outputs to restore
  */
 export async function restore(
   parts: OwnerParts,
   records: readonly ReservationRecord[],
   leases: Leases | undefined,
+  beforeDriving: () => Promise<void>,
 ): Promise<void> {
   const plan = findGranted(parts, records, leases);
-  const endings = endAll(parts, plan.over);
+  const endings = [...endAll(parts, plan.over)];
+  if (plan.standing.some(({ isDriven }) => isDriven)) {
+    await beforeDriving();
+    endings.push(...resumeAfterWait(parts, plan.standing));
+  }
   await Promise.all([
     ...endings.map(({ unsafe }) => unsafe),
     ...plan.standing.map((reservation) => bringUpAgain(parts, reservation)),
@@ -40,6 +47,15 @@ export function findGranted(
   return plan;
 }
 
+/** Ends the leases that ran out during the wait, and restarts watchdogs, which no holder could feed meanwhile. */
+function resumeAfterWait(parts: OwnerParts, standing: readonly Reservation[]): readonly Ending[] {
+  const nowMs = parts.machineTime.uptimeMs();
+  const granted = standing.filter(({ phase }) => phase === "setting-up");
+  for (const reservation of granted) reservation.lastWriteMs = nowMs;
+  const expired = granted.filter(({ endsAtMs }) => endsAtMs !== null && endsAtMs <= nowMs);
+  return expired.length === 0 ? [] : [parts.endings.begin(expired, "expired", "owner")];
+}
+
 function endAll(parts: OwnerParts, over: RestorePlan["over"]): readonly Ending[] {
   return [...Map.groupBy(over, ({ reason }) => reason)].map(([reason, group]) => {
     const reservations = group.map(({ reservation }) => reservation);
@@ -49,7 +65,7 @@ function endAll(parts: OwnerParts, over: RestorePlan["over"]): readonly Ending[]
 
 /** Hardware that fails keeps nobody from starting: it is tried again. */
 async function bringUpAgain(parts: OwnerParts, reservation: Reservation): Promise<void> {
-  if (reservation.phase === "waiting") return;
+  if (reservation.phase !== "setting-up") return;
   const { onUnfinished, onError } = parts;
   try {
     if (!(await bringUp(parts, reservation)) && reservation.ownsHardware) onUnfinished();

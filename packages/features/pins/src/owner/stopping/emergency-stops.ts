@@ -15,7 +15,7 @@ const FORGETTING_FAILED = "Could not write down that stopped outputs have no wan
 
 interface Parts extends OwnerParts {
   readonly newStopId: () => string;
-  /** Notes which stops stand where a kill of this process loses nothing; never throws. */
+  /** Syncs the current stops to the lease file; never throws. */
   readonly note: () => Promise<void>;
 }
 
@@ -34,7 +34,7 @@ export class EmergencyStops {
     this.#parts = parts;
   }
 
-  /** Resolves when what stands now would stand after a kill of this process, too. */
+  /** Resolves when the current stops would survive a power cut. */
   get noted(): Promise<void> {
     return this.#noted;
   }
@@ -135,11 +135,11 @@ export class EmergencyStops {
     this.#halt();
     this.#log();
     await this.#halting;
-    if (!isOneMore) return;
     const { cause, by, reason } = stop;
-    events.emit("gpio.stop.set", { scope, cause, by, reason }, correlationId);
+    if (isOneMore) events.emit("gpio.stop.set", { scope, cause, by, reason }, correlationId);
     try {
-      await stops.store(stop, scope);
+      // A repeated request must not be acknowledged before the first one is on the disk.
+      await (isOneMore ? stops.store(stop, scope) : stops.storeLatched());
     } catch (error) {
       onUnfinished();
       throw error;

@@ -1,3 +1,5 @@
+import { idleInput } from "@pi-controller/hardware";
+import { sleep } from "@pi-controller/runtime";
 import type { EmergencyStop, GpioPolicy } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Setting, settingDigest, settingsCollection } from "../../settings/setting.ts";
@@ -37,27 +39,143 @@ describe("what stops outputs, at a start", () => {
     machine.owner.stop({ reason: "" }, originOf(), ofMesh).catch(() => undefined);
   };
 
-  it.each<[string, () => Promise<() => void>]>([
+  const putSigned = async (id: string, value: object) => {
+    const setting = { id, version: Date.parse("2030-01-01"), value: value as Setting["value"] };
+    const signature = `ada/${settingDigest(setting)}`;
+    const { mesh } = machine.documents;
+    await mesh.collection(settingsCollection).put(id, { ...setting, signature, witness: null });
+  };
+  const cutPower = async () => {
+    machine.disk.cutPower();
+    await machine.kill();
+    await machine.hardware.gpio.configure(new Map([[17, idleInput]]));
+    await machine.hardware.gpio.release(17, "input");
+    machine.reboot();
+  };
+  /** @returns what GPIO17 drives after each time that a line is set up, from now on */
+  const watchMotor = () => {
+    const levels: string[] = [];
+    const { gpio } = machine.hardware;
+    const configure = gpio.configure.bind(gpio);
+    gpio.configure = async (lines) => {
+      await configure(lines);
+      levels.push(machine.drives(17));
+    };
+    return levels;
+  };
+
+  const causes: [string, () => Promise<() => void>][] = [
     ["a weak supply", alarm("under-voltage")],
     ["heat", alarm("over-temperature")],
     ["somebody", async () => ask()],
     ["somebody who stops all nodes", async () => ask(stopOfAll())],
-  ])("holds a stop by %s that no document had yet when the process was killed", async (_, prepare) => {
+  ];
+
+  it.each(causes)("holds a stop by %s that no document had yet when the power failed", async (_, prepare) => {
     const stop = await prepare();
+    // The simulated card delays the document store only.
     machine.disk.stall(60_000);
     stop();
     await machine.settle();
     expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
-    await machine.kill();
+    machine.disk.isFull = true;
+    await cutPower();
+    machine.disk.isFull = false;
     await machine.run(60_000);
     await machine.begin();
     expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
-    // Nor does the motor run by itself when that is over.
-    await machine.finish(machine.owner.clear(undefined, originOf()));
-    await machine.finish(machine.settings.clearStops(author()));
-    await machine.restart();
-    expect(await stopped()).toEqual(["low", "ok"]);
   });
+
+  it("acknowledges a repeated stop only when it is on the disk", async () => {
+    const stop = stopOfAll();
+    machine.disk.stall(60_000);
+    ask(stop)();
+    const repeated = machine.owner.stop({ reason: "" }, originOf(), stop);
+    expect(await machine.outcome(repeated)).toBeUndefined();
+    await machine.run(60_000);
+    expect(await machine.outcome(repeated)).toEqual({ value: [] });
+  });
+
+  it("keeps a stop cleared when the power fails right after", async () => {
+    await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
+    await machine.run(60_000);
+    await machine.finish(machine.owner.clear(undefined, originOf()));
+    await cutPower();
+    await machine.begin();
+    expect(await machine.write(motor, "high")).toBe("ok");
+  });
+
+  it.each<[string, () => Promise<unknown>]>([
+    ["other nodes report a stop", () => putSigned("stop/stop-of-all", stopOfAll())],
+    ["somebody stops this node", () => machine.owner.stop({ reason: "" }, originOf())],
+  ])("never drives an output if %s while it waits for the mesh", async (_, stop) => {
+    await cutPower();
+    const levels = watchMotor();
+    machine.settingCheckMs = 100;
+    machine.catchUp = async () => {
+      await stop();
+      return true;
+    };
+    await machine.begin();
+    expect(new Set(levels)).toEqual(new Set(["low"]));
+    expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
+  });
+
+  it("restores outputs if no other node answers, and waits longer after a boot", async () => {
+    const waits: number[] = [];
+    machine.catchUp = async (withinMs) => {
+      waits.push(withinMs);
+      return false;
+    };
+    await machine.run(60_000);
+    await machine.restart();
+    await cutPower();
+    await machine.begin();
+    expect(waits).toEqual([8_000, 15_000]);
+    expect(machine.drives(17)).toBe("high");
+    expect(machine.log).toContainEqual(expect.stringContaining("No other node answered"));
+  });
+
+  it("does not wait for the mesh without outputs", async () => {
+    await machine.release(motor);
+    await machine.reserve({ resource: "GPIO18", mode: { kind: "input" }, ttlMs: null });
+    machine.catchUp = () => Promise.reject(new Error("The mesh was asked"));
+    await machine.restart();
+    expect(await machine.list()).toHaveLength(1);
+  });
+
+  it("does not drive an output whose lease ends during the wait, and does not count the wait against a watchdog", async () => {
+    await machine.release(motor);
+    const mode = { initial: "high" };
+    await machine.reserve({ resource: "GPIO17", mode, ttlMs: 2_000, onExpire: "low" });
+    const watched = await machine.reserve({ resource: "GPIO18", ttlMs: null, watchdogMs: 2_000 });
+    await machine.kill();
+    const levels = watchMotor();
+    machine.catchUp = () => sleep(machine.clock, 3_000).then(() => true);
+    await machine.begin();
+    expect(new Set(levels)).toEqual(new Set(["low"]));
+    expect(await machine.write(watched, "high")).toBe("ok");
+  });
+
+  it.each(causes)(
+    "holds a stop by %s that no document had yet when the process was killed",
+    async (_, prepare) => {
+      const stop = await prepare();
+      machine.disk.stall(60_000);
+      stop();
+      await machine.settle();
+      expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
+      await machine.kill();
+      await machine.run(60_000);
+      await machine.begin();
+      expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
+      // Nor does the motor run by itself when that is over.
+      await machine.finish(machine.owner.clear(undefined, originOf()));
+      await machine.finish(machine.settings.clearStops(author()));
+      await machine.restart();
+      expect(await stopped()).toEqual(["low", "ok"]);
+    },
+  );
 
   it("lets a stop stay cleared when the process is killed right after", async () => {
     await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
@@ -97,24 +215,18 @@ describe("what stops outputs, at a start", () => {
   });
 
   it("goes by what all nodes have agreed on while this one was being started", async () => {
-    const put = async (id: string, value: object) => {
-      const setting = { id, version: Date.parse("2030-01-01"), value: value as Setting["value"] };
-      const signature = `ada/${settingDigest(setting)}`;
-      const { mesh } = machine.documents;
-      await mesh.collection(settingsCollection).put(id, { ...setting, signature, witness: null });
-    };
     machine.settingCheckMs = 100;
-    machine.whileStarting = () => put("quota/default", { namespace: "default", pins: 1 });
+    machine.whileStarting = () => putSigned("quota/default", { namespace: "default", pins: 1 });
     await machine.restart();
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("RESOURCE_EXHAUSTED");
     machine.alarms = async () => ["under-voltage"];
-    machine.whileStarting = () => put("policy", policy);
+    machine.whileStarting = () => putSigned("policy", policy);
     await machine.restart();
     expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
     machine.alarms = async () => [];
     await machine.finish(machine.owner.clear(undefined, originOf()));
     expect(await machine.write(motor, "high")).toBe("ok");
-    machine.whileStarting = () => put("stop/stop-of-all", stopOfAll());
+    machine.whileStarting = () => putSigned("stop/stop-of-all", stopOfAll());
     await machine.restart();
     expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
   });

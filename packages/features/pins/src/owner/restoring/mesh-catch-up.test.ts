@@ -1,0 +1,53 @@
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { describe, expect, it } from "vitest";
+import { catchUpWithMesh } from "./mesh-catch-up.ts";
+
+function startWaiting(otherMembers: readonly string[]) {
+  const clock = new VirtualClock();
+  const syncedPeers = new Set<string>();
+  const listeners = new Set<() => void>();
+  const observeSyncedPeers = (listener: () => void) => {
+    listeners.add(listener);
+    return () => void listeners.delete(listener);
+  };
+  const abort = new AbortController();
+  const startMs = clock.monotonic();
+  const components = {
+    clock,
+    documents: { syncedPeers, observeSyncedPeers },
+    otherMembers: () => otherMembers,
+  };
+  const result = catchUpWithMesh(components, 5_000, abort.signal).then((isAnswered) => ({
+    isAnswered,
+    afterMs: clock.monotonic() - startMs,
+  }));
+  const answer = (node: string, afterMs: number) =>
+    clock.setTimer(() => {
+      syncedPeers.add(node);
+      for (const listener of listeners) listener();
+    }, afterMs);
+  return { abort, answer, clock, listeners, result };
+}
+
+describe("catching up with the mesh", () => {
+  it.each<[string, Record<string, number | null>, boolean, number]>([
+    ["at once on a node that is alone", {}, true, 0],
+    ["when all have answered", { a: 200, b: 700 }, true, 700],
+    ["a second after the first answer", { a: 200, b: 700, c: null }, true, 1_200],
+    ["at the deadline despite a late answer", { a: 4_900, b: null }, true, 5_000],
+    ["at the deadline if nobody answers", { a: null }, false, 5_000],
+  ])("ends %s", async (_, answers, isAnswered, afterMs) => {
+    const { answer, clock, listeners, result } = startWaiting(Object.keys(answers));
+    for (const [node, delayMs] of Object.entries(answers)) if (delayMs !== null) answer(node, delayMs);
+    await Promise.resolve();
+    await clock.advance(10_000);
+    expect(await result).toEqual({ isAnswered, afterMs });
+    expect(listeners.size).toBe(0);
+  });
+
+  it("ends when the peer stops", async () => {
+    const { abort, result } = startWaiting(["a"]);
+    abort.abort(new Error("stopped"));
+    await expect(result).rejects.toThrow("stopped");
+  });
+});

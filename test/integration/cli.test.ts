@@ -159,7 +159,15 @@ describe("pictl", () => {
       code: 0,
       stdout: expect.stringContaining(`unix:${username}`),
     });
+    expect(await asMember("pins", "write", "pi-a", "GPIO27", "off")).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("low"),
+    });
     expect((await asMember("pins", "release", "pi-a", "GPIO27")).code).toBe(0);
+    expect((await asMember("pins", "write", "pi-a", "GPIO13", "50%")).code).toBe(0);
+    const off = await asMember("pins", "write", "pi-a", "GPIO13", "off", "-o", "json");
+    expect(JSON.parse(off.stdout)).toMatchObject({ observed: { value: { dutyCycle: 0 } } });
+    expect((await asMember("pins", "release", "pi-a", "GPIO13")).code).toBe(0);
     for (const command of [
       ["pins", "write", "kitchen", "GPIO27", "high"],
       ["logs", "kitchen"],

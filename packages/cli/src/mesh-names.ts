@@ -14,11 +14,12 @@ import type { Terminal } from "./terminal.ts";
 const NODE_ID = /^(12D3KooW[1-9A-HJ-NP-Za-km-z]{44}|manual-[0-9a-f-]{36})$/;
 
 export interface Connected {
-  readonly client: Pick<Client, "call" | "gpio" | "nodes">;
+  readonly client: Pick<Client, "call" | "gpio" | "nodes" | "session">;
+  /** Empty without a login: only the node knows what it calls a Unix user. */
   readonly userName: string;
 }
 
-export type Reservation = Pick<GpioView, "id" | "token">;
+export type Reservation = Pick<GpioView, "id" | "token"> & Partial<Pick<GpioView, "mode">>;
 
 /** Port: finds by name what programs call by an id. */
 export interface Names {
@@ -70,7 +71,7 @@ export class MeshNames implements Names {
   }
 
   async reservation(text: string, value?: GpioValue): Promise<Reservation> {
-    const { client, userName } = await this.#connected();
+    const { client } = await this.#connected();
     const end = text.lastIndexOf("/");
     if (end < 0) return client.gpio.get(text);
     const name = text.slice(0, end);
@@ -78,6 +79,7 @@ export class MeshNames implements Names {
     const node = await this.node(name);
     const { items } = await client.gpio.list({ node, resource });
     const held = items.filter(({ state }) => state === "granted");
+    const userName = held.length === 0 ? undefined : await this.#userName();
     const own = held.find(({ holder }) => holder.userName === userName);
     if (own !== undefined) return own;
     const [other] = held;
@@ -91,5 +93,10 @@ export class MeshNames implements Names {
       `You hold ${resource} of ${name} now, until: pictl pins release ${name} ${resource}\n`,
     );
     return made;
+  }
+
+  async #userName(): Promise<string | undefined> {
+    const { client, userName } = await this.#connected();
+    return userName === "" ? (await client.session.status()).principal?.userName : userName;
   }
 }

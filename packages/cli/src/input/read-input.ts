@@ -64,7 +64,12 @@ export async function readInput(
     } else if (field.secret === "file") {
       put(input, field.path, await readText(String(given[0]), helpers.terminal));
     } else if (field.type.kind === "reservation") {
-      const { id, token } = await helpers.names.reservation(pinOf(given), value && pinValueIn(input, value));
+      const wanted = value && pinValueIn(input, value);
+      const { id, mode, token } = await helpers.names.reservation(pinOf(given), wanted);
+      // "off" has to work on a pin that was switched on with a duty cycle.
+      if (value !== undefined && wanted !== undefined && "level" in wanted && mode?.kind === "pwm") {
+        put(input, value.path, { dutyCycle: wanted.level === "high" ? 1 : 0 });
+      }
       // The user would have to look it up.
       if (token !== null) input["token"] ??= token;
       put(input, field.path, id);

@@ -108,7 +108,11 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await expectAccessible(setup, "the form that restores");
     await form.getByLabel("Key of the emergency kit").fill(/AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "");
     await form.getByRole("button", { name: "Restore mesh" }).click();
-    // The only node of the mesh is this one now.
+    // Not even the only node of a backup is replaced unasked.
+    await setup.getByRole("button", { name: "Replace", exact: true }).click({ timeout: 60_000 });
+    const replacement = setup.getByRole("dialog", { name: "Replace pi-a" });
+    await replacement.getByLabel("Machine that takes its place").selectOption({ label: "fresh" });
+    await replacement.getByRole("button", { name: "Replace", exact: true }).click();
     await setup.getByRole("link", { name: "pi-a" }).first().waitFor({ timeout: 60_000 });
   }, 240_000);
 });

@@ -234,7 +234,7 @@ describe("a mesh of which a backup and the kit are left", () => {
   }, 120_000);
 
   it("can be had by an admin who has forgotten their password, beside the one that was restored before", async () => {
-    const fresh = await startUnclaimed("third");
+    const fresh = await startUnclaimed("pi-a");
     const code = await setupCodeIn(fresh.dataDirectory);
     const password = "a-password-that-is-new";
     const request = {
@@ -243,7 +243,6 @@ describe("a mesh of which a backup and the kit are left", () => {
       key: kit,
       userName: "admin",
       newPassword: password,
-      replaces: null,
     };
     expect(await fresh.send("POST", "/api/v1/setup/restore", request)).toMatchObject({ status: 201 });
     await becomesMember((path, init) => fresh.request(path, init));
@@ -254,6 +253,8 @@ describe("a mesh of which a backup and the kit are left", () => {
     const isTaken = async () =>
       ((await fresh.request("/api/v1/backups", { headers })).body as BackupList).restoredFrom !== null;
     await waitFor("all is taken over", isTaken, SOON);
+    // It has the name of a saved node, but nobody has said that it replaces that one.
+    expect((await fresh.request("/api/v1/gpio", { headers })).body).toMatchObject({ items: [] });
     await fresh.kill("SIGKILL");
     const again = await fresh.again();
     cleanup.peer(again);

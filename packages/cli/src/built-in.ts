@@ -34,6 +34,10 @@ Usage: pictl login [ADDRESS] [--FLAG VALUE ...]
 The environment variable PICTL_PASSWORD holds the password for scripts.
 `;
 
+const NOTHING_REPLACED = `This machine has not replaced any node of the backup, so it drives no outputs.
+If it is wired like one of them, give it that node's name and reservations: pictl backups replace-node --help
+`;
+
 const RESTORE_HELP = `Make a mesh of a backup, on a node that is not set up yet.
 
 Usage: pictl restore FILE [--FLAG VALUE ...]
@@ -41,7 +45,7 @@ Usage: pictl restore FILE [--FLAG VALUE ...]
   --node ADDRESS             this machine's own when left out
   --user NAME                an admin of the mesh; asked for when left out
   --forgotten                the admin's password is forgotten: the one that you enter is a new one
-  --replaces NAME            the node of the backup whose name, labels and reservations this one gets
+  --replaces NAME            the node of the backup whose name, labels and reservations this one gets; default: none
   --kit FILE                 with the key of the emergency kit; asked for when left out
   --code-file FILE           with the set-up code of the node; asked for when left out
 
@@ -109,6 +113,7 @@ const builtIns: Readonly<Record<string, BuiltIn>> = {
       environment,
     );
     environment.terminal.note("The mesh is restored. Log in with: pictl login\n");
+    if (text("replaces") === undefined) environment.terminal.note(NOTHING_REPLACED);
   },
   async logout(args, { env, terminal }) {
     const file = settingsFile(env);

@@ -130,7 +130,7 @@ export async function createUnclaimedStage(config: Config, context: StageContext
   const restore = async (request: RestoreRequest) => {
     const { restoreMesh } = await import("../wiring/backups/restore-mesh.ts");
     const components = { ...founding, signer: selfReportSigner(privateKey), now };
-    return restoreMesh(components, request, { dataDirectory: config.dataDir, nodeName: config.name });
+    return restoreMesh(components, request, { dataDirectory: config.dataDir });
   };
   const setup: SetupUseCases = {
     ...node.setup,

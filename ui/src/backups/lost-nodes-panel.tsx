@@ -27,8 +27,9 @@ export function LostNodesPanel({ list, onChange }: BackupsProperties) {
   return (
     <Panel title="Nodes to replace">
       <p>
-        This mesh was restored from a backup of {formatMoment(restoredFrom.madeAt)}. Add your Raspberry Pis as
-        new nodes, then say whose place each one takes: it gets the name, labels and reservations.
+        This mesh was restored from a backup of {formatMoment(restoredFrom.madeAt)}. Add your other Raspberry
+        Pis as new nodes. Then choose the machine that replaces each node, including this one: it gets the
+        node’s name, labels and reservations.
       </p>
       <ListTable
         label="Nodes to replace"
@@ -65,7 +66,7 @@ function ReplaceDialog({ node, onDone, onClose }: DialogProperties) {
   const machines = useNodes().filter(
     ({ kind, membership }) => kind === "peer" && membership.state === "alive",
   );
-  const [machine, setMachine] = useState(machines.at(-1)?.id ?? "");
+  const [machine, setMachine] = useState("");
   const [result, setResult] = useState<ReplacementResult | null>(null);
   const name = node.displayName ?? node.name;
   return (
@@ -91,10 +92,16 @@ function ReplaceDialog({ node, onDone, onClose }: DialogProperties) {
         label="Machine that takes its place"
         value={machine}
         onChange={setMachine}
-        choices={machines.map((each) => [each.id, each.displayName ?? each.name] as const)}
+        choices={[
+          ["", "Choose a machine"],
+          ...machines.map((each) => [each.id, each.displayName ?? each.name] as const),
+        ]}
         name="node"
       />
-      <p>It is renamed to {name}. Outputs begin with the value that they were reserved with.</p>
+      <p>
+        It is renamed to {name}. Its outputs are driven at once, with their initial values, so make sure that
+        it is wired like {name}.
+      </p>
       {result !== null && (
         <div class="warning" role="status">
           <p>

@@ -11,6 +11,7 @@ import { Checkbox, Field, FileField, PasswordField, useDraft } from "../forms/fi
 import { Form, Lockout, useLocked } from "../forms/form.tsx";
 import { NewPassword, newPasswordProblem } from "../forms/new-password.tsx";
 import { useSubmission } from "../forms/submission.tsx";
+import { navigate } from "../route/location.ts";
 import { browserClock } from "../time/page-clock.ts";
 import { CodeField } from "./code-field.tsx";
 import { codeInAddress } from "./code-in-address.ts";
@@ -116,6 +117,8 @@ export function RestoreForm() {
       ...(isForgotten ? { newPassword: entry.password } : { password }),
     };
     await identity.restore(parseInput(restoreRequestSchema, request, "restore"));
+    // That page asks which node this machine replaces.
+    navigate("backups");
   };
   return (
     <Form

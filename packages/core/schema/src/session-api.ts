@@ -47,8 +47,8 @@ export const restoreRequestSchema = z
       .nullable()
       .optional()
       .describe(
-        "Name of the node whose place this one takes, with its name, labels and reservations; null for none. Left out: the " +
-          "one that has this node's name, or the only one there is",
+        "Name of the node whose place this one takes, with its name, labels and reservations; its outputs are then " +
+          "driven here. Left out or null: none, and you choose later",
       ),
   })
   .refine(({ newPassword, password }) => (newPassword === undefined) !== (password === undefined), {

@@ -37,8 +37,6 @@ export interface RestoreMeshComponents {
 
 export interface RestoreMeshOptions {
   readonly dataDirectory: string;
-  /** What this machine calls itself. */
-  readonly nodeName: string;
 }
 
 /**
@@ -50,13 +48,13 @@ export interface RestoreMeshOptions {
 export async function restoreMesh(
   components: RestoreMeshComponents,
   request: Omit<RestoreRequest, "code">,
-  { dataDirectory, nodeName }: RestoreMeshOptions,
+  { dataDirectory }: RestoreMeshOptions,
 ): Promise<string> {
   const { createRoot, hasher, nodeKey, now, signFirst, store } = components;
   const opened = await openBackup(request.backup, await readAgeKey(request.key));
   const saved = verified(opened, components.signer);
   const { about, content } = opened;
-  const replaces = replacedNode(opened, request.replaces, nodeName);
+  const replaces = replacedNode(opened, request.replaces);
   const { displayName, name } = about.mesh;
   const root = await createRoot(name);
   try {
@@ -122,16 +120,18 @@ function verified(
   }
 }
 
-/** Whose place this machine takes. @throws MeshError INVALID_ARGUMENT naming `replaces` */
+/**
+ * The node that this machine replaces. It is never guessed: a replacement drives that node's outputs, and a matching
+ * name says nothing about the wiring, because all stock Pis have the same one.
+ *
+ * @throws MeshError INVALID_ARGUMENT naming `replaces`
+ */
 function replacedNode(
   { content: { nodes } }: OpenedBackup,
   wanted: string | null | undefined,
-  nodeName: string,
 ): string | null {
   const names = nodes.map(({ name }) => name);
-  if (wanted === null) return null;
-  if (wanted === undefined)
-    return names.find((name) => name === nodeName) ?? (names.length === 1 ? (names[0] ?? null) : null);
+  if (wanted === null || wanted === undefined) return null;
   if (names.includes(wanted)) return wanted;
   const message = `must be a node of the backup: ${names.slice(0, 20).join(", ")}`;
   throw fieldError("Cannot restore the mesh: replaces", "replaces", message);

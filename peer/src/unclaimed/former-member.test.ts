@@ -1,43 +1,47 @@
-import type { FirewallRules, SharedAddress } from "@pi-controller/hosts";
-import { silentLogger, startAll } from "@pi-controller/runtime";
+import type { FirewallRules } from "@pi-controller/hosts";
+import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { formerMember } from "./former-member.ts";
 
-const opening = (what: string, port: number, from: string[] | null = null) => ({
-  what,
-  protocol: "tcp" as const,
-  ports: [port, port] as [number, number],
-  from,
-});
+const rules: FirewallRules = { settings: { ports: ["443/tcp"], nodePorts: false }, openings: [], pods: [] };
 
-it("a node that has left its mesh keeps its firewall, stays in reach, and gives up the mesh's address", async () => {
-  const kubelet = opening("Kubelet", 10_250, ["192.168.1.21"]);
-  let kept: FirewallRules = {
-    settings: { ports: ["443/tcp"], nodePorts: false },
-    openings: [opening("Web UI and API", 8_080), opening("SSH", 22), kubelet],
-    pods: ["10.42.0.0/16"],
-  };
-  const addresses: (SharedAddress | null)[] = [];
+/** @returns what root was asked to do within a minute */
+async function actsOn(machine: { kept: FirewallRules | null; sharesAddress: boolean; failures: number }) {
+  const acts: string[] = [];
   const clock = new VirtualClock();
   const host = {
-    firewall: async () => ({ kept, trying: null }),
-    changeFirewall: async (rules: FirewallRules) => {
-      kept = rules;
+    firewall: async () => ({ kept: machine.kept, trying: null }),
+    async removeFirewall() {
+      acts.push("remove firewall");
+      if (machine.failures-- > 0) throw new Error("The helper does not answer");
+      machine.kept = null;
     },
-    listeners: async () => [{ protocol: "tcp" as const, port: 2_222, program: "sshd" }],
-    sharesAddress: async () => addresses.length === 0,
-    shareAddress: async (address: SharedAddress | null) => void addresses.push(address),
+    sharesAddress: async () => machine.sharesAddress,
+    async shareAddress() {
+      acts.push("give up address");
+      machine.sharesAddress = false;
+    },
   };
-  const ports = () => ({ port: 9_000, meshPort: 4_101 });
-  const config = { allowFrom: [], listen: ["0.0.0.0"], mdns: false };
-  await startAll(
-    formerMember({ clock, host, logger: silentLogger, ports }, config),
-    new AbortController().signal,
-  );
-  await clock.advance(30_000);
-  const { openings, pods, settings } = kept;
-  expect(openings.map(({ ports: opened }) => opened?.[0])).toEqual([9_000, 4_101, 22, 2_222, 443, 10_250]);
-  expect([openings.at(-1), pods, settings.ports]).toEqual([kubelet, ["10.42.0.0/16"], ["443/tcp"]]);
-  expect(addresses).toEqual([null]);
+  const service = formerMember({ clock, host, logger: silentLogger });
+  await service.start(new AbortController().signal);
+  await clock.advance(60_000);
+  await service.stop();
+  return acts;
+}
+
+describe("a node that belongs to no mesh", () => {
+  it("removes the firewall and gives up the virtual address of its former mesh", async () => {
+    const acts = await actsOn({ kept: rules, sharesAddress: true, failures: 0 });
+    expect(acts).toEqual(["remove firewall", "give up address"]);
+  });
+
+  it("retries what failed", async () => {
+    const acts = await actsOn({ kept: rules, sharesAddress: true, failures: 1 });
+    expect(acts).toEqual(["remove firewall", "give up address", "remove firewall"]);
+  });
+
+  it("asks nothing of root if there is nothing to remove", async () => {
+    expect(await actsOn({ kept: null, sharesAddress: false, failures: 0 })).toEqual([]);
+  });
 });

@@ -1,35 +1,47 @@
-import { RulesFollower, rulesOfFormerMember } from "@pi-controller/firewall";
 import type { Host } from "@pi-controller/hosts";
-import { backgroundService, type Clock, type Logger, repeat, type Service } from "@pi-controller/runtime";
-import type { Config } from "../config/config.ts";
-import { portsForOthers } from "../network/addresses.ts";
+import {
+  backgroundService,
+  type Clock,
+  type Logger,
+  type Service,
+  SingleTimer,
+} from "@pi-controller/runtime";
 
 export interface FormerMemberComponents {
-  readonly host: Pick<Host, "changeFirewall" | "firewall" | "listeners" | "shareAddress" | "sharesAddress">;
-  readonly ports: () => Parameters<typeof portsForOthers>[1];
+  readonly host: Pick<Host, "firewall" | "removeFirewall" | "shareAddress" | "sharesAddress">;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-const LOOK_MS = 10_000;
+const RETRY_MS = 10_000;
 
 /**
- * What becomes of what a mesh had set up on a machine that has left it. It gives up the mesh's address. Its firewall stays, since nobody may open a machine by
- * revoking it, and goes on following its own ports, so that its page and SSH are in reach.
+ * Removes what a mesh had set up on a machine that no longer belongs to it: the firewall and the virtual address. Nobody
+ * could manage them any more, and stale rules would block the machine's next use. Retries until both are gone.
  */
-export function formerMember(
-  { clock, host, logger, ports }: FormerMemberComponents,
-  config: Pick<Config, "allowFrom" | "listen" | "mdns">,
-): readonly Service[] {
-  const rules: ConstructorParameters<typeof RulesFollower>[0]["rules"] = (kept, sshPorts) =>
-    rulesOfFormerMember(kept, portsForOthers(config, ports()), sshPorts);
-  const giveUp = async () => {
+export function formerMember({ clock, host, logger }: FormerMemberComponents): Service {
+  const removeFirewall = async () => {
+    const { kept, trying } = await host.firewall();
+    if (kept === null && trying === null) return;
+    await host.removeFirewall();
+    logger.warn({}, "This machine belongs to no mesh any more, so its firewall was removed");
+  };
+  const giveUpAddress = async () => {
     if (await host.sharesAddress()) await host.shareAddress(null);
   };
-  const onError = (error: unknown) =>
-    logger.warn({ error }, "This machine still shares the address of a mesh that it has left");
-  const address = backgroundService("address of the former mesh", (subscriptions) =>
-    subscriptions.add(repeat(clock, LOOK_MS, giveUp, onError)),
-  );
-  return [new RulesFollower({ clock, host, logger, rules }), address];
+  return backgroundService("cleanup after the former mesh", (subscriptions) => {
+    let isStopped = false;
+    const timer = new SingleTimer(clock, () => void cleanUp());
+    async function cleanUp(): Promise<void> {
+      const results = await Promise.allSettled([removeFirewall(), giveUpAddress()]);
+      const error: unknown = results.find((result) => result.status === "rejected")?.reason;
+      if (error === undefined || isStopped) return;
+      logger.warn({ error }, "Could not remove the former mesh's firewall or virtual address; trying again");
+      timer.set(RETRY_MS);
+    }
+    subscriptions.add(timer, () => {
+      isStopped = true;
+    });
+    void cleanUp();
+  });
 }

@@ -152,7 +152,7 @@ export async function createUnclaimedStage(config: Config, context: StageContext
     certificates,
     node,
     api,
-    ...(isSimulated(config) ? [] : formerMember({ ...component("peer"), host: helperHost(), ports }, config)),
+    ...(isSimulated(config) ? [] : [formerMember({ ...component("peer"), host: helperHost() })]),
     ...(multicast === undefined
       ? []
       : [

@@ -6,7 +6,7 @@ export interface RulesFollowerComponents {
   /** What the rules should be now. */
   readonly rules: (kept: FirewallRules, sshPorts: readonly number[]) => FirewallRules;
   /** Called each time that the rules are as they should be. */
-  readonly onLooked?: () => Promise<void>;
+  readonly onLooked: () => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -76,7 +76,7 @@ export class RulesFollower implements Service {
     try {
       const { kept, trying } = await host.firewall();
       if (kept !== null && trying === null) await this.#apply(kept);
-      await onLooked?.();
+      await onLooked();
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing) logger.warn({ error }, "The firewall does not follow what this node uses");

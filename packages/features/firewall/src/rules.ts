@@ -28,11 +28,6 @@ export interface ClusterPlace {
 }
 
 const SSH = 22;
-const PAGE = "Web UI and API";
-const OTHER_NODES = "Other nodes of the mesh";
-const MDNS = "Finding nodes (mDNS)";
-const SSH_NAME = "SSH";
-const ADDED = "Added by an admin";
 
 /** Pure: what the firewall of a node has to let in. @param sshPorts where sshd listens */
 export function rulesFor(
@@ -44,10 +39,10 @@ export function rulesFor(
   return {
     settings,
     openings: [
-      ...(page === null ? [] : [open(PAGE, "tcp", page.port, page.from)]),
-      open(OTHER_NODES, "tcp", meshPort),
-      ...(mdns ? [open(MDNS, "udp", 5_353)] : []),
-      ...[...new Set([SSH, ...sshPorts])].map((port) => open(SSH_NAME, "tcp", port)),
+      ...(page === null ? [] : [open("Web UI and API", "tcp", page.port, page.from)]),
+      open("Other nodes of the mesh", "tcp", meshPort),
+      ...(mdns ? [open("Finding nodes (mDNS)", "udp", 5_353)] : []),
+      ...[...new Set([SSH, ...sshPorts])].map((port) => open("SSH", "tcp", port)),
       ...(addressPeers.length === 0
         ? []
         : [
@@ -61,28 +56,11 @@ export function rulesFor(
       ...(cluster === null ? [] : clusterOpenings(cluster, settings)),
       ...settings.ports.map((added): Opening => {
         const protocol = added.endsWith("udp") ? "udp" : "tcp";
-        return { what: ADDED, protocol, ports: portsOf(added), from: null };
+        return { what: "Added by an admin", protocol, ports: portsOf(added), from: null };
       }),
     ],
     pods: cluster === null ? [] : [cluster.podCidr],
   };
-}
-
-/** Of what changes with the node itself, whatever others do. */
-const OWN_OPENINGS: ReadonlySet<string> = new Set([PAGE, OTHER_NODES, MDNS, SSH_NAME, ADDED]);
-
-/**
- * Pure: the rules of a node that has left its mesh, after those that it had. What it was told of Kubernetes stands: nobody tells it of changes, and K3s may
- * still run.
- */
-export function rulesOfFormerMember(
-  { openings, pods, settings }: FirewallRules,
-  network: Pick<UsedNetwork, "page" | "meshPort" | "mdns">,
-  sshPorts: readonly number[],
-): FirewallRules {
-  const own = rulesFor(settings, { ...network, cluster: null, addressPeers: [] }, sshPorts);
-  const others = openings.filter(({ protocol, what }) => protocol !== "vrrp" && !OWN_OPENINGS.has(what));
-  return { settings, openings: [...own.openings, ...others], pods };
 }
 
 /** As K3s documents them ("Inbound Rules for K3s Nodes"). */

@@ -59,6 +59,10 @@ describe("two machines with one identity", () => {
           { withinMs: FOUND_WITHIN_MS },
         );
       }
+      for (const peer of [first, second]) {
+        const { body } = await peer.request("/api/v1/events?type=security.identity.duplicated");
+        expect(body).toMatchObject({ items: [{ node }] });
+      }
       for (const peer of [first, original, copy]) {
         expect(await codeOf(drive(clientOf(peer), pump, "low"))).toBe("FAILED_PRECONDITION");
         expect(await codeOf(reserveOutput(clientOf(peer), node, "GPIO22"))).toBe("FAILED_PRECONDITION");

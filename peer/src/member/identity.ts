@@ -60,6 +60,12 @@ export function createMemberIdentity(
         const hostNames = others.map(({ hostName }) => hostName);
         core().events.emit("security.identity.duplicated", { node: self, data: { hostNames } });
       },
+      // Each node logs this itself, from the proof: gossip from two machines with one identity is unreliable.
+      onFound({ machines, node }) {
+        if (node === self) return;
+        const hostNames = machines.map(({ hostName }) => hostName);
+        core().events.emit("security.identity.duplicated", { node, data: { hostNames } });
+      },
       onSettled(outcome) {
         if (outcome === "kept") onSettled({ kind: "again" });
         else

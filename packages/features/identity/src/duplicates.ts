@@ -42,6 +42,8 @@ export interface DuplicatesComponents {
   readonly signer: Pick<SelfReportSigner, "verify">;
   /** Whether somebody who may revoke the node has signed this. */
   readonly isSigned: (signature: string, digest: string, node: NodeId) => Promise<boolean>;
+  /** Called once when this peer learns that a node runs on several machines. */
+  readonly onFound: (duplicate: Duplicate) => void;
   /** Time that members agree on, in ms since 1970. */
   readonly now: () => number;
   readonly clock: Clock;
@@ -55,7 +57,7 @@ export type Duplicates = ReturnType<typeof createDuplicates>;
  * document, so both count only as far as they are proven: the one by the node's key, the other by an admin.
  */
 export function createDuplicates(components: DuplicatesComponents) {
-  const { mesh, signer, isSigned, now, clock, logger } = components;
+  const { mesh, signer, isSigned, onFound, now, clock, logger } = components;
   const proofs = () => mesh().collection(duplicatedIdentitiesCollection);
   const decisions = () => mesh().collection(dismissedMachinesCollection);
   const changes = new Emitter<void>((error) =>
@@ -179,7 +181,9 @@ export function createDuplicates(components: DuplicatesComponents) {
     const isKnown =
       known?.machines.every(({ run }) => machines.some((machine) => machine.run === run)) ?? false;
     if (isKnown && countPlaced(known?.machines) >= countPlaced(machines)) return false;
-    duplicates.set(node, { node, machines, signs });
+    const duplicate = { node, machines, signs };
+    duplicates.set(node, duplicate);
+    if (known === undefined) onFound(duplicate);
     return true;
   }
 

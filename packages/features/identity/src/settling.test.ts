@@ -97,6 +97,7 @@ describe("two machines with one identity that only see each other", () => {
         confirm: async (password) => {
           if (password !== "right") throw new MeshError("UNAUTHENTICATED", "Wrong password");
         },
+        onFound: () => {},
         onContested: () => void told.push("contested"),
         onSettled: (outcome) => void told.push(outcome),
         now: () => clock.now(),

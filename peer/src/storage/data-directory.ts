@@ -29,6 +29,8 @@ export const FILES = "files";
 export const RESTORED = "restored.json";
 /** What this node needs to write to the places that it copies backups to, sealed. */
 export const TARGETS = "backup-targets";
+/** The backup schedule that this node has accepted, sealed. */
+export const SCHEDULE = "backup-schedule";
 /** Keys of backups of clusters that this node is restoring, sealed. */
 export const CLUSTER_KEYS = "cluster-keys";
 /** What is in such backups, while it is looked at or on its way to K3s. */
@@ -61,6 +63,7 @@ export const KEPT = [
   FILES,
   RESTORED,
   TARGETS,
+  SCHEDULE,
   CLUSTER_KEYS,
   CLUSTER_DATA,
   ACCEPTED,

@@ -38,17 +38,20 @@ import type {
 import { MESH, restorationCollection } from "./records.ts";
 import { restorePart } from "./restore-part.ts";
 import { TakeRestored, type TakeRestoredComponents } from "./restored.ts";
-import { Schedule } from "./schedule.ts";
+import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import type { Vault } from "./sealed-map.ts";
 import { TargetSecrets, Targets } from "./targets/targets.ts";
 import { Upkeep } from "./upkeep.ts";
 import { problemOf } from "./upkeep-rules.ts";
 
 const FETCH_WITHIN_MS = 30_000;
+const MAY_UPDATE: Access = { verb: "update", resource: "backups" };
 const MAY_DELETE: Access = { verb: "delete", resource: "backups" };
 
 /** What backups need of the rest of the peer, all of which they save. */
-export interface BackupsPorts extends Pick<TakeRestoredComponents, "putBack"> {
+export interface BackupsPorts
+  extends Pick<TakeRestoredComponents, "putBack">,
+    Pick<ScheduleComponents, "meshSync"> {
   readonly source: MeshSource;
   readonly parts: MeshParts;
   readonly clusters: Pick<ClusterSource, "inTurn">;
@@ -70,6 +73,8 @@ export interface BackupsOptions extends ClusterBackupsOptions {
   readonly restoredPath: string;
   /** Where a node keeps what it needs to write to its targets. */
   readonly targetsPath: string;
+  /** Where a node keeps the schedule that it has accepted. */
+  readonly schedulePath: string;
 }
 
 export interface BackupsFeature extends Feature {
@@ -99,7 +104,10 @@ export function backupsFeature(
   const deleted = new DeletedBackups({ ...components, documentOf, mesh, own });
   const directory = new Directory({ ...components, deleted, documentOf });
   const kit = new EmergencyKit({ ...components, mesh, own });
-  const schedule = new Schedule({ mesh });
+  const schedule = new Schedule(
+    { ...components, isSigned: signatures.current(MAY_UPDATE) },
+    { path: options.schedulePath },
+  );
   const lostNodes = new LostNodes({ ...components, mesh });
   const maker = new MakeBackups(
     { ...components, own, kit, schedule, onTried: () => upkeep.checkSoon() },
@@ -174,7 +182,7 @@ export function backupsFeature(
         restorePart({ ...components, directory }, asked, context),
       ),
       implement(createKit, ({ password }, context) => kit.create(password, context)),
-      implement(scheduleBackups, (wanted) => schedule.set(wanted)),
+      implement(scheduleBackups, (wanted, context) => schedule.set(wanted, context)),
       implement(replaceLostNode, async ({ lostNode }, { correlationId }) => {
         await arriving(clock, () => lostNodes.all().find(({ name }) => name === lostNode));
         return lostNodes.replaceWithSelf(lostNode, correlationId);
@@ -194,7 +202,8 @@ export function backupsFeature(
     uploads: clusters.uploads,
     clusters: restores,
     services: [
-      new TakeRestored({ ...components, mesh, lostNodes }, { path: options.restoredPath }),
+      schedule,
+      new TakeRestored({ ...components, mesh, lostNodes, schedule }, { path: options.restoredPath }),
       { name: "backup targets", start: () => secrets.load(), stop: async () => {} },
       { name: "backup trials", start: () => maker.start(), stop: () => maker.stop() },
       upkeep,

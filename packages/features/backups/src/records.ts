@@ -31,7 +31,21 @@ export function kitDigest({ recipient }: { readonly recipient: string }): string
     .digest("hex");
 }
 
+/** Unsigned: earlier releases read and write only this one. */
 export const scheduleCollection = defineCollection({ name: "backup-schedule", schema: backupScheduleSchema });
+
+export const versionedScheduleSchema = z.object({
+  schedule: backupScheduleSchema,
+  /** The higher one wins, so that nobody can bring back an earlier schedule. */
+  version: z.int().nonnegative(),
+});
+export type VersionedSchedule = z.infer<typeof versionedScheduleSchema>;
+const signedScheduleSchema = versionedScheduleSchema.extend({ signature: z.string().max(8_192) });
+export type SignedSchedule = z.infer<typeof signedScheduleSchema>;
+export const signedScheduleCollection = defineCollection({
+  name: "signed-backup-schedule",
+  schema: signedScheduleSchema,
+});
 
 /** A backup: key `backups/<id>` of the document of the node that made it. */
 export const backupRecordSchema = z.object({

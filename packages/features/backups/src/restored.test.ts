@@ -28,6 +28,7 @@ it("takes nothing of a restore that was cut off into the mesh that a node joined
       mesh: { transact: never } as unknown as WritableDocument,
       source: { describe: () => ({ id: "the one that it joined", name: "home" }) },
       lostNodes: { replaceWithSelf: never },
+      schedule: { restore: never },
       putBack: async () => {
         isAsked = true;
       },

@@ -14,8 +14,8 @@ import {
   MESH,
   restorationCollection,
   restorationSchema,
-  scheduleCollection,
 } from "./records.ts";
+import type { Schedule } from "./schedule.ts";
 
 /**
  * What a node that was set up from a backup has still to take over, once it runs as a member. Who may do what is in its
@@ -44,6 +44,7 @@ export interface TakeRestoredComponents {
   readonly mesh: WritableDocument;
   readonly source: Pick<MeshSource, "describe">;
   readonly lostNodes: Pick<LostNodes, "replaceWithSelf">;
+  readonly schedule: Pick<Schedule, "restore">;
   /** Puts what other features keep where they look for it. */
   readonly putBack: (what: Pick<Restored, "clusters" | "settings">) => Promise<void>;
   readonly clock: Clock;
@@ -109,8 +110,8 @@ export class TakeRestored implements Service {
         transaction.put(lostReservationsCollection, lostReservationKey(reservation), reservation);
       }
       transaction.put(kitCollection, MESH, kit);
-      transaction.put(scheduleCollection, MESH, schedule);
     });
+    await this.#components.schedule.restore(schedule);
     if (replaces !== null) await lostNodes.replaceWithSelf(replaces, "restore");
     await mesh.collection(restorationCollection).put(MESH, from);
     await rm(this.#path, { force: true });

@@ -1,23 +1,156 @@
-import type { WritableDocument } from "@pi-controller/document";
+import { hash } from "node:crypto";
+import { canonicalJson, type Documents } from "@pi-controller/document";
+import type { SignatureCheck } from "@pi-controller/feature";
+import type { CallContext } from "@pi-controller/procedures";
+import {
+  type Clock,
+  type Logger,
+  PatientChecks,
+  SerialQueue,
+  type Service,
+  Subscriptions,
+} from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
 import type { BackupSchedule } from "./contract/index.ts";
-import { MESH, scheduleCollection } from "./records.ts";
+import type { BackupNodes } from "./ports.ts";
+import {
+  MESH,
+  type SignedSchedule,
+  scheduleCollection,
+  signedScheduleCollection,
+  type VersionedSchedule,
+  versionedScheduleSchema,
+} from "./records.ts";
+import { SealedMap, type Vault } from "./sealed-map.ts";
 
 const defaultSchedule: BackupSchedule = { everyHours: 24, keep: 14 };
+/** A signature is verified as of the time when it was made, so it need not last. */
+const SIGNED_FOR_MS = 1_000;
 
-/** When the mesh is backed up. */
-export class Schedule {
-  readonly #mesh: WritableDocument;
+export interface ScheduleComponents {
+  readonly documents: Pick<Documents, "mesh">;
+  readonly meshSync: Pick<Documents, "synced" | "wasLost">;
+  readonly nodes: Pick<BackupNodes, "all">;
+  /** Whether a user who may change the schedule has signed a digest. */
+  readonly isSigned: SignatureCheck;
+  readonly vault: Vault;
+  readonly now: () => number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
 
-  constructor({ mesh }: { readonly mesh: WritableDocument }) {
-    this.#mesh = mesh;
+/**
+ * When the mesh is backed up. Any member can write to the mesh document, so each node follows the latest schedule that a
+ * user has signed, and keeps it in a file of its own. The unsigned record, which earlier releases use, can only add backups.
+ */
+export class Schedule implements Service {
+  readonly name = "backup schedule";
+  readonly #components: ScheduleComponents;
+  readonly #file: SealedMap<VersionedSchedule>;
+  readonly #checks: PatientChecks<SignedSchedule>;
+  readonly #queue = new SerialQueue();
+  readonly #subscriptions = new Subscriptions();
+  /** Version 0 is unsigned: what the mesh had when this node first looked. */
+  #accepted: VersionedSchedule = { schedule: defaultSchedule, version: 0 };
+
+  constructor(components: ScheduleComponents, { path }: { readonly path: string }) {
+    this.#components = components;
+    this.#file = new SealedMap(components, { path, schema: versionedScheduleSchema });
+    this.#checks = new PatientChecks({ clock: components.clock, look: () => void this.#check() });
+  }
+
+  async start(): Promise<void> {
+    const { documents, meshSync } = this.#components;
+    await this.#file.load();
+    const stored = this.#file.get(MESH);
+    if (stored === undefined) {
+      await this.#adoptUnsigned();
+      // A node that has just joined has an empty document until its first sync.
+      if (meshSync.wasLost) void meshSync.synced.then(() => this.#adoptUnsigned());
+    } else this.#accepted = stored;
+    this.#subscriptions.add(
+      documents.mesh.collection(signedScheduleCollection).observe(() => void this.#check()),
+    );
+    await this.#check();
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#checks.stop();
+    await this.#queue.run(async () => {});
   }
 
   current(): BackupSchedule {
-    return this.#mesh.collection(scheduleCollection).get(MESH) ?? defaultSchedule;
+    const { schedule } = this.#accepted;
+    return safestOf(schedule, this.#unsigned() ?? schedule);
   }
 
-  async set(schedule: BackupSchedule): Promise<BackupSchedule> {
-    await this.#mesh.collection(scheduleCollection).put(MESH, schedule);
+  /** @throws MeshError PERMISSION_DENIED if a login that cannot sign asks for fewer backups, and there are other members */
+  async set(schedule: BackupSchedule, author: Pick<CallContext, "signIntent">): Promise<BackupSchedule> {
+    const { documents, nodes, now } = this.#components;
+    const next = { schedule, version: Math.max(this.#accepted.version + 1, Math.floor(now())) };
+    const isAlone = nodes.all().length === 1;
+    const onlyAdds = canonicalJson(safestOf(this.#accepted.schedule, schedule)) === canonicalJson(schedule);
+    const signature = await author.signIntent(scheduleDigest(next), SIGNED_FOR_MS).catch((error: unknown) => {
+      if (error instanceof MeshError && (isAlone || onlyAdds)) return undefined;
+      throw error;
+    });
+    await documents.mesh.transact((transaction) => {
+      transaction.put(scheduleCollection, MESH, schedule);
+      if (signature !== undefined) transaction.put(signedScheduleCollection, MESH, { ...next, signature });
+    });
+    if (signature !== undefined || isAlone) await this.#accept(next);
     return schedule;
   }
+
+  /** Takes over the schedule of a backup, unless a user has set one since. */
+  async restore(schedule: BackupSchedule): Promise<void> {
+    if (this.#accepted.version > 0) return;
+    await this.#components.documents.mesh.collection(scheduleCollection).put(MESH, schedule);
+    await this.#adoptUnsigned();
+  }
+
+  #unsigned(): BackupSchedule | undefined {
+    return this.#components.documents.mesh.collection(scheduleCollection).get(MESH);
+  }
+
+  #adoptUnsigned(): Promise<void> {
+    return this.#accept({ schedule: this.#unsigned() ?? defaultSchedule, version: 0 });
+  }
+
+  async #check(): Promise<void> {
+    const { documents, isSigned } = this.#components;
+    const record = documents.mesh.collection(signedScheduleCollection).get(MESH);
+    if (record === undefined || record.version <= this.#accepted.version || !this.#checks.isDue(record))
+      return;
+    const { signature, ...signed } = record;
+    if (await isSigned(signature, scheduleDigest(signed))) await this.#accept(signed);
+    else this.#checks.failed(record);
+  }
+
+  /** Ignores an older version. Never rejects. */
+  async #accept(next: VersionedSchedule): Promise<void> {
+    if (next.version < this.#accepted.version) return;
+    this.#accepted = next;
+    if (canonicalJson(this.#file.get(MESH) ?? null) === canonicalJson(next)) return;
+    try {
+      await this.#queue.run(() => this.#file.set(MESH, this.#accepted));
+    } catch (error) {
+      this.#components.logger.warn({ error }, "Could not save the backup schedule");
+    }
+  }
+}
+
+/** The shorter interval and the larger number of backups. */
+function safestOf(one: BackupSchedule, other: BackupSchedule): BackupSchedule {
+  const intervals = [one.everyHours, other.everyHours].filter((hours) => hours !== null);
+  return {
+    everyHours: intervals.length === 0 ? null : Math.min(...intervals),
+    keep: Math.max(one.keep, other.keep),
+  };
+}
+
+/** What a user signs. @returns SHA-256, hexadecimal */
+function scheduleDigest({ schedule, version }: VersionedSchedule): string {
+  return hash("sha256", canonicalJson({ kind: "backup schedule", schedule, version }));
 }

@@ -7,7 +7,14 @@ import { MeshError } from "@pi-controller/schema";
 import { keepersOf, savedStatements } from "@pi-controller/trust";
 import type { Member } from "../../member/feature-context.ts";
 import { ownVault } from "../../member/own-seal.ts";
-import { CLUSTER_DATA, CLUSTER_KEYS, RESTORED, TARGETS, TRIAL } from "../../storage/data-directory.ts";
+import {
+  CLUSTER_DATA,
+  CLUSTER_KEYS,
+  RESTORED,
+  SCHEDULE,
+  TARGETS,
+  TRIAL,
+} from "../../storage/data-directory.ts";
 import { productVersion } from "../../version.ts";
 import { allNodes } from "../all-nodes.ts";
 import { kitAuthority } from "./kit-authority.ts";
@@ -25,6 +32,7 @@ export function backupsPorts(member: Member, clusters: Clusters["saved"]): Backu
     clusters,
     parts: meshParts({ calls: procedures, nodes: () => allNodes(nodes), verify }),
     wasMember: (node) => trust.view.members.has(node) || trust.view.revocations.has(node),
+    meshSync: documents,
     places: placesOf(member),
     async putBack({ clusters: records, settings }) {
       await putFirstSettings(documents.mesh, settings);
@@ -45,6 +53,7 @@ export function backupsOptions(dataDir: string): BackupsOptions {
   return {
     version: productVersion(),
     restoredPath: join(dataDir, RESTORED),
+    schedulePath: join(dataDir, SCHEDULE),
     targetsPath: join(dataDir, TARGETS),
     clusterKeysPath: join(dataDir, CLUSTER_KEYS),
     clusterDataPath: join(dataDir, CLUSTER_DATA),

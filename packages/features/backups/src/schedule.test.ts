@@ -1,0 +1,126 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Documents } from "@pi-controller/document";
+import { SimulatedDisk, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
+import { FilesMesh } from "@pi-controller/files/testing";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { MeshError } from "@pi-controller/schema";
+import { describe, expect, it, onTestFinished } from "vitest";
+import type { BackupSchedule } from "./contract/index.ts";
+import { MESH, scheduleCollection, signedScheduleCollection } from "./records.ts";
+import { Schedule } from "./schedule.ts";
+
+const DAILY = { everyHours: 24, keep: 14 };
+const HOURLY = { everyHours: 1, keep: 48 };
+const NEVER = { everyHours: null, keep: 2 };
+
+const admin = { signIntent: async (digest: string) => `ada/${digest}` };
+const withoutKey = {
+  signIntent: () => Promise.reject(new MeshError("PERMISSION_DENIED", "This login cannot sign")),
+};
+
+/** One mesh document, shared by any number of nodes. */
+async function startMesh(members: readonly string[] = ["a", "b"]) {
+  const clock = new VirtualClock();
+  const common = { clock, random: seededRandom(1), logger: silentLogger };
+  const disk = new SimulatedDisk(common);
+  const mesh = new FilesMesh();
+  const [peer] = await mesh.startMany(1);
+  if (peer === undefined) throw new Error("One was started");
+  const documents = new Documents({
+    network: peer.network,
+    gossip: peer.gossip,
+    ...common,
+    store: new SimulatedStore({ disk }),
+    clockPage: new SimulatedFile({ disk }, { name: "clocks" }),
+    reachablePeers: () => [],
+  });
+  await documents.start(new AbortController().signal);
+  const folder = mkdtempSync(join(tmpdir(), "schedule-"));
+  const running: Schedule[] = [];
+  onTestFinished(async () => {
+    for (const schedule of running) await schedule.stop();
+    await documents.stop();
+    await mesh.close();
+    rmSync(folder, { recursive: true });
+  });
+  const start = async (name: string, synced = new Promise<void>(() => {})) => {
+    const schedule = new Schedule(
+      {
+        ...common,
+        documents,
+        meshSync: { wasLost: true, synced },
+        nodes: { all: () => members },
+        isSigned: async (signature, digest) => signature === `ada/${digest}`,
+        vault: { seal: (text) => text, open: (text) => text },
+        now: () => clock.now(),
+      },
+      { path: join(folder, name) },
+    );
+    await schedule.start();
+    running.push(schedule);
+    return schedule;
+  };
+  const putUnsigned = (schedule: BackupSchedule) =>
+    documents.mesh.collection(scheduleCollection).put(MESH, schedule);
+  return { putUnsigned, signed: documents.mesh.collection(signedScheduleCollection), start };
+}
+
+describe("the backup schedule", () => {
+  it("is what a user has signed on any node", async () => {
+    const { start } = await startMesh();
+    const [one, other] = [await start("a"), await start("b")];
+    await one.set(NEVER, admin);
+    expect(one.current()).toEqual(NEVER);
+    await expect.poll(() => other.current()).toEqual(NEVER);
+  });
+
+  it("is not turned off or shortened by an unsigned or forged record, even after a restart", async () => {
+    const { putUnsigned, signed, start } = await startMesh();
+    const node = await start("a");
+    await putUnsigned(NEVER);
+    await signed.put(MESH, { schedule: NEVER, version: Number.MAX_SAFE_INTEGER, signature: "forged" });
+    await node.stop();
+    expect([node.current(), (await start("a")).current()]).toEqual([DAILY, DAILY]);
+  });
+
+  it("does not go back to an earlier signed one, or to the default", async () => {
+    const { putUnsigned, signed, start } = await startMesh();
+    const node = await start("a");
+    await node.set(NEVER, admin);
+    const earlier = signed.all();
+    await node.set(HOURLY, admin);
+    await putUnsigned(NEVER);
+    for (const record of earlier) await signed.put(MESH, record);
+    expect((await start("a")).current()).toEqual(HOURLY);
+    await signed.delete(MESH);
+    expect((await start("a")).current()).toEqual(HOURLY);
+  });
+
+  it("keeps what an earlier release has stored", async () => {
+    const { putUnsigned, start } = await startMesh();
+    await putUnsigned(NEVER);
+    expect((await start("a")).current()).toEqual(NEVER);
+  });
+
+  it("is taken from the mesh by a node that joins", async () => {
+    const { putUnsigned, start } = await startMesh();
+    const synced = Promise.withResolvers<void>();
+    const node = await start("a", synced.promise);
+    await putUnsigned(NEVER);
+    synced.resolve();
+    await expect.poll(() => node.current()).toEqual(NEVER);
+  });
+
+  it("lets a login that cannot sign ask for more backups, but for fewer only in a mesh of one", async () => {
+    const node = await (await startMesh()).start("a");
+    await node.set(HOURLY, withoutKey);
+    await expect(node.set(NEVER, withoutKey)).rejects.toThrow("cannot sign");
+    expect(node.current()).toEqual(HOURLY);
+    const alone = await (await startMesh(["a"])).start("a");
+    await alone.set(NEVER, withoutKey);
+    expect(alone.current()).toEqual(NEVER);
+  });
+});

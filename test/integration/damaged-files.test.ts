@@ -16,6 +16,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { loadConfig } from "../../peer/src/config/config.ts";
 import { createPeer, type Peer } from "../../peer/src/create-peer.ts";
 import { createLog } from "../../peer/src/log.ts";
+import { ACCEPTED, CLUSTER_KEYS, RESTORED, TARGETS } from "../../peer/src/storage/data-directory.ts";
 import {
   type AskApi,
   askAt,
@@ -86,6 +87,15 @@ async function startWith(
   return { peer, ask: (path, init) => askAt(peer.url())(path, init), directory, address, log: lines };
 }
 
+/** Uses `--recover` only if the peer asks for it. */
+function startOrRecover(directory: string, ...flags: readonly string[]): Promise<Running> {
+  return start(directory, ...flags).catch((error: unknown) => {
+    const text = error instanceof Error ? error.message : String(error);
+    if (!text.includes("--recover") || !text.includes(directory)) throw error;
+    return start(directory, ...flags, "--recover");
+  });
+}
+
 describe("a peer whose files are damaged", () => {
   let keeper: Running;
   let access: MeshAccess;
@@ -99,8 +109,11 @@ describe("a peer whose files are damaged", () => {
     access = await claimMesh(keeper.ask, { code: await setupCodeIn(keeper.directory), meshName: "damage" });
     const tokenFile = join(directory, "join-token");
     writeFileSync(tokenFile, await createJoinToken(keeper.ask, access), { mode: 0o600 });
-    const victim = await start(join(directory, "victim"), "--join-token-file", tokenFile);
-    await joinByToken({ ask: keeper.ask, access }, victim);
+    const joining = await start(join(directory, "victim"), "--join-token-file", tokenFile);
+    await joinByToken({ ask: keeper.ask, access }, joining);
+    // LevelDB turns its log into a table file when it is opened again.
+    await joining.peer.stop();
+    const victim = await start(joining.directory, "--join", keeper.address);
     const sent = await fetch(`${victim.peer.url()}/api/v1/k3s-releases/v1.37.2+k3s1/k3s-arm64`, {
       method: "PUT",
       headers: bearer(access),
@@ -115,6 +128,10 @@ describe("a peer whose files are damaged", () => {
     sound = join(directory, "sound");
     cpSync(victim.directory, sound, { recursive: true });
     await victim.peer.stop();
+    expect(filesOf(sound)).toContainEqual(expect.stringMatching(/\.ldb$/));
+    // Files that only some nodes have. A damaged one has no content that matters.
+    for (const name of [RESTORED, TARGETS, CLUSTER_KEYS, ACCEPTED])
+      writeFileSync(join(sound, name), "{ ... }");
   }, 120_000);
 
   const send = async (ask: AskApi, path: string, body: object) => {
@@ -155,6 +172,23 @@ describe("a peer whose files are damaged", () => {
     }
     expect(problems).toEqual([]);
   }, 600_000);
+
+  it("that belongs to no mesh yet starts too, at least with --recover", async () => {
+    const unclaimed = await start(join(sound, "..", "unclaimed"));
+    await unclaimed.peer.stop();
+    const files = filesOf(unclaimed.directory);
+    expect(files).toContain("identity.key");
+    for (const file of files) {
+      for (const [damage, spoil] of Object.entries(damages)) {
+        const directory = join(sound, "..", "unclaimed-case");
+        cpSync(unclaimed.directory, directory, { recursive: true });
+        spoil(join(directory, file), statSync(join(directory, file)).size);
+        const outcome = await startOrRecover(directory).then(({ peer }) => peer.stop(), String);
+        expect.soft(outcome, `${file}, ${damage}`).toBeUndefined();
+        rmSync(directory, { recursive: true });
+      }
+    }
+  }, 300_000);
 
   it.each(["trust.db", "identity.key"])(
     "is admitted to its mesh again after %s was lost",
@@ -207,12 +241,7 @@ describe("a peer whose files are damaged", () => {
 
   /** @returns what does not hold of a peer with that damage */
   async function problemAfter(directory: string, file: string): Promise<string | undefined> {
-    const flags = ["--join", keeper.address];
-    const running = await start(directory, ...flags).catch((error: unknown) => {
-      const text = error instanceof Error ? error.message : String(error);
-      if (!text.includes("--recover") || !text.includes(directory)) throw error;
-      return start(directory, ...flags, "--recover");
-    });
+    const running = await startOrRecover(directory, "--join", keeper.address);
     try {
       const { state } = (await running.ask("/api/v1/session")).body as SessionStatus;
       if (state === "unclaimed") return MEMBERSHIP.test(file) ? undefined : "it has left its mesh";

@@ -6,14 +6,19 @@ import { errorCode, errorMessage, ifThere, type KeyCipher, type Logger } from "@
 import { MeshError } from "@pi-controller/schema";
 import { TrustStore } from "@pi-controller/trust";
 import {
+  ACCEPTED,
   AUTHORITY_KEY,
   BOOT_EPOCH,
+  CLUSTER_KEYS,
   DOCUMENT_CLOCKS,
   DOCUMENTS,
   FILES,
   GPIO_LEASES,
   IDENTITY_CONTEST,
   KEPT,
+  RESTORED,
+  SCHEDULE,
+  TARGETS,
   TRUST,
 } from "./data-directory.ts";
 import { IDENTITY } from "./data-place.ts";
@@ -25,11 +30,17 @@ const REPLACED: Readonly<Record<string, string>> = {
   [GPIO_LEASES]: "leases end as if they had not been renewed",
   [AUTHORITY_KEY]: "browsers warn of this node's page until an admin logs in there",
   "tls-leaf.pem": "a new certificate is made",
+  "setup-code": "the set-up code is written there again",
   "sessions.db": "everybody has to log in at this node again",
   "audit.db": "its audit log begins anew",
   "events.db": "its event log begins anew",
   [IDENTITY_CONTEST]: "another machine with this identity is looked for again",
   [FILES]: "files are fetched from other nodes again",
+  [RESTORED]: "the restore is incomplete, so have this node leave the mesh and restore the backup again",
+  [SCHEDULE]: "the backup schedule is taken from the mesh again",
+  [TARGETS]: "this node's backup targets have to be added again",
+  [CLUSTER_KEYS]: "a cluster that was being restored has to be restored again",
+  [ACCEPTED]: "users' signatures are checked again",
 };
 const DIRECTORIES: ReadonlySet<string> = new Set([DOCUMENTS, FILES]);
 /** Of LevelDB, among the documents. */
@@ -155,6 +166,7 @@ async function problemOf(directory: string, name: string, keys: KeyCipher): Prom
     if (problem !== undefined) return part === name ? problem : `${part}: ${problem}`;
   }
   if (name === AUTHORITY_KEY) return problemOfKey(join(directory, name), keys);
+  if (name === RESTORED) return problemOfJson(join(directory, name));
   return name === DOCUMENTS ? problemOfDocuments(join(directory, name)) : undefined;
 }
 
@@ -206,6 +218,17 @@ async function kindOf(path: string): Promise<Kind | undefined> {
   } catch (error) {
     if (errorCode(error) !== "ENOENT") throw error;
     return (await ifThere(lstat(path))) === undefined ? undefined : "broken link";
+  }
+}
+
+async function problemOfJson(path: string): Promise<string | undefined> {
+  const text = await readFile(path, "utf8").catch(() => undefined);
+  if (text === undefined) return undefined;
+  try {
+    JSON.parse(text);
+    return undefined;
+  } catch {
+    return "it is not valid JSON";
   }
 }
 

@@ -1,4 +1,4 @@
-import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, mkdtemp, readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Random, randomInteger, seededRandom } from "@pi-controller/runtime";
@@ -120,6 +120,17 @@ async function found(
 function textOf(content: Content): string {
   return JSON.stringify([MAIN_LOG, ...SIDE_LOGS].map((log) => content[log] ?? []));
 }
+
+test.each([0, 0.01, 0.5, 0.999])(
+  "a table that is cut to %f of its size is found to be damaged",
+  async (fraction) => {
+    const directory = join(parent, `cut-${fraction}`);
+    await cp(tabled, directory, { recursive: true });
+    const path = await levelFile(directory, /\.ldb$/);
+    await truncate(path, Math.floor((await stat(path)).size * fraction));
+    expect(await outcome(directory)).toBe("DATA_LOSS");
+  },
+);
 
 const damages = [
   {

@@ -194,7 +194,10 @@ class LevelStore implements Store {
     const next = number + 1;
     const digest = logDigest(reading?.extent.digest ?? 0, value);
     if (reading === undefined && kind === "append" && number > 0) {
-      throw new MeshError("DATA_LOSS", `The database has lost the first entries of ${log}`);
+      throw new MeshError(
+        "DATA_LOSS",
+        `The database in ${this.#directory} has lost the first entries of ${log}`,
+      );
     }
     if (reading === undefined || kind !== "append") {
       if (reading !== undefined) this.#obsolete.push(...keysOf(log, reading.extent));
@@ -203,7 +206,7 @@ class LevelStore implements Store {
       return { log, extent: { first: next, next, digest }, entries: [] };
     }
     if (number !== reading.extent.next) {
-      throw new MeshError("DATA_LOSS", `The database has lost entries of ${log}`);
+      throw new MeshError("DATA_LOSS", `The database in ${this.#directory} has lost entries of ${log}`);
     }
     reading.entries.push(entry);
     return { log, extent: { first: reading.extent.first, next, digest }, entries: reading.entries };
@@ -278,6 +281,9 @@ function keysOf(log: string, { first, next }: Extent): string[] {
   return Array.from({ length: next - first }, (_, index) => entryKey(log, first + index));
 }
 
+/** LevelDB maps its tables into memory, and reports EINVAL for one that is empty or shorter than it should be. */
+const UNREADABLE_TABLE = /\.(ldb|sst): Invalid argument/;
+
 /** Turns what LevelDB and the file system report into what the port promises. */
 function toMeshError(error: unknown, directory: string): MeshError {
   if (error instanceof MeshError) return error;
@@ -295,8 +301,9 @@ function toMeshError(error: unknown, directory: string): MeshError {
   if (has("No space left on device", "ENOSPC", "Disk quota exceeded", "EDQUOT", "File too large")) {
     return new MeshError("RESOURCE_EXHAUSTED", `The disk with ${directory} is full`, options);
   }
-  // A file that LevelDB counts on is gone.
-  if (has("LEVEL_CORRUPTION", "Corruption", "checksum mismatch", "CURRENT", "No such file or directory")) {
+  const isCorrupt = has("LEVEL_CORRUPTION", "Corruption", "checksum mismatch");
+  const isFileMissing = has("CURRENT", "No such file or directory");
+  if (isCorrupt || isFileMissing || texts.some((text) => UNREADABLE_TABLE.test(text))) {
     return new MeshError("DATA_LOSS", `The database in ${directory} is damaged`, options);
   }
   const reason = texts.at(-1) ?? "unknown";

@@ -285,6 +285,37 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     }
   });
 
+  it("shows a pin's switch and the emergency stop on a phone without scrolling", async () => {
+    const node = await idOf(first);
+    const { id } = await reserveOutput(clientOf(first), node, "GPIO16", { ttlMs: null });
+    cleanup.add(() => clientOf(first).gpio.release(id, { force: true }));
+    const page = await visit(first, `${headerOf(node)}&resource=GPIO16`, onPhone);
+    for (const name of [/^High$/, /^Stop all/]) {
+      const button = page.getByRole("button", { name });
+      const isOnScreen = async () => {
+        const box = await button.boundingBox();
+        return box !== null && box.y >= 0 && box.y + box.height <= onPhone.height;
+      };
+      await waitFor(`${name} is on the screen`, isOnScreen, { withinMs: 10_000 });
+    }
+  });
+
+  it("shows display names on the Pins, Events and Mesh pages", async () => {
+    const node = await idOf(first);
+    const { id } = await reserveOutput(clientOf(first), node, "GPIO20", { ttlMs: null });
+    cleanup.add(() => clientOf(first).gpio.release(id, { force: true }));
+    await first.send("PUT", `/api/v1/nodes/${node}`, { displayName: "Garage Pi" });
+    cleanup.add(async () => void (await first.send("PUT", `/api/v1/nodes/${node}`, { displayName: null })));
+    const page = await visit(first, headerOf(node));
+    await page.getByRole("region", { name: "Header of Garage Pi" }).waitFor();
+    await page.goto(`${first.url}/pins/reservations`);
+    await page.getByRole("cell", { name: "Garage Pi" }).first().waitFor();
+    await page.goto(`${first.url}/events`);
+    await page.getByRole("link", { name: "Garage Pi" }).first().waitFor();
+    await page.goto(`${first.url}/mesh`);
+    await page.getByRole("heading", { name: "Mesh, seen from Garage Pi" }).waitFor();
+  });
+
   it("shows a monitor everything and offers nothing that would be refused", async () => {
     const ann = { userName: "ann", password: "ann waters seven violet ferns" };
     const { password } = first.access;

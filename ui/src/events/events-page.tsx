@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { RequestFilter } from "../components/toolbar.tsx";
+import { compareText, shownName } from "../format/names.ts";
 import { formatDuration } from "../format/time.ts";
 import { ALL, asChoices, InlineSelect } from "../forms/fields.tsx";
 import { textsIn } from "../forms/filled-in.ts";
@@ -85,8 +86,9 @@ function TypeFilter({ value, onChange }: FilterProperties) {
 
 function NodeFilter({ value, onChange }: FilterProperties) {
   const nodes = useNodes();
-  const sorted = [...nodes].sort((left, right) => (left.name < right.name ? -1 : 1));
-  const choices = sorted.map(({ id, name }) => [id, name] as const);
+  const choices = nodes
+    .map((node) => [node.id, shownName(node)] as const)
+    .sort(([, left], [, right]) => compareText(left, right));
   if (value !== "" && !nodes.some(({ id }) => id === value)) choices.unshift([value, shortId(value)]);
   return <InlineSelect label="Node" value={value} choices={[ALL, ...choices]} onChange={onChange} />;
 }

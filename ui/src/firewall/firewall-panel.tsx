@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { NodeName } from "../components/node-name.tsx";
 import { useClient, useMay } from "../context.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
@@ -66,7 +67,7 @@ function Firewalls({ items, everywhere, reload }: Properties) {
         <ListTable
           label="Firewalls"
           columns={[
-            { label: "Node", cell: ({ name }) => name },
+            { label: "Node", cell: ({ id, name }) => <NodeName id={id} name={name} /> },
             { label: "Firewall", cell: stateText },
             { label: "Note", cell: ({ obstacle }) => obstacle },
           ]}

@@ -3,6 +3,17 @@ export function hostOfMultiaddr(multiaddr: string): string {
   return /^\/(?:ip4|ip6|dns|dns4|dns6)\/([^/]+)/.exec(multiaddr)?.[1] ?? multiaddr;
 }
 
+/** What people see of a node: its display name, if it has one. */
+export function shownName({
+  displayName,
+  name,
+}: {
+  readonly name: string;
+  readonly displayName?: string | undefined;
+}): string {
+  return displayName ?? name;
+}
+
 /** A board's model without what all of them have in common: `Pi 5 Model B` of `Raspberry Pi 5 Model B Rev 1.0`. */
 export function shortModel(model: string): string {
   return model.replace(/^Raspberry /, "").replace(/ Rev [0-9.]+$/, "");

@@ -12,7 +12,7 @@ import { useClient, useMay } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
-import { useLoaded, useSession } from "../session/session-context.ts";
+import { useLoaded, useNameOf, useSession } from "../session/session-context.ts";
 import { useTimeout } from "../time/page-clock.ts";
 
 /** The kernel asks for two seconds whether somebody has the address, and then root's helper starts. */
@@ -64,18 +64,19 @@ const states = {
   unknown: "not known",
 };
 
-function partText({ name, problem, state }: MeshAddress["nodes"][number]): string {
+function partText(name: string, { problem, state }: MeshAddress["nodes"][number]): string {
   return `${name}: ${states[state]}${problem === null ? "" : `. ${problem}`}`;
 }
 
 function Nodes({ value: { address, nodes } }: { readonly value: MeshAddress }) {
+  const nameOf = useNameOf();
   if (address === null) return <p class="muted">None. With one, a node that is on always answers there.</p>;
   return (
     <>
       <p>
         <code>{address}</code>
       </p>
-      <List look="bullets" items={nodes.map(partText)} />
+      <List look="bullets" items={nodes.map((node) => partText(nameOf(node.id), node))} />
     </>
   );
 }

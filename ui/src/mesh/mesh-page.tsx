@@ -2,6 +2,7 @@ import { type MeshView, membershipStateSchema } from "@pi-controller/schema";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { NotHeardYet } from "../components/loaded-content.tsx";
+import { NodeName } from "../components/node-name.tsx";
 import { CodeList, type Fact, Facts, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useMay } from "../context.ts";
@@ -23,7 +24,9 @@ export function MeshPage() {
   return (
     <>
       <div class="title">
-        <h1>Mesh, seen from {view.name}</h1>
+        <h1>
+          Mesh, seen from <NodeName id={view.node} name={view.name} />
+        </h1>
       </div>
       <div class="columns">
         <Panel title="This node">
@@ -48,7 +51,7 @@ function peerFacts(view: MeshView): readonly Fact[] {
     [
       "Name",
       <a key="name" href={nodePath(view.node)}>
-        {view.name}
+        <NodeName id={view.node} name={view.name} />
       </a>,
     ],
     ["Id", <code key="id">{view.node}</code>],

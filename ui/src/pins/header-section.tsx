@@ -33,7 +33,7 @@ export function HeaderSection() {
   }
   const candidates = nodesWithPins(known);
   const node = candidates.find((candidate) => candidate.id === id);
-  const choices = candidates.map((each) => [each.id, each.name] as const);
+  const choices = candidates.map((each) => [each.id, nameOf(each.id)] as const);
   return (
     <>
       <div class="toolbar">

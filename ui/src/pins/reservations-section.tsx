@@ -7,7 +7,14 @@ import { usePrincipal } from "../context.ts";
 import { ALL, asChoices, fieldsOf, InlineSelect } from "../forms/fields.tsx";
 import { query, replaceQuery } from "../route/location.ts";
 import { pinsPath } from "../route/route.ts";
-import { useChanges, useLoaded, useNameOf, useNodes, useSession } from "../session/session-context.ts";
+import {
+  useChanges,
+  useDisplayNames,
+  useLoaded,
+  useNameOf,
+  useNodes,
+  useSession,
+} from "../session/session-context.ts";
 import { useSecond } from "../time/page-clock.ts";
 import { HolderName, ObservedValue } from "./reservation-facts.tsx";
 import {
@@ -26,6 +33,7 @@ const REFRESHES_PER_LOOK = 3;
 /** Who holds what, on all nodes. */
 export function ReservationsSection() {
   const session = useSession();
+  const named = useDisplayNames();
   const filter = parseReservationFilter(query.value);
   const changes = useChanges(({ type }) => type.startsWith("gpio."), REFRESHES_PER_LOOK);
   const loaded = useLoaded(
@@ -46,7 +54,7 @@ export function ReservationsSection() {
                 Showing {items.length} of {total}. Filter by node or namespace to see the others.
               </p>
             )}
-            <ReservationTable views={sortReservations(items)} heardAt={heardAt} />
+            <ReservationTable views={sortReservations(items.map(named))} heardAt={heardAt} />
           </>
         )}
       </LoadedContent>
@@ -133,7 +141,7 @@ interface ReservationToolbarProperties {
 /** Chooses which reservations are shown; the address bar keeps it. */
 function ReservationToolbar({ filter, views }: ReservationToolbarProperties) {
   const nameOf = useNameOf();
-  const known = nodesWithPins(useNodes()).map(({ id, name }) => [id, name] as const);
+  const known = nodesWithPins(useNodes()).map(({ id }) => [id, nameOf(id)] as const);
   const ofViews = views.map(({ node, nodeName }) => [node, nodeName] as const);
   const named = filter.node === "" ? [] : [[filter.node, nameOf(filter.node)] as const];
   const nodeChoices = [...new Map([...named, ...ofViews, ...known])];

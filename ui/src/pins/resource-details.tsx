@@ -13,12 +13,14 @@ import { usePins } from "./use-node-pins.ts";
 
 /** What is chosen: what it can do, who holds it or waits for it, and what one may do with it. */
 export function ResourceDetails() {
-  const { node, chosen } = usePins();
+  const { node, chosen, views } = usePins();
+  const principal = usePrincipal();
+  const isMine = views.some(({ holder, resource }) => resource === chosen && isHolder(principal, holder));
   const section = useRef<HTMLElement>(null);
   useEffect(() => {
-    // On a narrow screen the details are below the header.
+    // On a narrow screen the details are below the header, and they grow when the user's reservation has loaded.
     if (chosen !== null) section.current?.scrollIntoView({ block: "nearest" });
-  }, [chosen]);
+  }, [chosen, isMine]);
   if (chosen === null) {
     return (
       <section class="panel pin-details" aria-label="Details">
@@ -31,8 +33,8 @@ export function ResourceDetails() {
   return (
     <section class="panel pin-details" aria-label={`Details of ${chosen}`} ref={section}>
       <h2>{pin === null ? chosen : `${chosen}, pin ${pin.position}`}</h2>
-      {pin !== null && <PinFacts pin={pin} node={node} />}
       <Reservations pin={pin} resource={chosen} />
+      {pin !== null && <PinFacts pin={pin} node={node} />}
     </section>
   );
 }

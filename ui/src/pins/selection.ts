@@ -1,12 +1,12 @@
 import type { GpioView, Holder, NodeId, NodeView, PrincipalView } from "@pi-controller/schema";
-import { compareText } from "../format/names.ts";
+import { compareText, shownName } from "../format/names.ts";
 import { filledIn, textsIn } from "../forms/filled-in.ts";
 
 /** Nodes that may have pins, by name: where no peer runs there is nobody to ask. */
 export function nodesWithPins(nodes: readonly NodeView[]): readonly NodeView[] {
   return nodes
     .filter(({ kind }) => kind === "peer")
-    .toSorted((one, other) => compareText(one.name, other.name));
+    .toSorted((one, other) => compareText(shownName(one), shownName(other)));
 }
 
 /** The node that the address bar names; without one, that of the peer that answers, or else the first. */

@@ -3,7 +3,13 @@ import { createContext } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { usePinRights, useProvided } from "../context.ts";
 import { query, replaceQuery } from "../route/location.ts";
-import { type Loaded, useChanges, useLoaded, useSession } from "../session/session-context.ts";
+import {
+  type Loaded,
+  useChanges,
+  useDisplayNames,
+  useLoaded,
+  useSession,
+} from "../session/session-context.ts";
 import { type LiveLevels, noLevels, withChanges, withInterruption, withLink } from "./live-levels.ts";
 import { parseResource } from "./resource.ts";
 
@@ -39,6 +45,7 @@ const MOST_VIEWS = 500;
 export function useNodePins(node: NodeId): Omit<Loaded<NodePins>, "replace"> {
   const session = useSession();
   const live = useLiveLevels(node);
+  const named = useDisplayNames();
   const changes = useChanges(
     (one) => one.node === node && (one.type.startsWith("gpio.") || one.type.startsWith("cluster.node.")),
     REFRESHES_PER_LOOK,
@@ -50,8 +57,8 @@ export function useNodePins(node: NodeId): Omit<Loaded<NodePins>, "replace"> {
     return { items, heardAt: session.monotonic() };
   }, dependencies);
   const value: NodePins | null = described.value && {
-    node: described.value,
-    views: views.value?.items ?? [],
+    node: named(described.value),
+    views: views.value?.items.map(named) ?? [],
     heardAt: views.value?.heardAt ?? null,
     problem: views.error?.message,
     live,

@@ -9,6 +9,7 @@ import {
 } from "../connection/connection.ts";
 import type { PeerClock } from "../connection/peer-clock.ts";
 import { addEvent, addGap, changesNodes, emptyFeed } from "../events/event-feed.ts";
+import { shownName } from "../format/names.ts";
 import type { PageClock, Visibility } from "../time/page-clock.ts";
 
 interface Components {
@@ -67,7 +68,10 @@ export class PeerSession {
   readonly refreshes = signal(0);
   /** Grows when events were missed, so that a page that shows the log reads it anew. */
   readonly gaps = signal(0);
-  readonly names = computed(() => new Map((this.nodes.value?.value ?? []).map(({ id, name }) => [id, name])));
+  /** Display names, or else names, by node id. */
+  readonly names = computed(
+    () => new Map((this.nodes.value?.value ?? []).map((node) => [node.id, shownName(node)])),
+  );
   /** Those that were asked for on this page, by node; see `useRestart`. */
   readonly restarts = signal<ReadonlyMap<string, AcceptedRestart>>(new Map());
   readonly lost = computed(() => this.connection.value.phase === "lost");

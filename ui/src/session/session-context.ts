@@ -41,10 +41,20 @@ export function usePeerName(): string {
   return mesh.value?.value.name ?? status?.nodeName ?? window.location.host;
 }
 
-/** Finds the name of a node by its id; an id that nobody in the list has is shortened. */
+/** Finds the display name, or else the name, of a node by its id; an id that nobody in the list has is shortened. */
 export function useNameOf(): (id: string) => string {
   const names = useSession().names.value;
   return (id) => names.get(id) ?? shortId(id);
+}
+
+/** Puts a node's display name in place of the `nodeName` that the API reports. */
+export function useDisplayNames(): <
+  Item extends { readonly node: string | null; readonly nodeName: string | null },
+>(
+  item: Item,
+) => Item {
+  const names = useSession().names.value;
+  return (item) => ({ ...item, nodeName: names.get(item.node ?? "") ?? item.nodeName });
 }
 
 /** An id short enough to stand in a line: peer ids begin alike and differ at the end. */

@@ -4,19 +4,21 @@ import { Button } from "../components/button.tsx";
 import { Banner } from "../components/notices.tsx";
 import { Moment } from "../components/time.tsx";
 import { useMay } from "../context.ts";
+import { shownName } from "../format/names.ts";
 import { formatAgo, formatMoment } from "../format/time.ts";
 import { FormDialog } from "../forms/form.tsx";
-import { useAge, useNameOf, useSession } from "../session/session-context.ts";
+import { useAge, useDisplayNames, useNameOf, useSession } from "../session/session-context.ts";
 import { type StandingStop, standingStops, stopCause, useStops } from "./standing-stops.ts";
 
 /** On every page while any emergency stop stands: whose outputs are off, who stopped them, when and why. */
 export function StopBanner() {
   const { lost, nodes } = useSession();
   const nameOf = useNameOf();
+  const named = useDisplayNames();
   const mayClear = useMay()("delete", "gpio-stops");
   const list = useStops().value;
   const [clearing, setClearing] = useState<StandingStop | null>(null);
-  const stops = list === null ? [] : standingStops(list);
+  const stops = list === null ? [] : standingStops(list).map(named);
   const away = list === null || list.mesh.length === 0 ? [] : awayNames(nodes.value?.value ?? []);
   const unconfirmed = (list?.unconfirmed ?? []).map(nameOf).filter((name) => !away.includes(name));
   if (stops.length === 0 && clearing === null) return null;
@@ -61,7 +63,7 @@ export function StopBanner() {
 function awayNames(nodes: readonly NodeView[]): readonly string[] {
   return nodes
     .filter(({ kind, membership }) => kind === "peer" && membership.state !== "alive")
-    .map(({ name }) => name)
+    .map(shownName)
     .sort();
 }
 

@@ -9,6 +9,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { NodeName } from "../components/node-name.tsx";
 import { Panel } from "../components/panel.tsx";
 import { useMay } from "../context.ts";
 import { Field, SelectField } from "../forms/fields.tsx";
@@ -47,7 +48,14 @@ export function SystemsPanel({ latest, onStarted }: Properties) {
                 rows={items}
                 keyOf={({ id }) => id}
                 columns={[
-                  { label: "Node", cell: ({ id, name }) => <a href={nodePath(id)}>{name}</a> },
+                  {
+                    label: "Node",
+                    cell: ({ id, name }) => (
+                      <a href={nodePath(id)}>
+                        <NodeName id={id} name={name} />
+                      </a>
+                    ),
+                  },
                   { label: "System", cell: ({ operatingSystem }) => operatingSystem ?? "unknown" },
                   { label: "Kernel", cell: ({ kernel }) => kernel ?? "unknown" },
                   {

@@ -1,3 +1,4 @@
+import { NodeName } from "../components/node-name.tsx";
 import "../style/clusters.css";
 import { parseInput } from "@pi-controller/schema";
 import {
@@ -90,7 +91,14 @@ function Versions({ list, isRunning, onChange, onStarted }: Properties) {
         rows={list.items}
         keyOf={({ id }) => id}
         columns={[
-          { label: "Node", cell: ({ id, name }) => <a href={nodePath(id)}>{name}</a> },
+          {
+            label: "Node",
+            cell: ({ id, name }) => (
+              <a href={nodePath(id)}>
+                <NodeName id={id} name={name} />
+              </a>
+            ),
+          },
           { label: "Version", cell: ({ version }) => version ?? "unknown" },
           {
             label: "Note",

@@ -230,7 +230,7 @@ describe("deleting a cluster", () => {
   };
 
   /** Runs the command and answers no. @returns what it showed, and the queries that it sent */
-  async function declined(flags: string) {
+  async function declined(flags: string, state = "planned") {
     const queries: URLSearchParams[] = [];
     const server = createServer((request, answer) => {
       const query = new URL(request.url ?? "", "http://node").searchParams;
@@ -244,7 +244,11 @@ describe("deleting a cluster", () => {
         canStart: true,
       };
       answer.writeHead(202, { "content-type": "application/json" });
-      answer.end(JSON.stringify({ ...plan, volumes, operation }));
+      const isFollowing = request.url?.includes("/operations/");
+      const change = { ...plan, volumes, operation: { ...operation, state } };
+      answer.end(
+        JSON.stringify(isFollowing ? { ...operation, state: "done", endedAt: operation.createdAt } : change),
+      );
     });
     const env = { PICTL_CONFIG: loggedIn((await listening(server)).url) };
     const { notes, printed, terminal } = testTerminal();
@@ -254,6 +258,10 @@ describe("deleting a cluster", () => {
 
   it("lists its volumes in the plan", async () => {
     expect((await declined("--dry-run")).shown).toMatch(/default\/photos +pi-a +2\.5 GB +kept +\/var\/lib/);
+  });
+
+  it("lists its volumes when --yes skips the question", async () => {
+    expect((await declined("--yes", "running")).shown).toMatch(/default\/photos +pi-a +2\.5 GB +kept/);
   });
 
   it("lists the volumes that would be deleted before it asks", async () => {

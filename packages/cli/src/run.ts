@@ -126,8 +126,7 @@ async function ask(
   const input = await readInput(fields, typed, { terminal, env, names: new MeshNames(connected, terminal) });
   const preview = async () => {
     if (procedure.output !== clusterChangeSchema) return "";
-    const plan = await callWhole((await connected()).client, procedure, { ...input, dryRun: true });
-    return volumesText(clusterChangeSchema.parse(plan).volumes);
+    return volumesOf(await callWhole((await connected()).client, procedure, { ...input, dryRun: true }));
   };
   if (!(await mayGoOn(procedure, line, { input, preview, terminal }))) return exitCodes.failed;
   if (procedure.mediaType !== undefined) {
@@ -143,13 +142,22 @@ async function ask(
     return watch((await connected()).client, { call, format, input, procedure, terminal });
   const output = await call();
   const operation = line.common["no-wait"] === true || format !== undefined ? undefined : operationIn(output);
-  if (operation !== undefined) return followOperation((await connected()).client, operation, terminal);
+  if (operation !== undefined) {
+    // Nobody was asked, so nobody has seen the list yet.
+    if (line.common.yes === true) terminal.note(await volumesOf(output));
+    return followOperation((await connected()).client, operation, terminal);
+  }
   const text = await outputText(procedure, output, { format, columns: terminal.columns });
   terminal.print(text);
   const table = tables.get(procedure.name);
   const note = format === undefined || format === "wide" ? table?.note(output) : null;
   if (text === "" || note) terminal.note(note ? `${plainText(note)}\n` : nothingText(procedure));
   return table?.hasFailed(output) === true ? exitCodes.failed : exitCodes.done;
+}
+
+/** Lists the volumes that a change of a cluster affects; empty for any other answer. */
+function volumesOf(output: unknown): Promise<string> {
+  return volumesText(clusterChangeSchema.safeParse(output).data?.volumes ?? []);
 }
 
 function nothingText({ effect, name }: Command): string {

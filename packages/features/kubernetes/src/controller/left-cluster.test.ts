@@ -41,3 +41,37 @@ it("frees what clusters hold that this node has left, and tries again what fails
   await left.stop();
   expect(clock.pendingTimers).toBe(0);
 });
+
+it("frees a cluster's pins as soon as this node leaves it", async () => {
+  const clock = new VirtualClock();
+  const holder = { userId: null, userName: "kubernetes:home" };
+  let records = [{ name: "gpiopin-0a1b2c3d-0000-4000-8000-000000000001", holder } as ReservationRecord];
+  let isMember = true;
+  let notify = () => {};
+  const left = new LeftCluster(
+    {
+      ownNode: {
+        get: () =>
+          isMember ? { cluster: { id: "home", uid: "2" }, kubeName: "pi-a", role: "agent" } : undefined,
+        observe(listener) {
+          notify = listener;
+          return () => undefined;
+        },
+      },
+      pins: {
+        recordsOf: () => records,
+        async release() {
+          records = [];
+        },
+      },
+      clock,
+      logger: silentLogger,
+    },
+    { self: "a" },
+  );
+  await left.start();
+  isMember = false;
+  notify();
+  await clock.advance(1);
+  expect(records).toEqual([]);
+});

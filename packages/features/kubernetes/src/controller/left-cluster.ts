@@ -5,7 +5,7 @@ import { clusterContext } from "../evidence/cluster-context.ts";
 import type { MeshPinsPort, OwnKubeNodePort } from "../ports.ts";
 import { claimUidOf } from "./wanted.ts";
 
-/** So that documents that are being put back are complete. */
+/** A node that has lost its documents needs a moment to get them back, and to see that it is still in its cluster. */
 const GRACE_MS = 10_000;
 
 export interface LeftClusterComponents {
@@ -30,8 +30,14 @@ export class LeftCluster implements Service {
   }
 
   async start(): Promise<void> {
-    this.#unsubscribe = this.#components.ownNode.observe(() => this.#look());
-    this.#look();
+    const { ownNode } = this.#components;
+    let wasInCluster = ownNode.get() !== undefined;
+    this.#unsubscribe = ownNode.observe(() => {
+      const hasJustLeft = wasInCluster && ownNode.get() === undefined;
+      wasInCluster = ownNode.get() !== undefined;
+      this.#look(hasJustLeft ? 0 : GRACE_MS);
+    });
+    this.#look(GRACE_MS);
   }
 
   async stop(): Promise<void> {
@@ -40,7 +46,7 @@ export class LeftCluster implements Service {
     this.#timer?.cancel();
   }
 
-  #look(): void {
+  #look(delayMs: number): void {
     this.#timer?.cancel();
     this.#timer = undefined;
     if (this.#isStopped || this.#left().length === 0) return;
@@ -50,8 +56,8 @@ export class LeftCluster implements Service {
         .catch((error: unknown) =>
           logger.info({ error }, "A pin of a cluster that this node has left is not free yet"),
         )
-        .finally(() => this.#look());
-    }, GRACE_MS);
+        .finally(() => this.#look(GRACE_MS));
+    }, delayMs);
   }
 
   #left() {

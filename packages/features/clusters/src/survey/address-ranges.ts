@@ -10,6 +10,10 @@ export interface AddressRanges {
 type WantedRanges = { readonly [Key in keyof AddressRanges]?: string | undefined };
 
 const K3S_DEFAULTS: AddressRanges = { podCidr: "10.42.0.0/16", serviceCidr: "10.43.0.0/16" };
+/** "This network", loopback, link-local and multicast (RFC 6890, RFC 5771). */
+const RESERVED = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4"];
+/** Kubernetes gives each node a subnet of this size from the pod range. */
+const NODE_PREFIX_LENGTH = 24;
 const RANGE_NAMES = [
   ["podCidr", "pod"],
   ["serviceCidr", "service"],
@@ -77,12 +81,19 @@ export function rangeFindings(
   });
 }
 
-/** Reports pod and service ranges that overlap each other. */
-export function mutualRangeFindings({ podCidr, serviceCidr }: AddressRanges): readonly NodeFinding[] {
-  if (!overlaps(podCidr, serviceCidr)) return [];
-  const message = `The pod range ${podCidr} overlaps the service range ${serviceCidr}`;
-  const advice = "Set network.podCidr and network.serviceCidr to separate ranges, or leave both out.";
-  return [{ kind: "problem", message, advice }];
+/** Reports ranges that cannot work on any machine: they overlap each other, are reserved, or are too small. */
+export function unusableRangeFindings(ranges: AddressRanges): readonly NodeFinding[] {
+  const { podCidr, serviceCidr } = ranges;
+  const messages = RANGE_NAMES.filter(([key]) => !isFreeOf(ranges[key], RESERVED)).map(
+    ([key, name]) => `The ${name} range ${ranges[key]} contains reserved addresses`,
+  );
+  if (prefixOf(podCidr).length > NODE_PREFIX_LENGTH)
+    messages.push(`The pod range ${podCidr} is smaller than the /${NODE_PREFIX_LENGTH} that each node needs`);
+  if (overlaps(podCidr, serviceCidr))
+    messages.push(`The pod range ${podCidr} overlaps the service range ${serviceCidr}`);
+  const advice =
+    "Set network.podCidr and network.serviceCidr to separate private /16 ranges, or leave both out.";
+  return messages.map((message) => ({ kind: "problem", message, advice }));
 }
 
 /** The machine's IPv4 networks. An older peer reports no prefix length, so only its own address is known. */

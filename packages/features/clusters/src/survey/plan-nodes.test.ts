@@ -66,6 +66,14 @@ describe("address ranges", () => {
     ]);
   });
 
+  it.each([
+    [{ podCidr: "10.50.0.0/30" }, "The pod range 10.50.0.0/30 is smaller than the /24 that each node needs"],
+    [{ podCidr: "127.0.0.0/16" }, "The pod range 127.0.0.0/16 contains reserved addresses"],
+    [{ serviceCidr: "169.254.8.0/24" }, "The service range 169.254.8.0/24 contains reserved addresses"],
+  ])("such as %j are a problem", (range, message) => {
+    expect(found(pi(), { network: { ...options.network, ...range } })).toEqual([`problem: ${message}`]);
+  });
+
   it("stop a restore only if they hold the node's own address", () => {
     expect(found(piAt("10.42.0.20/24"), { use: "restore" })).toEqual([expect.stringMatching(/^problem/)]);
     expect(found(piAt("10.0.0.20/8"), { use: "restore" }).join()).toMatch(/^warning.*,warning/);

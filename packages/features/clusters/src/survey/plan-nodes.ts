@@ -1,7 +1,7 @@
 import { type NodeId, toNodeName } from "@pi-controller/schema";
 import type { PlannedNode } from "../contract/index.ts";
 import type { ClusterRecord } from "../records.ts";
-import { mutualRangeFindings, type RangeUse, rangeFindings } from "./address-ranges.ts";
+import { type RangeUse, rangeFindings, unusableRangeFindings } from "./address-ranges.ts";
 import type { Candidate, ChosenRole } from "./choose-roles.ts";
 import { addressOf, findObstacles, type Intention } from "./find-obstacles.ts";
 import { ingressFindings } from "./ingress-ports.ts";
@@ -30,7 +30,7 @@ export function planNodes(
       ...ingressFindings(facts.busyPorts, disable),
       ...rangeFindings(facts, network, { use, nodeAddress: addressOf(facts) }),
       // Servers are the nodes that get both ranges.
-      ...(use === "create" && role === "server" ? mutualRangeFindings(network) : []),
+      ...(use === "create" && role === "server" ? unusableRangeFindings(network) : []),
     ];
     if (kubeName !== name) {
       const message = `Another node is also called ${name}: this one is called ${kubeName} in Kubernetes`;

@@ -23,8 +23,12 @@ export const slowTests: readonly string[] = [
   "test/integration/duplicate.test.ts",
   "test/integration/enrolment.test.ts",
   "test/integration/gpio-power.test.ts",
+  "test/integration/gpio.test.ts",
   "test/integration/hostile-load.test.ts",
   "test/integration/revocation.test.ts",
+  "test/integration/secrets.test.ts",
+  "test/integration/state.test.ts",
+  "test/integration/stolen-card.test.ts",
 ];
 
 /** Tests that measure how soon something happens. They never run beside a Kubernetes cluster, which loads every core. */

@@ -1,4 +1,5 @@
 import { restoreCluster } from "@pi-controller/clusters";
+import { listKubeNodes } from "@pi-controller/clusters/testing";
 import { type KubeAdmin, KubeClient, parseKubeconfig } from "@pi-controller/kube";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -68,8 +69,9 @@ describe.skipIf(skipWithout(capabilities.kubernetes))(
       expect(await writer.lost()).toEqual([]);
       for (const name of servers) {
         const kube = oldClientOf(name);
-        const { items } = await kube.get<{ items: { metadata: { name: string } }[] }>("/api/v1/nodes");
-        expect(items.map(({ metadata }) => metadata.name)).toEqual(servers);
+        // A deleted server's Node stays until K3s has removed its finalizer.
+        const kubeNodes = async () => (await listKubeNodes(kube)).map(({ metadata }) => metadata.name);
+        await expect.poll(kubeNodes, { timeout: 60_000 }).toEqual(servers);
         await expect(kube.get(`${DEFAULT}/secrets/too-late`)).rejects.toMatchObject({ status: 404 });
         const review = await kube.create("/apis/authentication.k8s.io/v1/tokenreviews", {
           spec: { token: oldToken },

@@ -37,8 +37,8 @@ export function ClusterBackupsPanel({ list, onChange }: BackupsProperties) {
   return (
     <Panel title="Clusters">
       <p class="muted">
-        All that is in Kubernetes, saved with each backup of the mesh, and copied to the places below. Data in
-        volumes of pods is not among it.
+        All that is in Kubernetes, saved with each backup of the mesh, and copied to the targets below. Data
+        in volumes of pods is not among it.
       </p>
       <ListTable
         label="Backups of clusters"
@@ -127,7 +127,7 @@ function RestoreClusterDialog({ backup, onClose }: RestoreClusterProperties) {
   );
 }
 
-/** As places have such files: `pi-controller-ID-CLUSTER.age`. */
+/** The name of such a file on a backup target: `pi-controller-ID-CLUSTER.age`. */
 const FILE_NAME = /^pi-controller-[0-9A-Z]{26}-(.+)\.age$/;
 
 /** Brings back what was in a cluster of the mesh that this one was restored from. */

@@ -36,9 +36,7 @@ export function DeleteBackupDialog({ id, what, ...dialog }: DeleteBackupProperti
       onSubmit={() => client.call(deleteBackup, { id })}
       {...dialog}
     >
-      <p>
-        It is deleted on all nodes, and in all places that it was copied to. Files that you downloaded stay.
-      </p>
+      <p>It is deleted from all nodes and all backup targets. Files that you downloaded stay.</p>
     </FormDialog>
   );
 }

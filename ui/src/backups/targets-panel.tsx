@@ -6,13 +6,14 @@ import { ListTable } from "../components/list-table.tsx";
 import { Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
-import { Field, PasswordField, SelectField, useDraft } from "../forms/fields.tsx";
+import { Field, PasswordField, PemField, SelectField, useDraft } from "../forms/fields.tsx";
+import { filledIn } from "../forms/filled-in.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useNodes } from "../session/session-context.ts";
 import type { BackupsProperties } from "./panel-parts.tsx";
 
-/** Places outside of the mesh that have copies of the backups. */
+/** The backup targets of all nodes. */
 export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties) {
   const client = useClient();
   const may = useMay();
@@ -21,18 +22,16 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
   const remove = ({ id, node }: TargetView) =>
     submission.run(() => client.call(removeBackupTarget, { id, node }));
   return (
-    <Panel title="Copies elsewhere">
+    <Panel title="Backup targets">
       <ListTable
-        label="Copies elsewhere"
+        label="Backup targets"
         rows={targets}
         keyOf={({ id }) => id}
         empty={
-          <p>
-            None yet. Have backups copied to a USB drive, a server or the cloud: nodes can all burn at once.
-          </p>
+          <p>None yet. Copy backups to a USB drive, a server or the cloud, in case you lose all nodes.</p>
         }
         columns={[
-          { label: "Place", cell: ({ place }) => <b>{place}</b> },
+          { label: "Target", cell: ({ place }) => <b>{place}</b> },
           { label: "By", cell: ({ nodeName }) => nodeName },
           { label: "Backups", cell: ({ copies }) => copies },
           {
@@ -54,7 +53,7 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
         }
       />
       <SubmissionError of={submission} />
-      {may("update", "backups") && <Button text="Add a place" onClick={() => setAdding(true)} />}
+      {may("update", "backups") && <Button text="Add a backup target" onClick={() => setAdding(true)} />}
       {isAdding && <AddTargetDialog onDone={onChange} onClose={() => setAdding(false)} />}
     </Panel>
   );
@@ -78,7 +77,15 @@ const words = {
   },
 } as const;
 
-/** Adds a place, once the node has written something there and read it back. */
+const logins = [
+  ["password", "Password"],
+  ["key", "Private key"],
+] as const;
+
+/** The node uploads about 5 MB and reads them back. */
+const TEST_TIMEOUT_MS = 60_000;
+
+/** Adds a target once the node has tested it. */
 function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const nodes = useNodes().filter(({ kind, membership }) => kind === "peer" && membership.state === "alive");
@@ -88,37 +95,45 @@ function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
     place: "",
     userName: "",
     targetPassword: "",
+    login: "password",
+    privateKey: "",
+    passphrase: "",
     region: "",
   });
-  const { node, place, userName, targetPassword, region } = draft;
+  const { node, place, userName, targetPassword, login, privateKey, passphrase, region } = draft;
+  const usesKey = kind === "ssh" && login === "key";
+  const hasCredentials = userName !== "" && (usesKey ? privateKey : targetPassword) !== "";
   const [hostKey, setHostKey] = useState<string | null>(null);
   const { example, place: placeLabel, secret: secretLabel, user } = words[kind];
   const add = async () => {
+    const secrets = usesKey
+      ? { privateKey, ...filledIn({ passphrase, targetPassword }) }
+      : { targetPassword };
     const request = {
       node,
       kind,
       place: place.trim(),
-      ...(kind === "folder" ? {} : { userName: userName.trim(), targetPassword }),
+      ...(kind === "folder" ? {} : { userName: userName.trim(), ...secrets }),
       ...(kind === "s3" && region.trim() !== "" ? { region: region.trim() } : {}),
       ...(kind === "ssh" && hostKey !== null ? { hostKey } : {}),
     };
     const input = parseInput(addBackupTarget.input, request, "place");
-    const answer = await client.call(addBackupTarget, input, { timeoutMs: 60_000 });
+    const answer = await client.call(addBackupTarget, input, { timeoutMs: TEST_TIMEOUT_MS });
     if (answer.hostKey !== null) return setHostKey(answer.hostKey);
     onDone();
     onClose();
   };
-  /** The host key that somebody has compared is that of one server. */
+  /** A verified host key belongs to one server, so a new address needs a new check. */
   const changePlace = (text: string) => {
     setDraft({ ...draft, place: text });
     setHostKey(null);
   };
   return (
     <FormDialog
-      title="Copy backups to another place"
+      title="Add a backup target"
       action={hostKey === null ? "Add" : "It is the same: add"}
-      busyText="Trying it out…"
-      disabled={place.trim() === "" || (kind !== "folder" && (userName === "" || targetPassword === ""))}
+      busyText="Testing the target…"
+      disabled={place.trim() === "" || (kind !== "folder" && !hasCredentials)}
       onSubmit={add}
       onClose={onClose}
     >
@@ -128,14 +143,31 @@ function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
         {...field("node")}
         choices={nodes.map((each) => [each.id, each.displayName ?? each.name] as const)}
         hint={
-          kind === "folder" ? "The folder is on this node." : "Only this node keeps the password, encrypted."
+          kind === "folder"
+            ? "The folder is on this node."
+            : "Only this node keeps the credentials, encrypted."
         }
       />
       <Field label={placeLabel} {...field("place")} onInput={changePlace} placeholder={example} />
       {kind !== "folder" && (
         <>
           <Field label={user} {...field("userName")} />
-          <PasswordField label={secretLabel} {...field("targetPassword")} kind="new-password" />
+          {kind === "ssh" && <SelectField label="Log in with" {...field("login")} choices={logins} />}
+          {usesKey && (
+            <>
+              <PemField label="Private key" {...field("privateKey")} />
+              <PasswordField
+                label="Passphrase of the key (if any)"
+                {...field("passphrase")}
+                kind="new-password"
+              />
+            </>
+          )}
+          <PasswordField
+            label={usesKey ? "SSH password (if the server needs both)" : secretLabel}
+            {...field("targetPassword")}
+            kind="new-password"
+          />
         </>
       )}
       {kind === "s3" && <Field label="Region (optional)" {...field("region")} placeholder="eu-central-1" />}

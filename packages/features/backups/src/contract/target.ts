@@ -1,15 +1,15 @@
 import { nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** A place outside of the mesh to which a node copies backups. What is needed to write there, that node alone knows. */
+/** Storage outside the mesh to which one node copies backups. Only that node knows the credentials. */
 export const targetViewSchema = z.object({
   id: ulidSchema,
-  /** Which copies there. */
+  /** The node that makes the copies. */
   node: nodeIdSchema,
   nodeName: z.string(),
   kind: z.enum(["folder", "s3", "ssh"]),
   place: z.string(),
-  /** How many backups lie there, each read back after it was written. */
+  /** The number of mesh backups that the target held when it was last checked. */
   copies: z.int().nonnegative(),
   copiedAt: timestampSchema.nullable(),
   /** Why the last attempt failed, for people. */
@@ -25,19 +25,20 @@ const line = (what: string) =>
     .regex(/^[^\r\n\0]*$/, `must be ${what} on one line`);
 
 export const targetAdditionSchema = z.strictObject({
-  node: nodeIdSchema.describe("The node that copies there"),
+  node: nodeIdSchema.describe("The node that makes the copies"),
   kind: z.enum(["folder", "s3", "ssh"], "must be folder, s3 or ssh"),
   place: line("a place").describe(
     "/mnt/usb/backups; https://s3.example.org/BUCKET; or for SSH nas.local/backups, with :PORT after the host if it is not 22",
   ),
-  userName: line("a user name").optional().describe("Of SSH; for S3 the access key id"),
-  targetPassword: line("a password").optional().describe("Of SSH; for S3 the secret access key"),
+  userName: line("a user name").optional().describe("SSH user, or S3 access key id"),
+  targetPassword: line("a password").optional().describe("SSH password, or S3 secret access key"),
   privateKey: z
     .string()
-    .max(32_768, "must be a private key in OpenSSH format")
+    .max(32_768, "must be a private key of at most 32768 characters")
     .optional()
-    .describe("Of SSH, instead of the password"),
-  region: line("a region").optional().describe("Of S3, where the server wants one"),
+    .describe("SSH private key in OpenSSH, PEM, PKCS#8 or PuTTY format"),
+  passphrase: line("a passphrase").optional().describe("Passphrase of the SSH private key"),
+  region: line("a region").optional().describe("S3 region; by default, the one that the server asks for"),
   hostKey: z
     .string()
     .regex(
@@ -45,7 +46,9 @@ export const targetAdditionSchema = z.strictObject({
       "must be a fingerprint such as SHA256:…, as shown by `ssh-keygen -l`",
     )
     .optional()
-    .describe("Of the SSH server, compared by somebody; without it the answer has the one that was found"),
+    .describe(
+      "Fingerprint of the SSH server's host key; if omitted, the answer reports it for you to verify",
+    ),
 });
 export type TargetAddition = z.infer<typeof targetAdditionSchema>;
 

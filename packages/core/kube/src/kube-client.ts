@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import { createInterface } from "node:readline";
+import { describeNetworkError } from "@pi-controller/schema";
 import { type KubeAccess, parseKubeAccess } from "./kubeconfig.ts";
 
 /** Answers of the API that are longer are of no use to us. */
@@ -155,7 +156,9 @@ export class KubeClient {
 }
 
 function unreachable(error: Error): KubeError {
-  return new KubeError(0, `The Kubernetes API does not answer: ${error.message}`, { cause: error });
+  return new KubeError(0, `The Kubernetes API does not answer: ${describeNetworkError(error)}`, {
+    cause: error,
+  });
 }
 
 /** Of a `Status` object. */

@@ -17,6 +17,7 @@ export * from "./inventory-api.ts";
 export * from "./membership.ts";
 export * from "./mesh-error.ts";
 export * from "./metrics.ts";
+export * from "./network-errors.ts";
 export * from "./node.ts";
 export * from "./node-name.ts";
 export { plainWords } from "./plain-words.ts";

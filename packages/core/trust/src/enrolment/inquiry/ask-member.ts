@@ -1,8 +1,7 @@
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
-import { errorMessage } from "@pi-controller/runtime";
-import { MeshError, type RevocationQuestion } from "@pi-controller/schema";
+import { describeNetworkError, MeshError, type RevocationQuestion } from "@pi-controller/schema";
 
 const PATH = "/api/v1/enrolment/revocation";
 const HTTPS_PORT = 443;
@@ -43,7 +42,7 @@ export async function askUnverified(
     if (response.statusCode !== 200) throw new Error(`it answered ${response.statusCode}`);
     return JSON.parse(body) as unknown;
   } catch (error) {
-    throw new MeshError("UNAVAILABLE", `No member answers at ${origin}: ${errorMessage(error)}`, {
+    throw new MeshError("UNAVAILABLE", `No member answers at ${origin}: ${describeNetworkError(error)}`, {
       cause: error,
     });
   }

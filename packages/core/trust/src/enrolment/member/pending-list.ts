@@ -1,6 +1,12 @@
 import { addressesOf, type JoinTarget, lookUpHost, parseJoinTarget } from "@pi-controller/mesh";
-import { errorMessage, RecentMap, type Unsubscribe } from "@pi-controller/runtime";
-import { type EnrolmentKnock, MeshError, type NodeId, type PendingNode } from "@pi-controller/schema";
+import { RecentMap, type Unsubscribe } from "@pi-controller/runtime";
+import {
+  describeNetworkError,
+  type EnrolmentKnock,
+  MeshError,
+  type NodeId,
+  type PendingNode,
+} from "@pi-controller/schema";
 import { fingerprintOf, fromBase64Url, verifyEncodedSignature } from "../../crypto/index.ts";
 import { requestLimit } from "../../limits/attempts.ts";
 import { knockBytes } from "../protocol/transcript.ts";
@@ -128,8 +134,8 @@ async function resolve(address: string): Promise<readonly string[]> {
     const addresses = addressesOf(target, target.kind === "host" ? await lookUpHost(target.host) : []);
     if (addresses.length > 0) return addresses;
   } catch (error) {
-    const why = errorMessage(error);
-    throw new MeshError("NOT_FOUND", `The host name in ${address} was not found: ${why}`, { cause: error });
+    const message = `Cannot reach ${address}: ${describeNetworkError(error)}`;
+    throw new MeshError("NOT_FOUND", message, { cause: error });
   }
   throw new MeshError("NOT_FOUND", `The host name in ${address} has no address`);
 }

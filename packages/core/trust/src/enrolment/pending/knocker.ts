@@ -1,15 +1,7 @@
 import { request } from "node:https";
 import { type LookUpHost, lookUpHost } from "@pi-controller/mesh";
-import {
-  backoffMs,
-  type Clock,
-  errorMessage,
-  type Logger,
-  type Random,
-  sleep,
-  urlHost,
-} from "@pi-controller/runtime";
-import { type EnrolmentKnock, MeshError, type NodeId } from "@pi-controller/schema";
+import { backoffMs, type Clock, type Logger, type Random, sleep, urlHost } from "@pi-controller/runtime";
+import { describeNetworkError, type EnrolmentKnock, MeshError, type NodeId } from "@pi-controller/schema";
 import { type JoinTokenSecret, joinTokenSigningKey, toBase64Url } from "../../crypto/index.ts";
 import { knockBytes } from "../protocol/transcript.ts";
 
@@ -106,7 +98,7 @@ export async function httpsKnock(
       reasons.push(`${url.host}: ${refusal}`);
     }
   } catch (error) {
-    reasons.push(errorMessage(error));
+    reasons.push(describeNetworkError(error));
   }
   throw new MeshError("UNAVAILABLE", `No member takes the knock at ${origin}: ${reasons.join("; ")}`);
 }
@@ -123,7 +115,7 @@ function knockAt(url: URL, body: string, signal: AbortSignal): Promise<string | 
       response.destroy();
       resolve(status >= 200 && status < 300 ? undefined : `it answered ${status}`);
     });
-    sending.on("error", (error) => resolve(error.message));
+    sending.on("error", (error) => resolve(describeNetworkError(error)));
     sending.end(body);
   });
 }

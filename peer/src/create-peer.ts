@@ -1,16 +1,9 @@
-import {
-  type Clock,
-  type KeyCipher,
-  type Logger,
-  type Random,
-  systemClock,
-  systemRandom,
-} from "@pi-controller/runtime";
+import { type KeyCipher, systemClock, systemRandom } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { protectKeys, TrustStore } from "@pi-controller/trust";
 import type { Config } from "./config/config.ts";
 import type { LogComponent } from "./config/options.ts";
-import type { Log } from "./log.ts";
+import type { PeerContext, PeerEnvironment, StageContext } from "./context.ts";
 import { systemdNotifier } from "./machine/systemd.ts";
 import type { MemberStage } from "./member/stage.ts";
 import type { Stage, StageEnd } from "./stage.ts";
@@ -18,32 +11,6 @@ import { forgetMesh, isForgetting, KEY_FILES, makeDataDirectory } from "./storag
 import { diskProblem } from "./storage/disk-problem.ts";
 import { removeLeftCopies } from "./storage/memory-directory.ts";
 import { mendDataDirectory } from "./storage/mend-data-directory.ts";
-
-export interface PeerEnvironment {
-  readonly log: Log;
-  readonly version: string;
-  readonly env: Readonly<Record<string, string | undefined>>;
-}
-
-/** What a part of a peer stands in; its log says which part it is. */
-export type Component = (name: LogComponent) => {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-};
-
-/** What every part of a peer stands in. */
-export interface PeerContext extends PeerEnvironment {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly component: Component;
-}
-
-/** What a part of a peer's life stands in. */
-export interface StageContext extends PeerContext {
-  /** How this node's private keys stand in their files. */
-  readonly keys: KeyCipher;
-}
 
 export interface Peer {
   /** @throws what the service that failed threw; those that had started are stopped again */

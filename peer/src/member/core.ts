@@ -45,7 +45,7 @@ import {
   type TrustNews,
   userByName,
 } from "@pi-controller/trust";
-import type { Component } from "../create-peer.ts";
+import type { Component } from "../context.ts";
 import { forgetRevoked } from "./forget-revoked.ts";
 import { sealOf } from "./own-seal.ts";
 import { trustUpkeep } from "./trust-upkeep.ts";
@@ -126,7 +126,10 @@ export interface FeatureParts<Security extends CoreSecurity = CoreSecurity>
   readonly security: Security;
 }
 
-export type MemberCore = ReturnType<typeof createMemberCore<CoreSecurity, Feature>>;
+export type MemberCore<
+  Security extends CoreSecurity = CoreSecurity,
+  Each extends Feature = Feature,
+> = ReturnType<typeof createMemberCore<Security, Each>>;
 
 /**
  * Everything of a member in which it agrees with others: who is there, what the documents say, who belongs to the mesh,

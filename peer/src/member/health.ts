@@ -3,7 +3,7 @@ import type { Feature } from "@pi-controller/feature";
 import type { Health, StorageProblem } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
 import type { OwnHost } from "../machine/host.ts";
-import type { DiskRefusal } from "./stage.ts";
+import type { DiskRefusal } from "./storage.ts";
 
 export type Phase = "starting" | "serving" | "stopping";
 

@@ -38,7 +38,7 @@ export function createMemberIdentity(
   const { dataDir, self, startedAtMs } = options;
   const suspendPins = (others: readonly NodeMachine[]) => {
     core()
-      .pins.suspend(contested(others))
+      .pins.suspend(duplicateIdentityError(others))
       .catch((error: unknown) => logger.error({ error }, "Could not make the pins of this node safe"));
   };
   return createIdentity(
@@ -98,7 +98,7 @@ export async function noteDismissal(
 }
 
 /** Why the pins of a node that runs on several machines do nothing. */
-export function contested(others: readonly NodeMachine[]): MeshError {
+export function duplicateIdentityError(others: readonly NodeMachine[]): MeshError {
   const where = others.flatMap(({ urls }) => urls.slice(0, 1)).join(", ");
   return new MeshError(
     "FAILED_PRECONDITION",

@@ -44,7 +44,7 @@ import {
   withAuthority,
 } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
-import type { StageContext } from "../create-peer.ts";
+import type { StageContext } from "../context.ts";
 import { knockOriginsOf } from "../network/addresses.ts";
 import { openPendingNetwork } from "../network/pending-network.ts";
 import { reachableNames } from "../network/reachable-names.ts";

@@ -1,7 +1,7 @@
 import { type Mdns, mdns } from "@pi-controller/mesh";
 import { isLoopback, lastingInterfaces } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
-import type { Component } from "../create-peer.ts";
+import type { Component } from "../context.ts";
 
 /**
  * Multicast DNS as the peer is to speak it: not at all, or only within this machine when nobody else could connect.

@@ -1,6 +1,6 @@
 import { AddressBook, type Network, openGater } from "@pi-controller/mesh";
 import { libp2pRequests, temporaryKey } from "@pi-controller/mesh/libp2p";
-import type { Component } from "../create-peer.ts";
+import type { Component } from "../context.ts";
 import { resolveAddress } from "./addresses.ts";
 
 type Components = ReturnType<Component>;

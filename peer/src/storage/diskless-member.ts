@@ -2,7 +2,7 @@ import { repeat } from "@pi-controller/runtime";
 import type { StorageProblem } from "@pi-controller/schema";
 import { TrustStore } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
-import type { StageContext } from "../create-peer.ts";
+import type { StageContext } from "../context.ts";
 import { createMemberStage } from "../member/stage.ts";
 import type { Stage, StageEnd } from "../stage.ts";
 import { diskError, diskProblem } from "./disk-problem.ts";
@@ -50,7 +50,9 @@ export async function createDisklessMember(
     (error) => logger.debug({ error }, "Nobody knows how the disk is"),
   );
   return {
-    ...member,
+    start: (signal) => member.start(signal),
+    url: () => member.url(),
+    ports: () => member.ports(),
     ended: Promise.race([member.ended, back.promise]),
     async stop() {
       timer.cancel();

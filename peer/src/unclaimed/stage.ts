@@ -8,7 +8,6 @@ import { isLoopback, type Service, startAll, stopAll } from "@pi-controller/runt
 import type { RestoreRequest } from "@pi-controller/schema";
 import {
   createRoot,
-  type EnrolmentSecretsOptions,
   type Envelope,
   type FoundedMesh,
   firstCertificate,
@@ -23,7 +22,7 @@ import {
   UnclaimedNode,
 } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
-import type { StageContext } from "../create-peer.ts";
+import type { StageContext } from "../context.ts";
 import { createMachine, isSimulated } from "../machine/board.ts";
 import { apiUrlsOf, knockOriginsOf, macAddressesOf, multiaddrOf, portsOf } from "../network/addresses.ts";
 import { apiOptions } from "../network/api-options.ts";
@@ -31,6 +30,7 @@ import { createMulticast } from "../network/multicast.ts";
 import { meshHosts, pageUrls, reachableNames } from "../network/reachable-names.ts";
 import type { Stage } from "../stage.ts";
 import { setupFiles } from "../status/setup-files.ts";
+import { enrolmentSecretsOptions } from "../storage/enrolment-secrets.ts";
 import { buildDateMs } from "../version.ts";
 import { formerMember } from "./former-member.ts";
 import { setupNotice } from "./setup-notice.ts";
@@ -38,15 +38,6 @@ import { setupNotice } from "./setup-notice.ts";
 /** Members that speak to it at once are few; strangers on one machine do not take all places. */
 const MAX_CONNECTIONS = 32;
 const MAX_CONNECTIONS_OF_HOST = 8;
-
-/** Where a node finds what it is enrolled with. */
-export function enrolmentSecretsOptions(config: Config): EnrolmentSecretsOptions {
-  return {
-    dataDirectory: config.dataDir,
-    ...(config.setupCodeFile === "" ? {} : { setupCodeFile: config.setupCodeFile }),
-    ...(config.joinTokenFile === "" ? {} : { joinTokenFile: config.joinTokenFile }),
-  };
-}
 
 /**
  * A peer that belongs to no mesh: it shows its set-up page, waits to be admitted, and does nothing else.

@@ -1,0 +1,30 @@
+import type { Clock, KeyCipher, Logger, Random } from "@pi-controller/runtime";
+import type { LogComponent } from "./config/options.ts";
+import type { Log } from "./log.ts";
+
+/** What the process passes to the peer that it runs. */
+export interface PeerEnvironment {
+  readonly log: Log;
+  readonly version: string;
+  readonly env: Readonly<Record<string, string | undefined>>;
+}
+
+/** Returns the dependencies that every component needs, with a logger that tags its lines with `name`. */
+export type Component = (name: LogComponent) => {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+};
+
+/** Dependencies that last as long as the process. */
+export interface PeerContext extends PeerEnvironment {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly component: Component;
+}
+
+/** Dependencies of one stage of a peer's life. */
+export interface StageContext extends PeerContext {
+  /** Encrypts and decrypts this node's private key files. */
+  readonly keys: KeyCipher;
+}

@@ -1,0 +1,57 @@
+import { type HostMesh, hostAnnouncer, type Mdns, pageAnnouncer } from "@pi-controller/mesh";
+import { announcementsCollection } from "@pi-controller/nodes";
+import type { Service } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import type { NodeNames } from "@pi-controller/trust";
+import type { Component } from "../context.ts";
+import type { MemberCore } from "./core.ts";
+
+export interface AnnouncerComponents {
+  readonly component: Component;
+  /** Undefined when mDNS is turned off. */
+  readonly multicast: Mdns | undefined;
+  readonly core: Pick<MemberCore, "documents" | "membership" | "trust">;
+  readonly names: NodeNames;
+  readonly apiUrls: () => readonly string[];
+}
+
+/** Creates the services that announce this member's web UI and the mesh's host name over mDNS. */
+export function createAnnouncers(components: AnnouncerComponents, self: NodeId): readonly Service[] {
+  const { apiUrls, component, core, multicast, names } = components;
+  if (multicast === undefined) return [];
+  const { trust } = core;
+  return [
+    pageAnnouncer(
+      { mdns: multicast },
+      {
+        self,
+        page: () => ({
+          nodeName: names.nodeName(),
+          meshName: trust.view.meshDisplayName ?? trust.view.meshName,
+          urls: apiUrls(),
+        }),
+        observe: (listener) => names.observe(listener),
+        otherPeers: () => trust.view.members.size,
+      },
+    ),
+    hostAnnouncer(
+      { ...component("discovery"), mdns: multicast },
+      { self, urls: apiUrls, mesh: hostNameCandidates(core, self) },
+    ),
+  ];
+}
+
+/** The other members that could answer for the mesh's host name. */
+function hostNameCandidates({ documents, membership }: AnnouncerComponents["core"], self: NodeId): HostMesh {
+  const stateOf = (node: NodeId) => membership.member(node)?.state ?? "unknown";
+  const announcements = documents.mesh.collection(announcementsCollection);
+  return {
+    alive: () =>
+      [...membership.members().keys()]
+        // A suspected member is usually still running, and keeps answering.
+        .filter((node) => node !== self && ["alive", "suspect"].includes(stateOf(node)))
+        .map((id) => ({ id, urls: announcements.get(id)?.apiUrls ?? [] })),
+    knows: (node) => stateOf(node) !== "unknown",
+    observe: (listener) => membership.observe(listener),
+  };
+}

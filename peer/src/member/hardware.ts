@@ -1,0 +1,96 @@
+import { join } from "node:path";
+import {
+  hardwareMonitor,
+  type Machine,
+  openPinHardware,
+  systemdStore,
+  type WearWatch,
+  wearWatch,
+} from "@pi-controller/hardware";
+import type { PinMachine } from "@pi-controller/pins";
+import { type Service, unsyncedPageFile } from "@pi-controller/runtime";
+import type { Board, NodeId } from "@pi-controller/schema";
+import { publishIntervalMs } from "@pi-controller/telemetry";
+import type { Config } from "../config/config.ts";
+import type { Component, PeerContext } from "../context.ts";
+import { createMachine } from "../machine/board.ts";
+import { createHost, type OwnHost } from "../machine/host.ts";
+import { machineTime } from "../machine/machine-time.ts";
+import { GPIO_LEASES } from "../storage/data-directory.ts";
+import type { MemberCore } from "./core.ts";
+
+/** The publishing interval of the smallest mesh; see the metrics budget in the telemetry package. */
+const MEASURE_INTERVAL_MS = publishIntervalMs(1);
+/** File in the data directory that holds the pin levels of a simulated board. */
+const SIMULATION_FILE = "simulated-pins";
+
+/** The machine that a member runs on, real or simulated. */
+export interface Hardware {
+  readonly machine: Machine;
+  readonly machineServices: readonly Service[];
+  /** Detects the board on the first call, and caches the result. */
+  readonly board: () => Promise<Board>;
+  readonly host: OwnHost;
+  readonly pinMachine: PinMachine;
+}
+
+/** Selects the machine, root helper and pin drivers that the configuration asks for. Opens no devices. */
+export async function createHardware(config: Config, context: PeerContext): Promise<Hardware> {
+  const { component, env } = context;
+  const { machine, services: machineServices } = createMachine(component("hardware"), config);
+  let detected: Promise<Board> | undefined;
+  const board = () => (detected ??= machine.detect());
+  const host = await createHost({ ...component("hardware"), board, env }, config);
+  return { machine, machineServices, board, host, pinMachine: createPinMachine(config, machine, context) };
+}
+
+function createPinMachine(config: Config, machine: Machine, { component, env }: PeerContext): PinMachine {
+  const components = { ...component("gpio"), store: systemdStore(env) };
+  return {
+    openHardware: (board) =>
+      openPinHardware(components, board, {
+        driver: config.gpioDriver,
+        chip: config.gpioChip,
+        pigpiodAddress: config.pigpiod,
+        simulationFile: join(config.dataDir, SIMULATION_FILE),
+      }),
+    leasePage: unsyncedPageFile({ path: join(config.dataDir, GPIO_LEASES) }),
+    time: machineTime(),
+    measure: () => machine.sample(),
+  };
+}
+
+export interface MonitorComponents {
+  readonly component: Component;
+  readonly machine: Machine;
+  /** Called only after the member is assembled. */
+  readonly core: () => Pick<MemberCore, "events" | "metrics" | "pins">;
+}
+
+export interface Monitors {
+  readonly metrics: Service;
+  readonly wear: WearWatch;
+}
+
+/** Creates the services that measure the machine, and publish its metrics and alarms. */
+export function createMonitors({ component, core, machine }: MonitorComponents, self: NodeId): Monitors {
+  const metrics = hardwareMonitor(
+    {
+      ...component("hardware"),
+      machine,
+      publish: (sample) => core().metrics.record(sample),
+      emit(type, data) {
+        // Pins first, so that outputs stop even if the event cannot be published.
+        core().pins.onHardwareEvent(type);
+        core().events.emit(type, { node: self, data });
+      },
+    },
+    { intervalMs: () => MEASURE_INTERVAL_MS, alarmsBefore: () => core().pins.alarmsBefore() },
+  );
+  const wear = wearWatch({
+    ...component("hardware"),
+    machine,
+    emit: (data) => core().events.emit("storage.wear.high", { node: self, data }),
+  });
+  return { metrics, wear };
+}

@@ -1,0 +1,60 @@
+import { existsSync } from "node:fs";
+import { type ConnectionGater, discoveryTag, type SelfReportSigner } from "@pi-controller/mesh";
+import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
+import type { NodeId } from "@pi-controller/schema";
+import {
+  MeshSecrets,
+  memberGater,
+  type NodeKey,
+  nodeKeyOf,
+  selfReportSigner,
+  Trust,
+  type TrustStore,
+} from "@pi-controller/trust";
+import type { StageContext } from "../context.ts";
+import { nextBootEpoch } from "../storage/boot-epoch.ts";
+import { buildDateMs } from "../version.ts";
+
+/** systemd-timesyncd(8) touches this file whenever a time server has set the clock. */
+const SYNCHRONISED_FILE = "/run/systemd/timesync/synchronized";
+
+/** This node's keys and its view of who belongs to the mesh, as loaded from the data directory. */
+export interface LocalNode {
+  readonly self: NodeId;
+  readonly privateKey: Awaited<ReturnType<typeof loadOrCreateIdentity>>["privateKey"];
+  readonly nodeKey: NodeKey;
+  readonly signer: SelfReportSigner;
+  readonly bootEpoch: number;
+  /** Unix time in ms. */
+  readonly startedAtMs: number;
+  readonly trust: Trust;
+  readonly gater: ConnectionGater;
+  readonly secrets: MeshSecrets;
+}
+
+/**
+ * Loads this node's identity and trust database, and increments its boot epoch.
+ *
+ * @throws MeshError when the data directory or its contents cannot be used
+ */
+export async function loadLocalNode(
+  dataDir: string,
+  store: TrustStore,
+  { clock, component, keys }: StageContext,
+): Promise<LocalNode> {
+  const startedAtMs = clock.now();
+  const { privateKey, peer: self } = await loadOrCreateIdentity(dataDir, keys);
+  const bootEpoch = await nextBootEpoch(dataDir, Math.max(startedAtMs, buildDateMs()));
+  const nodeKey = nodeKeyOf(self, privateKey);
+  const signer = selfReportSigner(privateKey);
+  const trust = Trust.load(
+    { ...component("trust"), store },
+    { buildDateMs: buildDateMs(), isSynchronised: () => existsSync(SYNCHRONISED_FILE) },
+  );
+  const gater = memberGater(trust, self);
+  const secrets = new MeshSecrets(
+    { ...component("trust"), trust, node: nodeKey, store },
+    { tagOf: discoveryTag },
+  );
+  return { self, privateKey, nodeKey, signer, bootEpoch, startedAtMs, trust, gater, secrets };
+}

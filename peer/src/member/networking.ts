@@ -1,0 +1,96 @@
+import type { PeerProtocol } from "@pi-controller/http";
+import type { IdentityFeature } from "@pi-controller/identity";
+import {
+  AddressBook,
+  type Gossip,
+  type Mdns,
+  mdnsDiscovery,
+  type Network,
+  type PendingDiscovery,
+  pendingDiscovery,
+} from "@pi-controller/mesh";
+import { libp2pNetwork } from "@pi-controller/mesh/libp2p";
+import type { Service } from "@pi-controller/runtime";
+import type { Config } from "../config/config.ts";
+import type { Component } from "../context.ts";
+import { multiaddrOf } from "../network/addresses.ts";
+import { createMulticast } from "../network/multicast.ts";
+import { meshHosts } from "../network/reachable-names.ts";
+import type { LocalNode } from "./local-node.ts";
+
+/** Limit on inbound connections; a full mesh needs 31. */
+const MAX_CONNECTIONS = 200;
+
+export interface NetworkingComponents {
+  readonly component: Component;
+  readonly node: Pick<LocalNode, "gater" | "privateKey" | "secrets" | "self">;
+  readonly identity: Pick<IdentityFeature, "introduction" | "meet" | "run" | "serve">;
+  /** Called before the API listens, too. */
+  readonly apiUrls: () => readonly string[];
+}
+
+/** How a member finds and reaches other peers. The mDNS parts are undefined when mDNS is turned off. */
+export interface Networking {
+  readonly network: Network;
+  readonly gossip: Gossip;
+  readonly addressBook: AddressBook;
+  readonly multicast: Mdns | undefined;
+  /** Finds other members. */
+  readonly discovery: ReturnType<typeof mdnsDiscovery> | undefined;
+  /** Finds unclaimed peers. */
+  readonly pendingDiscovery: PendingDiscovery | undefined;
+  readonly discoveryServices: readonly Service[];
+  /** Lists the request methods and gossip topics that this peer serves. */
+  readonly protocols: () => readonly PeerProtocol[];
+}
+
+/** Creates a member's libp2p network and mDNS discovery. Opens no sockets. */
+export function createNetworking(config: Config, components: NetworkingComponents): Networking {
+  const { apiUrls, component, identity } = components;
+  const { gater, privateKey, secrets, self } = components.node;
+  const addressBook = new AddressBook();
+  const libp2p = libp2pNetwork(
+    {
+      ...component("network"),
+      privateKey,
+      addressBook,
+      gater,
+      introduction: identity.introduction,
+      networkKeys: secrets,
+    },
+    {
+      listen: meshHosts(config).map((address) => multiaddrOf(address, config.meshPort)),
+      meshName: "mesh",
+      maxConnections: MAX_CONNECTIONS,
+    },
+  );
+  identity.serve(libp2p.network);
+  const multicast = createMulticast(config, component);
+  const discovery =
+    multicast &&
+    mdnsDiscovery(
+      { ...component("discovery"), mdns: multicast },
+      {
+        self,
+        tags: () => secrets.tags(),
+        double: { run: identity.run, urls: apiUrls, heard: (urls) => identity.meet(urls) },
+      },
+    );
+  const pending = multicast && pendingDiscovery({ ...component("discovery"), mdns: multicast }, { self });
+  return {
+    network: libp2p.network,
+    gossip: libp2p.gossip,
+    addressBook,
+    multicast,
+    discovery,
+    pendingDiscovery: pending,
+    discoveryServices: [multicast, discovery, pending].filter((service) => service !== undefined),
+    protocols() {
+      const { methods, topics } = libp2p.inventory();
+      return [
+        ...methods.map((name) => ({ protocol: "request", name, access: "member" }) as const),
+        ...topics.map((name) => ({ protocol: "gossip", name, access: "member" }) as const),
+      ];
+    },
+  };
+}

@@ -24,6 +24,8 @@ export interface Schema {
 }
 /** One route, as the OpenAPI document has it, without all that is there for people. */
 export interface RouteShape {
+  /** Generated clients name their functions after it. The first release's recording lacks it. */
+  readonly operationId?: string;
   /** Path parameters, query and headers, and the body as `body`, with those that must be there. */
   readonly request: Schema;
   /** By status: the schema of JSON, or the media type of all else; null for no body. */
@@ -37,6 +39,7 @@ export interface ApiShape {
 
 type Json = Readonly<Record<string, unknown>>;
 interface Operation {
+  readonly operationId: string;
   readonly parameters: readonly { name: string; required?: boolean; schema: Json }[];
   readonly requestBody?: { readonly required: boolean; readonly content: Content };
   readonly responses: Readonly<Record<string, { readonly content?: Content }>>;
@@ -55,7 +58,7 @@ export function shapeOf(document: unknown): ApiShape {
   const routes = Object.entries(paths).flatMap(([path, operations]) =>
     Object.entries(operations).map(([method, operation]) => [
       `${method.toUpperCase()} ${path}`,
-      { request: requestOf(operation), answers: answersOf(operation) },
+      { operationId: operation.operationId, request: requestOf(operation), answers: answersOf(operation) },
     ]),
   );
   return {

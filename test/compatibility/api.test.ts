@@ -3,61 +3,72 @@ import { Cleanup, startMesh } from "../support/peer-process.ts";
 import { type ApiShape, type RouteShape, shapeOf } from "./api-shape.ts";
 import { uncorrected } from "./corrected.ts";
 import { misfits } from "./fits.ts";
-import { read } from "./released.ts";
+import { recordings } from "./releases.ts";
 
-describe("the OpenAPI document, compared with that of the released version", () => {
-  const cleanup = new Cleanup();
-  const then = read("api.json");
-  let now: ApiShape;
-  beforeAll(async () => {
-    const [peer] = await startMesh(cleanup, 1, { meshName: "api" });
-    now = shapeOf((await peer?.request("/api/v1/openapi.json"))?.body);
-  });
-  afterAll(() => cleanup.run());
-
-  /** Goes through all routes of then that there still are. */
-  const found = (compare: (before: RouteShape, today: RouteShape) => readonly string[]) =>
-    Object.entries(then.routes).flatMap(([route, before]) => {
-      const today = now.routes[route];
-      return today === undefined ? [] : compare(before, today).map((line) => `${route}: ${line}`);
-    });
-
-  it("has each route", () => {
-    expect(Object.keys(now.routes)).toEqual(expect.arrayContaining(Object.keys(then.routes)));
-  });
-
-  it("takes each request that was right", () => {
-    const refused = found((before, today) =>
-      misfits(
-        { schema: before.request, schemas: then.schemas },
-        { schema: today.request, schemas: now.schemas },
-      ),
-    );
-    expect(uncorrected(refused)).toEqual([]);
-  });
-
-  it("sends nothing by its streams that a program of then does not understand", () => {
-    const strange = ["EventStreamMessage", "GpioStreamMessage"].flatMap((name) => {
-      const schema = { $ref: `#/components/schemas/${name}` };
-      return misfits({ schema, schemas: now.schemas }, { schema, schemas: then.schemas });
-    });
-    expect(uncorrected(strange)).toEqual([]);
-  });
-
-  it("answers with nothing that a program of then does not understand", () => {
-    const strange = found((before, today) =>
-      Object.entries(today.answers).flatMap(([status, answer]) => {
-        const expected = before.answers[status];
-        const isJson = typeof answer === "object" && answer !== null;
-        if (!isJson || typeof expected !== "object" || expected === null) {
-          return answer === expected
-            ? []
-            : [`${status} ${JSON.stringify(answer)}, not ${JSON.stringify(expected)}`];
-        }
-        const given = { schema: answer, schemas: now.schemas };
-        return misfits(given, { schema: expected, schemas: then.schemas });
-      }),
-    );
-    expect(uncorrected(strange)).toEqual([]);
-  });
+const cleanup = new Cleanup();
+let now: ApiShape;
+beforeAll(async () => {
+  const [peer] = await startMesh(cleanup, 1, { meshName: "api" });
+  now = shapeOf((await peer?.request("/api/v1/openapi.json"))?.body);
 });
+afterAll(() => cleanup.run());
+
+describe.each(recordings("api.json"))(
+  "the OpenAPI document, compared with that of $commit",
+  ({ recorded: then }) => {
+    /** Compares every released route that still exists. */
+    const found = (compare: (before: RouteShape, today: RouteShape) => readonly string[]) =>
+      Object.entries(then.routes).flatMap(([route, before]) => {
+        const today = now.routes[route];
+        return today === undefined ? [] : compare(before, today).map((line) => `${route}: ${line}`);
+      });
+
+    it("has each route", () => {
+      expect(Object.keys(now.routes)).toEqual(expect.arrayContaining(Object.keys(then.routes)));
+    });
+
+    it("keeps each operation id", () => {
+      const renamed = found(({ operationId }, today) =>
+        operationId === undefined || operationId === today.operationId
+          ? []
+          : [`${operationId} is now ${today.operationId}`],
+      );
+      expect(renamed).toEqual([]);
+    });
+
+    it("accepts each request that was valid", () => {
+      const refused = found((before, today) =>
+        misfits(
+          { schema: before.request, schemas: then.schemas },
+          { schema: today.request, schemas: now.schemas },
+        ),
+      );
+      expect(uncorrected(refused)).toEqual([]);
+    });
+
+    it("sends only stream messages that an older program understands", () => {
+      const strange = ["EventStreamMessage", "GpioStreamMessage"].flatMap((name) => {
+        const schema = { $ref: `#/components/schemas/${name}` };
+        return misfits({ schema, schemas: now.schemas }, { schema, schemas: then.schemas });
+      });
+      expect(uncorrected(strange)).toEqual([]);
+    });
+
+    it("gives only answers that an older program understands", () => {
+      const strange = found((before, today) =>
+        Object.entries(today.answers).flatMap(([status, answer]) => {
+          const expected = before.answers[status];
+          const isJson = typeof answer === "object" && answer !== null;
+          if (!isJson || typeof expected !== "object" || expected === null) {
+            return answer === expected
+              ? []
+              : [`${status} ${JSON.stringify(answer)}, not ${JSON.stringify(expected)}`];
+          }
+          const given = { schema: answer, schemas: now.schemas };
+          return misfits(given, { schema: expected, schemas: then.schemas });
+        }),
+      );
+      expect(uncorrected(strange)).toEqual([]);
+    });
+  },
+);

@@ -1,7 +1,8 @@
 import { afterAll, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
+import { certificateRequest, pisOf } from "./client-inputs.ts";
 import { work } from "./client-program.ts";
-import { certificateRequest, pisOf, read } from "./released.ts";
+import { recordings } from "./releases.ts";
 import { startPeers } from "./session.ts";
 
 const cleanup = new Cleanup();
@@ -9,5 +10,6 @@ afterAll(() => cleanup.run());
 
 it("a program that was written for the released client does what it did", async () => {
   const [first, second] = pisOf((await startPeers(cleanup, { count: 2 })).names);
-  expect(await work(first, second, certificateRequest)).toEqual(read("client.json"));
+  const results = await work(first, second, certificateRequest);
+  for (const { commit, recorded } of recordings("client.json")) expect(results, commit).toEqual(recorded);
 }, 120_000);

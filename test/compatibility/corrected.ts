@@ -22,6 +22,10 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
     at: /(rules|scope)\[\]\.resources\[\]: enum:/,
     why: "In the document alone: rules about later resources are told apart, in `laterRules` and `laterScope`.",
   },
+  {
+    at: /^POST \/api\/v1\/clusters: body\.network\.(pod|service)Cidr: default:/,
+    why: "The defaults are the same, unless a node already uses that range. Such a cluster had a broken network.",
+  },
 ];
 
 /** What was found, without what is corrected. */

@@ -69,7 +69,8 @@ function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function named(value: unknown, names: Names): unknown {
+/** The reverse of `fill`: replaces values with their names. */
+export function named<Value>(value: Value, names: Names): Value {
   const longestFirst = [...names].toSorted(([, one], [, other]) => other.length - one.length);
   return mapTexts(value, (text) => {
     for (const [name, meant] of longestFirst) {

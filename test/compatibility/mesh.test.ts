@@ -14,7 +14,7 @@ interface Recorded {
   readonly answer: { readonly changes?: readonly GpioChange[] };
 }
 
-const file = new URL("released/mesh.json", import.meta.url);
+const file = new URL("released/5d809ce/mesh.json", import.meta.url);
 const recorded = JSON.parse(readFileSync(file, "utf8")) as readonly Recorded[];
 
 describe.each(recorded)("a node of the first release: $procedure", (each) => {

@@ -3,12 +3,11 @@ import { afterAll, describe, expect, it } from "vitest";
 import { bundleDirectory, repositoryRoot } from "../../scripts/processes.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { differences } from "./match.ts";
-import { read } from "./released.ts";
+import { recordings } from "./releases.ts";
 import { scriptsOf, understood } from "./settings.ts";
 
-const { settings, scripts } = read("settings.json");
-
-describe("what was written for the released version", () => {
+describe.each(recordings("settings.json"))("settings and scripts written for $commit", ({ recorded }) => {
+  const { settings, scripts } = recorded;
   const cleanup = new Cleanup();
   afterAll(() => cleanup.run());
 

@@ -1,0 +1,55 @@
+// Records what programs saw of a release: see ../README.md.
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { repositoryRoot } from "../../../scripts/processes.ts";
+import { Cleanup } from "../../support/peer-process.ts";
+import { buildRelease } from "../build-release.ts";
+import { recordedPath, releases } from "../releases.ts";
+import { recordData } from "./data.ts";
+import {
+  recordApi,
+  recordClient,
+  recordPictl,
+  recordSdk,
+  recordSession,
+  recordSettings,
+} from "./interfaces.ts";
+import type { Recorder } from "./recorder.ts";
+
+const recorders: Readonly<Record<string, Recorder<unknown>>> = {
+  "api.json": recordApi,
+  "client.json": recordClient,
+  "data.json": recordData,
+  "pictl.json": recordPictl,
+  "sdk.json": recordSdk,
+  "session.json": recordSession,
+  "settings.json": recordSettings,
+};
+
+const [commit = "", ...chosen] = process.argv.slice(2);
+const release = releases.find((each) => each.commit === commit);
+if (release === undefined || chosen.some((file) => !(file in recorders))) {
+  console.error("usage: node test/compatibility/record/main.ts COMMIT [FILE ...]");
+  console.error(`Commits: ${releases.map((each) => each.commit).join(", ")}`);
+  console.error(`Files: ${Object.keys(recorders).join(", ")}`);
+  process.exit(2);
+}
+
+const folder = recordedPath(commit);
+const isNew = !existsSync(folder);
+const isWanted = (file: string) =>
+  chosen.length > 0 ? chosen.includes(file) : isNew || existsSync(join(folder, file));
+const built = await buildRelease(release);
+mkdirSync(folder, { recursive: true });
+for (const [file, record] of Object.entries(recorders).filter(([name]) => isWanted(name))) {
+  console.log(`Recording ${file}`);
+  const cleanup = new Cleanup();
+  try {
+    writeFileSync(join(folder, file), JSON.stringify(await record({ ...built, commit, cleanup })));
+  } finally {
+    await cleanup.run();
+  }
+}
+const biome = join(repositoryRoot, "node_modules", ".bin", "biome");
+execFileSync(biome, ["format", "--write", folder], { cwd: repositoryRoot, stdio: "inherit" });

@@ -1,0 +1,77 @@
+import { execFileSync } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Cleanup } from "../support/peer-process.ts";
+import type { ApiShape } from "./api-shape.ts";
+import type { RecordedCommand } from "./pictl.ts";
+import type { RecordedSdk } from "./sdk.ts";
+import type { Part, Request } from "./session.ts";
+import type { Written } from "./settings.ts";
+
+export interface Release {
+  /** Abbreviated commit hash, and the name of its folder in `released/`. */
+  readonly commit: string;
+  /** Variables that the tests give every peer, but that this release refuses as unknown. */
+  readonly unknownVariables?: readonly string[];
+}
+
+/** Every release that today's code stays compatible with, oldest first. */
+export const releases: readonly Release[] = [
+  {
+    commit: "5d809ce",
+    unknownVariables: ["PI_CONTROLLER_K3S_CHANNELS_URL", "PI_CONTROLLER_K3S_DOWNLOAD_URL"],
+  },
+  { commit: "e8588053" },
+];
+
+export interface RecordedData {
+  /** When the peer that wrote the directory was stopped. */
+  readonly at: string;
+  /** Ids, tokens and other values that the steps refer to. */
+  readonly names: Readonly<Record<string, string>>;
+  /** The requests that filled the directory. */
+  readonly made: readonly Request[];
+  /** The release's answers after a start on the directory. */
+  readonly found: readonly Request[];
+}
+export interface RecordedSettings {
+  readonly settings: readonly (Written & { readonly prints: unknown })[];
+  /** The npm scripts, with the flags and arguments that each accepts. */
+  readonly scripts: Readonly<Record<string, readonly string[]>>;
+}
+
+/** The content of each recorded file. */
+export interface Recordings {
+  readonly "api.json": ApiShape;
+  readonly "client.json": unknown;
+  readonly "data.json": RecordedData;
+  readonly "pictl.json": readonly RecordedCommand[];
+  readonly "sdk.json": RecordedSdk;
+  readonly "session.json": readonly Part[];
+  readonly "settings.json": RecordedSettings;
+}
+
+/** The path of a release's recorded file, or of its folder. */
+export function recordedPath(commit: string, file = ""): string {
+  return join(import.meta.dirname, "released", commit, file);
+}
+
+/** Reads one kind of recording from every release that has it, oldest first. */
+export function recordings<File extends keyof Recordings>(
+  file: File,
+): { readonly commit: string; readonly recorded: Recordings[File] }[] {
+  return releases
+    .filter(({ commit }) => existsSync(recordedPath(commit, file)))
+    .map(({ commit }) => ({
+      commit,
+      recorded: JSON.parse(readFileSync(recordedPath(commit, file), "utf8")) as Recordings[File],
+    }));
+}
+
+/** Unpacks a release's data directory. @returns the path of the copy */
+export function unpackData(cleanup: Cleanup, commit: string): string {
+  const directory = cleanup.temporaryDirectory();
+  const archive = recordedPath(commit, "data.tar.gz");
+  execFileSync("tar", ["--extract", "--no-same-owner", "--file", archive, "--directory", directory]);
+  return directory;
+}

@@ -1,0 +1,84 @@
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import type { GpioView, SessionStatus } from "@pi-controller/schema";
+import type { MeshAccess } from "../../scripts/mesh-setup.ts";
+import { type Cleanup, PeerProcess } from "../support/peer-process.ts";
+import { type Names, named } from "./match.ts";
+
+/** A request as a client sent it. Ids are replaced with their names. */
+export interface SentRequest {
+  /** Method, path and sorted query. */
+  readonly ask: string;
+  readonly body?: unknown;
+}
+
+/**
+ * A mesh of one peer, `pi-a`, behind a proxy that notes every request. Reads reach the peer, so that clients can look up names.
+ * Everything else is answered with 404, so that a client can send any change and the mesh stays the same.
+ */
+export interface WatchedPeer {
+  /** The proxy's URL. */
+  readonly url: string;
+  readonly access: MeshAccess;
+  /** `node`, `admin-id`, `lamp` and `lamp-token` (a reservation of GPIO17), `proxy-url` and `peer-url`. */
+  readonly names: Names;
+  /** Returns the requests since the last call. */
+  takeRequests(): SentRequest[];
+}
+
+/** This read builds a whole package of the peer. */
+const SLOW_READ = "/api/v1/installation";
+
+/** @param program runs the peer; this repository's by default */
+export async function startWatchedPeer(cleanup: Cleanup, program?: readonly string[]): Promise<WatchedPeer> {
+  const options = { name: "pi-a", dataDirectory: cleanup.temporaryDirectory(), flags: ["--no-mdns"] };
+  const peer = cleanup.peer(await PeerProcess.start({ ...options, ...(program && { program }) }));
+  const access = await peer.claim("garden");
+  const names = await reserveLamp(peer);
+  const requests: SentRequest[] = [];
+  const server = createServer((request, response) => {
+    void noted(request)
+      .then((sent) => requests.push(named(sent, names)))
+      .then(() => answer(peer, request, response))
+      .catch(() => response.destroy());
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  cleanup.add(() => server.close().closeAllConnections());
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  names.set("proxy-url", url).set("peer-url", peer.url);
+  return { url, access, names, takeRequests: () => requests.splice(0) };
+}
+
+async function reserveLamp(peer: PeerProcess): Promise<Names> {
+  const { node, principal } = (await peer.session()) as SessionStatus;
+  const terms = { node, resource: "GPIO17", mode: { kind: "output" }, ttlMs: null };
+  const lamp = (await peer.send("POST", "/api/v1/gpio", terms)).body as GpioView;
+  return new Map([
+    ["node", node],
+    ["admin-id", principal?.userId ?? ""],
+    ["lamp", lamp.id],
+    ["lamp-token", lamp.token ?? ""],
+  ]);
+}
+
+async function noted(request: IncomingMessage): Promise<SentRequest> {
+  const url = new URL(request.url ?? "/", "http://localhost");
+  url.searchParams.sort();
+  const ask = `${request.method} ${url.pathname}${url.search}`;
+  const body = await text(request);
+  if (body === "") return { ask };
+  return { ask, body: request.headers["content-type"]?.includes("json") ? JSON.parse(body) : body };
+}
+
+async function answer(peer: PeerProcess, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const { method, url = "/", headers } = request;
+  const path = method === "GET" && url !== SLOW_READ ? url : "/api/v1/no-such-route";
+  const { accept = "*/*", authorization } = headers;
+  const answered = await fetch(peer.url + path, {
+    headers: { accept, ...(authorization && { authorization }) },
+  });
+  const passed = [...answered.headers].filter(([name]) => ["content-type", "etag"].includes(name));
+  response.writeHead(answered.status, Object.fromEntries(passed)).end(await answered.bytes());
+}

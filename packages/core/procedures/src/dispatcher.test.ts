@@ -217,7 +217,7 @@ describe("a call", () => {
       output: z.null(),
       right: "authenticated",
       withForce: { verb: "revoke", resource: "jobs" },
-      everybodys: { verb: "delete", resource: "jobs" },
+      allUsersRight: { verb: "delete", resource: "jobs" },
     });
     dispatcher.add([implement(scrape, () => {})]);
     const asked: string[] = [];

@@ -8,7 +8,7 @@ import { Idempotency, nestedKey } from "./idempotency.ts";
 import { answerCalls, type CallAnswererComponents } from "./mesh/call-answerer.ts";
 import { callSender, type Forward } from "./mesh/call-sender.ts";
 import { expectMember, type MeshNodes } from "./mesh/mesh-nodes.ts";
-import { type Batch, type ProcedureDefinition, takesKey } from "./procedure.ts";
+import { type Batch, type CallFacts, type ProcedureDefinition, takesKey } from "./procedure.ts";
 import { demandRight } from "./right.ts";
 import { within } from "./within.ts";
 
@@ -135,17 +135,37 @@ export class Dispatcher implements Procedures {
     if (implementation === undefined) {
       throw new MeshError("UNIMPLEMENTED", `This node does not support ${name}`);
     }
-    const { effect, isPart, older, output } = implementation.definition;
-    const answer = () => implementation.run(input, { ...context, isNested: true });
-    if (older !== undefined || isPart === true) return answer();
-    // What does not fit its own definition is a defect: it reaches the edge as an error that is logged and hidden.
-    const run = async () => output.parse(await answer());
-    return effect === "read" ? run() : this.#idempotency.once(context, { name, input }, run);
+    const { definition } = implementation;
+    const answer = (given: CallContext) => implementation.run(input, { ...given, isNested: true });
+    if (definition.isPart === true) return answer(context);
+    // Output that breaks its schema is a defect: the edge logs the error and hides it from the client.
+    const run = async (given: CallContext) => definition.output.parse(await answer(given));
+    const isRemembered =
+      context.idempotencyKey !== undefined && takesKey(definition) && definition.idempotency !== "handler";
+    return isRemembered ? this.#once({ name, input }, context, run) : run(context);
+  }
+
+  /** Runs a request once per idempotency key. A repeated request gets the same output and the same facts, such as the revision. */
+  async #once(request: object, context: CallContext, run: (context: CallContext) => Promise<unknown>) {
+    const { ifMatch = null, tell } = context;
+    const result = await this.#idempotency.once(context, { ...request, ifMatch }, async () => {
+      const facts: CallFacts = {};
+      const output = await run({
+        ...context,
+        tell(told) {
+          Object.assign(facts, told);
+          tell?.(told);
+        },
+      });
+      return { output, facts };
+    });
+    tell?.(result.facts);
+    return result.output;
   }
 
   /** Lets nobody wait for longer than they said, whatever hangs: a disk, hardware, another node. */
   #inTime<T>(definition: ProcedureDefinition, { timeoutMs }: CallContext, work: Promise<T>): Promise<T> {
-    if (!takesKey(definition)) return work;
+    if (definition.isUntimed === true) return work;
     const what = "What was asked may be done later: it";
     return within(this.#components.clock, Math.ceil(timeoutMs), what, work, "DEADLINE_EXCEEDED");
   }

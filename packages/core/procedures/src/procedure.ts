@@ -52,20 +52,6 @@ export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
   readonly fromOtherNodes?: true;
 }
 
-/**
- * Of a procedure that was a route before: programs know it by these names. What does it sees to repeated requests itself,
- * and its output is passed on as it is.
- */
-export interface OlderRoute {
-  readonly operationId: string;
-  /** What it is about; the first part of its name when left out. */
-  readonly tag?: string;
-  /** In the audit log; verb and resource of its right when left out. */
-  readonly action?: string;
-  /** Left out where a request with an idempotency key is one like any other, and may take any time. */
-  readonly takesKey?: true;
-}
-
 export interface ProcedureDefinition<
   Input extends z.ZodObject = z.ZodObject,
   Output extends z.ZodType = z.ZodType,
@@ -84,8 +70,8 @@ export interface ProcedureDefinition<
   readonly right: Right | "authenticated";
   /** The right that it takes instead when `force` of the input is true. */
   readonly withForce?: Right;
-  /** Of a procedure about one's own: the right to everybody's, which `all` of the input asks for. */
-  readonly everybodys?: Pick<Right, "verb" | "resource">;
+  /** For a procedure about the caller's own data: the right needed for all users' data, which `all` in the input asks for. */
+  readonly allUsersRight?: Pick<Right, "verb" | "resource">;
   /** The node that has to answer; any node does when left out, or where it names none. */
   at?(input: z.infer<Input>): NodeId | undefined;
   /**
@@ -93,6 +79,15 @@ export interface ProcedureDefinition<
    * itself, and the audit log has it with the whole, where the user is.
    */
   readonly isPart?: true;
+  /**
+   * By default the dispatcher remembers the result of a change that has an idempotency key, and replays it.
+   *
+   * - `handler`: the handler implements idempotency, for example so that it survives a restart.
+   * - `none`: the key is ignored, because the input or output is a secret that must not stay in memory.
+   */
+  readonly idempotency?: "handler" | "none";
+  /** The call has no deadline: it waits for something slow, such as a password check, a disk or an unknown machine. */
+  readonly isUntimed?: true;
   /** Answered however much else is asked. */
   readonly isUrgent?: true;
   /**
@@ -114,7 +109,6 @@ export interface ProcedureDefinition<
   readonly meanings?: Readonly<Partial<Record<ErrorCode, string>>>;
   /** Left out of what only other procedures ask for, at another node: see `Procedures.call`. */
   readonly http?: HttpBinding<Output>;
-  readonly older?: OlderRoute;
 }
 
 /** What a procedure is asked for, without how it is polled: that is not up to the reader. */
@@ -122,9 +116,12 @@ export function subjectOf({ input, yields }: Pick<ProcedureDefinition, "input" |
   return yields === true ? input.omit({ cursor: true, limit: true, waitMs: true, gatherMs: true }) : input;
 }
 
-/** Whether the dispatcher sees to its deadline, and callers may send an idempotency key. */
-export function takesKey({ older }: Pick<ProcedureDefinition, "older">): boolean {
-  return older === undefined || older.takesKey === true;
+/** Whether callers may send an idempotency key. */
+export function takesKey({
+  effect,
+  idempotency,
+}: Pick<ProcedureDefinition, "effect" | "idempotency">): boolean {
+  return effect !== "read" && idempotency !== "none";
 }
 
 /** What is written down of a procedure: its effect may be left to its right. */

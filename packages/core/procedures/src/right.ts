@@ -2,7 +2,7 @@ import { type Access, MeshError } from "@pi-controller/schema";
 import type { CallContext } from "./call-context.ts";
 import type { ProcedureDefinition, Right } from "./procedure.ts";
 
-type Guarded = Pick<ProcedureDefinition, "right" | "withForce" | "everybodys">;
+type Guarded = Pick<ProcedureDefinition, "right" | "withForce" | "allUsersRight">;
 
 /** The one thing that a call is about; empty for none. @param input checked or not */
 export function targetOfCall({ right }: Guarded, input: unknown): string {
@@ -17,14 +17,14 @@ export function demand(requester: CallContext["requester"], access: Access): voi
 
 /** @throws MeshError PERMISSION_DENIED */
 export function demandRight(
-  { right, withForce, everybodys }: Guarded,
+  { right, withForce, allUsersRight }: Guarded,
   input: unknown,
   { requester }: Pick<CallContext, "requester">,
 ): void {
   const fields = fieldsOf(input);
   const isSet = (field: string) => String(fields[field]) === "true";
   const taken = withForce !== undefined && isSet("force") ? withForce : right;
-  for (const each of [taken, isSet("all") ? everybodys : undefined]) {
+  for (const each of [taken, isSet("all") ? allUsersRight : undefined]) {
     if (each === undefined || each === "authenticated") continue;
     demand(requester, accessOf(each, fields));
   }

@@ -272,6 +272,8 @@ export const meshViewSchema = z.object({
     synced: z.boolean(),
     /** Why writes are refused at the moment, as when the disk is full; null while they are taken. */
     refusal: z.string().nullable(),
+    /** Whether writes are refused because the disk is full. Older peers leave it out. */
+    isFull: z.boolean().optional(),
   }),
   localHealth: z.int(),
 });

@@ -1,9 +1,11 @@
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
-import { type Arrival, implement, procedure } from "@pi-controller/procedures";
+import { type Arrival, implement, procedure, takesKey } from "@pi-controller/procedures";
 import type { Problem } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
 import * as z from "zod";
+import { routeAliases } from "./routes/route-names.ts";
+import { memoryProcedures } from "./testing/memory-procedures.ts";
 import { nodeId } from "./testing/samples.ts";
 import { asUser, startApi } from "./testing/start-api.ts";
 
@@ -98,16 +100,48 @@ describe("the route of a procedure", () => {
     ]);
   });
 
-  it("goes on to ignore the idempotency key that its older self ignored, and does what it is asked again", async () => {
+  it("runs a repeated change once, and repeats its status and entity tag", async () => {
     const { url, fetch, nodes } = await startApi();
-    const rename = (key: string) =>
-      fetch(`${url}/api/v1/nodes/${nodeId(1)}`, {
-        method: "PUT",
-        headers: { "content-type": "application/json", "idempotency-key": key },
-        body: '{"name":"roof"}',
+    const register = async () => {
+      const answer = await fetch(`${url}/api/v1/nodes`, {
+        method: "POST",
+        headers: { "content-type": "application/json", "idempotency-key": "key-0001" },
+        body: '{"address":"roof.local"}',
       });
-    const answers = await Promise.all(["x", "key-0001", "key-0001"].map(rename));
-    expect(answers.map(({ status }) => status)).toEqual([200, 200, 200]);
-    expect(nodes.contexts).toHaveLength(3);
+      return { status: answer.status, etag: answer.headers.get("etag"), body: await answer.text() };
+    };
+    const first = await register();
+    expect(first).toMatchObject({ status: 201, etag: expect.any(String) });
+    expect(await register()).toEqual(first);
+    expect(nodes.contexts).toHaveLength(1);
+  });
+
+  it("accepts the malformed and reused idempotency keys that a released route accepted", async () => {
+    const { url, fetch, nodes } = await startApi();
+    for (const name of ["roof", "shed"]) {
+      const answer = await fetch(`${url}/api/v1/nodes/${nodeId(1)}`, {
+        method: "PUT",
+        headers: { "content-type": "application/json", "idempotency-key": "x" },
+        body: JSON.stringify({ name }),
+      });
+      expect([answer.status, nodes.get(nodeId(1)).value.name]).toEqual([200, name]);
+    }
+  });
+
+  it("remembers no request with a password or token that a released route forgot", () => {
+    const secret = memoryProcedures().definitions.filter(({ name, input, output }) => {
+      const givesToken =
+        output instanceof z.ZodObject && "token" in output.shape && !name.startsWith("pins.");
+      return name in routeAliases && ("password" in input.shape || givesToken);
+    });
+    expect(secret.map(({ name }) => name)).toEqual(
+      expect.arrayContaining(["users.create", "session.create-jwt"]),
+    );
+    expect(secret.filter(takesKey)).toEqual([]);
+  });
+
+  it("has no alias for a procedure that does not exist", () => {
+    const names = memoryProcedures().definitions.map(({ name }) => name);
+    expect(names).toEqual(expect.arrayContaining(Object.keys(routeAliases)));
   });
 });

@@ -10,9 +10,9 @@ export const listAuditRecords = procedure({
   returns: "One page of records",
   right: { verb: "list", resource: "audit" },
   at: ({ node }) => node,
+  isUntimed: true,
   errors: ["NOT_FOUND", "UNAVAILABLE"],
   http: { method: "GET", path: "/api/v1/audit" },
-  older: { operationId: "listAuditRecords", tag: "users" },
 });
 
 export const getInventory = procedure({
@@ -22,6 +22,6 @@ export const getInventory = procedure({
   output: inventorySchema,
   returns: "The inventory",
   right: { verb: "get", resource: "inventory" },
+  errors: [],
   http: { method: "GET", path: "/api/v1/inventory" },
-  older: { operationId: "getInventory", tag: "peer" },
 });

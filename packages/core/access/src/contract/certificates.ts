@@ -8,6 +8,7 @@ import {
   sha256Schema,
 } from "@pi-controller/schema";
 import * as z from "zod";
+import { confirmedByPassword } from "./confirmation.ts";
 import { ownOrAllSchema } from "./logins.ts";
 
 const certificates = "/api/v1/certificates";
@@ -20,8 +21,8 @@ export const listCertificates = procedure({
   output: certificateListSchema,
   returns: "The certificates",
   right: { verb: "list", resource: "certificates" },
+  errors: [],
   http: { method: "GET", path: certificates },
-  older: { operationId: "listCertificates" },
 });
 
 export const renewCertificate = procedure({
@@ -31,9 +32,9 @@ export const renewCertificate = procedure({
   output: certificateListSchema,
   returns: "The certificates after the renewal",
   right: { verb: "update", resource: "certificates" },
+  isUntimed: true,
   errors: ["FAILED_PRECONDITION"],
   http: { method: "POST", path: `${certificates}/renew` },
-  older: { operationId: "renewCertificate" },
 });
 
 export const listClientCertificates = procedure({
@@ -43,13 +44,14 @@ export const listClientCertificates = procedure({
   output: clientCertificateListSchema,
   returns: "The certificates",
   right: "authenticated",
-  everybodys: { verb: "list", resource: "client-certificates" },
+  allUsersRight: { verb: "list", resource: "client-certificates" },
   effect: "read",
+  errors: [],
   http: { method: "GET", path: clientCertificates },
-  older: { operationId: "listClientCertificates", tag: "certificates" },
 });
 
 export const issueClientCertificate = procedure({
+  ...confirmedByPassword,
   name: "client-certificates.issue",
   summary: "Sign a client certificate for a program",
   input: clientCertificateRequestSchema,
@@ -58,10 +60,10 @@ export const issueClientCertificate = procedure({
   right: { verb: "create", resource: "client-certificates" },
   errors: ["NOT_FOUND"],
   http: { method: "POST", path: clientCertificates, status: 201 },
-  older: { operationId: "issueClientCertificate", tag: "certificates" },
 });
 
 export const revokeClientCertificate = procedure({
+  ...confirmedByPassword,
   name: "client-certificates.revoke",
   summary: "Revoke a client certificate",
   input: confirmationSchema.extend({
@@ -72,5 +74,4 @@ export const revokeClientCertificate = procedure({
   right: { verb: "revoke", resource: "client-certificates", name: "fingerprint" },
   errors: ["NOT_FOUND"],
   http: { method: "POST", path: `${clientCertificates}/{fingerprint}/revoke`, body: confirmationSchema },
-  older: { operationId: "revokeClientCertificate", tag: "certificates" },
 });

@@ -12,6 +12,7 @@ import {
   revocationRequestSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
+import { confirmedByPassword } from "./confirmation.ts";
 import { tokenFields } from "./logins.ts";
 
 const pendingNodes = "/api/v1/pending-nodes";
@@ -25,8 +26,8 @@ export const listPendingNodes = procedure({
   output: pendingNodeListSchema,
   returns: "The nodes",
   right: { verb: "list", resource: "pending-nodes" },
+  errors: [],
   http: { method: "GET", path: pendingNodes },
-  older: { operationId: "listPendingNodes", tag: "enrolment" },
 });
 
 export const lookUpPendingNode = procedure({
@@ -36,12 +37,13 @@ export const lookUpPendingNode = procedure({
   output: pendingNodeSchema,
   returns: "The node at this address",
   right: { verb: "create", resource: "pending-nodes" },
+  isUntimed: true,
   errors: ["NOT_FOUND", "UNAVAILABLE"],
   http: { method: "POST", path: pendingNodes },
-  older: { operationId: "lookUpPendingNode", tag: "enrolment" },
 });
 
 export const approveNode = procedure({
+  ...confirmedByPassword,
   name: "pending-nodes.approve",
   summary: "Approve a node with its set-up code",
   input: approvalSchema.extend(node),
@@ -50,7 +52,6 @@ export const approveNode = procedure({
   right: { verb: "approve", resource: "pending-nodes", name: "id" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "UNAVAILABLE"],
   http: { method: "POST", path: `${pendingNodes}/{id}/approve`, body: approvalSchema },
-  older: { operationId: "approveNode", tag: "enrolment" },
 });
 
 export const listJoinTokens = procedure({
@@ -60,11 +61,12 @@ export const listJoinTokens = procedure({
   output: joinTokenListSchema,
   returns: "The tokens, without their secrets",
   right: { verb: "list", resource: "join-tokens" },
+  errors: [],
   http: { method: "GET", path: joinTokens },
-  older: { operationId: "listJoinTokens", tag: "enrolment" },
 });
 
 export const createJoinToken = procedure({
+  ...confirmedByPassword,
   name: "join-tokens.create",
   summary: "Create a token that lets nodes join automatically",
   input: joinTokenRequestSchema,
@@ -73,10 +75,10 @@ export const createJoinToken = procedure({
   right: { verb: "create", resource: "join-tokens" },
   errors: ["UNAUTHENTICATED"],
   http: { method: "POST", path: joinTokens, status: 201 },
-  older: { operationId: "createJoinToken", tag: "enrolment" },
 });
 
 export const revokeJoinToken = procedure({
+  ...confirmedByPassword,
   name: "join-tokens.revoke",
   summary: "Revoke a join token: no more nodes can join with it",
   input: confirmationSchema.extend(tokenFields),
@@ -85,10 +87,10 @@ export const revokeJoinToken = procedure({
   right: { verb: "revoke", resource: "join-tokens", name: "id" },
   errors: ["NOT_FOUND"],
   http: { method: "POST", path: `${joinTokens}/{id}/revoke`, body: confirmationSchema },
-  older: { operationId: "revokeJoinToken", tag: "enrolment" },
 });
 
 export const revokeNode = procedure({
+  ...confirmedByPassword,
   name: "nodes.revoke",
   summary: "Revoke a node for good",
   description:
@@ -99,10 +101,10 @@ export const revokeNode = procedure({
   right: { verb: "revoke", resource: "nodes", name: "id" },
   errors: ["NOT_FOUND"],
   http: { method: "POST", path: "/api/v1/nodes/{id}/revoke", body: revocationRequestSchema },
-  older: { operationId: "revokeNode", tag: "enrolment" },
 });
 
 export const leaveMesh = procedure({
+  ...confirmedByPassword,
   name: "mesh.leave",
   summary: "Make this node leave the mesh and erase its keys",
   input: confirmationSchema,
@@ -110,6 +112,6 @@ export const leaveMesh = procedure({
   returns: "The node has left the mesh",
   // To leave is to be revoked by oneself.
   right: { verb: "revoke", resource: "nodes" },
+  errors: [],
   http: { method: "POST", path: "/api/v1/mesh/leave" },
-  older: { operationId: "leaveMesh", tag: "enrolment", action: "leave mesh" },
 });

@@ -12,6 +12,7 @@ import {
   terminalLoginViewSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
+import { confirmedByPassword } from "./confirmation.ts";
 
 const session = "/api/v1/session";
 const sessions = "/api/v1/sessions";
@@ -22,6 +23,7 @@ export const tokenFields = { id: z.string().regex(/^[a-z0-9]{1,32}$/, "must be t
 export const ownOrAllSchema = z.strictObject({ all: z.enum(["true", "false"]).optional() });
 
 export const changePassword = procedure({
+  ...confirmedByPassword,
   name: "session.change-password",
   summary: "Change your password",
   description: "Ends your other sessions on all nodes.",
@@ -31,7 +33,6 @@ export const changePassword = procedure({
   right: "authenticated",
   errors: ["FAILED_PRECONDITION"],
   http: { method: "PUT", path: `${session}/password` },
-  older: { operationId: "changePassword", action: "change password" },
 });
 
 export const createJwt = procedure({
@@ -41,8 +42,9 @@ export const createJwt = procedure({
   output: jwtSchema,
   returns: "The token",
   right: "authenticated",
+  idempotency: "none",
+  errors: [],
   http: { method: "POST", path: `${session}/jwt` },
-  older: { operationId: "createJwt", action: "create jwt" },
 });
 
 export const createStopPass = procedure({
@@ -54,8 +56,9 @@ export const createStopPass = procedure({
   returns: "The token",
   right: "authenticated",
   isFrequent: true,
+  idempotency: "none",
+  errors: [],
   http: { method: "POST", path: `${session}/stop-pass` },
-  older: { operationId: "createStopPass", action: "create stop pass" },
 });
 
 export const listSessions = procedure({
@@ -65,10 +68,10 @@ export const listSessions = procedure({
   output: sessionListSchema,
   returns: "The sessions",
   right: "authenticated",
-  everybodys: { verb: "list", resource: "sessions" },
+  allUsersRight: { verb: "list", resource: "sessions" },
   effect: "read",
+  errors: [],
   http: { method: "GET", path: sessions },
-  older: { operationId: "listSessions", tag: "session" },
 });
 
 export const endSession = procedure({
@@ -80,10 +83,10 @@ export const endSession = procedure({
   output: z.null(),
   returns: "The session has ended",
   right: "authenticated",
-  everybodys: { verb: "delete", resource: "sessions" },
+  allUsersRight: { verb: "delete", resource: "sessions" },
+  isUntimed: true,
   errors: ["NOT_FOUND"],
   http: { method: "DELETE", path: `${sessions}/{id}` },
-  older: { operationId: "endSession", tag: "session", action: "delete sessions" },
 });
 
 export const listApiTokens = procedure({
@@ -93,13 +96,14 @@ export const listApiTokens = procedure({
   output: apiTokenListSchema,
   returns: "The tokens, without their secrets",
   right: "authenticated",
-  everybodys: { verb: "list", resource: "api-tokens" },
+  allUsersRight: { verb: "list", resource: "api-tokens" },
   effect: "read",
+  errors: [],
   http: { method: "GET", path: apiTokens },
-  older: { operationId: "listApiTokens", tag: "session" },
 });
 
 export const createApiToken = procedure({
+  ...confirmedByPassword,
   name: "api-tokens.create",
   summary: "Create an API token for yourself",
   input: apiTokenRequestSchema,
@@ -108,10 +112,10 @@ export const createApiToken = procedure({
   right: "authenticated",
   errors: ["FAILED_PRECONDITION"],
   http: { method: "POST", path: apiTokens, status: 201 },
-  older: { operationId: "createApiToken", tag: "session", action: "create api-tokens" },
 });
 
 export const revokeApiToken = procedure({
+  ...confirmedByPassword,
   name: "api-tokens.revoke",
   summary: "Revoke an API token: your own, or any user's as an admin",
   input: confirmationSchema.extend(tokenFields),
@@ -121,7 +125,6 @@ export const revokeApiToken = procedure({
   effect: "destructive",
   errors: ["NOT_FOUND"],
   http: { method: "POST", path: `${apiTokens}/{id}/revoke`, body: confirmationSchema },
-  older: { operationId: "revokeApiToken", tag: "session", action: "revoke api-tokens" },
 });
 
 export const findTerminalLogin = procedure({

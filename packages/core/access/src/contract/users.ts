@@ -11,6 +11,7 @@ import {
   userViewSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
+import { confirmedByPassword } from "./confirmation.ts";
 
 const users = "/api/v1/users";
 const roles = "/api/v1/roles";
@@ -26,11 +27,12 @@ export const listUsers = procedure({
   output: userListSchema,
   returns: "All users",
   right: { verb: "list", resource: "users" },
+  errors: [],
   http: { method: "GET", path: users },
-  older: { operationId: "listUsers" },
 });
 
 export const createUser = procedure({
+  ...confirmedByPassword,
   name: "users.create",
   summary: "Add a user",
   input: userCreationSchema,
@@ -39,7 +41,6 @@ export const createUser = procedure({
   right: { verb: "create", resource: "users" },
   errors: ["UNAUTHENTICATED", "ALREADY_EXISTS"],
   http: { method: "POST", path: users, status: 201, isLocated: true },
-  older: { operationId: "createUser" },
 });
 
 export const getUser = procedure({
@@ -51,10 +52,10 @@ export const getUser = procedure({
   right: { verb: "get", resource: "users", name: "id" },
   errors: ["NOT_FOUND"],
   http: { method: "GET", path: `${users}/{id}` },
-  older: { operationId: "getUser" },
 });
 
 export const updateUser = procedure({
+  ...confirmedByPassword,
   name: "users.update",
   summary: "Change a user's roles, disable the user, or reset their password",
   description:
@@ -65,10 +66,10 @@ export const updateUser = procedure({
   right: { verb: "update", resource: "users", name: "id" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   http: { method: "PUT", path: `${users}/{id}`, body: userChangeSchema },
-  older: { operationId: "updateUser" },
 });
 
 export const removeUser = procedure({
+  ...confirmedByPassword,
   name: "users.remove",
   summary: "Remove a user for good",
   input: confirmationSchema.extend(user),
@@ -77,7 +78,6 @@ export const removeUser = procedure({
   right: { verb: "delete", resource: "users", name: "id" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   http: { method: "POST", path: `${users}/{id}/remove`, body: confirmationSchema },
-  older: { operationId: "removeUser" },
 });
 
 export const listRoles = procedure({
@@ -87,11 +87,12 @@ export const listRoles = procedure({
   output: roleListSchema,
   returns: "All roles",
   right: { verb: "list", resource: "roles" },
+  errors: [],
   http: { method: "GET", path: roles },
-  older: { operationId: "listRoles", tag: "users" },
 });
 
 export const putRole = procedure({
+  ...confirmedByPassword,
   name: "roles.put",
   summary: "Create or replace a role",
   input: roleChangeSchema.extend(role),
@@ -100,10 +101,10 @@ export const putRole = procedure({
   right: { verb: "update", resource: "roles", name: "name" },
   errors: ["FAILED_PRECONDITION"],
   http: { method: "PUT", path: `${roles}/{name}`, body: roleChangeSchema },
-  older: { operationId: "putRole", tag: "users" },
 });
 
 export const removeRole = procedure({
+  ...confirmedByPassword,
   name: "roles.remove",
   summary: "Remove a role that no user has",
   input: confirmationSchema.extend(role),
@@ -112,5 +113,4 @@ export const removeRole = procedure({
   right: { verb: "delete", resource: "roles", name: "name" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   http: { method: "POST", path: `${roles}/{name}/remove`, body: confirmationSchema },
-  older: { operationId: "removeRole", tag: "users" },
 });

@@ -2,7 +2,7 @@ import { decodeJson, encodeJson, type Network, type RequestOptions } from "@pi-c
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CallContext } from "../call-context.ts";
-import { type ProcedureDefinition, takesKey } from "../procedure.ts";
+import type { ProcedureDefinition } from "../procedure.ts";
 import {
   CALL_METHOD,
   type CallMessage,
@@ -21,7 +21,7 @@ import {
   whileThere,
 } from "./mesh-nodes.ts";
 
-/** For what was a route before and has no deadline: nobody knows of one that is over. */
+/** How long another node may take for a procedure that has no deadline. */
 const UNTIMED_MS = 10_000;
 
 interface ForwardedCall {
@@ -89,7 +89,7 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
     if (isGone(nodes, node)) {
       throw new MeshError("UNAVAILABLE", `${nodes.nameOf(node)} is unreachable (${nodes.stateOf(node)})`);
     }
-    const isTimed = takesKey(definition);
+    const isTimed = definition.isUntimed !== true;
     const timeoutMs = isTimed ? Math.min(context.timeoutMs, MAX_TIMEOUT_MS) : UNTIMED_MS;
     const call = {
       procedure: definition.name,

@@ -22,7 +22,7 @@ export interface AccessDemand {
   /** The right that it takes instead of `access` when the query says `force=true`. */
   readonly withForce?: Right | undefined;
   /** The right to what is everybody's, on a route that is about one's own: asked for with `all=true`. */
-  readonly everybodys?: Pick<Access, "verb" | "resource"> | undefined;
+  readonly allUsersRight?: Pick<Access, "verb" | "resource"> | undefined;
   /** Answered however much the same user has asked for lately: their own programs must not lock them out of it. */
   readonly urgent?: true | undefined;
 }
@@ -87,8 +87,8 @@ export function createAccessControl({ security, clock, node }: Components, limit
     const isForced = demand.withForce !== undefined && query["force"] === "true";
     const access = isForced ? demand.withForce : demand.access;
     if (typeof access === "object") demandRight(principal, accessOf(access, params));
-    if (demand.everybodys !== undefined && query["all"] === "true") {
-      demandRight(principal, demand.everybodys);
+    if (demand.allUsersRight !== undefined && query["all"] === "true") {
+      demandRight(principal, demand.allUsersRight);
     }
   }
 

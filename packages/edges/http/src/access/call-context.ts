@@ -1,7 +1,6 @@
 import { type Acting, LocalRequester, type SecurityUseCases } from "@pi-controller/access";
 import type { Arrival, CallContext } from "@pi-controller/procedures";
-import { idempotencyKeySchema, MeshError, parseInput } from "@pi-controller/schema";
-import * as z from "zod";
+import { MeshError } from "@pi-controller/schema";
 import type { RawRequest } from "../routes/route.ts";
 
 /** What a request says of who makes it, and how often. */
@@ -18,13 +17,11 @@ export type CallSecurity = Pick<SecurityUseCases, "authorize"> & {
 /** All that a request may take, however many peers take part: people wait no longer, and programs ask again. */
 const BUDGET_MS = 8_000;
 
-const headerSchema = z.object({ "Idempotency-Key": idempotencyKeySchema });
-
 /**
  * On whose behalf a procedure runs, or the owner of a pin is asked. What proves it to another node is made only when another is asked:
  * it is signed, and most requests are for the node that they come to.
  *
- * @throws MeshError INVALID_ARGUMENT naming `Idempotency-Key`; DEADLINE_EXCEEDED when the request itself took too long to come
+ * @throws MeshError DEADLINE_EXCEEDED when the request itself took too long to come
  */
 export function callContextOf(
   { acting, arrival, caller, idempotencyKey, elapsedMs }: CallRequest,
@@ -37,17 +34,10 @@ export function callContextOf(
   return {
     requester: new LocalRequester(acting, caller.credentials, authorize),
     correlationId: acting.correlationId,
-    idempotencyKey: checkedKey(idempotencyKey),
+    idempotencyKey,
     timeoutMs,
     arrival,
     evidence: (node) => evidence.of(acting, caller.credentials, node),
     signIntent: (digest, validForMs) => intents.sign(acting, caller.credentials, digest, validForMs),
   };
-}
-
-function checkedKey(header: string | undefined): string | undefined {
-  if (header === undefined) return undefined;
-  // A structured string in draft-ietf-httpapi-idempotency-key-header, without quotes in most programs.
-  const key = /^\s*"([^"]*)"\s*$/.exec(header)?.[1] ?? header;
-  return parseInput(headerSchema, { "Idempotency-Key": key }, "header")["Idempotency-Key"];
 }

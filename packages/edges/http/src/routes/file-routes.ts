@@ -6,8 +6,8 @@ import { parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { type CallSecurity, callContextOf } from "../access/call-context.ts";
 import { clientGone } from "../http/problem.ts";
-import { routeName } from "./procedure-routes.ts";
 import { type Route, route } from "./route.ts";
+import { routeNames } from "./route-names.ts";
 
 /** Got while what was before it is sent. */
 const READ_AHEAD_BYTES = 2 * 1024 * 1024;
@@ -23,7 +23,10 @@ export function downloadRoute(download: DownloadImplementation, security: CallSe
     async handle(request) {
       const said = parseInput(input, { ...request.params, ...request.query }, "request");
       const gone = new AbortController();
-      const context = { ...callContextOf(request, security), signal: gone.signal };
+      const context = {
+        ...callContextOf({ ...request, idempotencyKey: undefined }, security),
+        signal: gone.signal,
+      };
       const { bytes, content, fileName } = await download.run(said, context);
       const body = new PassThrough({ highWaterMark: READ_AHEAD_BYTES });
       // Koa closes it when the client goes away, or has asked for the head alone.
@@ -51,7 +54,7 @@ export function uploadRoute(upload: UploadImplementation, security: CallSecurity
     errors: ["RESOURCE_EXHAUSTED", "FAILED_PRECONDITION", "ABORTED", "UNIMPLEMENTED"],
     async handle(request) {
       const said = parseInput(input, { ...request.params, ...request.query }, "request");
-      const context = callContextOf(request, security);
+      const context = callContextOf({ ...request, idempotencyKey: undefined }, security);
       return { status: http.status, body: await upload.run(said, request.openUpload(), context) };
     },
   });
@@ -64,11 +67,10 @@ function specOf({ description, http, input, name, right, summary }: DownloadDefi
   return {
     method: http.method,
     path: http.path,
-    ...routeName(name),
+    ...routeNames({ name, right }),
     summary,
     description,
     access: right,
-    action: name,
     params: z.strictObject(Object.fromEntries(fields.filter(isInPath))),
     query: z.strictObject(Object.fromEntries(fields.filter((field) => !isInPath(field)))),
   };

@@ -12,6 +12,7 @@ import * as z from "zod";
 import { type CallSecurity, callContextOf } from "../access/call-context.ts";
 import { clientHas, entityTag, revisionsOfIfMatch } from "../http/entity-tag.ts";
 import { jsonSchemaOf } from "../openapi/schemas.ts";
+import { idempotencyKeyOf } from "./idempotency-key.ts";
 import {
   type AnswerSpec,
   actingOf,
@@ -20,6 +21,7 @@ import {
   type RouteAnswer,
   type RouteSpec,
 } from "./route.ts";
+import { routeNames } from "./route-names.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -30,9 +32,6 @@ const NOT_MODIFIED: AnswerSpec = {
   body: null,
   headers: ["ETag"],
 };
-
-/** An older route without a key has no deadline either. */
-const PATIENT = { idempotencyKey: undefined, elapsedMs: () => 0 };
 
 /** A route of each procedure that is reached over HTTP, but for WebSockets: router, OpenAPI, inventory and audit read them like any other. */
 export function procedureRoutes(procedures: Procedures, security: CallSecurity): readonly Route[] {
@@ -56,9 +55,11 @@ function routeOf(
     async answer(request) {
       const acting = actingOf(request.caller, definition.right);
       const input = await inputOf(request, spec, queryTypes);
+      const idempotencyKey = idempotencyKeyOf(definition, request, input);
+      const elapsedMs = definition.isUntimed === true ? () => 0 : request.elapsedMs;
       let facts: CallFacts = {};
       const output = await procedures.call(definition, input, {
-        ...callContextOf({ ...request, acting, ...(takesKey(definition) ? {} : PATIENT) }, security),
+        ...callContextOf({ ...request, acting, idempotencyKey, elapsedMs }, security),
         ...(definition.isRevised === true ? { ifMatch: revisionsOfIfMatch(request.ifMatch) } : {}),
         tell(told) {
           facts = { ...facts, ...told };
@@ -104,8 +105,7 @@ function answerOf(
 }
 
 function specOf(definition: ProcedureDefinition, http: HttpBinding): RouteSpec {
-  const { name, input, right, effect, isSecret, isFrequent, older } = definition;
-  const { operationId, tag } = { ...routeName(name), ...older };
+  const { input, right, effect, isSecret, isFrequent } = definition;
   const { method, path } = http;
   const inPath = pathFields(path);
   const rest = Object.keys(input.shape).filter((field) => !inPath.includes(field));
@@ -115,16 +115,14 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RouteSpec {
   return {
     method,
     path,
-    operationId,
-    tag,
+    ...routeNames(definition),
     summary: definition.summary,
     description: definition.description,
     access: right,
     withForce: definition.withForce,
-    everybodys: definition.everybodys,
+    allUsersRight: definition.allUsersRight,
     urgent: definition.isUrgent,
     fromOtherNodes: http.fromOtherNodes,
-    action: older === undefined ? name : older.action,
     audit: isSecret === true ? "always" : isFrequent === true ? "summed" : undefined,
     params: inPath.length === 0 ? undefined : fieldsOf(input, inPath),
     query: hasBody ? undefined : others,
@@ -133,18 +131,17 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RouteSpec {
     bodyOptional: method === "POST" && body?.safeParse({}).success === true ? true : undefined,
     headers: headersOf(definition, method),
     answers: answersOf(definition, http),
-    errors:
-      definition.errors ?? (older === undefined ? (effect === "read" ? READ_ERRORS : WRITE_ERRORS) : []),
+    errors: definition.errors ?? (effect === "read" ? READ_ERRORS : WRITE_ERRORS),
     meanings: definition.meanings,
   };
 }
 
 function headersOf(definition: ProcedureDefinition, method: string): RouteSpec["headers"] {
-  const { effect, isRevised } = definition;
+  const { isRevised } = definition;
   const condition = method === "GET" ? "If-None-Match" : "If-Match";
   const headers = [
     ...(isRevised === true && method !== "POST" ? ([condition] as const) : []),
-    ...(effect !== "read" && takesKey(definition) ? (["Idempotency-Key"] as const) : []),
+    ...(takesKey(definition) ? (["Idempotency-Key"] as const) : []),
   ];
   return headers.length === 0 ? undefined : headers;
 }
@@ -198,12 +195,4 @@ function typedValue(text: unknown, type: unknown): unknown {
   if (type === "boolean" && (text === "true" || text === "false")) return text === "true";
   const isNumber = (type === "integer" || type === "number") && typeof text === "string";
   return isNumber && /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text;
-}
-
-/** What OpenAPI calls the route of a procedure: `clustersListNodes`, under `clusters`, for `clusters.list-nodes`. */
-export function routeName(name: string): { readonly operationId: string; readonly tag: string } {
-  return {
-    operationId: name.replace(/[.-]([a-z])/g, (_mark, letter: string) => letter.toUpperCase()),
-    tag: name.slice(0, name.indexOf(".")),
-  };
 }

@@ -1,11 +1,14 @@
 import type { RequestContext, Revised, ServedNodes } from "@pi-controller/nodes";
 import {
+  type Labels,
+  labelsSchema,
   MeshError,
   type NodeId,
   type NodeQuery,
   type NodeRegistration,
   type NodeUpdate,
   type NodeView,
+  toLabelValue,
 } from "@pi-controller/schema";
 import { meshView, metricsSample, nodeView } from "./samples.ts";
 
@@ -50,7 +53,10 @@ export class MemoryNodes implements ServedNodes {
     if (known !== undefined) return { ...known, created: false };
     const template = nodeView(this.#nodes.size);
     const { address, name = template.name, labels = {} } = registration;
-    return { ...this.#put({ ...template, kind: "manual", address, name, labels }), created: true };
+    return {
+      ...this.#put({ ...template, kind: "manual", address, name, labels: stored(labels) }),
+      created: true,
+    };
   }
 
   async update(
@@ -63,7 +69,7 @@ export class MemoryNodes implements ServedNodes {
     await this.gate;
     const { value } = this.#expect(id, ifMatch);
     const { name = value.name, labels = value.labels } = update;
-    return this.#put({ ...value, name, labels });
+    return this.#put({ ...value, name, labels: stored(labels) });
   }
 
   /** A new temperature, which changes no record. */
@@ -106,4 +112,11 @@ export class MemoryNodes implements ServedNodes {
     this.#nodes.set(value.id, node);
     return node;
   }
+}
+
+/** Labels are stored as Kubernetes label values, whatever text was typed. */
+function stored(labels: Labels): Labels {
+  const convert = (text: string) =>
+    labelsSchema.safeParse({ key: text }).success ? text : toLabelValue(text);
+  return Object.fromEntries(Object.entries(labels).map(([key, text]) => [key, convert(text)]));
 }

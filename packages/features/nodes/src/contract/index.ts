@@ -29,8 +29,8 @@ export const listNodes = procedure({
   output: nodePageSchema,
   returns: "One page of nodes",
   right: { verb: "list", resource: "nodes" },
+  errors: [],
   http: { method: "GET", path: nodes },
-  older: { operationId: "listNodes" },
 });
 
 export const registerNode = procedure({
@@ -43,6 +43,7 @@ export const registerNode = procedure({
   returns: "The node was added",
   right: { verb: "create", resource: "nodes" },
   isRevised: true,
+  isUntimed: true,
   errors: ["ALREADY_EXISTS", "UNAVAILABLE"],
   http: {
     method: "POST",
@@ -55,7 +56,6 @@ export const registerNode = procedure({
     },
     isLocated: true,
   },
-  older: { operationId: "registerNode" },
 });
 
 export const getNode = procedure({
@@ -71,7 +71,6 @@ export const getNode = procedure({
   isRevised: true,
   errors: ["NOT_FOUND"],
   http: { method: "GET", path: `${nodes}/{id}` },
-  older: { operationId: "getNode" },
 });
 
 export const updateNode = procedure({
@@ -83,9 +82,9 @@ export const updateNode = procedure({
   returns: "The changed node",
   right: { verb: "update", resource: "nodes", name: "id" },
   isRevised: true,
+  isUntimed: true,
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION"],
   http: { method: "PUT", path: `${nodes}/{id}`, body: nodeUpdateSchema },
-  older: { operationId: "updateNode" },
 });
 
 export const removeNode = procedure({
@@ -96,9 +95,9 @@ export const removeNode = procedure({
   returns: "The node is removed",
   right: { verb: "delete", resource: "nodes", name: "id" },
   isRevised: true,
+  isUntimed: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   http: { method: "DELETE", path: `${nodes}/{id}` },
-  older: { operationId: "removeNode" },
 });
 
 export const getNodeMetrics = procedure({
@@ -110,7 +109,6 @@ export const getNodeMetrics = procedure({
   right: { verb: "get", resource: "metrics", name: "id" },
   errors: ["NOT_FOUND"],
   http: { method: "GET", path: `${nodes}/{id}/metrics` },
-  older: { operationId: "getNodeMetrics" },
 });
 
 export const getNodeTime = procedure({
@@ -140,8 +138,8 @@ export const getMesh = procedure({
   output: meshViewSchema,
   returns: "This peer's view",
   right: { verb: "get", resource: "mesh" },
+  errors: [],
   http: { method: "GET", path: "/api/v1/mesh" },
-  older: { operationId: "getMesh" },
 });
 
 export const listEvents = procedure({
@@ -155,6 +153,6 @@ export const listEvents = procedure({
   output: eventPageSchema,
   returns: "One page of events",
   right: { verb: "list", resource: "events" },
+  errors: [],
   http: { method: "GET", path: "/api/v1/events" },
-  older: { operationId: "listEvents" },
 });

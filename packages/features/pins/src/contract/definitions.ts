@@ -1,4 +1,4 @@
-import type { OlderRoute, Right } from "@pi-controller/procedures/contract";
+import type { Right } from "@pi-controller/procedures/contract";
 import { type ErrorCode, nodeIdSchema, reservationIdSchema, type Verb } from "@pi-controller/schema";
 
 export const nodeFields = { id: nodeIdSchema };
@@ -26,11 +26,3 @@ export const pinMeanings: Readonly<Partial<Record<ErrorCode, string>>> = {
   DEADLINE_EXCEEDED:
     "the node with the pin did not answer in time; the change may have been made, so repeat the request with the same Idempotency-Key",
 };
-
-/** Owners find a request again by its key, for longer than the dispatcher remembers one. */
-export const older = (operationId: string, action?: string): OlderRoute => ({
-  operationId,
-  tag: "gpio",
-  takesKey: true,
-  ...(action === undefined ? {} : { action }),
-});

@@ -14,7 +14,6 @@ import * as z from "zod";
 import {
   hardwareErrors,
   nodeFields,
-  older,
   pinMeanings,
   pinRight,
   reservationFields,
@@ -32,7 +31,6 @@ export const showPins = procedure({
   right: pinRight("get"),
   errors: ["NOT_FOUND", "DEADLINE_EXCEEDED"],
   http: { method: "GET", path: "/api/v1/nodes/{id}/gpio" },
-  older: older("getNodeGpio"),
 });
 
 export const listReservations = procedure({
@@ -45,8 +43,8 @@ export const listReservations = procedure({
   output: gpioPageSchema,
   returns: "One page of reservations",
   right: pinRight("list"),
+  errors: [],
   http: { method: "GET", path: gpio },
-  older: older("listGpio"),
 });
 
 export const reservePin = procedure({
@@ -60,6 +58,7 @@ export const reservePin = procedure({
   output: gpioViewSchema,
   returns: "The reservation is granted",
   right: pinRight("create"),
+  idempotency: "handler",
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED", ...hardwareErrors],
   meanings: pinMeanings,
   http: {
@@ -73,7 +72,6 @@ export const reservePin = procedure({
     },
     isLocated: true,
   },
-  older: older("reserveGpio"),
 });
 
 export const getReservation = procedure({
@@ -86,7 +84,6 @@ export const getReservation = procedure({
   errors: ["NOT_FOUND", "DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
   http: { method: "GET", path: `${gpio}/{id}` },
-  older: older("getGpio"),
 });
 
 export const releasePin = procedure({
@@ -101,10 +98,10 @@ export const releasePin = procedure({
   right: reservationRight("delete"),
   withForce: reservationRight("revoke"),
   effect: "write",
+  idempotency: "handler",
   errors: ["NOT_FOUND", "ABORTED", "DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
   http: { method: "DELETE", path: `${gpio}/{id}` },
-  older: older("releaseGpio"),
 });
 
 export const renewPin = procedure({
@@ -115,10 +112,10 @@ export const renewPin = procedure({
   returns: "The remaining time",
   right: reservationRight("update"),
   isFrequent: true,
+  idempotency: "handler",
   errors: ["NOT_FOUND", "ABORTED", "DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
   http: { method: "POST", path: `${gpio}/{id}/renew`, body: renewalSchema },
-  older: older("renewGpio", "renew gpio"),
 });
 
 export const transferPin = procedure({
@@ -129,8 +126,8 @@ export const transferPin = procedure({
   output: gpioViewSchema,
   returns: "The reservation as its new holder has it",
   right: reservationRight("update"),
+  idempotency: "handler",
   errors: ["NOT_FOUND", "ABORTED", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
   http: { method: "POST", path: `${gpio}/{id}/transfer`, body: transferSchema },
-  older: older("transferGpio", "transfer gpio"),
 });

@@ -10,7 +10,7 @@ import {
   stopRequestSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
-import { nodeFields, older } from "./definitions.ts";
+import { nodeFields } from "./definitions.ts";
 
 const stops = "/api/v1/gpio-stops";
 const stopOfNode = "/api/v1/nodes/{id}/gpio-stop";
@@ -28,8 +28,8 @@ export const listStops = procedure({
   output: stopListSchema,
   returns: "Those of the mesh and those of nodes",
   right: { verb: "list", resource: "gpio-stops" },
+  errors: [],
   http: { method: "GET", path: stops },
-  older: older("listGpioStops"),
 });
 
 export const stopAllPins = procedure({
@@ -42,11 +42,11 @@ export const stopAllPins = procedure({
   output: stopListSchema,
   returns: "The active stops, and the nodes that have not confirmed them",
   right: { verb: "create", resource: "gpio-stops" },
+  idempotency: "handler",
   errors: ["DEADLINE_EXCEEDED"],
   meanings,
   isUrgent: true,
   http: { method: "POST", path: stops, fromOtherNodes: true },
-  older: older("stopGpio"),
 });
 
 export const clearStopOfAll = procedure({
@@ -58,10 +58,10 @@ export const clearStopOfAll = procedure({
   returns: "The stops that are still active",
   right: { verb: "delete", resource: "gpio-stops" },
   effect: "write",
+  idempotency: "handler",
   errors: ["DEADLINE_EXCEEDED"],
   meanings,
   http: { method: "DELETE", path: stops },
-  older: older("clearGpioStops"),
 });
 
 export const stopPins = procedure({
@@ -72,11 +72,11 @@ export const stopPins = procedure({
   output: stopListSchema,
   returns: "The active stops",
   right: { verb: "create", resource: "gpio-stops", name: "id" },
+  idempotency: "handler",
   errors: ["NOT_FOUND", "DEADLINE_EXCEEDED"],
   meanings,
   isUrgent: true,
   http: { method: "POST", path: stopOfNode, body: stopRequestSchema, fromOtherNodes: true },
-  older: older("stopNodeGpio"),
 });
 
 export const clearStop = procedure({
@@ -88,10 +88,10 @@ export const clearStop = procedure({
   returns: "The stops that are still active",
   right: { verb: "delete", resource: "gpio-stops", name: "id" },
   effect: "write",
+  idempotency: "handler",
   errors: ["NOT_FOUND", "DEADLINE_EXCEEDED"],
   meanings,
   http: { method: "DELETE", path: stopOfNode },
-  older: older("clearNodeGpioStop"),
 });
 
 export const listPinQuotas = procedure({
@@ -101,8 +101,8 @@ export const listPinQuotas = procedure({
   output: gpioQuotaListSchema,
   returns: "The quotas of all namespaces that have one",
   right: { verb: "list", resource: "gpio-quotas", namespace: { any: true } },
+  errors: [],
   http: { method: "GET", path: quotas },
-  older: older("listGpioQuotas"),
 });
 
 /**
@@ -117,8 +117,8 @@ export const setPinQuota = procedure({
   output: gpioQuotaViewSchema,
   returns: "The quota, and what is used of it",
   right: { verb: "create", resource: "gpio-quotas" },
+  errors: [],
   http: { method: "PUT", path: `${quotas}/{namespace}`, body: gpioQuotaBodySchema },
-  older: older("setGpioQuota"),
 });
 
 export const removePinQuota = procedure({
@@ -130,7 +130,6 @@ export const removePinQuota = procedure({
   right: { verb: "delete", resource: "gpio-quotas" },
   errors: ["NOT_FOUND"],
   http: { method: "DELETE", path: `${quotas}/{namespace}` },
-  older: older("removeGpioQuota"),
 });
 
 export const getPinPolicy = procedure({
@@ -140,8 +139,8 @@ export const getPinPolicy = procedure({
   output: gpioPolicySchema,
   returns: "The policy",
   right: { verb: "get", resource: "gpio-policy" },
+  errors: [],
   http: { method: "GET", path: policy },
-  older: older("getGpioPolicy"),
 });
 
 export const setPinPolicy = procedure({
@@ -153,6 +152,6 @@ export const setPinPolicy = procedure({
   output: gpioPolicySchema,
   returns: "The new policy",
   right: { verb: "update", resource: "gpio-policy" },
+  errors: [],
   http: { method: "PUT", path: policy },
-  older: older("setGpioPolicy"),
 });

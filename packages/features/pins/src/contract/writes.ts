@@ -13,7 +13,6 @@ import * as z from "zod";
 import {
   hardwareErrors,
   nodeFields,
-  older,
   pinMeanings,
   pinRight,
   reservationFields,
@@ -25,6 +24,7 @@ const gpio = "/api/v1/gpio";
 const write = {
   right: reservationRight("update"),
   isFrequent: true,
+  idempotency: "handler",
   errors: ["NOT_FOUND", "ABORTED", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED", ...hardwareErrors],
   meanings: pinMeanings,
 } as const;
@@ -50,7 +50,6 @@ export const writePin = procedure({
       applies: ({ pending }) => pending !== null,
     },
   },
-  older: older("writeGpio"),
 });
 
 export const writePins = procedure({
@@ -64,10 +63,10 @@ export const writePins = procedure({
   returns: "The result of each write",
   right: pinRight("update"),
   isFrequent: true,
+  idempotency: "handler",
   errors: ["DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
   http: { method: "POST", path: `${gpio}/batch` },
-  older: older("writeGpioBatch", "update gpio in a batch"),
 });
 
 export const transferI2c = procedure({
@@ -79,7 +78,6 @@ export const transferI2c = procedure({
   output: busResultSchema,
   returns: "What was read, step by step; null for a write",
   http: { method: "POST", path: `${gpio}/{id}/i2c`, body: i2cTransactionSchema },
-  older: older("transferI2c", "update gpio over i2c"),
 });
 
 export const transferSpi = procedure({
@@ -91,7 +89,6 @@ export const transferSpi = procedure({
   output: busResultSchema,
   returns: "What came back, transfer by transfer",
   http: { method: "POST", path: `${gpio}/{id}/spi`, body: spiTransactionSchema },
-  older: older("transferSpi", "update gpio over spi"),
 });
 
 export const scanI2c = procedure({
@@ -112,5 +109,4 @@ export const scanI2c = procedure({
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED", ...hardwareErrors],
   meanings: pinMeanings,
   http: { method: "POST", path: "/api/v1/nodes/{id}/i2c/{bus}/scan" },
-  older: older("scanI2c", "scan i2c"),
 });

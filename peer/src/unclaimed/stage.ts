@@ -2,211 +2,234 @@ import { networkInterfaces } from "node:os";
 import { machineNamesWatch } from "@pi-controller/hardware/names";
 import { helperHost } from "@pi-controller/hosts/helper";
 import { createSetupApi } from "@pi-controller/http";
-import { AddressBook, hostAnnouncer, openGater, pageAnnouncer, pendingAnnouncer } from "@pi-controller/mesh";
+import {
+  AddressBook,
+  hostAnnouncer,
+  type Mdns,
+  type Network,
+  openGater,
+  type PendingAnnouncer,
+  pageAnnouncer,
+  pendingAnnouncer,
+} from "@pi-controller/mesh";
 import { libp2pRequests, loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import { isLoopback, type Service, startAll, stopAll } from "@pi-controller/runtime";
-import type { RestoreRequest } from "@pi-controller/schema";
 import {
-  createRoot,
-  type Envelope,
-  type FoundedMesh,
-  firstCertificate,
   loadEnrolmentSecrets,
   NodeCertificates,
   namesOfNode,
-  nodeKeyOf,
-  PasswordHasher,
-  type SetupUseCases,
-  selfReportSigner,
-  TrustStore,
-  UnclaimedNode,
+  type UnclaimedNode,
 } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
 import type { StageContext } from "../context.ts";
 import { createMachine, isSimulated } from "../machine/board.ts";
-import { apiUrlsOf, knockOriginsOf, macAddressesOf, multiaddrOf, portsOf } from "../network/addresses.ts";
+import { apiUrlsOf, macAddressesOf, multiaddrOf, portsOf } from "../network/addresses.ts";
 import { apiOptions } from "../network/api-options.ts";
 import { createMulticast } from "../network/multicast.ts";
 import { meshHosts, pageUrls, reachableNames } from "../network/reachable-names.ts";
-import type { Stage } from "../stage.ts";
+import type { Ports, Stage, StageEnd } from "../stage.ts";
 import { setupFiles } from "../status/setup-files.ts";
 import { enrolmentSecretsOptions } from "../storage/enrolment-secrets.ts";
-import { buildDateMs } from "../version.ts";
+import { createUnclaimedEnrolment, plausibleNow, type UnclaimedIdentity } from "./enrolment.ts";
 import { formerMember } from "./former-member.ts";
 import { setupNotice } from "./setup-notice.ts";
 
-/** Members that speak to it at once are few; strangers on one machine do not take all places. */
+/** Few members talk to an unclaimed peer at once. The limit per host keeps one stranger from taking every slot. */
 const MAX_CONNECTIONS = 32;
 const MAX_CONNECTIONS_OF_HOST = 8;
 
 /**
- * A peer that belongs to no mesh: it shows its set-up page, waits to be admitted, and does nothing else.
+ * Loads this node's identity and assembles an unclaimed peer. Starts nothing.
  *
- * @throws MeshError when the data directory or what is in it cannot be used
+ * @throws MeshError when the data directory or its contents cannot be used
  */
 export async function createUnclaimedStage(config: Config, context: StageContext): Promise<Stage> {
-  const { component, log, version, env } = context;
   const { privateKey, peer: self } = await loadOrCreateIdentity(config.dataDir, context.keys);
-  const nodeKey = nodeKeyOf(self, privateKey);
-  const secretsOptions = enrolmentSecretsOptions(config);
-  const secrets = await loadEnrolmentSecrets(secretsOptions, log.component("enrolment"));
-  const { network } = libp2pRequests(
-    { ...component("network"), privateKey, addressBook: new AddressBook(), gater: openGater },
-    {
-      listen: meshHosts(config).map((address) => multiaddrOf(address, config.meshPort)),
-      meshName: "pending",
-      maxConnections: MAX_CONNECTIONS,
-      maxConnectionsOfHost: MAX_CONNECTIONS_OF_HOST,
-    },
+  const secrets = await loadEnrolmentSecrets(
+    enrolmentSecretsOptions(config),
+    context.log.component("enrolment"),
   );
-  const multicast = createMulticast(config, component);
-  const announcer =
-    multicast &&
-    pendingAnnouncer(
+  const board = await createMachine(context.component("hardware"), config).machine.detect();
+  return new UnclaimedStage(config, context, { self, privateKey, secrets, boardModel: board.model });
+}
+
+/** A peer that belongs to no mesh. It serves its set-up page, waits to be enrolled, and does nothing else. */
+class UnclaimedStage implements Stage {
+  readonly #config: Config;
+  readonly #context: StageContext;
+  readonly #identity: UnclaimedIdentity;
+  readonly #network: Network;
+  readonly #machineNames: ReturnType<typeof machineNamesWatch>;
+  readonly #certificates: NodeCertificates;
+  readonly #node: UnclaimedNode;
+  readonly #api: ReturnType<typeof createSetupApi>;
+  readonly #services: readonly Service[];
+  readonly ended: Promise<StageEnd>;
+
+  constructor(config: Config, context: StageContext, identity: UnclaimedIdentity) {
+    const { component, version } = context;
+    this.#config = config;
+    this.#context = context;
+    this.#identity = identity;
+    this.#network = this.#createNetwork();
+    const multicast = createMulticast(config, component);
+    const announcer = multicast && this.#createPendingAnnouncer(multicast);
+    this.#machineNames = machineNamesWatch(component("network"));
+    this.#certificates = this.#createCertificates();
+    const { node, setup } = createUnclaimedEnrolment(config, {
+      component,
+      identity,
+      network: this.#network,
+      announcer,
+      certificates: this.#certificates,
+    });
+    this.#node = node;
+    this.#api = createSetupApi(
+      { ...component("api"), setup, tls: this.#certificates },
+      apiOptions(config, {
+        version,
+        hostNames: () => [...this.#certificateNames().dnsNames, ...this.#reachableNames().dnsNames],
+      }),
+    );
+    this.#services = [
+      this.#machineNames,
+      this.#network,
+      ...[multicast, announcer].filter((service) => service !== undefined),
+      this.#certificates,
+      node,
+      this.#api,
+      ...(isSimulated(config) ? [] : [formerMember({ ...component("peer"), host: helperHost() })]),
+      ...this.#createPageAnnouncers(multicast),
+      ...this.#createSetupFiles(),
+    ];
+    this.ended = node.enrolled.then(({ nodeName }) => ({ kind: "enrolled", nodeName }));
+  }
+
+  async start(signal: AbortSignal): Promise<void> {
+    await startAll(this.#services, signal);
+    const logger = this.#context.log.component("peer");
+    const { addresses } = this.#network.status();
+    const url = this.url();
+    logger.info({ node: this.#identity.self, url, addresses }, `Belongs to no mesh: serving ${url}`);
+    if (this.#identity.secrets.joinToken === undefined) {
+      this.#showSetupNotice();
+    } else {
+      const { fingerprint } = this.#node;
+      logger.info({ fingerprint }, "Waiting for a member of the mesh whose join token this node carries");
+    }
+  }
+
+  stop(): Promise<void> {
+    return stopAll(this.#services);
+  }
+
+  url(): string {
+    return this.#api.url();
+  }
+
+  ports(): Ports {
+    return portsOf(this.#api, this.#network, this.#config);
+  }
+
+  #createNetwork(): Network {
+    const { privateKey } = this.#identity;
+    return libp2pRequests(
+      { ...this.#context.component("network"), privateKey, addressBook: new AddressBook(), gater: openGater },
+      {
+        listen: meshHosts(this.#config).map((address) => multiaddrOf(address, this.#config.meshPort)),
+        meshName: "pending",
+        maxConnections: MAX_CONNECTIONS,
+        maxConnectionsOfHost: MAX_CONNECTIONS_OF_HOST,
+      },
+    ).network;
+  }
+
+  #createCertificates(): NodeCertificates {
+    return new NodeCertificates(
+      {
+        ...this.#context.component("certificates"),
+        names: {
+          nodeName: () => this.#config.name,
+          certificateNames: () => this.#certificateNames(),
+          observe: (listener) => this.#machineNames.observe(listener),
+        },
+        now: plausibleNow,
+      },
+      { directory: this.#config.dataDir, keys: this.#context.keys },
+    );
+  }
+
+  /** Tells members on the local network that this node is waiting to be enrolled. */
+  #createPendingAnnouncer(multicast: Mdns): PendingAnnouncer {
+    return pendingAnnouncer(
       { mdns: multicast },
       {
-        self,
-        name: config.name,
-        joinToken: secrets.joinToken?.id,
+        self: this.#identity.self,
+        name: this.#config.name,
+        joinToken: this.#identity.secrets.joinToken?.id,
         macAddresses: () => macAddressesOf(networkInterfaces()),
       },
     );
-  const now = () => Math.max(Date.now(), buildDateMs());
-  const machineNames = machineNamesWatch(component("network"));
-  const reachable = () => reachableNames(config, machineNames.current());
-  const certificateNames = () => namesOfNode(config.name, reachable());
-  const certificates = new NodeCertificates(
-    {
-      ...component("certificates"),
-      names: {
-        nodeName: () => config.name,
-        certificateNames,
-        observe: (listener) => machineNames.observe(listener),
-      },
-      now,
-    },
-    { directory: config.dataDir, keys: context.keys },
-  );
-  /** What it takes to make a mesh of this node: a new one, or that of a backup. */
-  const founding = {
-    nodeKey,
-    hasher: new PasswordHasher(component("users")),
-    createRoot: (meshName: string) => createRoot(meshName, now()),
-    signFirst: (mesh: FoundedMesh) =>
-      firstCertificate(
-        { ...component("certificates"), certificates, nodeKey, nodeName: config.name, now },
-        mesh,
+  }
+
+  /** Announces the set-up page and the mesh's host name, unless mDNS is turned off. */
+  #createPageAnnouncers(multicast: Mdns | undefined): readonly Service[] {
+    if (multicast === undefined) return [];
+    const { self } = this.#identity;
+    const urls = () => apiUrlsOf(this.#network.status().addresses, this.ports().port);
+    const page = () => ({ nodeName: this.#config.name, meshName: null, urls: urls() });
+    return [
+      pageAnnouncer({ mdns: multicast }, { self, page }),
+      hostAnnouncer({ ...this.#context.component("discovery"), mdns: multicast }, { self, urls }),
+    ];
+  }
+
+  /** Under systemd, writes the set-up code and the page's URLs where the console shows them. */
+  #createSetupFiles(): readonly Service[] {
+    const directory = this.#context.env.RUNTIME_DIRECTORY;
+    if (directory === undefined) return [];
+    return [
+      setupFiles(
+        {
+          ...this.#context.component("enrolment"),
+          observeAddresses: (listener) => this.#machineNames.observe(listener),
+        },
+        { directory, setupCode: this.#node.setupCode, urls: () => this.#pageUrls() },
       ),
-    store: async (meshId: string, envelopes: readonly Envelope[]) =>
-      TrustStore.create(config.dataDir, meshId, envelopes).close(),
-  };
-  const { machine } = createMachine(component("hardware"), config);
-  const node = new UnclaimedNode(
-    {
-      ...component("enrolment"),
-      ...founding,
-      network,
-      secrets,
-      announcer,
-      certificateRequest: () => certificates.certificateRequest(self, nodeKey),
-    },
-    {
-      ...secretsOptions,
-      name: config.name,
-      board: (await machine.detect()).model,
-      buildDateMs: buildDateMs(),
-      knockAt: secrets.joinToken === undefined ? [] : knockOriginsOf(config.join, config.port),
-    },
-  );
-  const restore = async (request: RestoreRequest) => {
-    const { restoreMesh } = await import("../wiring/backups/restore-mesh.ts");
-    const components = { ...founding, signer: selfReportSigner(privateKey), now };
-    return restoreMesh(components, request, { dataDirectory: config.dataDir });
-  };
-  const setup: SetupUseCases = {
-    ...node.setup,
-    restore: (request, origin) =>
-      node.setup.found({ code: request.code, create: () => restore(request) }, origin),
-  };
-  const api = createSetupApi(
-    { ...component("api"), setup, tls: certificates },
-    apiOptions(config, {
-      version,
-      hostNames: () => [...certificateNames().dnsNames, ...reachable().dnsNames],
-    }),
-  );
-  const ports = () => portsOf(api, network, config);
-  const services: readonly Service[] = [
-    machineNames,
-    network,
-    ...[multicast, announcer].filter((service) => service !== undefined),
-    certificates,
-    node,
-    api,
-    ...(isSimulated(config) ? [] : [formerMember({ ...component("peer"), host: helperHost() })]),
-    ...(multicast === undefined
-      ? []
-      : [
-          pageAnnouncer({ mdns: multicast }, { self, page }),
-          hostAnnouncer({ ...component("discovery"), mdns: multicast }, { self, urls: () => page().urls }),
-        ]),
-    ...(env.RUNTIME_DIRECTORY === undefined ? [] : [consoleNotice(env.RUNTIME_DIRECTORY)]),
-  ];
-  const logger = log.component("peer");
-  return {
-    async start(signal) {
-      await startAll(services, signal);
-      const { addresses } = network.status();
-      logger.info({ node: self, url: api.url(), addresses }, `Belongs to no mesh: serving ${api.url()}`);
-      showSetupNotice();
-    },
-    stop: () => stopAll(services),
-    url: () => api.url(),
-    ports,
-    ended: node.enrolled.then(({ nodeName }) => ({ kind: "enrolled", nodeName }) as const),
-  };
-
-  function page() {
-    return {
-      nodeName: config.name,
-      meshName: null,
-      urls: apiUrlsOf(network.status().addresses, ports().port),
-    };
+    ];
   }
 
-  function consoleNotice(directory: string): Service {
-    return setupFiles(
-      { ...component("enrolment"), observeAddresses: (listener) => machineNames.observe(listener) },
-      { directory, setupCode: node.setupCode, urls },
-    );
+  #reachableNames(): ReturnType<typeof reachableNames> {
+    return reachableNames(this.#config, this.#machineNames.current());
   }
 
-  /** Where the page can be opened: by this machine alone when no other one reaches it. */
-  function urls(): readonly string[] {
-    return pageUrls({ ...config, port: ports().port }, machineNames.current());
+  #certificateNames(): ReturnType<typeof namesOfNode> {
+    return namesOfNode(this.#config.name, this.#reachableNames());
+  }
+
+  /** The URLs of the set-up page; loopback only if no other machine can reach it. */
+  #pageUrls(): readonly string[] {
+    return pageUrls({ ...this.#config, port: this.ports().port }, this.#machineNames.current());
   }
 
   /**
-   * On purpose the one secret that is shown: anyone who sees the console or the log of a node that belongs to nobody is
-   * taken for its owner.
+   * The set-up code is the only secret that is logged, and on purpose: whoever can read the console or the log of an
+   * unclaimed node is assumed to own it.
    */
-  function showSetupNotice(): void {
-    const { fingerprint, setupCode } = node;
-    if (secrets.joinToken !== undefined) {
-      logger.info({ fingerprint }, "Waiting for a member of the mesh whose join token this node carries");
-      return;
-    }
-    const [origin = api.url(), ...others] = urls();
-    const { leaf } = certificates.served();
-    log.showPerson(
-      { setupCode, fingerprint, url: node.setupUrl(origin) },
+  #showSetupNotice(): void {
+    const { fingerprint, setupCode } = this.#node;
+    const [origin = this.url(), ...otherUrls] = this.#pageUrls();
+    const url = this.#node.setupUrl(origin);
+    const { leaf } = this.#certificates.served();
+    this.#context.log.showPerson(
+      { setupCode, fingerprint, url },
       setupNotice({
-        nodeName: config.name,
+        nodeName: this.#config.name,
         fingerprint,
         setupCode,
-        url: node.setupUrl(origin),
-        otherUrls: others,
-        certificateFingerprint: config.listen.every(isLoopback) ? null : leaf.fingerprint,
+        url,
+        otherUrls,
+        certificateFingerprint: this.#config.listen.every(isLoopback) ? null : leaf.fingerprint,
       }),
     );
   }

@@ -1,0 +1,129 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import {
+  ApiTokens,
+  CredentialAuthenticator,
+  createEvidence,
+  createOidcLogins,
+  createSessions,
+  defaultSessionOptions,
+  Intents,
+  type OidcOptions,
+  parseOidcOptions,
+  type SecurityUseCases,
+  SessionStore,
+  TerminalLogins,
+  Users,
+} from "@pi-controller/access";
+import { decodeTyped, errorMessage, type Service, withoutQuotes } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type { Events } from "@pi-controller/telemetry";
+import {
+  type AuthorityKey,
+  type Keyring,
+  LoginLimit,
+  limitedKeyring,
+  type NodeKey,
+  PasswordHasher,
+  passwordKeyring,
+  type Trust,
+} from "@pi-controller/trust";
+import type { Config } from "../config/config.ts";
+import type { Component } from "../context.ts";
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+
+export interface AuthenticationComponents {
+  readonly component: Component;
+  readonly trust: Trust;
+  readonly nodeKey: NodeKey;
+  readonly events: Pick<Events, "emit">;
+  /** Called while an admin's login has the mesh's authority key unsealed. */
+  readonly onAuthorityUnlocked: (key: AuthorityKey) => Promise<void>;
+}
+
+/** Users, and the ways in which they prove who they are. */
+export interface Authentication {
+  readonly useCases: Pick<
+    SecurityUseCases,
+    "apiTokens" | "authenticator" | "evidence" | "intents" | "oidc" | "sessions" | "terminalLogins" | "users"
+  >;
+  /** Checks passwords, with a limit on wrong attempts. */
+  readonly keyring: Keyring;
+  readonly sessionStore: Service;
+  readonly sessions: Service;
+  /** The name of the single sign-on provider, if one is configured. */
+  readonly oidcLabel: string | undefined;
+}
+
+/** @throws MeshError when the OIDC settings are invalid, or the client secret cannot be read */
+export function createAuthentication(config: Config, components: AuthenticationComponents): Authentication {
+  const { component, events, nodeKey, onAuthorityUnlocked, trust } = components;
+  const { node } = nodeKey;
+  const common = { ...component("sessions"), trust };
+  const hasher = new PasswordHasher(component("users"));
+  const passwords = passwordKeyring({ trust, hasher });
+  const keyring = limitedKeyring({ ...component("users"), keyring: passwords });
+  const store = new SessionStore(common, {
+    ...defaultSessionOptions,
+    file: join(config.dataDir, "sessions.db"),
+    idleMs: config.sessionIdleHours * HOUR_MS,
+    absoluteMs: config.sessionDays * DAY_MS,
+  });
+  const sessions = createSessions({
+    ...common,
+    // Not the limited keyring: logins have their own limit, by user name and address.
+    keyring: passwords,
+    hasher,
+    store,
+    limit: new LoginLimit(component("sessions")),
+    nodeKey,
+    onLoginLocked: (data) => events.emit("security.login.locked", { node, data }),
+    onAuthorityUnlocked,
+  });
+  const provider = oidcProvider(config);
+  const authenticator = new CredentialAuthenticator({ ...common, sessions: store, node });
+  const apiTokens = new ApiTokens({ trust, keyring }, { node });
+  return {
+    useCases: {
+      authenticator,
+      sessions,
+      evidence: createEvidence({ ...common, store, nodeKey, authenticator }),
+      intents: new Intents({ trust, store, nodeKey }),
+      oidc: createOidcLogins({ ...common, store }, { node, provider }),
+      users: new Users({
+        trust,
+        keyring,
+        hasher,
+        onUserChanged: (data, { correlationId }) =>
+          events.emit("security.user.changed", { node, data, correlationId }),
+      }),
+      apiTokens,
+      terminalLogins: new TerminalLogins({ ...component("sessions"), apiTokens }),
+    },
+    keyring,
+    sessionStore: store,
+    sessions,
+    oidcLabel: provider?.label,
+  };
+}
+
+function oidcProvider(config: Config): OidcOptions | undefined {
+  if (config.oidcIssuer === "") return undefined;
+  return parseOidcOptions({
+    issuer: config.oidcIssuer,
+    clientId: config.oidcClientId,
+    label: config.oidcLabel,
+    ...(config.oidcClientSecretFile === "" ? {} : { clientSecret: readSecret(config.oidcClientSecretFile) }),
+  });
+}
+
+function readSecret(file: string): string {
+  try {
+    return withoutQuotes(decodeTyped(readFileSync(file)));
+  } catch (error) {
+    const message = `Cannot read the file ${file} (oidc-client-secret-file): ${errorMessage(error)}`;
+    throw new MeshError("FAILED_PRECONDITION", message);
+  }
+}

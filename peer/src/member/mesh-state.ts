@@ -1,0 +1,207 @@
+import { Documents, type Store } from "@pi-controller/document";
+import {
+  type AddressBook,
+  type ConnectionGater,
+  Connector,
+  type Discovery,
+  directGossip,
+  type Gossip,
+  Membership,
+  type Network,
+  type SelfReportSigner,
+} from "@pi-controller/mesh";
+import {
+  createMeshWatch,
+  createNodes,
+  createRoster,
+  type MembersPort,
+  type MeshWatch,
+  type NodesComponents,
+  type NodeUseCases,
+  type Roster,
+} from "@pi-controller/nodes";
+import type { Service, UnsyncedPage } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import { type EventLog, Events, MetricsExchange } from "@pi-controller/telemetry";
+import {
+  createTrustNews,
+  type MeshSecrets,
+  type NodeKey,
+  secretRollover,
+  type Trust,
+  TrustCarrier,
+  type TrustNews,
+} from "@pi-controller/trust";
+import type { Component } from "../context.ts";
+
+/** A member's identity, storage and network: real in the product, simulated in the simulation. */
+export interface MeshStateComponents
+  extends Pick<NodesComponents, "isPending" | "machinesOf" | "toMultiaddrs" | "unknownTo"> {
+  readonly component: Component;
+  readonly nodeKey: NodeKey;
+  readonly signer: SelfReportSigner;
+  readonly network: Network;
+  readonly gossip: Gossip;
+  readonly gater: ConnectionGater;
+  readonly addressBook: AddressBook;
+  readonly discovery?: Discovery | undefined;
+  readonly trust: Trust;
+  readonly secrets: MeshSecrets;
+  readonly documentStore: Store;
+  readonly documentClockPage: UnsyncedPage;
+  readonly eventLog: EventLog;
+}
+
+export interface MeshStateOptions {
+  /** This node's name until the roster has one for it. */
+  readonly name: string;
+  readonly version: string;
+  readonly bootEpoch: number;
+  /** Unix time in ms. */
+  readonly startedAtMs: number;
+  /** Addresses at which to find the mesh; see `Connector`. */
+  readonly join: readonly string[];
+  /** See `DocumentsOptions`. */
+  readonly recover: boolean;
+}
+
+/** The state that members exchange with each other. */
+interface Replication {
+  readonly membership: Membership;
+  readonly documents: Documents;
+  readonly carrier: TrustCarrier;
+  readonly news: TrustNews;
+  readonly rollover: Service;
+  readonly events: Events;
+  readonly metrics: MetricsExchange;
+}
+
+/** The replicated state, and the list of nodes that is derived from it. */
+export interface MeshState extends Replication {
+  readonly roster: Roster;
+  readonly connector: Connector;
+  readonly watch: MeshWatch;
+  readonly nodes: NodeUseCases;
+}
+
+/** Creates everything through which a member knows the mesh and stays connected to it. Starts nothing. */
+export function createMeshState(components: MeshStateComponents, options: MeshStateOptions): MeshState {
+  const { addressBook, component, discovery, gater, network, trust } = components;
+  const { isPending, machinesOf, toMultiaddrs, unknownTo } = components;
+  const { bootEpoch, name, startedAtMs, version } = options;
+  const { self } = network;
+  const replication = createReplication(components, options, (peer) => connector.isNeeded(peer));
+  const { documents, events, membership, metrics } = replication;
+  const members = membersOf(trust);
+  const roster = createRoster(
+    { ...component("roster"), documents, members, membership, addressBook, metrics },
+    { self },
+  );
+  const connector: Connector = new Connector(
+    {
+      ...component("connector"),
+      network,
+      gater,
+      addressBook,
+      members: () => roster.peers(),
+      ...(discovery === undefined ? {} : { discovery }),
+    },
+    { join: options.join },
+  );
+  const watch = createMeshWatch(
+    { ...component("mesh"), membership, documents, events, nameOf: (id) => roster.nameOf(id) },
+    { self },
+  );
+  const nodes = createNodes(
+    {
+      ...component("roster"),
+      network,
+      discovery,
+      documents,
+      members,
+      membership,
+      metrics,
+      events,
+      isPending,
+      clockBehindByMs: (id) => (id === self ? trust.clock.status().behindByMs : trust.clock.behindByMsOf(id)),
+      partition: () => watch.partition(),
+      machinesOf,
+      unknownTo,
+      toMultiaddrs,
+    },
+    { version, bootEpoch, startedAtMs, name },
+  );
+  return { ...replication, roster, connector, watch, nodes };
+}
+
+/** @param isNeeded whether the connector wants to keep the connection to a peer */
+function createReplication(
+  components: MeshStateComponents,
+  { bootEpoch, recover }: MeshStateOptions,
+  isNeeded: (peer: NodeId) => boolean,
+): Replication {
+  const { component, eventLog, gater, gossip, network, nodeKey, secrets, signer, trust } = components;
+  const membership = new Membership(
+    { ...component("membership"), network, gossip, gater, signer, isNeeded },
+    { bootEpoch },
+  );
+  const documents = new Documents(
+    {
+      ...component("documents"),
+      network,
+      gossip,
+      store: components.documentStore,
+      clockPage: components.documentClockPage,
+      reachablePeers: () => network.status().connections.map(({ peer }) => peer),
+      isNeeded,
+    },
+    { recover },
+  );
+  const document = documents.mesh;
+  const carrier = new TrustCarrier({ ...component("trust"), trust, document });
+  const news = createTrustNews({ trust, network });
+  const rollover = secretRollover({ ...component("trust"), trust, secrets, node: nodeKey, document });
+  const events = new Events(
+    {
+      ...component("events"),
+      gossip,
+      log: eventLog,
+      hasAudience: () => network.status().connections.length > 0,
+    },
+    { self: network.self },
+  );
+  const metrics = createMetricsExchange(components, membership, bootEpoch);
+  return { membership, documents, carrier, news, rollover, events, metrics };
+}
+
+function createMetricsExchange(
+  { component, gossip, network, signer, trust }: MeshStateComponents,
+  membership: Membership,
+  bootEpoch: number,
+): MetricsExchange {
+  const isMember = (id: NodeId) => trust.view.members.has(id);
+  const alive = () =>
+    [...membership.members().values()].filter(({ state }) => state === "alive").map(({ id }) => id);
+  const metrics = new MetricsExchange(
+    {
+      ...component("metrics"),
+      network,
+      gossip: directGossip({ ...component("metrics"), network, gossip, alive }),
+      signer,
+      memberCount: () => membership.size,
+      isMember,
+    },
+    { bootEpoch },
+  );
+  // Samples carry their sender's time, which shows whether this node's clock agrees with the others.
+  trust.clock.compareWith(() => new Map([...metrics.clocks()].filter(([node]) => isMember(node))));
+  return metrics;
+}
+
+function membersOf(trust: Trust): MembersPort {
+  return {
+    has: (id) => trust.view.members.has(id),
+    all: () => [...trust.view.members.keys()],
+    observe: (listener) => trust.observe(() => listener()),
+  };
+}

@@ -1,0 +1,58 @@
+import type { Documents } from "@pi-controller/document";
+import type { Feature } from "@pi-controller/feature";
+import { machineNamesWatch } from "@pi-controller/hardware/names";
+import { nodesCollection, type Roster } from "@pi-controller/nodes";
+import { type Service, Subscriptions } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import { type NodeNames, namesOfNode } from "@pi-controller/trust";
+import type { Config } from "../config/config.ts";
+import type { Component } from "../context.ts";
+import { reachableNames } from "../network/reachable-names.ts";
+
+export interface MemberNamesComponents {
+  readonly component: Component;
+  readonly documents: Pick<Documents, "mesh">;
+  readonly roster: Pick<Roster, "nameOf">;
+  /** Called only after the member is assembled. */
+  readonly features: () => readonly Feature[];
+}
+
+/** The names and addresses under which a member is reached. */
+export interface MemberNames extends NodeNames {
+  /** Keeps the machine's host names and addresses up to date. */
+  readonly watch: Service;
+  /** The machine's own and the configured host names. */
+  readonly reachableDnsNames: () => readonly string[];
+  /** Virtual IP addresses that any member may hold. */
+  readonly sharedAddresses: () => readonly string[];
+}
+
+export function createMemberNames(
+  config: Config,
+  components: MemberNamesComponents,
+  self: NodeId,
+): MemberNames {
+  const { component, documents, features, roster } = components;
+  const watch = machineNamesWatch(component("network"));
+  const reachable = () => reachableNames(config, watch.current());
+  const sharedAddresses = () => features().flatMap((feature) => feature.sharedAddresses?.() ?? []);
+  const nodeName = () => roster.nameOf(self) ?? config.name;
+  return {
+    watch,
+    nodeName,
+    sharedAddresses,
+    reachableDnsNames: () => reachable().dnsNames,
+    certificateNames() {
+      const { dnsNames, ipAddresses } = reachable();
+      return namesOfNode(nodeName(), { dnsNames, ipAddresses: [...sharedAddresses(), ...ipAddresses] });
+    },
+    observe(listener) {
+      const subscriptions = new Subscriptions();
+      subscriptions.add(
+        watch.observe(listener),
+        documents.mesh.collection(nodesCollection).observe(listener),
+      );
+      return () => subscriptions.end();
+    },
+  };
+}

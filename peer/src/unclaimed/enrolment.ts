@@ -1,0 +1,97 @@
+import type { Network, PendingAnnouncer } from "@pi-controller/mesh";
+import type { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
+import type { Board, NodeId, RestoreRequest } from "@pi-controller/schema";
+import {
+  createRoot,
+  type Envelope,
+  type FoundedMesh,
+  firstCertificate,
+  type loadEnrolmentSecrets,
+  type NodeCertificates,
+  nodeKeyOf,
+  PasswordHasher,
+  type SetupUseCases,
+  selfReportSigner,
+  TrustStore,
+  UnclaimedNode,
+} from "@pi-controller/trust";
+import type { Config } from "../config/config.ts";
+import type { Component } from "../context.ts";
+import { knockOriginsOf } from "../network/addresses.ts";
+import { enrolmentSecretsOptions } from "../storage/enrolment-secrets.ts";
+import { buildDateMs } from "../version.ts";
+
+/** How an unclaimed node identifies itself to the mesh that enrols it. */
+export interface UnclaimedIdentity {
+  readonly self: NodeId;
+  readonly privateKey: Awaited<ReturnType<typeof loadOrCreateIdentity>>["privateKey"];
+  /** The set-up code, and the join token if there is one. */
+  readonly secrets: Awaited<ReturnType<typeof loadEnrolmentSecrets>>;
+  readonly boardModel: Board["model"];
+}
+
+export interface UnclaimedEnrolmentComponents {
+  readonly component: Component;
+  readonly identity: UnclaimedIdentity;
+  readonly network: Network;
+  /** Undefined when mDNS is turned off. */
+  readonly announcer: PendingAnnouncer | undefined;
+  readonly certificates: NodeCertificates;
+}
+
+/** Unix time in ms, but never before this program was built: a Pi without a battery starts with a wrong clock. */
+export function plausibleNow(): number {
+  return Math.max(Date.now(), buildDateMs());
+}
+
+/**
+ * Creates the ways in which an unclaimed peer becomes a member: a member admits it, or it founds a mesh, either a new one
+ * or one restored from a backup.
+ */
+export function createUnclaimedEnrolment(
+  config: Config,
+  { announcer, certificates, component, identity, network }: UnclaimedEnrolmentComponents,
+): { readonly node: UnclaimedNode; readonly setup: SetupUseCases } {
+  const { privateKey, secrets, self } = identity;
+  const nodeKey = nodeKeyOf(self, privateKey);
+  const founding = {
+    nodeKey,
+    hasher: new PasswordHasher(component("users")),
+    createRoot: (meshName: string) => createRoot(meshName, plausibleNow()),
+    signFirst: (mesh: FoundedMesh) =>
+      firstCertificate(
+        { ...component("certificates"), certificates, nodeKey, nodeName: config.name, now: plausibleNow },
+        mesh,
+      ),
+    store: async (meshId: string, envelopes: readonly Envelope[]) =>
+      TrustStore.create(config.dataDir, meshId, envelopes).close(),
+  };
+  const node = new UnclaimedNode(
+    {
+      ...component("enrolment"),
+      ...founding,
+      network,
+      secrets,
+      announcer,
+      certificateRequest: () => certificates.certificateRequest(self, nodeKey),
+    },
+    {
+      ...enrolmentSecretsOptions(config),
+      name: config.name,
+      board: identity.boardModel,
+      buildDateMs: buildDateMs(),
+      knockAt: secrets.joinToken === undefined ? [] : knockOriginsOf(config.join, config.port),
+    },
+  );
+  const restore = async (request: RestoreRequest) => {
+    const { restoreMesh } = await import("../wiring/backups/restore-mesh.ts");
+    const components = { ...founding, signer: selfReportSigner(privateKey), now: plausibleNow };
+    return restoreMesh(components, request, { dataDirectory: config.dataDir });
+  };
+  const setup: SetupUseCases = {
+    ...node.setup,
+    restore: (request, origin) =>
+      node.setup.found({ code: request.code, create: () => restore(request) }, origin),
+  };
+  return { node, setup };
+}

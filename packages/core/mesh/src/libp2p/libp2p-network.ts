@@ -27,8 +27,9 @@ import { type Call, RequestHandlers } from "../request-handlers.ts";
 import { createNode, type Node, type NodeOptions, protocolPrefix, startNode } from "./create-node.ts";
 import { explainDialError, isLoopback, machineOf } from "./dial-plan.ts";
 import { type Dial, dialler } from "./dialler.ts";
+import { GossipOverlay } from "./gossip-overlay.ts";
 import { libp2pGater } from "./libp2p-gater.ts";
-import { GossipOverlay, type Libp2pGossip, libp2pGossip } from "./libp2p-gossip.ts";
+import { type Libp2pGossip, libp2pGossip } from "./libp2p-gossip.ts";
 import { closeConnection, KEEP_ALIVE_INTERVAL_MS, type PeerLink } from "./peer-link.ts";
 import { PeerLinks } from "./peer-links.ts";
 import { answerRequests } from "./request-answerer.ts";
@@ -102,7 +103,7 @@ class Libp2pNetwork implements Network {
       onReady: (link) => overlay.join(link),
       onConnected: (link) => this.#onConnected(link),
       onDisconnected: (peer) => this.#events.emit({ kind: "disconnected", peer }),
-      onDuplicateClosed: (kept) => overlay.mendAfterDuplicate(kept),
+      onDuplicateClosed: (kept) => overlay.repairAfterDuplicate(kept),
     });
     const node = await createNode(
       {
@@ -224,7 +225,7 @@ class Libp2pNetwork implements Network {
     const running = this.#running;
     if (running === undefined) return;
     running.links.tick();
-    if (this.#gossip !== undefined) for (const link of running.links.all()) running.overlay.mend(link);
+    for (const link of running.links.all()) running.overlay.repair(link);
     this.#noticeAddresses();
   }
 

@@ -23,7 +23,7 @@ interface Listeners {
   onReady(link: PeerLink): void;
   onConnected(link: PeerLink): void;
   onDisconnected(peer: NodeId): void;
-  /** One of several connections to a peer is about to be closed; this one stays. */
+  /** One of several connections to a peer has closed; this one stays. */
   onDuplicateClosed(kept: PeerLink): void;
 }
 
@@ -151,10 +151,12 @@ export class PeerLinks {
     this.#openings.delete(link.connection);
     this.readinessOf(link.connection).close();
     const links = this.#ready.get(link.peer);
-    if (links?.includes(link) !== true) return;
+    if (links === undefined) return;
     const rest = links.filter((other) => other !== link);
-    if (rest.length > 0) {
+    const kept = rest.at(-1);
+    if (kept !== undefined) {
       this.#ready.set(link.peer, rest);
+      this.#listeners.onDuplicateClosed(kept);
       return;
     }
     this.#ready.delete(link.peer);
@@ -175,7 +177,7 @@ export class PeerLinks {
     if (kept === undefined) return;
     try {
       if (await this.#works(kept)) {
-        for (const { link } of links) if (link !== kept) await this.#retire(link, kept);
+        for (const { link } of links) if (link !== kept) await this.#retire(link);
       } else kept.abort("a newer connection works and this one does not");
     } catch (error) {
       this.#components.logger.debug({ peer, error }, "The second connection to a peer was not closed");
@@ -188,16 +190,14 @@ export class PeerLinks {
     return this.#poll(PROOF_TIMEOUT_MS, () => link.heardMs > askedMs);
   }
 
-  async #retire(link: PeerLink, kept: PeerLink): Promise<void> {
+  async #retire(link: PeerLink): Promise<void> {
     const links = this.#ready.get(link.peer) ?? [];
     // Not when the other side was faster: a connection that is gone must not come back to life here.
-    if (links.includes(link)) {
-      // Moved to the front, so that new requests no longer use it.
-      this.#ready.set(link.peer, [link, ...links.filter((other) => other !== link)]);
-      await this.#poll(RETIRE_TIMEOUT_MS, () => link.pendingRequests === 0);
-      await closeConnection(link.connection);
-    }
-    if (kept.open) this.#listeners.onDuplicateClosed(kept);
+    if (!links.includes(link)) return;
+    // Moved to the front, so that new requests no longer use it.
+    this.#ready.set(link.peer, [link, ...links.filter((other) => other !== link)]);
+    await this.#poll(RETIRE_TIMEOUT_MS, () => link.pendingRequests === 0);
+    await closeConnection(link.connection);
   }
 
   async #poll(timeoutMs: number, condition: () => boolean): Promise<boolean> {

@@ -4,8 +4,8 @@ import { isIP } from "node:net";
 import { type InterfaceName, interfaceNames } from "@pi-controller/hosts/contract";
 import { decodeTyped, withoutQuotes } from "@pi-controller/runtime";
 import { matchKey, parseTypedYaml, type TypedNode } from "@pi-controller/runtime/yaml";
-import { parseJoinToken, parseSetupCode } from "@pi-controller/trust";
 import { type CardProblem, CardReader, type SecretSetting, type Setting } from "./card-reader.ts";
+import { secretRules } from "./card-secrets.ts";
 import { publicKeysIn } from "./ssh-keys.ts";
 
 export interface Wifi {
@@ -116,14 +116,8 @@ function settingsOf(found: ReadonlyMap<string, TypedNode>, reader: CardReader): 
       expected: "name: expected letters from a to z, digits and dashes, as in pi-kitchen",
       parse: (text) => (HOST_LABEL.test(text) ? text.toLowerCase() : undefined),
     }),
-    setupCode: reader.secret(found.get("setup-code"), {
-      expected: "setup-code: expected 20 letters and digits in groups of five",
-      parse: parseSetupCode,
-    }),
-    joinToken: reader.secret(found.get("join-token"), {
-      expected: "join-token: expected what was shown when it was made; it starts with picjoin_",
-      parse: (text) => (parseJoinToken(text) === undefined ? undefined : text.replaceAll(/\s/g, "")),
-    }),
+    setupCode: reader.secret(found.get("setup-code"), secretRules["setup-code"]),
+    joinToken: reader.secret(found.get("join-token"), secretRules["join-token"]),
     wifi: wifi && wifiOf(wifi, reader),
     timeServers: reader.list(found.get("time-server"), {
       expected: "time-server: expected a name or an address, as in 192.168.1.1",

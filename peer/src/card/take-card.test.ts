@@ -5,6 +5,8 @@ import { takeCard } from "./take-card.ts";
 
 const KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIEFBQUFBQUFBQUFBQUFBQUFBQUFBQUFBQUFBQUFBQUFB";
 const TOKEN = `picjoin_${"a".repeat(16)}_${"b".repeat(32)}_${"A".repeat(43)}`;
+const CODE = "ABCDE-FGHJK-MNPQR-STVWX";
+const OTHER_CODE = "12345-FGHJK-MNPQR-STVWX";
 const FILE = "/boot/firmware/pi-controller.yaml";
 const ERRORS = "/boot/firmware/pi-controller-errors.txt";
 const WIFI = "/etc/NetworkManager/system-connections/pi-controller.nmconnection";
@@ -22,6 +24,8 @@ class PlayedPi {
     ["/usr/bin/raspi-config", ""],
     ["/proc/uptime", "41.07 80.12\n"],
   ]);
+  /** How the files on the card were saved. */
+  encoding: BufferEncoding = "utf8";
   readonly modes = new Map<string, number>();
   readonly commands: string[] = [];
   readonly log: string[] = [];
@@ -41,9 +45,7 @@ class PlayedPi {
       run: async (program, args) => {
         const command = [program, ...args].join(" ");
         this.commands.push(command);
-        const [from = "", to = ""] = args.slice(-2);
-        if (program === "install" && files.has(from)) files.set(to, files.get(from) ?? "");
-        if (program === "shred") files.delete(to);
+        if (program === "shred") files.delete(args.at(-1) ?? "");
         const stdout = this.outputs[command] ?? this.outputs[program] ?? "";
         return { exitCode: this.failing.has(program) ? 1 : 0, stdout, stderr: "it failed" };
       },
@@ -59,7 +61,7 @@ class PlayedPi {
     };
     const readBytes = async (path: string) => {
       const text = files.get(path);
-      return text === undefined ? undefined : Buffer.from(text);
+      return text === undefined ? undefined : Buffer.from(text, this.encoding);
     };
     const listFiles = async (directory: string) =>
       [...files.keys()].filter((path) => dirname(path) === directory).map((path) => basename(path));
@@ -343,12 +345,62 @@ describe("takeCard", () => {
     expect(pi.files.get(FILE)).toBe("wifi:\r\n  name: Home\r\n  password: taken\r\n  country: DE\r\n");
   });
 
-  it("takes over the older files, whatever Windows called them", async () => {
-    pi.files.set("/boot/firmware/setup-code.txt", "ABCDE");
-    pi.files.set("/boot/join-token.txt.txt", "picjoin");
+  it.each([
+    ["setup-code", `${CODE}\n`, "utf8"],
+    ["setup-code.txt", `\uFEFF${CODE.toLowerCase()}\r\n`, "utf8"],
+    ["setup-code.txt.txt", `\uFEFF${CODE}\r\n`, "utf16le"],
+    ["join-token.txt", `\uFEFF# For the shed\r\n"${TOKEN}"\r\n`, "utf16le"],
+    ["join-token", `${TOKEN.slice(0, 60)}\r\n${TOKEN.slice(60)}`, "utf8"],
+  ] as const)("takes the secret in %s off the card (case %#)", async (name, text, encoding) => {
+    pi.encoding = encoding;
+    pi.files.set(`/boot/${name}`, text);
     await pi.start();
-    expect(pi.files.get(`${STATE}/setup-code`)).toBe("ABCDE");
-    expect(pi.files.get(`${STATE}/join-token`)).toBe("picjoin");
+    const [secret, value] = name.startsWith("setup") ? ["setup-code", CODE] : ["join-token", TOKEN];
+    expect(pi.files.get(`${STATE}/${secret}`)).toBe(`${value}\n`);
     expect([...pi.files.keys()].filter((path) => path.startsWith("/boot/"))).toEqual([]);
+  });
+
+  it.each([
+    ["setup-code", ""],
+    ["setup-code", CODE.slice(0, -1)],
+    ["setup-code", TOKEN],
+    ["join-token", TOKEN.slice(0, -1)],
+  ])("names a %s file that holds %j, and changes nothing", async (secret, text) => {
+    pi.files.set(`${STATE}/${secret}`, "earlier");
+    pi.files.set(`/boot/firmware/${secret}.txt`, text);
+    await pi.start();
+    expect(pi.files.get(ERRORS)).toContain(`${secret}.txt: ${secret}: expected`);
+    expect(pi.files.get(ERRORS)).not.toMatch(/ABCDE|aaaa/);
+    expect(pi.files.get(`${STATE}/${secret}`)).toBe("earlier");
+    expect(pi.files.get(`/boot/firmware/${secret}.txt`)).toBe(text);
+  });
+
+  it.each([
+    [FILE, `setup-code: ${OTHER_CODE}\n`, "pi-controller.yaml, line 1"],
+    ["/boot/firmware/setup-code.txt.txt", OTHER_CODE, "setup-code.txt.txt"],
+  ])("names a different code in %s at every boot, until one is removed", async (path, text, where) => {
+    pi.files.set("/boot/firmware/setup-code.txt", CODE);
+    pi.files.set(path, text);
+    for (let boot = 0; boot < 2; boot++) {
+      await pi.start();
+      expect(pi.files.get(`${STATE}/setup-code`)).toBe(`${CODE}\n`);
+      expect(pi.files.get(ERRORS)).toContain(
+        `${where}: setup-code was not used, because the file setup-code.txt has`,
+      );
+    }
+    pi.files.delete("/boot/firmware/setup-code.txt");
+    await pi.start();
+    expect(pi.files.get(`${STATE}/setup-code`)).toBe(`${OTHER_CODE}\n`);
+    expect(pi.files.has(ERRORS)).toBe(false);
+  });
+
+  it("takes a token that is in both files off the card", async () => {
+    pi.files.set("/boot/firmware/join-token", TOKEN);
+    pi.files.set(FILE, `join-token: ${TOKEN}\n`);
+    await pi.start();
+    expect(pi.log).toEqual([]);
+    expect([...pi.files].filter(([, text]) => text.includes(TOKEN)).map(([path]) => path)).toEqual([
+      `${STATE}/join-token`,
+    ]);
   });
 });

@@ -1,5 +1,4 @@
 import {
-  CARD_ENDINGS,
   CARD_PLACES,
   CARD_PROBLEMS_FILE,
   configureInterface,
@@ -9,20 +8,27 @@ import {
 } from "@pi-controller/hosts";
 import { errorMessage } from "@pi-controller/runtime";
 import { setHostName, setSshKeys, setTimeServers, setWifi } from "./card-acts.ts";
-import {
-  type CardFile,
-  type CardFiles,
-  findSettingsFile,
-  findUnreadFiles,
-  SECRET_FILES,
-} from "./card-files.ts";
+import { type CardFile, type CardFiles, findSettingsFile, findUnreadFiles } from "./card-files.ts";
 import { type SecretSetting, TAKEN } from "./card-reader.ts";
+import {
+  conflictMessage,
+  readSecretFiles,
+  type SecretFile,
+  type SecretName,
+  secretRules,
+} from "./card-secrets.ts";
 import { type CardReading, readCardSettings } from "./card-settings.ts";
 import { setReadOnlyRoot, setSecondSystem } from "./read-only-root.ts";
 import { restartIfBooting } from "./restart.ts";
 
 const STATE_DIRECTORY = "/var/lib/pi-controller";
 const USER = "pi-controller";
+
+/** A line for the errors file, and the directory of the file that it is about. */
+interface FileProblem {
+  readonly place: string;
+  readonly message: string;
+}
 
 export interface CardAccess extends CardFiles {
   readonly access: RootAccess;
@@ -35,10 +41,13 @@ export interface CardAccess extends CardFiles {
  * the partition is FAT, which everybody on the Pi may read. What is wrong is said in a file beside them.
  */
 export async function takeCard(card: CardAccess): Promise<void> {
-  await takeSecretFiles(card);
   const file = await findSettingsFile(card);
-  const unread = await findUnreadFiles(card, file);
-  const problems = file === undefined ? [] : await takeSettings(card, file, readCardSettings(file.bytes));
+  const reading = file && readCardSettings(file.bytes);
+  const code = await takeSecretFiles(card, "setup-code", reading?.settings.setupCode?.value);
+  const token = await takeSecretFiles(card, "join-token", reading?.settings.joinToken?.value);
+  const unread = [...code.problems, ...token.problems, ...(await findUnreadFiles(card, file))];
+  const secretFiles = { "setup-code": code.used, "join-token": token.used };
+  const problems = file && reading ? await takeSettings(card, { ...file, reading }, secretFiles) : [];
   const lines = [...problems, ...unread.map(({ message }) => message)];
   for (const line of lines) card.log(line);
   const reportPlace = (file ?? unread[0])?.place;
@@ -52,37 +61,57 @@ export async function takeCard(card: CardAccess): Promise<void> {
   }
 }
 
-/** `setup-code` and `join-token`, each a file of its own. */
-async function takeSecretFiles({ access, log }: CardAccess): Promise<void> {
-  for (const name of SECRET_FILES) {
-    for (const path of CARD_PLACES.flatMap((place) =>
-      CARD_ENDINGS.map((ending) => `${place}/${name}${ending}`),
-    )) {
-      if (!(await access.exists(path))) continue;
-      try {
-        await makeStateDirectory(access);
-        const target = `${STATE_DIRECTORY}/${name}`;
-        await runChecked(access, "install", [
-          "--mode=0600",
-          `--owner=${USER}`,
-          `--group=${USER}`,
-          path,
-          target,
-        ]);
-        await runChecked(access, "shred", ["--remove=unlink", path]);
-      } catch (error) {
-        // The peer reads the file where it is.
-        log(`${path} could not be moved to the Pi: remove it by hand. ${errorMessage(error)}`);
-      }
+/**
+ * Applies a secret that has a file of its own. That file wins over the settings file, as it does when the peer reads it. Files
+ * are wiped only if all values agree: otherwise the next boot would silently switch to the other value.
+ *
+ * @param inSettings the value in the settings file, if there is one
+ */
+async function takeSecretFiles(
+  card: CardAccess,
+  secret: SecretName,
+  inSettings: string | undefined,
+): Promise<{ readonly used: SecretFile | undefined; readonly problems: readonly FileProblem[] }> {
+  const files = await readSecretFiles(card, secret);
+  const valid = files.filter(({ value }) => value !== undefined);
+  const [used] = valid;
+  const problem = ({ name, place }: CardFile, message: string) => ({ place, message: `${name}: ${message}` });
+  const problems = files
+    .filter((file) => !valid.includes(file))
+    .map((file) => problem(file, secretRules[secret].expected));
+  if (used?.value === undefined) return { used, problems };
+  const others = valid.filter(({ value }) => value !== used.value);
+  problems.push(...others.map((file) => problem(file, conflictMessage(secret, used))));
+  try {
+    await storeSecret(card.access, secret, used.value);
+    if (others.length === 0 && (inSettings ?? used.value) === used.value) {
+      for (const { name, place } of valid)
+        await runChecked(card.access, "shred", ["--remove=unlink", `${place}/${name}`]);
     }
+  } catch (error) {
+    // The peer reads the file where it is.
+    card.log(
+      `${used.place}/${used.name} could not be moved to the Pi: remove it by hand. ${errorMessage(error)}`,
+    );
   }
+  return { used, problems };
 }
 
-/** @returns the lines for the errors file */
+async function storeSecret(access: RootAccess, secret: SecretName, value: string): Promise<void> {
+  const target = `${STATE_DIRECTORY}/${secret}`;
+  await makeStateDirectory(access);
+  await access.write(target, `${value}\n`, 0o600);
+  await runChecked(access, "chown", ["--no-dereference", `${USER}:${USER}`, target]);
+}
+
+/**
+ * @param secretFiles the separate files that were applied, which take precedence
+ * @returns the lines for the errors file
+ */
 async function takeSettings(
   { access, log }: CardAccess,
-  { place, name }: CardFile,
-  reading: CardReading,
+  { place, name, reading }: CardFile & { readonly reading: CardReading },
+  secretFiles: Readonly<Record<SecretName, SecretFile | undefined>>,
 ): Promise<string[]> {
   const { settings } = reading;
   const problems = [...reading.problems];
@@ -99,12 +128,14 @@ async function takeSettings(
       problems.push({ line: setting.line, message: `${what} could not be set: ${errorMessage(error)}` });
     }
   };
-  const keep = (file: string, secret: SecretSetting) => async (value: string) => {
-    const target = `${STATE_DIRECTORY}/${file}`;
-    await makeStateDirectory(access);
-    await access.write(target, `${value}\n`, 0o600);
-    await runChecked(access, "chown", ["--no-dereference", `${USER}:${USER}`, target]);
-    taken.push(secret);
+  const keep = async (secret: SecretName, setting: SecretSetting) => {
+    const file = secretFiles[secret];
+    if (file !== undefined && file.value !== setting.value) {
+      problems.push({ line: setting.line, message: conflictMessage(secret, file) });
+      return;
+    }
+    await storeSecret(access, secret, setting.value);
+    taken.push(setting);
   };
   const { name: hostName, setupCode, joinToken, wifi, timeServers, sshKeys } = settings;
   const { readOnlyRoot, secondSystem } = settings;
@@ -115,8 +146,8 @@ async function takeSettings(
   });
   await act("time-server", timeServers, (value) => setTimeServers(access, value));
   await act("ssh-key", sshKeys, (value) => setSshKeys(access, value));
-  if (setupCode !== undefined) await act("setup-code", setupCode, keep("setup-code", setupCode));
-  if (joinToken !== undefined) await act("join-token", joinToken, keep("join-token", joinToken));
+  if (setupCode !== undefined) await act("setup-code", setupCode, () => keep("setup-code", setupCode));
+  if (joinToken !== undefined) await act("join-token", joinToken, () => keep("join-token", joinToken));
   for (const key of interfaceNames) {
     await act(key, settings[key], async (enabled) => {
       if (await configureInterface(access, { name: key, enabled })) await restartIfBooting(access);

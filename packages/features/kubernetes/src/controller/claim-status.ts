@@ -96,7 +96,8 @@ export function statusFor(
     };
   });
   return {
-    ...(situation.kind === "held" ? seenOf(claim, situation, now) : fieldsOf(claim, before)),
+    ...(situation.kind === "held" ? seenOf(claim, situation, now) : {}),
+    ...(situation.kind === "unknown" && assignedNode !== undefined ? fieldsOf(claim, before) : {}),
     ...(assignedNode === undefined ? {} : { assignedNode }),
     ...(situation.kind === "held"
       ? { reservation: situation.held.record.id }
@@ -171,7 +172,7 @@ const seenFields = {
   SPIDevice: [],
 } as const;
 
-/** What was seen last stays beside it, while nobody knows better. */
+/** The last observed values. They stay only while a node may still hold the pin, and cannot be asked. */
 function fieldsOf({ kind }: Claim, before: ClaimStatus): Readonly<Record<string, unknown>> {
   return Object.fromEntries(seenFields[kind].map((field) => [field, before[field]]));
 }

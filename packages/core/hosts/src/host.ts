@@ -129,6 +129,9 @@ export interface Host {
   /** Everything is open again, as far as we are concerned. */
   removeFirewall(): Promise<void>;
 
+  /** @returns the DHCP lease file of NetworkManager's hotspot on an adapter, such as wlan0; null if there is none */
+  readHotspotLeases(adapter: string): Promise<string | null>;
+
   /** Whether it takes its turn at a shared address. Takes no root. */
   sharesAddress(): Promise<boolean>;
   /**

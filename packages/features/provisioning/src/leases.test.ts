@@ -16,7 +16,7 @@ const isc = (host: number, name: string, ends: string): string =>
   `lease 10.0.0.${host} {\n  ends ${ends}\n  binding state active;\n  hardware ethernet ${MAC};\n  client-hostname "${name}";\n}\n`;
 
 /** @param closed a directory that only root may enter */
-async function namesIn(files: Readonly<Record<string, string>>, closed?: string) {
+async function namesIn(files: Readonly<Record<string, string>>, closed?: string, hasHelper = true) {
   const fail = (code: string): Promise<never> => Promise.reject(Object.assign(new Error(code), { code }));
   const { leases, problems } = await readLeases(
     {
@@ -25,6 +25,10 @@ async function namesIn(files: Readonly<Record<string, string>>, closed?: string)
         directory === closed
           ? fail("EACCES")
           : Object.keys(files).flatMap((path) => (dirname(path) === directory ? basename(path) : [])),
+      async readHotspot(adapter) {
+        if (!hasHelper) throw new Error("No root helper");
+        return files[`/var/lib/NetworkManager/dnsmasq-${adapter}.leases`] ?? null;
+      },
     },
     NOW_S * 1_000,
   );
@@ -42,11 +46,19 @@ describe("readLeases", () => {
     expect(found).toEqual({ names: ["pi-hole", "wireless", "wired"], problems: [] });
   });
 
-  it("reports NetworkManager's closed directory only while a hotspot runs", async () => {
+  it("reads a hotspot's leases as root when their directory is closed", async () => {
+    const files = {
+      "/var/lib/NetworkManager/dnsmasq-wlan0.leases": dnsmasq(2, "wireless"),
+      "/run/nm-dnsmasq-wlan0.pid": "1",
+    };
+    expect(await namesIn(files, "/var/lib/NetworkManager")).toEqual({ names: ["wireless"], problems: [] });
+  });
+
+  it("reports a missing root helper only while a hotspot runs", async () => {
     const closed = "/var/lib/NetworkManager";
-    expect((await namesIn({}, closed)).problems).toEqual([]);
-    expect((await namesIn({ "/run/nm-dnsmasq-wlan0.pid": "1" }, closed)).problems).toEqual([
-      `${closed}/dnsmasq-wlan0.leases cannot be read (EACCES)`,
+    expect((await namesIn({}, closed, false)).problems).toEqual([]);
+    expect((await namesIn({ "/run/nm-dnsmasq-wlan0.pid": "1" }, closed, false)).problems).toEqual([
+      `${closed}/dnsmasq-wlan0.leases cannot be read. No root helper`,
     ]);
   });
 

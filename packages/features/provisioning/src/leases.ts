@@ -1,6 +1,6 @@
 // What DHCP servers note of the machines that they have given an address.
 
-import { errorCode } from "@pi-controller/runtime";
+import { errorCode, errorMessage } from "@pi-controller/runtime";
 
 export interface Lease {
   readonly address: string;
@@ -14,6 +14,8 @@ export interface LeaseFiles {
   readonly read: (path: string) => Promise<string>;
   /** @returns the names in a directory */
   readonly list: (directory: string) => Promise<readonly string[]>;
+  /** Reads the lease file of a hotspot's adapter as root. @returns null if there is none */
+  readonly readHotspot: (adapter: string) => Promise<string | null>;
 }
 
 /** One record of a lease file. A later record for the same address replaces it. */
@@ -52,8 +54,18 @@ export async function readLeases(
       return undefined;
     });
   const servers: LeaseRecord[][] = [];
-  for (const path of [...DNSMASQ_FILES, ...(await hotspotFiles(files))]) {
-    servers.push(dnsmasqRecords((await read(path)) ?? ""));
+  for (const path of DNSMASQ_FILES) servers.push(dnsmasqRecords((await read(path)) ?? ""));
+  for (const adapter of await hotspotAdapters(files)) {
+    const path = `${NETWORK_MANAGER}/dnsmasq-${adapter}.leases`;
+    try {
+      // The root helper is only started when the peer cannot read the file itself.
+      const text = await files
+        .read(path)
+        .catch((error: unknown) => (errorCode(error) === "ENOENT" ? null : files.readHotspot(adapter)));
+      servers.push(dnsmasqRecords(text ?? ""));
+    } catch (error) {
+      problems.push(`${path} cannot be read. ${errorMessage(error)}`);
+    }
   }
   servers.push(iscRecords((await read(ISC_FILE)) ?? ""));
   const keaCurrent = await read(KEA_FILE);
@@ -67,16 +79,16 @@ export async function readLeases(
 
 /**
  * NetworkManager runs a dnsmasq for each shared connection. Often only root may list its directory, so the pid files say
- * which lease files should exist: that way a running hotspot is reported as unreadable, and other machines report nothing.
+ * which lease files should exist: that way root is only asked while a hotspot runs.
  */
-async function hotspotFiles({ list }: LeaseFiles): Promise<string[]> {
+async function hotspotAdapters({ list }: LeaseFiles): Promise<string[]> {
   const listings = await Promise.all([NETWORK_MANAGER, "/run"].map((path) => list(path).catch(() => [])));
   const interfaces = listings
     .flat()
     .flatMap(
       (name) => (/^dnsmasq-(.+)\.leases$/.exec(name) ?? /^nm-dnsmasq-(.+)\.pid$/.exec(name))?.[1] ?? [],
     );
-  return [...new Set(interfaces)].map((name) => `${NETWORK_MANAGER}/dnsmasq-${name}.leases`);
+  return [...new Set(interfaces)];
 }
 
 /** Kea's periodic cleanup merges `.2` and `.1` into `.completed`, which then becomes `.2` (kea-lfc(8)). Oldest first. */

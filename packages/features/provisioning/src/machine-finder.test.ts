@@ -68,6 +68,7 @@ function world(
   const knocked: string[] = [];
   const find = machineFinder({
     machines: { isKnown },
+    host: { readHotspotLeases: async () => null },
     clock,
     interfaces,
     async read(path) {

@@ -1,6 +1,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { networkInterfaces } from "node:os";
+import type { Host } from "@pi-controller/hosts";
 import { type Clock, RateLimiter } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { FoundMachine, FoundMachines } from "./contract/index.ts";
@@ -24,6 +25,7 @@ type Found = Lease & { readonly foundBy: FoundMachine["foundBy"][number] };
 export interface MachineFinderParts {
   readonly machines: Pick<MachinesPort, "isKnown">;
   readonly clock: Clock;
+  readonly host: Pick<Host, "readHotspotLeases">;
   /** These are only given in tests. */
   readonly interfaces?: typeof networkInterfaces;
   readonly read?: LeaseFiles["read"];
@@ -41,7 +43,11 @@ export interface MachineFinderParts {
  */
 export function machineFinder(parts: MachineFinderParts): (range?: string) => Promise<FoundMachines> {
   const { clock, machines, interfaces = networkInterfaces, read = readText, knock = knockAtSsh } = parts;
-  const files: LeaseFiles = { read, list: parts.list ?? ((directory) => readdir(directory)) };
+  const files: LeaseFiles = {
+    read,
+    list: parts.list ?? ((directory) => readdir(directory)),
+    readHotspot: (adapter) => parts.host.readHotspotLeases(adapter),
+  };
   const limiter = new RateLimiter(SEARCHES);
 
   return async (range) => {

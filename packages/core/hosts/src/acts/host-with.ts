@@ -23,6 +23,7 @@ import { sharedAddressSchema } from "../shared-address-types.ts";
 import { keepUpgrade, returnUpgrade, tryUpgrade, type UpgradeKind } from "./begun-upgrade.ts";
 import { readClock, readFacts } from "./facts.ts";
 import { changeFirewall, firewallState, keepFirewall, removeFirewall, tryFirewall } from "./firewall.ts";
+import { adapterNameSchema, readHotspotLeases } from "./hotspot-leases.ts";
 import { createAgentToken, readNodeKubeconfig, readSecret } from "./k3s-secrets.ts";
 import { readSnapshot, removeSnapshot, restoreK3s, saveSnapshot } from "./k3s-snapshots.ts";
 import { k3sState } from "./k3s-state.ts";
@@ -62,6 +63,7 @@ export function hostWith(access: RootAccess, changes = new SerialQueue()): Host 
   return {
     facts: async (ports = []) => readFacts(access, parseInput(portListSchema, ports, "ports")),
     readLog: checked(readServiceLog, serviceLogQuerySchema, "request for a log"),
+    readHotspotLeases: checked(readHotspotLeases, adapterNameSchema, "adapter"),
     enableMemoryCgroup: () => change(() => enableMemoryCgroup(access)),
     setClock: checkedChange(setClock, clockTimeSchema, "time"),
     reboot: () => change(async () => void (await runChecked(access, "systemctl", ["reboot"]))),

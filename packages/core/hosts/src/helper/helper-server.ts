@@ -45,6 +45,7 @@ const uploadSchema = z.strictObject({ bytes: z.int().min(0).max(MAX_UPLOAD_BYTES
 /** Asked again and again: the journal has each of them once in the life of the helper. */
 const QUESTIONS: ReadonlySet<Act> = new Set([
   "facts",
+  "readHotspotLeases",
   "k3s",
   "k3sVolumes",
   "readLog",

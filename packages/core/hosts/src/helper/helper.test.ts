@@ -102,6 +102,7 @@ describe("the root helper", () => {
     ["saveK3sSnapshot", "../../etc"],
     ["createAgentToken", "1h --print-join-command"],
     ["setClock", 4e12],
+    ["readHotspotLeases", "wlan0/../other"],
     ["facts", ["6443 or sport = :22"]],
   ])("refuses what looks like a flag or a path in %s", async (act, argument) => {
     const { error } = await ask({ act, arguments: [argument] });

@@ -17,6 +17,7 @@ export const NO_HELPER =
 export const acts = [
   "facts",
   "readLog",
+  "readHotspotLeases",
   "enableMemoryCgroup",
   "setClock",
   "reboot",

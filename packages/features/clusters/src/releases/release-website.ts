@@ -1,8 +1,7 @@
 import { Agent as HttpAgent, get as httpGet, type IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, get as httpsGet } from "node:https";
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
-import { errorMessage } from "@pi-controller/runtime";
-import { MeshError, parseJson } from "@pi-controller/schema";
+import { describeNetworkError, MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ReleaseArchitecture } from "../contract/k3s-release.ts";
 import { parseChecksums } from "./checksums.ts";
@@ -95,7 +94,7 @@ export class ReleaseWebsite {
         if (bytes === null || done === bytes) return;
       } catch (error) {
         if (signal.aborted) throw failure(url, error, signal);
-        reason = errorMessage(error);
+        reason = describeNetworkError(error);
       }
       if (bytes === null || resumes >= MAX_RESUMES) throw unavailable(url, reason);
       response = await this.#get(url, signal, { range: `bytes=${done}-` });
@@ -167,7 +166,7 @@ export class ReleaseWebsite {
 function failure(url: string, error: unknown, signal: AbortSignal): MeshError {
   if (error instanceof MeshError) return error;
   if (signal.aborted && signal.reason instanceof MeshError) return signal.reason;
-  return unavailable(url, signal.aborted ? "no answer in time" : errorMessage(error), error);
+  return unavailable(url, signal.aborted ? "no answer in time" : describeNetworkError(error), error);
 }
 
 function unavailable(url: string, reason: string, cause?: unknown): MeshError {

@@ -94,8 +94,9 @@ function Firewalls({ items, everywhere, reload }: Properties) {
   );
 }
 
-function stateText({ settings, state }: NodeFirewall): string {
+function stateText({ settings, simulated, state }: NodeFirewall): string {
   if (state === "unknown") return "Not known yet";
   if (settings === null) return "Off";
-  return settings.ports.length === 0 ? "On" : `On; also open: ${settings.ports.join(", ")}`;
+  const on = simulated ? "On (simulated: nothing is filtered)" : "On";
+  return settings.ports.length === 0 ? on : `${on}; also open: ${settings.ports.join(", ")}`;
 }

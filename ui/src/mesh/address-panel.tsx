@@ -64,8 +64,8 @@ const states = {
   unknown: "not known",
 };
 
-function partText(name: string, { problem, state }: MeshAddress["nodes"][number]): string {
-  return `${name}: ${states[state]}${problem === null ? "" : `. ${problem}`}`;
+function partText(name: string, { problem, simulated, state }: MeshAddress["nodes"][number]): string {
+  return `${name}${simulated ? " (simulated)" : ""}: ${states[state]}${problem === null ? "" : `. ${problem}`}`;
 }
 
 function Nodes({ value: { address, nodes } }: { readonly value: MeshAddress }) {

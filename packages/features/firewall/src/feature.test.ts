@@ -12,11 +12,12 @@ it("changes the nodes that are on when none are named, and says of others that t
       all: () => Object.keys(isOn),
       isAlive: (id: string) => isOn[id] === true,
     },
+    boardOf: (id: string) => ({ simulated: id === "pi-2" }),
     calls: { call: async () => "off" },
   };
   const { procedures = [] } = firewallFeature(components as unknown as FeatureContext, {} as FirewallPorts);
   const remove = procedures.find(({ definition }) => definition.name === "firewall.remove");
-  const off = (id: string) => ({ id, name: id, state: "off", problem: null });
+  const off = (id: string) => ({ id, name: id, state: "off", problem: null, simulated: id === "pi-2" });
   const context = {} as CallContext;
   expect(await remove?.run({}, context)).toEqual({ items: [off("pi-2"), off("pi-10")] });
   expect(await remove?.run({ nodes: ["pi-3"] }, context)).toEqual({

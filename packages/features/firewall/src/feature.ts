@@ -36,7 +36,7 @@ const AWAY = "This node is off or out of reach: change its firewall when it is b
 
 /** The firewalls of the nodes: each node has the say over its own. */
 export function firewallFeature(components: FeatureContext, ports: FirewallPorts): Feature {
-  const { apiUrlsOf, calls, documents, isReady, isSimulated, nodes } = components;
+  const { apiUrlsOf, boardOf, calls, documents, isReady, isSimulated, nodes } = components;
   const network = () => ({
     ...ports.ownPorts(),
     cluster: clusterPlace(),
@@ -44,6 +44,11 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
   });
   const own = new OwnFirewall({ ...components, network }, nodes.self);
 
+  const describe = (id: NodeId) => ({
+    id,
+    name: nodes.nameOf(id),
+    simulated: boardOf(id)?.simulated ?? false,
+  });
   const sorted = () =>
     nodes
       .all()
@@ -58,14 +63,14 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
   ) => {
     const items = (wanted ?? sorted().filter((id) => nodes.isAlive(id))).map(
       async (id): Promise<FirewallResult> => {
-        const name = nodes.nameOf(id);
-        if (!nodes.isAlive(id)) return { id, name, state: "unknown", problem: AWAY };
+        const node = describe(id);
+        if (!nodes.isAlive(id)) return { ...node, state: "unknown", problem: AWAY };
         try {
-          return { id, name, state: await act(id), problem: null };
+          return { ...node, state: await act(id), problem: null };
         } catch (error) {
           if (!(error instanceof MeshError)) throw error;
           const state = error instanceof NotYet ? "trying" : "unknown";
-          return { id, name, state, problem: error.message };
+          return { ...node, state, problem: error.message };
         }
       },
     );
@@ -130,8 +135,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
     const record = documents.node(id).collection(firewallsCollection).get(id);
     const settings = record?.settings ?? null;
     return {
-      id,
-      name: nodes.nameOf(id),
+      ...describe(id),
       state: record === undefined ? "unknown" : settings === null ? "off" : "on",
       settings,
       obstacle: nodes.isAlive(id) ? (record?.obstacle ?? null) : AWAY,

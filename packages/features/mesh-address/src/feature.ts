@@ -18,7 +18,7 @@ const SIGNED_FOR_MS = 1_000;
 
 /** One address for the mesh, at which a node answers that is on. */
 export function meshAddressFeature(context: FeatureContext): MeshAddressFeature {
-  const { apiUrl, apiUrlsOf, clock, documents, isSimulated, nodes, signatures } = context;
+  const { apiUrl, apiUrlsOf, boardOf, clock, documents, isSimulated, nodes, signatures } = context;
   const otherAddresses = () =>
     nodes
       .all()
@@ -51,7 +51,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
   };
   const nodeView = (id: NodeId, address: string): MeshAddress["nodes"][number] => {
     const record = documents.node(id).collection(addressNodesCollection).get(id);
-    const known = { id, name: nodes.nameOf(id) };
+    const known = { id, name: nodes.nameOf(id), simulated: boardOf(id)?.simulated ?? false };
     if (!nodes.isAlive(id) || record?.address !== address)
       return { ...known, state: "unknown", problem: null };
     const { hasIt, problem } = record;

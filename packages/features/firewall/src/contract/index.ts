@@ -16,6 +16,9 @@ const nodes = z
   .optional()
   .describe("Ids of nodes; all that are on when left out");
 
+/** Whether the node's machine is simulated: its firewall filters nothing. */
+const simulated = z.boolean().default(false);
+
 /** How the firewall of a node is. */
 export const nodeFirewallSchema = z.object({
   id: nodeIdSchema,
@@ -25,6 +28,7 @@ export const nodeFirewallSchema = z.object({
   settings: firewallSettingsSchema.nullable(),
   /** Why it cannot be changed now; null when it can. */
   obstacle: z.string().nullable(),
+  simulated,
 });
 export type NodeFirewall = z.infer<typeof nodeFirewallSchema>;
 
@@ -35,6 +39,7 @@ export const firewallResultSchema = z.object({
   state: z.enum(["off", "trying", "on", "unknown"]),
   /** Why it was not done there; null when it was. */
   problem: z.string().nullable(),
+  simulated,
 });
 export type FirewallResult = z.infer<typeof firewallResultSchema>;
 

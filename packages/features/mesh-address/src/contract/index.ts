@@ -12,6 +12,8 @@ export const meshAddressSchema = z.object({
       /** `has-it`: the address leads there. `ready`: it would take over. `off`: it does not take part; `problem` says why. */
       state: z.enum(["has-it", "ready", "off", "unknown"]),
       problem: z.string().nullable(),
+      /** Whether the node's machine is simulated: it never answers at the address. */
+      simulated: z.boolean().default(false),
     }),
   ),
 });

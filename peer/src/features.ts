@@ -3,6 +3,7 @@ import { type BackupsFeature, backupsFeature } from "@pi-controller/backups";
 import { clustersFeature, releasesFeature } from "@pi-controller/clusters";
 import type { Feature } from "@pi-controller/feature";
 import { firewallFeature } from "@pi-controller/firewall";
+import { watchDpkg } from "@pi-controller/hosts/package";
 import type { InstallationPort } from "@pi-controller/http";
 import { kubernetesFeature } from "@pi-controller/kubernetes";
 import { logsFeature } from "@pi-controller/logs";
@@ -14,7 +15,7 @@ import { provisioningFeature } from "@pi-controller/provisioning";
 import { upgradesFeature } from "@pi-controller/upgrades";
 import { type Member, openShared } from "./member/feature-context.ts";
 import { portsForOthers } from "./network/addresses.ts";
-import { buildDateMs } from "./version.ts";
+import { buildDateMs, productVersion } from "./version.ts";
 import { backupsOptions, backupsPorts } from "./wiring/backups/ports.ts";
 import { kubernetesPorts } from "./wiring/kubernetes.ts";
 import { doctorPorts, interfacesPorts } from "./wiring/machine.ts";
@@ -66,7 +67,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     }),
     backups,
     provisioningFeature(context("provisioning"), provisioningPorts(member)),
-    upgradesFeature(context("upgrades")),
+    upgradesFeature({ ...context("upgrades"), runningVersion: productVersion(), watchPackages: watchDpkg }),
     address,
     firewallFeature(context("firewall"), {
       ownPorts: () => portsForOthers(config, member.ports()),

@@ -255,7 +255,7 @@ describe.skipIf(
 
     it("says why it cannot be upgraded, and leaves nothing of the attempt", () => {
       const attempt = (release: string) =>
-        `echo installing > state; echo ${release} > release; sh ./upgrade.sh > /run/log 2>&1; cat state reason; ls /.pi-controller/data/next`;
+        `echo installing > state; echo ${release} > release; sh ./upgrade.sh > /run/log 2>&1; cat state; paste -s -d ' ' reason; ls /.pi-controller/data/next`;
       const { output } = pi.start(`
         cd ${FOLDER}
         ${attempt("buster")}
@@ -271,7 +271,7 @@ describe.skipIf(
         /^Debian buster is older than /,
         /^The packages were upgraded, but to Debian /,
         /^The data partition has \d+ MB of free space, and the upgrade needs \d+$/,
-        /^apt cannot upgrade the packages: .*trial : Depends: missing/,
+        /^apt cannot upgrade the packages .*trial : Depends: missing/,
       ];
       const gone = "ls: cannot access '/.pi-controller/data/next': No such file or directory";
       const expected = reasons.flatMap((reason) => ["returned", expect.stringMatching(reason), gone]);

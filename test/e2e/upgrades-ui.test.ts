@@ -9,7 +9,7 @@ const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 describe.skipIf(skipWithout(capabilities.browser))("upgrades in the web UI", () => {
-  it("take a package, show what will happen, and bring all nodes to its version", async () => {
+  it("take a package, show what will happen, and claim no new version for simulated nodes", async () => {
     const [first, second] = (await startMesh(cleanup, 2, { meshName: "upgrades-ui" })) as [
       PeerProcess,
       PeerProcess,
@@ -18,10 +18,12 @@ describe.skipIf(skipWithout(capabilities.browser))("upgrades in the web UI", () 
     const processor = process.arch;
     const other = writePeerPackage(directory, { name: "nginx", version: "1.2.3", processor });
     const newer = writePeerPackage(directory, { version: "9.0.0", processor });
+    await first.send("PUT", `/api/v1/nodes/${(await first.mesh()).node}`, { displayName: "Garage Pi" });
     const browser = await launchBrowser(cleanup);
     const { page, complaints } = await openLoggedIn(cleanup, browser, `${first.url}/mesh`, first.access);
     const versions = page.getByRole("table", { name: "Versions of the nodes" });
     await versions.getByRole("rowheader", { name: "pi-b" }).waitFor();
+    await page.getByRole("banner").getByText("Garage Pi").waitFor();
     await expectFits(page, "upgrades-none");
 
     await page.getByRole("button", { name: "Upload a package" }).click();
@@ -49,7 +51,11 @@ describe.skipIf(skipWithout(capabilities.browser))("upgrades in the web UI", () 
     const elsewhere = await openLoggedIn(cleanup, browser, `${second.url}/mesh`, first.access);
     await elsewhere.page.getByRole("region", { name: "Upgrade Pi-Controller to 9.0.0" }).waitFor();
     await expectFits(elsewhere.page, "upgrades-running");
-    await versions.getByRole("cell", { name: "9.0.0" }).nth(1).waitFor({ timeout: 60_000 });
+    const simulated = page.getByRole("region", { name: "Upgrade Pi-Controller to 9.0.0 (simulated)" });
+    await simulated.getByRole("status").getByText("Done").waitFor({ timeout: 60_000 });
+    await page.reload();
+    await versions.getByText("Simulated: upgrades install nothing").nth(1).waitFor();
+    expect(await versions.textContent()).not.toContain("9.0.0");
     await expectFits(page, "upgrades-done");
     await expectAccessible(page, "versions of nodes");
 
@@ -62,7 +68,7 @@ describe.skipIf(skipWithout(capabilities.browser))("upgrades in the web UI", () 
     await dialog.getByRole("button", { name: "Upgrade", exact: true }).click();
     await dialog.waitFor({ state: "detached" });
     const upgrade = page.getByRole("region", { name: "Upgrade Debian to trixie" });
-    await upgrade.getByText("Done", { exact: true }).waitFor({ timeout: 60_000 });
+    await upgrade.getByRole("status").getByText("Done").waitFor({ timeout: 60_000 });
     const refused = /status of (400|401)/;
     expect([...complaints, ...elsewhere.complaints].filter((text) => !refused.test(text))).toEqual([]);
   }, 180_000);

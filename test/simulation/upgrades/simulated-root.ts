@@ -42,7 +42,13 @@ export class SimulatedRoot
   }
 
   async installedPeer(): Promise<InstalledPeer> {
-    return { version: this.version, architecture: "arm64", hasPackage: true, upgrade: this.#upgrade };
+    return {
+      version: this.version,
+      architecture: "arm64",
+      hasPackage: true,
+      isHeld: false,
+      upgrade: this.#upgrade,
+    };
   }
 
   async upgradePeer({ id, needsMesh, version, withinMs }: PeerUpgrade): Promise<void> {

@@ -45,6 +45,10 @@ export class UpgradeWorld {
           logger: silentLogger,
           host: hostOf(root),
           hasRoot: () => true,
+          boardOf: () => undefined,
+          isSimulated: false,
+          runningVersion: root.version,
+          watchPackages: () => () => {},
           packages: {
             installed: async () => ({ path: "", sha256: "0".repeat(64) }),
             // What is in such a file is its version.
@@ -155,6 +159,12 @@ function hostOf(root: SimulatedRoot) {
     upgradePeer: (upgrade) => root.upgradePeer(upgrade),
     keepPeer: (id) => root.keepPeer(id),
     returnPeer: (id) => root.returnPeer(id),
-    installedSystem: async () => ({ operatingSystem: "", kernel: "", hasSecond: false, upgrade: null }),
+    installedSystem: async () => ({
+      operatingSystem: "",
+      kernel: "",
+      hasSecond: false,
+      heldPackages: [],
+      upgrade: null,
+    }),
   } as Parameters<typeof upgradesFeature>[0]["host"];
 }

@@ -20,6 +20,7 @@ const nodeOf = (name: string, version: string, given: Partial<NodeVersionView> =
   version,
   architecture: "arm64",
   obstacle: null,
+  simulated: false,
   ...given,
 });
 

@@ -5,6 +5,8 @@ import {
   type UpgradeList,
 } from "@pi-controller/upgrades/contract";
 
+export const SIMULATED_NOTE = "Simulated: upgrades install nothing";
+
 /** The packages of one version, for all architectures. */
 export interface PackageVersion {
   readonly version: string;

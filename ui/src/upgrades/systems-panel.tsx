@@ -17,6 +17,7 @@ import { CONFIRMED } from "../forms/form.tsx";
 import { useChangeKey } from "../operations/use-operation.ts";
 import { nodePath } from "../route/route.ts";
 import { useLoaded, useSession } from "../session/session-context.ts";
+import { SIMULATED_NOTE } from "./package-versions.ts";
 import { PlannedUpgradeDialog, type UpgradeCallbacks } from "./upgrade-dialog.tsx";
 
 interface Properties {
@@ -60,8 +61,8 @@ export function SystemsPanel({ latest, onStarted }: Properties) {
                   { label: "Kernel", cell: ({ kernel }) => kernel ?? "unknown" },
                   {
                     label: "Note",
-                    cell: ({ isAlive, obstacle }) => {
-                      const note = obstacle ?? (isAlive ? null : "Offline");
+                    cell: (node) => {
+                      const note = noteOn(node);
                       return note !== null && <small>{note}</small>;
                     },
                   },
@@ -85,6 +86,13 @@ export function SystemsPanel({ latest, onStarted }: Properties) {
       </LoadedContent>
     </Panel>
   );
+}
+
+function noteOn({ heldPackages, isAlive, obstacle, simulated }: NodeSystemView): string | null {
+  if (obstacle !== null) return obstacle;
+  if (simulated) return SIMULATED_NOTE;
+  if (!isAlive) return "Offline";
+  return heldPackages.length === 0 ? null : `On hold, and not upgraded: ${heldPackages.join(", ")}`;
 }
 
 const ALL = "";

@@ -29,6 +29,7 @@ import {
   newerVersionFor,
   type PackageVersion,
   packageVersionsOf,
+  SIMULATED_NOTE,
   sharableNodes,
 } from "./package-versions.ts";
 import { SystemsPanel } from "./systems-panel.tsx";
@@ -183,6 +184,7 @@ function Versions({ list, isRunning, onChange, onStarted }: Properties) {
 
 function noteOn(node: NodeVersionView, list: UpgradeList): string | null {
   if (node.obstacle !== null) return node.obstacle;
+  if (node.simulated) return SIMULATED_NOTE;
   if (!node.isAlive) return "Offline";
   const newer = newerVersionFor(node, list);
   return newer === undefined ? null : `Can be upgraded to ${newer}`;

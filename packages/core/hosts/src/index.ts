@@ -1,3 +1,4 @@
+export { explainAptFailure, runApt } from "./acts/apt-failure.ts";
 export { isUnderWay } from "./acts/begun-upgrade.ts";
 export { firewallText } from "./acts/firewall.ts";
 export { hostWith } from "./acts/host-with.ts";

@@ -48,12 +48,18 @@ export const lastUpgradeSchema = begunUpgradeSchema.extend({
 });
 export type LastUpgrade = z.infer<typeof lastUpgradeSchema>;
 
+/** Why a machine whose package is on hold is not upgraded, and what to do. */
+export const PEER_ON_HOLD =
+  "The package pi-controller is on hold on this node. To allow upgrades, run there: sudo apt-mark unhold pi-controller";
+
 export const installedPeerSchema = z.object({
   /** Of the Debian package; null where the peer was not installed from one. */
   version: packageVersionSchema.nullable(),
   architecture: packageArchitectureSchema.nullable(),
   /** Whether the machine has kept that package, to go back to it. */
   hasPackage: z.boolean(),
+  /** Whether the package is on hold (`apt-mark hold`). */
+  isHeld: z.boolean(),
   /** The last one that was begun. */
   upgrade: lastUpgradeSchema.nullable(),
 });
@@ -85,6 +91,8 @@ export const installedSystemSchema = z.object({
   kernel: z.string(),
   /** Whether the card has another one, in which this one can be upgraded. */
   hasSecond: z.boolean(),
+  /** Packages on hold (`apt-mark hold`), which an upgrade leaves alone. Empty without a second system. */
+  heldPackages: z.array(z.string()),
   /** The last one that was begun; its versions are the numbers of partitions. */
   upgrade: lastUpgradeSchema.nullable(),
 });

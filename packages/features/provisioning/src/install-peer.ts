@@ -2,6 +2,7 @@ import {
   findBusyPorts,
   type PackageArchitecture,
   type RootAccess,
+  runApt,
   runChecked,
   type SourceFile,
 } from "@pi-controller/hosts";
@@ -47,7 +48,7 @@ export async function installPeer(access: RootAccess, installation: PeerInstalla
     await access.copyIn(file, PACKAGE_FILE, 0o600);
     await access.write(JOIN_TOKEN, joinToken, 0o600);
     onStep("install");
-    await runChecked(access, "apt-get", ["install", ...APT_OPTIONS, ...WAIT_FOR_DPKG, PACKAGE_FILE], {
+    await runApt(access, "apt-get", ["install", ...APT_OPTIONS, ...WAIT_FOR_DPKG, PACKAGE_FILE], {
       timeoutMs: INSTALL_WITHIN_MS,
     });
     onStep("start");
@@ -65,7 +66,7 @@ export async function installPeer(access: RootAccess, installation: PeerInstalla
 export async function removePeer(access: RootAccess): Promise<void> {
   await access.remove(JOIN_TOKEN);
   if ((await packageState(access)) === undefined) return;
-  await runChecked(access, "dpkg", ["--purge", PACKAGE], { timeoutMs: INSTALL_WITHIN_MS });
+  await runApt(access, "dpkg", ["--purge", PACKAGE], { timeoutMs: INSTALL_WITHIN_MS });
 }
 
 async function checkMachine(

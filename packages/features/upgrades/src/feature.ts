@@ -11,6 +11,7 @@ import {
   startUpgrade,
   uploadPackage,
 } from "./contract/index.ts";
+import { type HoldWatchComponents, holdWatch } from "./hold-watch.ts";
 import { NewVersionWatch } from "./new-version-watch.ts";
 import { NodeVersions } from "./node-versions.ts";
 import { AddPackages } from "./packages/add-packages.ts";
@@ -22,20 +23,25 @@ import { createSystemUpgrades } from "./systems/create-system-upgrades.ts";
 
 export interface UpgradesContext
   extends Pick<
-    FeatureContext,
-    | "apiUrl"
-    | "calls"
-    | "clock"
-    | "confirm"
-    | "documents"
-    | "files"
-    | "hasRoot"
-    | "host"
-    | "isReady"
-    | "logger"
-    | "nodes"
-    | "operations"
-  > {
+      FeatureContext,
+      | "apiUrl"
+      | "boardOf"
+      | "calls"
+      | "clock"
+      | "confirm"
+      | "documents"
+      | "files"
+      | "hasRoot"
+      | "host"
+      | "isReady"
+      | "isSimulated"
+      | "logger"
+      | "nodes"
+      | "operations"
+    >,
+    Pick<HoldWatchComponents, "watchPackages"> {
+  /** The version of this process. */
+  readonly runningVersion: string;
   readonly packages: OwnPackages;
   readonly signatures: Pick<FeatureContext["signatures"], "current">;
 }
@@ -75,6 +81,7 @@ export function upgradesFeature(context: UpgradesContext): Feature {
       healthyWithinMs: wanted.healthyWithinMs,
     });
   const systems = createSystemUpgrades({ ...context, health });
+  const holds = holdWatch(context, () => Promise.all([versions.tellHold(), systems.tell()]));
   return {
     procedures: [
       ...systems.procedures,
@@ -107,6 +114,7 @@ export function upgradesFeature(context: UpgradesContext): Feature {
       }),
       watch,
       ...systems.services,
+      ...(context.isSimulated ? [] : [holds]),
     ],
   };
 }

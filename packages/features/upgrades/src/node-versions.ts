@@ -1,6 +1,6 @@
 import { type Documents, defineCollection } from "@pi-controller/document";
-import type { KnownNodes } from "@pi-controller/feature";
-import type { Host } from "@pi-controller/hosts";
+import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
+import { type Host, type InstalledPeer, PEER_ON_HOLD } from "@pi-controller/hosts";
 import { nodeIdSchema } from "@pi-controller/schema";
 import { type NodeVersionView, nodeVersionViewSchema } from "./contract/index.ts";
 
@@ -18,12 +18,14 @@ const NO_HELPER =
   "Its root helper is turned off: upgrade it there with apt, or start pi-controller-helper.socket";
 const UNKNOWN = "Its version cannot be upgraded from here yet: install the newer package there once";
 
-export interface NodeVersionsComponents {
+export interface NodeVersionsComponents extends Pick<FeatureContext, "boardOf" | "isSimulated"> {
   readonly documents: Pick<Documents, "own" | "node">;
   readonly nodes: KnownNodes;
   readonly host: Pick<Host, "installedPeer">;
   /** Whether this peer can have its machine changed at all. */
   readonly hasRoot: () => boolean;
+  /** The version of this process. */
+  readonly runningVersion: string;
 }
 
 /** Which version each node has. */
@@ -36,18 +38,31 @@ export class NodeVersions {
 
   /** Tells the others what this node has, if that has changed. */
   async tell(): Promise<void> {
-    const { documents, hasRoot, host, nodes } = this.#components;
-    const { architecture, version } = await host.installedPeer();
-    const obstacle = version === null || architecture === null ? NO_PACKAGE : hasRoot() ? null : NO_HELPER;
+    const { documents, hasRoot, host, isSimulated, nodes, runningVersion } = this.#components;
+    const installed = await host.installedPeer();
     const records = documents.own.collection(nodeVersionsCollection);
-    const record = { node: nodes.self, version, architecture, obstacle };
+    const record = {
+      node: nodes.self,
+      // A simulated machine only pretends to install packages.
+      version: isSimulated ? runningVersion : installed.version,
+      architecture: installed.architecture,
+      obstacle: obstacleOf(installed, hasRoot()),
+    };
     if (JSON.stringify(records.get(nodes.self)) === JSON.stringify(record)) return;
     await records.put(nodes.self, record);
   }
 
+  /** Publishes a hold that was set or cleared, but not a version that dpkg is still installing. */
+  async tellHold(): Promise<void> {
+    const { documents, host, nodes } = this.#components;
+    const { isHeld } = await host.installedPeer();
+    const told = documents.own.collection(nodeVersionsCollection).get(nodes.self);
+    if (isHeld !== (told?.obstacle === PEER_ON_HOLD)) await this.tell();
+  }
+
   /** By name. */
   all(): readonly NodeVersionView[] {
-    const { documents, nodes } = this.#components;
+    const { boardOf, documents, nodes } = this.#components;
     const views = nodes.all().map((id) => {
       const record = documents.node(id).collection(nodeVersionsCollection).get(id);
       return {
@@ -57,8 +72,15 @@ export class NodeVersions {
         version: record?.version ?? null,
         architecture: record?.architecture ?? null,
         obstacle: record === undefined ? UNKNOWN : record.obstacle,
+        simulated: boardOf(id)?.simulated ?? false,
       };
     });
     return views.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
   }
+}
+
+function obstacleOf({ architecture, isHeld, version }: InstalledPeer, hasRoot: boolean): string | null {
+  if (version === null || architecture === null) return NO_PACKAGE;
+  if (isHeld) return PEER_ON_HOLD;
+  return hasRoot ? null : NO_HELPER;
 }

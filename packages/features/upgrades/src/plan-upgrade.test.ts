@@ -10,6 +10,7 @@ const nodeOf = (name: string, given: Partial<NodeVersionView> = {}): NodeVersion
   version: "0.1.0",
   architecture: "arm64",
   obstacle: null,
+  simulated: false,
   ...given,
 });
 const packageOf = (version: string, architecture: "arm64" | "amd64" = "arm64"): SignedPackage => ({
@@ -67,6 +68,25 @@ describe("the plan of an upgrade", () => {
     expect(steps.map(({ node }) => node)).not.toContain("node-a");
     expect(remarks).toHaveLength(3);
     expect(remarks.join(" ")).toMatch(/11 more nodes are left.* and 230 more\. It is too old\./);
+  });
+
+  it("says which nodes are simulated", () => {
+    const simulated = nodeOf("b", { simulated: true });
+    expect(plan([nodeOf("a")]).title).toBe("Upgrade Pi-Controller to 0.2.0");
+    expect(plan([simulated]).title).toBe("Upgrade Pi-Controller to 0.2.0 (simulated)");
+    const { remarks, steps, title } = plan([nodeOf("a"), simulated]);
+    expect(title).toBe("Upgrade Pi-Controller to 0.2.0 (partly simulated)");
+    expect(remarks[0]).toBe("Nothing is installed on simulated nodes: b.");
+    expect(steps.filter(({ action }) => action === "upgrades.install").map((step) => step.title)).toEqual([
+      "Upgrade b from 0.1.0 to 0.2.0 (simulated)",
+      "Upgrade a from 0.1.0 to 0.2.0",
+    ]);
+  });
+
+  it("names the obstacle when that leaves no node to upgrade", () => {
+    expect(() => plan([nodeOf("a", { obstacle: "It is on hold" })])).toThrow(
+      "Not upgraded: a. It is on hold.",
+    );
   });
 
   it("is refused when a package is missing, or nobody needs one", () => {

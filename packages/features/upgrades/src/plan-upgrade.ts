@@ -40,11 +40,11 @@ export function planOfUpgrade(options: UpgradePlanOptions): OperationPlan {
   const chosen = present.slice(0, MAX_NODES);
   const away = older.filter(({ isAlive }) => !isAlive);
   if (chosen.length === 0) {
-    fail(
+    const reason =
       away.length === 0
         ? `No node can be upgraded to ${to}: all that can be upgraded from here have it, or a newer version`
-        : `Only nodes that are offline are older than ${to}: ${namesOf(away)}`,
-    );
+        : `Only nodes that are offline are older than ${to}: ${namesOf(away)}`;
+    fail([`${reason}.`, ...remarksOn({ nodes, away: [], later: 0 })].join(" "));
   }
   const fileOf = ({ architecture }: Upgradable) =>
     packages.find((each) => each.version === to && each.architecture === architecture);
@@ -64,16 +64,17 @@ export function planOfUpgrade(options: UpgradePlanOptions): OperationPlan {
         id: "install",
         action: "upgrades.install",
         input: { ...file, healthyWithinMs },
-        title: `Upgrade ${node.name} from ${node.version} to ${to}`,
+        title: titleFor([node], `Upgrade ${node.name} from ${node.version} to ${to}`),
       },
     ];
   });
   return {
     kind: "upgrades.start",
-    title: `Upgrade Pi-Controller to ${to}`,
+    title: titleFor(chosen, `Upgrade Pi-Controller to ${to}`),
     subject: { type: "mesh", id: UPGRADE_SUBJECT },
     steps,
     remarks: [
+      ...simulationRemarks(chosen),
       "Each node is away for some seconds. Pins keep their level, or go into the safe state that was chosen for them.",
       ...remarksOn({ nodes, away, later: present.length - chosen.length }),
     ].map((remark) => remark.slice(0, 500)),
@@ -129,6 +130,20 @@ export function remarksOn({
 }
 
 type Named = Pick<NodeVersionView, "name">;
+type MaybeSimulated = Pick<NodeVersionView, "name" | "simulated">;
+
+/** Marks the title of an upgrade or a step if any of its nodes is simulated. Titles also appear in events. */
+export function titleFor(nodes: readonly MaybeSimulated[], title: string): string {
+  const count = nodes.filter(({ simulated }) => simulated).length;
+  if (count === 0) return title;
+  return `${title} (${count === nodes.length ? "simulated" : "partly simulated"})`;
+}
+
+/** Names the simulated nodes of an upgrade, if it has any. */
+export function simulationRemarks(nodes: readonly MaybeSimulated[]): readonly string[] {
+  const simulated = nodes.filter((node) => node.simulated);
+  return simulated.length === 0 ? [] : [`Nothing is installed on simulated nodes: ${namesOf(simulated)}.`];
+}
 
 export function namesOf(nodes: readonly Named[]): string {
   const names = nodes.slice(0, 10).map(({ name }) => name);

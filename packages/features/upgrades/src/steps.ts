@@ -1,6 +1,6 @@
 import type { KnownNodes } from "@pi-controller/feature";
 import type { FileStore } from "@pi-controller/files";
-import type { Host, InstalledPeer } from "@pi-controller/hosts";
+import { type Host, type InstalledPeer, PEER_ON_HOLD } from "@pi-controller/hosts";
 import { packageVersionSchema } from "@pi-controller/hosts/contract";
 import type { PackageFacts } from "@pi-controller/hosts/package";
 import { type StepAction, StepFailure, stepAction } from "@pi-controller/operations";
@@ -18,6 +18,7 @@ export interface StepParts {
   readonly nodes: KnownNodes;
   readonly watch: Pick<NewVersionWatch, "follow">;
   readonly clock: Clock;
+  readonly isSimulated: boolean;
 }
 
 const fileSchema = z.object({
@@ -40,6 +41,12 @@ function fetchStep({ files, host, packages }: StepParts): StepAction {
     input: fileSchema,
     isDone: async () => false,
     async run({ version, ...file }, context) {
+      // The hold may be newer than the plan. Failing here means that no node has changed yet.
+      if ((await host.installedPeer()).isHeld) {
+        throw new StepFailure(PEER_ON_HOLD, {
+          advice: "Start again to upgrade the other nodes without this one",
+        });
+      }
       const { freeBytes } = (await host.facts()).disk;
       if (freeBytes < NEEDED_BYTES) {
         throw new StepFailure(
@@ -60,7 +67,7 @@ function fetchStep({ files, host, packages }: StepParts): StepAction {
   });
 }
 
-function installStep({ clock, files, host, nodes, packages, watch }: StepParts): StepAction {
+function installStep({ clock, files, host, isSimulated, nodes, packages, watch }: StepParts): StepAction {
   type Input = z.infer<typeof fileSchema> & { readonly healthyWithinMs: number };
   const upgradeTo = ({ healthyWithinMs, version, ...file }: Input): MachineUpgrade => ({
     last: async () => (await host.installedPeer()).upgrade,
@@ -93,7 +100,12 @@ function installStep({ clock, files, host, nodes, packages, watch }: StepParts):
   return stepAction({
     name: "upgrades.install",
     input: fileSchema.extend({ healthyWithinMs: z.number() }),
-    isDone: async (input, { operation }) => (await upgradeOf(upgradeTo(input), operation))?.stage === "kept",
+    async isDone(input, { operation }) {
+      const upgrade = await upgradeOf(upgradeTo(input), operation);
+      if (upgrade !== null) return upgrade.stage === "kept";
+      // A simulated machine may have gone through the same upgrade before, as its peer still runs the old version.
+      return isSimulated && (await host.installedPeer()).version === input.version;
+    },
     run: (input, context) => carryOut(upgradeTo(input), context),
     undo: (input, context) => takeBack(upgradeTo(input), context),
   });

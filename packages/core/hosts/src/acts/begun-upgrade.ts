@@ -2,6 +2,7 @@ import { MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { begunUpgradeSchema, type LastUpgrade, upgradeStages } from "../peer-types.ts";
 import type { RootAccess } from "../root-access.ts";
+import { explainAptFailure } from "./apt-failure.ts";
 import { runChecked } from "./run-checked.ts";
 import { enableUnit, startUnit, UNIT_FOLDER } from "./systemd.ts";
 
@@ -29,9 +30,15 @@ export async function lastUpgrade(
   const stage = z.enum(upgradeStages).safeParse((await access.read(`${folder}/state`))?.trim());
   // Without a stage it was never begun.
   if (text === undefined || !stage.success) return null;
-  const reason = (await access.read(`${folder}/reason`))?.trim();
+  const reason = reasonOf((await access.read(`${folder}/reason`)) ?? "");
   const begun = parseInput(begunUpgradeSchema, JSON.parse(text), record);
-  return { ...begun, stage: stage.data, reason: reason === undefined || reason === "" ? null : reason };
+  return { ...begun, stage: stage.data, reason };
+}
+
+/** The first line of the file says what failed. Any further lines are the output of apt or dpkg. */
+function reasonOf(text: string): string | null {
+  const [summary = "", ...output] = text.trim().split("\n");
+  return summary === "" ? null : explainAptFailure(summary, output.join("\n"));
 }
 
 /** @throws MeshError ABORTED while another one runs */

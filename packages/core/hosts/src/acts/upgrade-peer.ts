@@ -1,6 +1,7 @@
 import { MeshError } from "@pi-controller/schema";
 import {
   type InstalledPeer,
+  PEER_ON_HOLD,
   type PeerUpgrade,
   packageArchitectureSchema,
   packageVersionSchema,
@@ -25,7 +26,7 @@ export const PEER_UPGRADE: UpgradeKind = {
   unitText: UPGRADE_UNIT,
   script: UPGRADE_SCRIPT,
 };
-const FORMAT = "--showformat=${db:Status-Status} ${Version} ${Architecture}";
+const FORMAT = "--showformat=${db:Status-Status} ${Version} ${Architecture} ${db:Status-Want}";
 const NOT_INSTALLED = "Pi-Controller was not installed from its Debian package on this machine";
 
 /** What is installed of Pi-Controller, and how its last upgrade went. Reads what everybody may, and changes nothing. */
@@ -33,14 +34,14 @@ export async function installedPeer(access: PublicAccess): Promise<InstalledPeer
   // Before the version, which then is never behind what this says.
   const upgrade = await lastUpgrade(access, PEER_UPGRADE);
   const { stdout } = await access.run("dpkg-query", ["--show", FORMAT, PACKAGE]);
-  const [status, version, architecture] = stdout.trim().split(" ");
+  const [status, version, architecture, selection] = stdout.trim().split(" ");
   const isInstalled = version !== undefined && status !== "not-installed" && status !== "config-files";
   const known = {
     version: (isInstalled ? packageVersionSchema.safeParse(version).data : undefined) ?? null,
     architecture: packageArchitectureSchema.safeParse(architecture).data ?? null,
   };
   const hasPackage = known.version !== null && (await access.exists(packagePath(known.version)));
-  return { ...known, hasPackage, upgrade };
+  return { ...known, hasPackage, isHeld: selection === "hold", upgrade };
 }
 
 /**
@@ -50,10 +51,12 @@ export async function installedPeer(access: PublicAccess): Promise<InstalledPeer
  *   what it should be
  */
 export async function upgradePeer(access: RootAccess, wanted: PeerUpgrade): Promise<void> {
-  const { architecture, hasPackage, upgrade, version } = await installedPeer(access);
+  const { architecture, hasPackage, isHeld, upgrade, version } = await installedPeer(access);
   // The answer to an earlier request got lost.
   if (upgrade?.id === wanted.id) return;
   if (version === null || architecture === null) throw new MeshError("FAILED_PRECONDITION", NOT_INSTALLED);
+  // Unlike apt, `dpkg --install` ignores a hold, and clears it.
+  if (isHeld) throw new MeshError("FAILED_PRECONDITION", PEER_ON_HOLD);
   await checkNoneRuns(access, upgrade, PEER_UPGRADE);
   if (version === wanted.version) {
     throw new MeshError(

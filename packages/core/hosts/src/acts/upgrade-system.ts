@@ -92,12 +92,23 @@ export async function installedSystem(access: PublicAccess): Promise<InstalledSy
   const upgrade = await lastUpgrade(access, SYSTEM_UPGRADE);
   const release = (await access.read("/etc/os-release")) ?? "";
   const { stdout } = await access.run("uname", ["-r"]);
+  const hasSecond = (await access.exists(TWO_SYSTEMS)) && (await access.exists(PROTECTED_SYSTEM));
   return {
     operatingSystem: /^PRETTY_NAME="?([^"\n]*)/m.exec(release)?.[1] ?? "unknown",
     kernel: stdout.trim(),
-    hasSecond: (await access.exists(TWO_SYSTEMS)) && (await access.exists(PROTECTED_SYSTEM)),
+    hasSecond,
+    heldPackages: hasSecond ? await heldPackages(access) : [],
     upgrade,
   };
+}
+
+/** Asks dpkg, because `apt-mark showhold` loads all package lists first. */
+async function heldPackages(access: PublicAccess): Promise<string[]> {
+  const { stdout } = await access.run("dpkg-query", [
+    "--show",
+    "--showformat=${db:Status-Want} ${Package}\\n",
+  ]);
+  return stdout.match(/(?<=^hold )\S+/gm) ?? [];
 }
 
 /**

@@ -45,7 +45,7 @@ export function upgradeScript({ functions, unit }: UpgradeFunctions): string {
 #   limit          seconds that the new peer has, from its installation on
 #   works, undo    written by the root helper: the new peer works; somebody wants the version before, and why
 #   go             also: what is ready is to be tried
-#   reason         why it went back, for people
+#   reason         why it went back: one line, then the output of apt or dpkg if they failed
 set -u
 cd "$(dirname "$0")" || exit 1
 peer=pi-controller.service
@@ -118,15 +118,17 @@ export const UPGRADE_SCRIPT = upgradeScript({
   functions: String.raw`install() {
   attempts=0
   while :; do
-    dpkg --force-confold --install "$PWD/$1.deb" </dev/null >&2
+    output=$(LC_ALL=C dpkg --force-confold --install "$PWD/$1.deb" </dev/null 2>&1)
     code=$?
+    printf '%s\n' "$output" >&2
     if [ "$code" -eq 0 ]; then return 0; fi
-    # 2 when somebody else is installing something: waits for up to ten minutes.
-    if [ "$code" -ne 2 ] || [ "$attempts" -ge 60 ]; then break; fi
+    # Waits for up to ten minutes while another program is installing something.
+    case $output in *"locked by"*) ;; *) break ;; esac
+    if [ "$attempts" -ge 60 ]; then break; fi
     attempts=$((attempts + 1))
     sleep 10
   done
-  echo "Its package could not be installed"
+  printf 'Its package could not be installed\n%s\n' "$output"
   return 1
 }
 

@@ -37,6 +37,8 @@ export const nodeVersionViewSchema = z.object({
   architecture: packageArchitectureSchema.nullable(),
   /** Why it cannot be upgraded from here, and what to do; null when it can. */
   obstacle: z.string().nullable(),
+  /** Whether the node's machine is simulated: an upgrade goes through its steps there, but installs nothing. */
+  simulated: z.boolean().default(false),
 });
 export type NodeVersionView = z.infer<typeof nodeVersionViewSchema>;
 

@@ -14,6 +14,10 @@ export const nodeSystemViewSchema = z.object({
   kernel: z.string().max(100).nullable(),
   /** Why it cannot be upgraded from here, and what to do; null when it can. */
   obstacle: z.string().max(300).nullable(),
+  /** Packages on hold (`apt-mark hold`), which an upgrade leaves alone. */
+  heldPackages: z.array(z.string()).default([]),
+  /** Whether the node's machine is simulated: an upgrade goes through its steps there, but installs nothing. */
+  simulated: z.boolean().default(false),
 });
 export type NodeSystemView = z.infer<typeof nodeSystemViewSchema>;
 

@@ -12,7 +12,7 @@ import { systemSteps } from "./system-steps.ts";
 /** Newer packages of Debian, and its kernel, for nodes whose card has two systems. */
 export function createSystemUpgrades(
   components: UpgradesContext & { readonly health: PeerHealthPort },
-): Required<Pick<Feature, "actions" | "procedures" | "services">> {
+): Required<Pick<Feature, "actions" | "procedures" | "services">> & Pick<NodeSystems, "tell"> {
   const { confirm, host, logger, nodes, operations } = components;
   const systems = new NodeSystems(components);
   const tellSystem = () => {
@@ -46,5 +46,10 @@ export function createSystemUpgrades(
       return operations.start(planOf(wanted), context);
     }),
   ];
-  return { procedures, actions: systemSteps({ ...components, watch }), services: [telling, watch] };
+  return {
+    procedures,
+    actions: systemSteps({ ...components, watch }),
+    services: [telling, watch],
+    tell: () => systems.tell(),
+  };
 }

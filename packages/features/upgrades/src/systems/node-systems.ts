@@ -1,5 +1,5 @@
 import { type Documents, defineCollection } from "@pi-controller/document";
-import type { KnownNodes } from "@pi-controller/feature";
+import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
 import type { Host } from "@pi-controller/hosts";
 import { nodeIdSchema } from "@pi-controller/schema";
 import { type NodeSystemView, nodeSystemViewSchema } from "../contract/index.ts";
@@ -8,7 +8,7 @@ import { type NodeSystemView, nodeSystemViewSchema } from "../contract/index.ts"
 const nodeSystemsCollection = defineCollection({
   name: "system-version",
   schema: nodeSystemViewSchema
-    .pick({ operatingSystem: true, kernel: true, obstacle: true })
+    .pick({ operatingSystem: true, kernel: true, obstacle: true, heldPackages: true })
     .extend({ node: nodeIdSchema }),
 });
 
@@ -17,7 +17,7 @@ const NO_HELPER =
   "Its root helper is turned off: upgrade it there with apt, or start pi-controller-helper.socket";
 const UNKNOWN = "Its version of Pi-Controller cannot do that yet: upgrade that first";
 
-export interface NodeSystemsComponents {
+export interface NodeSystemsComponents extends Pick<FeatureContext, "boardOf"> {
   readonly documents: Pick<Documents, "own" | "node">;
   readonly nodes: KnownNodes;
   readonly host: Pick<Host, "installedSystem">;
@@ -36,17 +36,17 @@ export class NodeSystems {
   /** Tells the others what this node has, if that has changed. */
   async tell(): Promise<void> {
     const { documents, hasRoot, host, nodes } = this.#components;
-    const { hasSecond, kernel, operatingSystem } = await host.installedSystem();
+    const { hasSecond, heldPackages, kernel, operatingSystem } = await host.installedSystem();
     const obstacle = !hasSecond ? NO_SECOND : hasRoot() ? null : NO_HELPER;
     const records = documents.own.collection(nodeSystemsCollection);
-    const record = { node: nodes.self, operatingSystem, kernel, obstacle };
+    const record = { node: nodes.self, operatingSystem, kernel, obstacle, heldPackages };
     if (JSON.stringify(records.get(nodes.self)) === JSON.stringify(record)) return;
     await records.put(nodes.self, record);
   }
 
   /** By name. */
   all(): readonly NodeSystemView[] {
-    const { documents, nodes } = this.#components;
+    const { boardOf, documents, nodes } = this.#components;
     const views = nodes.all().map((id) => {
       const record = documents.node(id).collection(nodeSystemsCollection).get(id);
       return {
@@ -56,6 +56,8 @@ export class NodeSystems {
         operatingSystem: record?.operatingSystem ?? null,
         kernel: record?.kernel ?? null,
         obstacle: record === undefined ? UNKNOWN : record.obstacle,
+        heldPackages: record?.heldPackages ?? [],
+        simulated: boardOf(id)?.simulated ?? false,
       };
     });
     return views.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));

@@ -9,6 +9,8 @@ const nodeOf = (name: string, given: Partial<NodeSystemView> = {}): NodeSystemVi
   operatingSystem: "Debian GNU/Linux 12 (bookworm)",
   kernel: "6.12",
   obstacle: null,
+  heldPackages: [],
+  simulated: false,
   ...given,
 });
 const plan = (nodes: readonly NodeSystemView[], given: Partial<SystemPlanOptions> = {}) =>
@@ -44,4 +46,16 @@ it("takes one node alone, and says why it cannot", () => {
   expect(() => plan(nodes, { node: "node-c" })).toThrow("It has one system");
   expect(() => plan(nodes, { node: "node-x" })).toThrow("There is no such node");
   expect(() => plan([nodeOf("a", { isAlive: false })])).toThrow("offline");
+});
+
+it("names held packages and simulated nodes", () => {
+  const heldPackages = ["linux-image-rpi-v8", "raspi-firmware"];
+  const { remarks, title } = plan([
+    nodeOf("b", { heldPackages }),
+    nodeOf("c", { heldPackages }),
+    nodeOf("d", { simulated: true }),
+  ]);
+  expect(title).toBe("Upgrade Debian and the kernel (partly simulated)");
+  expect(remarks).toContain("On hold on b, c, and not upgraded: linux-image-rpi-v8, raspi-firmware.");
+  expect(remarks).toContain("Nothing is installed on simulated nodes: d.");
 });

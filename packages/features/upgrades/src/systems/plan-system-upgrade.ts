@@ -1,7 +1,15 @@
 import type { OperationPlan } from "@pi-controller/operations";
 import type { NodeId } from "@pi-controller/schema";
 import { type NodeSystemView, UPGRADE_SUBJECT } from "../contract/index.ts";
-import { fail, MAX_NODES, namesOf, oneAfterTheOther, remarksOn } from "../plan-upgrade.ts";
+import {
+  fail,
+  MAX_NODES,
+  namesOf,
+  oneAfterTheOther,
+  remarksOn,
+  simulationRemarks,
+  titleFor,
+} from "../plan-upgrade.ts";
 
 export interface SystemPlanOptions {
   /** The node that was asked: its page stays until all others are done. */
@@ -37,20 +45,41 @@ export function planOfSystemUpgrade(options: SystemPlanOptions): OperationPlan {
   const input = { release: release ?? null, healthyWithinMs };
   return {
     kind: "upgrades.start-systems",
-    title: `Upgrade ${to}`,
+    title: titleFor(chosen, `Upgrade ${to}`),
     subject: { type: "mesh", id: UPGRADE_SUBJECT },
-    steps: oneAfterTheOther(chosen, ({ name }) => [
-      { id: "make", action: "upgrades.make-system", input, title: `Make the newer system on ${name}` },
-      { id: "restart", action: "upgrades.try-system", input, title: `Restart ${name} with it` },
+    steps: oneAfterTheOther(chosen, (node) => [
+      {
+        id: "make",
+        action: "upgrades.make-system",
+        input,
+        title: titleFor([node], `Make the newer system on ${node.name}`),
+      },
+      {
+        id: "restart",
+        action: "upgrades.try-system",
+        input,
+        title: titleFor([node], `Restart ${node.name} with it`),
+      },
     ]),
     remarks: [
+      ...simulationRemarks(chosen),
       "Each node needs its package sources, and some minutes to make the newer system. It works meanwhile.",
       "Then one after the other restarts. Pins go into the state that they have without power, and pods stop for as long.",
       "A node for which there is nothing new does not restart.",
+      ...holdRemarks(chosen),
       ...remarksOn({ nodes, away, later: present.length - chosen.length }),
     ].map((remark) => remark.slice(0, 500)),
     access: { verb: "create", resource: "upgrades" },
     onFailure: "undo",
     onAway: "leave-out",
   };
+}
+
+/** One remark for each set of held packages, with the nodes that have it. */
+function holdRemarks(nodes: readonly NodeSystemView[]): readonly string[] {
+  const holding = nodes.filter(({ heldPackages }) => heldPackages.length > 0);
+  const byPackages = Map.groupBy(holding, ({ heldPackages }) => heldPackages.join(", "));
+  return [...byPackages].map(
+    ([packages, those]) => `On hold on ${namesOf(those)}, and not upgraded: ${packages}.`,
+  );
 }

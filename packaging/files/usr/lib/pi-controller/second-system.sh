@@ -9,7 +9,7 @@
 #                                     made, or half made, and not tried
 #   second-system.sh numbers          prints the partitions of this system and of the other one
 #
-# When something fails, it prints what.
+# When something fails, it prints one line that says what. If apt or dpkg failed, their output follows.
 set -eu
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 export LC_ALL=C DEBIAN_FRONTEND=noninteractive
@@ -19,6 +19,7 @@ work=$data/next
 kept="etc home opt root srv usr/local var"
 watchdog=/etc/systemd/system.conf.d/pi-controller-trial.conf
 nothing_new=3
+log=/run/pi-controller-apt.log
 # Of Debian, the oldest first: none can be upgraded to an earlier one.
 releases=" jessie stretch buster bullseye bookworm trixie forky duke "
 
@@ -27,7 +28,8 @@ exec 3>&1 >&2
 problem="The card has one system only"
 finish() {
   code=$?
-  case $code in 0 | "$nothing_new") ;; *) echo "$problem" >&3 ;; esac
+  case $code in 0 | "$nothing_new") ;; *) printf '%s\n' "$problem" >&3 ;; esac
+  rm -f $log $log.failed
 }
 trap finish EXIT
 
@@ -75,12 +77,21 @@ apt() {
     --option Dpkg::Options::=--force-confold "$@" < /dev/null
 }
 
-# Whether apt can upgrade what there is: sets `planned` to what it would do, and fails with what it complains of.
+# Runs a command, and keeps a copy of its output in `log`. sh has no pipefail, so a file carries the result.
+logged() {
+  rm -f $log.failed
+  { "$@" 2>&1 || touch $log.failed; } | tee $log
+  [ ! -e $log.failed ]
+}
+
+# Fails with the given or the current problem, followed by the output of the last logged command.
+fail_with_log() {
+  fail "$(printf '%s\n' "${1-$problem}" && tail -n 300 $log)"
+}
+
+# Checks that apt can upgrade the packages, and leaves what it would do in `log`.
 plan() {
-  if planned=$(apt full-upgrade --simulate 2>&1); then return; fi
-  printf '%s\n' "$planned"
-  complaint=$(printf '%s\n' "$planned" | sed -n -e '/unmet dependencies:$/,$ { p; d }' -e '/^E: /p' | tr -s '\n ' ' ' | cut -c 1-600)
-  fail "apt cannot upgrade the packages: ${complaint% }"
+  logged apt full-upgrade --simulate || fail_with_log "apt cannot upgrade the packages"
 }
 
 # Packages are loaded to the data partition, and unpacked to a system partition that is as large as this one. 400 MB are for what they
@@ -183,11 +194,11 @@ upgrade() {
     sed -i "s/\b$VERSION_CODENAME\b/$release/g" $sources
   fi
   root=$work/root
-  chroot "$root" dpkg --configure -a
-  if [ -n "$release" ]; then apt update; fi
+  logged chroot "$root" dpkg --configure -a || fail_with_log
+  if [ -n "$release" ]; then logged apt update || fail_with_log "The package lists of $release could not be loaded"; fi
   plan
   check_room
-  apt full-upgrade
+  logged apt full-upgrade || fail_with_log
   apt clean
   rm "$work/root/usr/sbin/policy-rc.d"
   # shellcheck disable=SC2016
@@ -236,12 +247,12 @@ make() {
   problem="The package lists could not be loaded"
   # After a power cut the network takes a while.
   for attempt in 1 2 3 4 5 6 7 8 9 10; do
-    if apt update; then break; fi
-    [ "$attempt" != 10 ]
+    if logged apt update; then break; fi
+    [ "$attempt" != 10 ] || fail_with_log
     sleep 20
   done
   plan
-  if [ -z "$release" ] && ! printf '%s\n' "$planned" | grep -q '^Inst '; then exit $nothing_new; fi
+  if [ -z "$release" ] && ! grep -q '^Inst ' $log; then exit $nothing_new; fi
   check_room
   problem="The system could not be copied"
   mkdir -p "$work/system" "$work/root"

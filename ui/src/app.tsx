@@ -8,12 +8,12 @@ import { MeshPage } from "./mesh/mesh-page.tsx";
 import { NodePage } from "./node/node-page.tsx";
 import { NodesPage } from "./nodes/nodes-page.tsx";
 import { path, route } from "./route/location.ts";
-import { usePeerName, useSession } from "./session/session-context.ts";
+import { usePeerDisplayName, useSession } from "./session/session-context.ts";
 
 /** The whole page: header, what is wrong, and the page that the address bar names. */
 export function App() {
   const { lost } = useSession();
-  const peerName = usePeerName();
+  const peerName = usePeerDisplayName();
   const { page } = route.value;
   useEffect(() => {
     const title = page === "node" ? "Node" : page === "missing" ? "Not found" : titles[page];

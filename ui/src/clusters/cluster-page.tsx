@@ -10,9 +10,11 @@ import {
 } from "@pi-controller/clusters/contract";
 import type { OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
+import { SimulatedTag } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { NodeName } from "../components/node-name.tsx";
 import { BackLink } from "../components/pages.tsx";
 import { Facts, Panel } from "../components/panel.tsx";
 import { Ago, FromNow } from "../components/time.tsx";
@@ -25,7 +27,7 @@ import { nodePath } from "../route/route.ts";
 import { type Loaded, useLoaded } from "../session/session-context.ts";
 import { AddNodesDialog, RemovalDialog, UpgradeDialog } from "./change-dialog.tsx";
 import { ClusterPinsPanel } from "./cluster-pins-panel.tsx";
-import { ClusterBadge } from "./cluster-state.tsx";
+import { ClusterBadge, ClusterState } from "./cluster-state.tsx";
 
 /** One cluster: its state, what is being done to it, its nodes. */
 export function ClusterPage({ id }: { readonly id: string }) {
@@ -76,7 +78,7 @@ function Details({ cluster, latest, onChange }: Properties) {
     <>
       <div class="title">
         <h1>{cluster.id}</h1>
-        <ClusterBadge state={cluster.state} />
+        <ClusterState cluster={cluster} />
         <div class="title-actions">
           {mayChange && (
             <Button text="Add nodes" icon="plus" disabled={isBusy} onClick={() => setOpen("add")} />
@@ -94,7 +96,7 @@ function Details({ cluster, latest, onChange }: Properties) {
         </div>
       </div>
       <p class="muted">{cluster.summary}</p>
-      <LatestOperation latest={latest} onChange={onChange} />
+      <LatestOperation latest={latest} onChange={onChange} isTroubled={isTroubled(cluster)} />
       <Panel title="Nodes" label="Nodes of the cluster">
         <Nodes
           cluster={cluster}
@@ -143,6 +145,10 @@ function hasStarted({ state }: ClusterView): boolean {
   return state !== "creating" && state !== "deleting" && state !== "failed";
 }
 
+function isTroubled({ state }: ClusterView): boolean {
+  return state === "degraded" || state === "unreachable" || state === "failed";
+}
+
 interface NodesProperties {
   readonly cluster: ClusterView;
   readonly onRemove: ((node: ClusterNodeView) => void) | undefined;
@@ -160,7 +166,10 @@ function Nodes({ cluster, onRemove }: NodesProperties) {
           label: "Node",
           cell: ({ name, node, simulated }) => (
             <>
-              <a href={nodePath(node)}>{name}</a> {simulated && <span class="tag">simulated</span>}
+              <a href={nodePath(node)}>
+                <NodeName id={node} name={name} />
+              </a>{" "}
+              {simulated && <SimulatedTag />}
             </>
           ),
         },

@@ -1,6 +1,7 @@
 import type { ClusterNodeView, ClusterView } from "@pi-controller/clusters/contract";
 import type { ClusterPin } from "@pi-controller/kubernetes/contract";
 import type { MembershipState } from "@pi-controller/schema";
+import { SimulatedTag } from "../components/badges.tsx";
 import { Icon, type IconName } from "../components/icon.tsx";
 
 type State = ClusterView["state"] | ClusterNodeView["state"] | ClusterPin["state"];
@@ -31,5 +32,15 @@ export function ClusterBadge({ state }: { readonly state: State }) {
       <Icon name={icon} />
       {state.replace("-", " ")}
     </span>
+  );
+}
+
+/** A cluster's state, and whether any of its nodes is simulated. */
+export function ClusterState({ cluster }: { readonly cluster: ClusterView }) {
+  return (
+    <>
+      <ClusterBadge state={cluster.state} />{" "}
+      {cluster.nodes.some(({ simulated }) => simulated) && <SimulatedTag />}
+    </>
   );
 }

@@ -7,7 +7,7 @@ import { useMay } from "../context.ts";
 import { useChangeKey } from "../operations/use-operation.ts";
 import { clusterPath } from "../route/route.ts";
 import { useLoaded } from "../session/session-context.ts";
-import { ClusterBadge } from "./cluster-state.tsx";
+import { ClusterState } from "./cluster-state.tsx";
 import { ReleasesPanel } from "./releases-panel.tsx";
 
 /** All Kubernetes clusters of the mesh, and the way to a new one. */
@@ -62,9 +62,9 @@ function List({ clusters }: { readonly clusters: readonly ClusterView[] }) {
           { label: "Name", cell: ({ id }) => <a href={clusterPath(id)}>{id}</a> },
           {
             label: "State",
-            cell: ({ state, summary }) => (
+            cell: (cluster) => (
               <>
-                <ClusterBadge state={state} /> <small>{summary}</small>
+                <ClusterState cluster={cluster} /> <small>{cluster.summary}</small>
               </>
             ),
           },

@@ -22,6 +22,11 @@ export function StateBadge({ state }: { readonly state: MembershipState }) {
   );
 }
 
+/** Marks something that is not real hardware. */
+export function SimulatedTag() {
+  return <span class="tag">simulated</span>;
+}
+
 /** Of tokens and certificates. */
 type CredentialState = "valid" | "used-up" | "expired" | "revoked";
 

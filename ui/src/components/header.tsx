@@ -1,7 +1,7 @@
 import { useMay, usePinRights } from "../context.ts";
 import { formatDuration } from "../format/time.ts";
 import { route } from "../route/location.ts";
-import { usePeerName, useSession } from "../session/session-context.ts";
+import { usePeerDisplayName, useSession } from "../session/session-context.ts";
 import { StopButton } from "../stops/stop-button.tsx";
 import { UserMenu } from "./user-menu.tsx";
 
@@ -58,7 +58,7 @@ export function Header() {
 function PeerPill() {
   const { connection, now } = useSession();
   const { phase, lastAnswerAt } = connection.value;
-  const name = usePeerName();
+  const name = usePeerDisplayName();
   const words = {
     connecting: "connecting",
     connected: "connected",

@@ -6,7 +6,7 @@ import { formatDuration } from "../format/time.ts";
 import { SessionEndBanner } from "../identity/session-end-banner.tsx";
 import { useHeldHere } from "../pins/held-here.ts";
 import { pageWithoutPrefix } from "../route/location.ts";
-import { useAge, useNameOf, useNodes, usePeerName, useSession } from "../session/session-context.ts";
+import { useAge, useNameOf, useNodes, usePeerDisplayName, useSession } from "../session/session-context.ts";
 import { standingStops, stopAnnouncement, useStops } from "../stops/standing-stops.ts";
 import { StopBanner } from "../stops/stop-banner.tsx";
 import { DuplicateBanner } from "./duplicate-banner.tsx";
@@ -37,7 +37,7 @@ const CERTIFICATE_SUSPECTED = 3;
 function LostBanner() {
   const session = useSession();
   const { phase, lastAnswerAt, retryAt, reason, failures } = session.connection.value;
-  const name = usePeerName();
+  const name = usePeerDisplayName();
   if (phase !== "lost") return null;
   const now = session.now.value;
   const silent = lastAnswerAt === null ? "" : `, last heard ${formatDuration(now - lastAnswerAt)} ago`;
@@ -193,7 +193,7 @@ function StopAnnouncer() {
 
 function PeerAnnouncer() {
   const { connection } = useSession();
-  const name = usePeerName();
+  const name = usePeerDisplayName();
   const { phase, reconnects } = connection.value;
   const text =
     phase === "lost"

@@ -1,6 +1,6 @@
 import type { NodeView } from "@pi-controller/schema";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { Labels, StateBadge, stateMeanings } from "../components/badges.tsx";
+import { Labels, SimulatedTag, StateBadge, stateMeanings } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
 import { NotHeardYet } from "../components/loaded-content.tsx";
 import { BackLink, lazyPage } from "../components/pages.tsx";
@@ -86,6 +86,7 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
         ) : (
           <StateBadge state={node.membership.state} />
         )}
+        {node.board?.simulated && <SimulatedTag />}
         {node.self && <span class="tag">this node</span>}
         <Labels labels={{ ...node.labels, ...node.labelTexts }} />
         <div class="title-actions">

@@ -1,5 +1,5 @@
 import { membershipStateSchema, type NodeView } from "@pi-controller/schema";
-import { Labels, StateBadge } from "../components/badges.tsx";
+import { Labels, SimulatedTag, StateBadge } from "../components/badges.tsx";
 import { Icon } from "../components/icon.tsx";
 import { knownFlags, RemoteValue, ThrottlingFlags } from "../components/measurements.tsx";
 import { Ago } from "../components/time.tsx";
@@ -92,7 +92,7 @@ function NodeRow({ node }: { readonly node: NodeView }) {
       </td>
       <td role="cell" class="cell-model">
         <Model node={node} />
-        {node.board?.simulated && <span class="tag">simulated</span>}
+        {node.board?.simulated && <SimulatedTag />}
       </td>
       <td role="cell" class="cell-lastSeen" data-label="Last seen">
         <Ago timestamp={node.lastSeen} />

@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Icon, type IconLook } from "../components/icon.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { NodeName } from "../components/node-name.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { FormDialog } from "../forms/form.tsx";
@@ -89,13 +90,16 @@ function OperationPanel({ operation, onChange }: Properties) {
 }
 
 function NodeLine({ progress }: { readonly progress: NodeProgress }) {
-  const { current, done, name, total } = progress;
+  const { current, done, isUndone, name, node, total } = progress;
+  const ending = isUndone ? "Rolled back" : "Done";
   return (
     <li class="operation-node">
-      <Icon {...stepIcons[current?.state ?? "done"]} />
-      <b>{name}</b>
+      <Icon {...stepIcons[current?.state ?? (isUndone ? "undone" : "done")]} />
+      <b>
+        <NodeName id={node} name={name} />
+      </b>
       <span>
-        {current === null ? "Done" : current.title}
+        {current === null ? ending : current.title}
         {current?.message && <small> {current.message}</small>}
         {typeof current?.progress === "number" && <small> {Math.floor(current.progress * 100)} %</small>}
       </span>
@@ -116,7 +120,10 @@ export function StepList({ steps }: { readonly steps: readonly OperationStepView
           <li key={step.id}>
             <Icon {...stepIcons[step.state]} />
             <span>
-              <b>{step.nodeName}</b>: {step.title}
+              <b>
+                <NodeName id={step.node} name={step.nodeName} />
+              </b>
+              : {step.title}
               {step.problem !== null && <small class="problem"> {step.problem.message}</small>}
             </span>
           </li>
@@ -131,13 +138,15 @@ interface LatestOperationProperties {
   readonly latest: Loaded<OperationView | null>;
   /** Told when the user has changed something about it. */
   readonly onChange?: () => void;
+  /** Whether the subject is unhealthy now. */
+  readonly isTroubled?: boolean;
 }
 
 /** What is being done to something, or how that ended lately; nothing when that is old. */
-export function LatestOperation({ latest, onChange }: LatestOperationProperties) {
+export function LatestOperation({ latest, onChange, isTroubled }: LatestOperationProperties) {
   const endedAgoMs = useAge(latest.value?.endedAt ?? null);
   if (latest.value === null && latest.error === null) return null;
-  if (latest.value !== null && !isNews(latest.value, endedAgoMs)) return null;
+  if (latest.value !== null && !isNews(latest.value, endedAgoMs, isTroubled)) return null;
   return (
     <LoadedContent loaded={latest}>
       {(operation) =>

@@ -27,9 +27,14 @@ describe("the progress of nodes", () => {
       step("install.b", "b", "waiting"),
     ];
     expect(progressOfNodes({ steps })).toEqual([
-      { node: "a", name: "name of a", done: 1, total: 2, current: steps[2] },
-      { node: "b", name: "name of b", done: 0, total: 2, current: steps[1] },
+      { node: "a", name: "name of a", done: 1, total: 2, current: steps[2], isUndone: false },
+      { node: "b", name: "name of b", done: 0, total: 2, current: steps[1], isUndone: false },
     ]);
+  });
+
+  it("tells a node that was rolled back from one that is done", () => {
+    const steps = [step("copy", "a", "done"), step("install", "a", "undone"), step("other", "b", "done")];
+    expect(progressOfNodes({ steps }).map(({ isUndone }) => isUndone)).toEqual([true, false]);
   });
 
   it("shows a failure before what still runs, and nothing once all is done", () => {
@@ -44,4 +49,10 @@ it("shows what runs, what was done just now, and for longer what failed", () => 
   expect(isNews({ state: "done" }, 120_000)).toBe(false);
   expect(isNews({ state: "failed" }, 120_000)).toBe(true);
   expect(isNews({ state: "cancelled" }, 7_200_000)).toBe(false);
+});
+
+it("hides a success, but no failure, while the subject is unhealthy", () => {
+  expect(isNews({ state: "done" }, 1_000, true)).toBe(false);
+  expect(isNews({ state: "failed" }, 1_000, true)).toBe(true);
+  expect(isNews({ state: "running" }, null, true)).toBe(true);
 });

@@ -8,6 +8,8 @@ export interface NodeProgress {
   readonly total: number;
   /** What stands for the node now: the step that failed, runs, or comes next; null when all are done. */
   readonly current: OperationStepView | null;
+  /** Whether any of its steps was rolled back. */
+  readonly isUndone: boolean;
 }
 
 /** The steps of an operation by node, in the order in which the nodes first have something to do. */
@@ -23,6 +25,7 @@ export function progressOfNodes({ steps }: Pick<OperationView, "steps">): readon
       own.find(({ state }) => state === "running" || state === "undoing") ??
       own.find(({ state }) => state === "waiting") ??
       null,
+    isUndone: own.some(({ state }) => state === "undone"),
   }));
 }
 
@@ -30,8 +33,18 @@ export function progressOfNodes({ steps }: Pick<OperationView, "steps">): readon
 const DONE_MS = 60_000;
 const FAILED_MS = 3_600_000;
 
-/** Whether people still want to see an operation. @param endedAgoMs null while it runs */
-export function isNews({ state }: Pick<OperationView, "state">, endedAgoMs: number | null): boolean {
+/**
+ * Whether people still want to see an operation.
+ *
+ * @param endedAgoMs null while it runs
+ * @param isTroubled whether its subject is unhealthy now, in which case an earlier success would mislead
+ */
+export function isNews(
+  { state }: Pick<OperationView, "state">,
+  endedAgoMs: number | null,
+  isTroubled = false,
+): boolean {
+  if (state === "done" && isTroubled) return false;
   if (endedAgoMs === null) return true;
   return endedAgoMs < (state === "done" ? DONE_MS : FAILED_MS);
 }

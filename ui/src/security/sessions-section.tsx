@@ -8,7 +8,7 @@ import { OwnOrAllChoice } from "../components/toolbar.tsx";
 import { useClient, useIdentity, useMay, usePrincipal } from "../context.ts";
 import { browserName } from "../format/names.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
-import { useLoaded, usePeerName } from "../session/session-context.ts";
+import { useLoaded, usePeerDisplayName } from "../session/session-context.ts";
 
 /** Who is logged in with a browser on this node: oneself, or everybody. */
 export function SessionsSection() {
@@ -19,7 +19,7 @@ export function SessionsSection() {
   const submission = useSubmission();
   const [all, setAll] = useState(false);
   const loaded = useLoaded((peer, call) => peer.sessions.list({ all }, call), [all]);
-  const nodeName = usePeerName();
+  const nodeName = usePeerDisplayName();
   const end = ({ id, current }: SessionView) =>
     submission.run(async () => {
       if (current) return identity.logout();

@@ -41,6 +41,12 @@ export function usePeerName(): string {
   return mesh.value?.value.name ?? status?.nodeName ?? window.location.host;
 }
 
+/** The display name of the peer that answers, or else its name. */
+export function usePeerDisplayName(): string {
+  const name = usePeerName();
+  return useNodes().find(({ self }) => self)?.displayName ?? name;
+}
+
 /** Finds the display name, or else the name, of a node by its id; an id that nobody in the list has is shortened. */
 export function useNameOf(): (id: string) => string {
   const names = useSession().names.value;

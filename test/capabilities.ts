@@ -71,6 +71,22 @@ function emulatorMissing(): string | undefined {
   );
 }
 
+function s3ServersMissing(): string | undefined {
+  if (findProgram("rclone") === undefined) return "needs rclone 1.65 or later (conda-forge's rclone)";
+  if (findProgram("minio") === undefined) return "needs minio (conda-forge's minio-server)";
+  return programMissing("openssl", "openssl");
+}
+
+function usbFileSystemsMissing(): string | undefined {
+  return (
+    loopDisksMissing() ??
+    programMissing("mkfs.exfat", "exfatprogs") ??
+    programMissing("mount.exfat-fuse", "exfat-fuse") ??
+    programMissing("ntfs-3g", "ntfs-3g") ??
+    (existsSync("/dev/fuse") ? undefined : "needs /dev/fuse")
+  );
+}
+
 function mountsMissing(): string | undefined {
   if (process.getuid?.() !== 0) return "needs root, to mount a small file system that can be filled";
   return programMissing("mount", "mount");
@@ -126,6 +142,8 @@ export const capabilities = {
   kubernetes: { name: "Kubernetes", missing: kubernetesMissing() },
   kubernetesMachines: { name: "Kubernetes on machines", missing: machinesMissing() ?? kubernetesMissing() },
   containers: { name: "containers", missing: containersMissing() },
+  s3Servers: { name: "S3 servers", missing: s3ServersMissing() },
+  usbFileSystems: { name: "exFAT and NTFS", missing: usbFileSystemsMissing() },
   pigpiod: { name: "pigpiod", missing: pigpiodMissing() },
   systemd: {
     name: "systemd",

@@ -33,7 +33,10 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
         columns={[
           { label: "Target", cell: ({ place }) => <b>{place}</b> },
           { label: "By", cell: ({ nodeName }) => nodeName },
-          { label: "Backups", cell: ({ copies }) => copies },
+          {
+            label: "Backups",
+            cell: ({ copies, problem }) => (problem === null ? copies : `${copies} when last seen`),
+          },
           {
             label: "Last copy",
             cell: ({ copiedAt, problem }) =>
@@ -112,7 +115,8 @@ function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
     const request = {
       node,
       kind,
-      place: place.trim(),
+      // The name of a folder may end in a space.
+      place: place.trimStart(),
       ...(kind === "folder" ? {} : { userName: userName.trim(), ...secrets }),
       ...(kind === "s3" && region.trim() !== "" ? { region: region.trim() } : {}),
       ...(kind === "ssh" && hostKey !== null ? { hostKey } : {}),

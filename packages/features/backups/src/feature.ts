@@ -148,6 +148,7 @@ export function backupsFeature(
     const present = await kit.current();
     const all = directory.all();
     const savedClusters = clusterDirectory.all();
+    targets.noteViewer();
     const places = targets.all();
     return {
       items: all.map((record) => directory.viewOf(record, present)),

@@ -80,16 +80,26 @@ export const lostReservationsCollection = defineCollection({
   schema: savedReservationSchema,
 });
 
-/** A place that a node copies backups to: key `backup-targets/<id>` of its own document, without what opens it. */
-export const targetRecordSchema = z.object({
-  ...targetViewSchema.omit({ node: true, nodeName: true, copies: true }).shape,
-  /** Ids of the backups that lie there. */
-  copies: z.array(ulidSchema).max(200),
-  /** Likewise, of data of clusters. Left out: none. */
+export const MAX_COPIES = 200;
+export const MAX_CLUSTER_COPIES = 2_000;
+const copiesSchema = z.object({
+  /** The ids of backups of the mesh. */
+  copies: z.array(ulidSchema).max(MAX_COPIES),
+  /** The files with the data of clusters. Older releases leave it out if there are none. */
   clusterCopies: z
     .array(z.object({ id: ulidSchema, backup: ulidSchema, cluster: savedClusterIdSchema }))
-    .max(2_000)
+    .max(MAX_CLUSTER_COPIES)
     .exactOptional(),
+});
+
+/** A backup target and the copies on it, without credentials: key `backup-targets/<id>` of its node's document. */
+export const targetRecordSchema = z.object({
+  ...targetViewSchema.omit({ node: true, nodeName: true, copies: true }).shape,
+  ...copiesSchema.shape,
+  /** Where a folder's drive is mounted. Nothing is written unless a drive is mounted there. */
+  mountPoint: z.string().max(4_096).exactOptional(),
+  /** Copies that once vanished from a folder. They count, and expire, again if their drive comes back. */
+  lost: copiesSchema.exactOptional(),
 });
 export type TargetRecord = z.infer<typeof targetRecordSchema>;
 export const targetsCollection = defineCollection({ name: "backup-targets", schema: targetRecordSchema });

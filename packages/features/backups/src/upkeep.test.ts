@@ -148,7 +148,23 @@ it("keeps backups and their copies when the node that made them is revoked", asy
   expect(readdirSync(usb)).toHaveLength(2);
 });
 
-it("says of a place that it can no longer write there", async () => {
+it("makes a lost copy again without waiting for the next backup, and counts only those that exist", async () => {
+  const [node] = nodes;
+  const usb = join(folder, "usb");
+  await node?.targets.add({ kind: "folder", place: usb });
+  await make(0, 1);
+  await make(0, 2);
+  await node?.upkeep.check();
+  const files = readdirSync(usb);
+  expect(files).toHaveLength(2);
+
+  rmSync(usb, { recursive: true });
+  await node?.upkeep.check();
+  expect(readdirSync(usb)).toEqual(files);
+  expect(node?.targets.all()).toMatchObject([{ copies: 2, problem: null }]);
+});
+
+it("reports a target whose credentials are lost", async () => {
   const [node] = nodes;
   const record = {
     id: idOf(1),

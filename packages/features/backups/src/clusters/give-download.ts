@@ -4,7 +4,7 @@ import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { arriving } from "../arriving.ts";
 import type { BackupNodes } from "../ports.ts";
-import { clusterFileNameOf } from "../targets/targets.ts";
+import { clusterFileNameOf } from "../targets/copy-plan.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
 
 export interface GiveDownloadComponents {

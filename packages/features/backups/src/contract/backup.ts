@@ -85,7 +85,7 @@ export const backupListSchema = z.object({
   schedule: backupScheduleSchema,
   /** What is wrong with the backups as a whole and what to do, for people; null while all is well. */
   problem: z.string().nullable(),
-  /** Places outside of the mesh that have copies. */
+  /** The backup targets of all nodes. */
   targets: z.array(targetViewSchema),
   lostNodes: z.array(lostNodeSchema),
   /** The backup that this mesh was made of. */

@@ -102,10 +102,10 @@ export const forgetLostNode = procedure({
 
 export const addBackupTarget = procedure({
   name: "backups.add-target",
-  summary: "Copy backups to a place outside of the mesh",
+  summary: "Add a backup target outside the mesh",
   description:
-    "To a folder, S3 or an SSH server, by one node, which alone keeps what is needed for that. It writes something there and " +
-    "reads it back first. Asked for SSH without `hostKey`, it only tells the server's host key, for you to compare.",
+    "One node copies to a folder, an S3 bucket or an SSH server, and only that node stores the credentials. It first tests the " +
+    "target with a file of 5 MB. For SSH without `hostKey`, it only reports the server's host key, for you to verify.",
   input: targetAdditionSchema,
   output: targetAdditionResultSchema,
   right: { verb: "update", resource: "backups" },
@@ -116,7 +116,7 @@ export const addBackupTarget = procedure({
 
 export const removeBackupTarget = procedure({
   name: "backups.remove-target",
-  summary: "Stop copying backups to a place",
+  summary: "Stop copying backups to a target",
   description: "The copies that are there stay.",
   input: targetRemovalSchema,
   output: z.null(),
@@ -127,7 +127,7 @@ export const removeBackupTarget = procedure({
 
 export const deleteBackup = procedure({
   name: "backups.delete",
-  summary: "Delete a backup on all nodes, and in all places that it was copied to",
+  summary: "Delete a backup from all nodes and all backup targets",
   description:
     "What clusters have in them goes with the backup of the mesh that it was made with; by an id of its own it goes alone. " +
     "Nodes that are off delete their copies when they are back. Files that somebody downloaded stay.",

@@ -27,7 +27,7 @@ const line = (what: string) =>
 export const targetAdditionSchema = z.strictObject({
   node: nodeIdSchema.describe("The node that makes the copies"),
   kind: z.enum(["folder", "s3", "ssh"], "must be folder, s3 or ssh"),
-  place: line("a place").describe(
+  place: line("a folder or an address").describe(
     "/mnt/usb/backups; https://s3.example.org/BUCKET; or for SSH nas.local/backups, with :PORT after the host if it is not 22",
   ),
   userName: line("a user name").optional().describe("SSH user, or S3 access key id"),

@@ -1,37 +1,51 @@
 import { MeshError } from "@pi-controller/schema";
 import type { TargetAddition } from "../contract/target.ts";
 
-/** What is needed to write to a target. Kept by one node, and sealed there. */
+/** A target's address and credentials. One node stores them, encrypted. */
 export type TargetSettings = Omit<TargetAddition, "node">;
 
+/** The size of each part of a multipart upload. S3 allows no smaller ones. */
+export const PART_BYTES = 5 * 1024 ** 2;
+
+/** A local file that may be larger than memory. */
 export interface LargeFile {
   readonly path: string;
   readonly bytes: number;
 }
 
-/** Port: a place outside of the mesh. All of it throws MeshError that says what is wrong, without a secret. */
+/**
+ * Port: storage outside the mesh. Every method throws a MeshError that names the cause and contains no secret.
+ * File names consist of letters, digits, hyphens and dots.
+ */
 export interface CopyTarget {
-  /** Writes a file, or replaces it: whole or not at all. @param name letters, digits, hyphens and dots */
+  /** The mount point of the drive that holds a folder; undefined on the system disk, and for servers. */
+  readonly mountPoint?: string | undefined;
+  /** Creates or replaces a file atomically. */
   write(name: string, content: Uint8Array): Promise<void>;
   /** @throws MeshError NOT_FOUND */
   read(name: string): Promise<Uint8Array>;
-  /** As `write`, for a file of this machine that can be larger than memory. */
+  /** Like `write`, but streams the content. */
   writeFile(name: string, file: LargeFile): Promise<void>;
-  /** Reads all of it again. @param bytes how long it should be. @returns SHA-256. @throws MeshError NOT_FOUND */
+  /** @returns the size in bytes; undefined if the file or its folder does not exist */
+  sizeOf(name: string): Promise<number | undefined>;
+  /** Reads a whole file back. @param bytes its expected size. @returns SHA-256, hexadecimal. @throws MeshError NOT_FOUND */
   hashOf(name: string, bytes: number): Promise<string>;
-  /** None there is no error. */
+  /** Succeeds if the file does not exist. */
   remove(name: string): Promise<void>;
-  /** Ends what is open. */
+  /** Closes connections and cancels transfers. May be called more than once. */
   close(): void;
 }
 
-/** @throws MeshError INVALID_ARGUMENT naming what is missing or wrong; UNAVAILABLE, PERMISSION_DENIED */
-export async function openTarget(settings: TargetSettings): Promise<CopyTarget> {
+/**
+ * @param mountPoint the target's `mountPoint` when it was last used; a drive has to be mounted there
+ * @throws MeshError INVALID_ARGUMENT naming the field; UNAVAILABLE, PERMISSION_DENIED
+ */
+export async function openTarget(settings: TargetSettings, mountPoint?: string): Promise<CopyTarget> {
   switch (settings.kind) {
     case "folder":
-      return (await import("./folder-target.ts")).folderTarget(settings.place);
+      return (await import("./folder/folder-target.ts")).folderTarget(settings.place, mountPoint);
     case "s3":
-      return (await import("./s3-target.ts")).s3Target(settings);
+      return (await import("./s3/s3-target.ts")).s3Target(settings);
     case "ssh":
       return (await import("./ssh-target.ts")).sshTarget(settings);
   }

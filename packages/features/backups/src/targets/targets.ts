@@ -1,59 +1,55 @@
+import { isDeepStrictEqual } from "node:util";
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
-import type { FileStore, StoredFile } from "@pi-controller/files";
 import { fetchHostKey } from "@pi-controller/hosts/ssh";
-import { type Logger, SerialQueue } from "@pi-controller/runtime";
+import { abortable, type Logger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { ListedCluster } from "../clusters/cluster-directory.ts";
 import { type TargetView, targetAdditionSchema } from "../contract/target.ts";
-import type { Listed } from "../directory.ts";
 import type { BackupNodes } from "../ports.ts";
 import { type TargetRecord, targetsCollection } from "../records.ts";
 import { SealedMap, type Vault } from "../sealed-map.ts";
-import { type CopyTarget, openTarget, type TargetSettings } from "./copy-target.ts";
+import type { CopiedBackups } from "./copy-plan.ts";
+import { openTarget, type TargetSettings } from "./copy-target.ts";
 import { sshPlace } from "./ssh-target.ts";
+import { TargetSync, type TargetSyncComponents } from "./target-sync.ts";
+import { testTarget } from "./verify.ts";
 
-const TRY_OUT = "pi-controller-test";
-const FORGOTTEN = "this node has lost its login there: remove the place, and add it again";
+const FORGOTTEN = "this node has lost the target's credentials: remove the target, and add it again";
+/** How often a server is asked whether it still has its copies. Folders cost nothing, and are checked on every pass. */
+const CHECK_SERVER_EVERY_MS = 3_600_000;
+/** The same interval, while somebody is looking at the list of targets. */
+const CHECK_WATCHED_SERVER_EVERY_MS = 50_000;
+const MAX_PROBLEM_CHARACTERS = 500;
 
-export interface TargetsComponents {
+export interface TargetsComponents extends TargetSyncComponents {
   readonly own: WritableDocument;
   readonly documentOf: (node: NodeId) => ReadonlyDocument;
-  readonly files: Pick<FileStore, "fetch">;
   readonly nodes: Pick<BackupNodes, "all" | "nameOf">;
   readonly secrets: TargetSecrets;
   readonly newId: () => string;
-  readonly now: () => number;
   readonly logger: Logger;
 }
 
-/** What targets shall have. */
-export interface CopiedBackups {
-  readonly backups: readonly Listed[];
-  readonly clusters: readonly ListedCluster[];
-  /** So many copies stay there in any case: a list that lacks some, as of a node that was revoked, deletes none. */
-  readonly keep: number;
-  /** Whether somebody wanted it gone. */
-  readonly isDeleted: (id: string) => boolean;
-}
-
-/** Places outside of the mesh that this node copies backups to. */
+/** The storage outside the mesh that this node copies backups to. */
 export class Targets {
   readonly #components: TargetsComponents;
   readonly #queue = new SerialQueue();
+  /** When each target was last checked, by id. */
+  readonly #checkedMs = new Map<string, number>();
+  #isWatched = false;
 
   constructor(components: TargetsComponents) {
     this.#components = components;
   }
 
-  /** Those of all nodes. */
+  /** The targets of all nodes. */
   all(): readonly TargetView[] {
     const { documentOf, nodes } = this.#components;
     return nodes.all().flatMap((node) =>
       documentOf(node)
         .collection(targetsCollection)
         .all()
-        .map(({ copies, ...record }) => ({
-          ...record,
+        .map(({ copiedAt, copies, id, kind, place, problem }) => ({
+          ...{ id, kind, place, copiedAt, problem },
           node,
           nodeName: nodes.nameOf(node),
           copies: copies.length,
@@ -61,41 +57,57 @@ export class Targets {
     );
   }
 
+  /** Tells that somebody is looking at the numbers of copies, so that the next pass brings them up to date. */
+  noteViewer(): void {
+    this.#isWatched = true;
+  }
+
   /**
-   * Adds a target, once something was written there and read back.
+   * Tests a target, and adds it if it passes.
    *
-   * @returns the host key of an SSH server that nobody has compared yet, instead
-   * @throws MeshError INVALID_ARGUMENT naming the field, and as `CopyTarget`
+   * @returns its id; or, for an SSH server without `hostKey`, only the host key for the user to verify
+   * @throws MeshError INVALID_ARGUMENT naming the field, and as `testTarget`
    */
   async add(settings: TargetSettings): Promise<{ readonly hostKey: string } | { readonly id: string }> {
     if (settings.kind === "ssh" && settings.hostKey === undefined) {
       return { hostKey: await fetchHostKey(sshPlace(settings)) };
     }
-    await tryOut(settings);
     const { newId, own, secrets } = this.#components;
     const id = newId();
+    const target = await openTarget(settings);
+    await testTarget(target, `pi-controller-test-${id}`).finally(() => target.close());
     await secrets.set(id, settings);
     const { kind, place } = settings;
-    await own
-      .collection(targetsCollection)
-      .put(id, { id, kind, place, copies: [], copiedAt: null, problem: null });
+    const drive = target.mountPoint === undefined ? {} : { mountPoint: target.mountPoint };
+    const empty = { copies: [], clusterCopies: [], copiedAt: null, problem: null };
+    await own.collection(targetsCollection).put(id, { id, kind, place, ...drive, ...empty });
     return { id };
   }
 
-  /** Forgets a target and how to write there; the copies stay. */
+  /** Forgets a target and its credentials. The copies stay. */
   async remove(id: string): Promise<void> {
     const { own, secrets } = this.#components;
     await this.#queue.run(async () => {
       await own.collection(targetsCollection).delete(id);
       await secrets.set(id, undefined);
+      this.#checkedMs.delete(id);
     });
   }
 
-  /** Has all targets of this node have what is kept. Never rejects for what a target refuses. */
+  /** Brings this node's targets up to date. A target's failure goes into its record, and does not reject. */
   async copy(wanted: CopiedBackups, signal: AbortSignal): Promise<void> {
+    const checkEveryMs = this.#isWatched ? CHECK_WATCHED_SERVER_EVERY_MS : CHECK_SERVER_EVERY_MS;
+    this.#isWatched = false;
     await this.#tellForgotten();
     for (const [id, settings] of this.#components.secrets.all()) {
-      await this.#queue.run(() => this.#copyTo(id, settings, wanted, signal));
+      await this.#queue.run(async () => {
+        const record = this.#components.own.collection(targetsCollection).get(id);
+        // It may have been removed meanwhile.
+        if (record === undefined || signal.aborted) return;
+        const sync = new TargetSync(this.#components, record, wanted);
+        if (!sync.hasWork() && !this.#isCheckDue(record, checkEveryMs)) return;
+        await this.#update(sync, settings, signal);
+      });
     }
   }
 
@@ -108,126 +120,37 @@ export class Targets {
     }
   }
 
-  async #copyTo(
-    id: string,
-    settings: TargetSettings,
-    wanted: CopiedBackups,
-    signal: AbortSignal,
-  ): Promise<void> {
+  #isCheckDue({ id, kind }: TargetRecord, everyMs: number): boolean {
+    const checkedMs = this.#checkedMs.get(id);
+    // The clock may have been set back.
+    return (
+      kind === "folder" || checkedMs === undefined || Math.abs(this.#components.now() - checkedMs) >= everyMs
+    );
+  }
+
+  async #update(sync: TargetSync, settings: TargetSettings, signal: AbortSignal): Promise<void> {
     const { logger, now, own } = this.#components;
-    const targets = own.collection(targetsCollection);
-    const before = targets.get(id);
-    // Removed meanwhile.
-    if (before === undefined) return;
-    const { clusters, meshes, over, overClusters } = changesOf(before, wanted);
-    if ([clusters, meshes, over, overClusters].every(({ length }) => length === 0)) return;
-    let { clusterCopies = [], copies } = before;
+    const before = sync.record;
+    const { id } = before;
     let problem: string | null = null;
-    let target: CopyTarget | undefined;
+    this.#checkedMs.set(id, now());
     try {
-      target = await openTarget(settings);
-      for (const copy of overClusters) {
-        await target.remove(clusterFileNameOf(copy));
-        clusterCopies = clusterCopies.filter((each) => each.id !== copy.id);
-      }
-      for (const copy of over) {
-        await target.remove(fileNameOf(copy));
-        copies = copies.filter((each) => each !== copy);
-      }
-      for (const backup of meshes) {
-        await this.#write(target, fileNameOf(backup.id), backup, signal);
-        copies = [...copies, backup.id];
-      }
-      for (const { backup, cluster, file, id: copy } of clusters) {
-        await this.#write(target, clusterFileNameOf({ backup, cluster }), file, signal);
-        clusterCopies = [...clusterCopies, { id: copy, backup, cluster }];
-      }
+      const target = await abortable(openTarget(settings, before.mountPoint), signal);
+      await abortable(sync.run(target, signal), signal).finally(() => target.close());
     } catch (error) {
-      if (!(error instanceof MeshError)) throw error;
       if (signal.aborted) return;
-      problem = error.message.slice(0, 500);
-      logger.warn({ target: id, problem }, "Backups could not be copied");
-    } finally {
-      target?.close();
+      if (!(error instanceof MeshError)) throw error;
+      problem = error.message.slice(0, MAX_PROBLEM_CHARACTERS);
+      if (problem !== before.problem) logger.warn({ target: id, problem }, "Backups could not be copied");
     }
-    const isCopied = copies !== before.copies || clusterCopies !== before.clusterCopies;
-    if (!isCopied && problem === before.problem) return;
-    const copiedAt = isCopied ? new Date(now()).toISOString() : before.copiedAt;
-    const record: TargetRecord = { ...before, copies, clusterCopies, copiedAt, problem };
-    await targets.put(id, record);
-  }
-
-  async #write(
-    target: CopyTarget,
-    name: string,
-    { bytes, sha256 }: StoredFile,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const path = await this.#components.files.fetch({ bytes, sha256 }, { signal });
-    await target.writeFile(name, { bytes, path });
-    if ((await target.hashOf(name, bytes)) !== sha256)
-      throw new MeshError("DATA_LOSS", "What was read back is not what was written");
-  }
-}
-
-/** What a target lacks, and what it has too much. */
-function changesOf(
-  { clusterCopies = [], copies }: TargetRecord,
-  { backups, clusters, isDeleted, keep }: CopiedBackups,
-) {
-  const meshes = backups.filter(({ id }) => !copies.includes(id));
-  const newestFirst = [...copies, ...meshes.map(({ id }) => id)].toSorted().toReversed();
-  const isKept = (id: string) => backups.some((backup) => backup.id === id);
-  const over = newestFirst.filter(
-    (copy, index) => copies.includes(copy) && (isDeleted(copy) || (index >= keep && !isKept(copy))),
-  );
-  const lacking = clusters.flatMap(({ backup, cluster, file, id, trial }) => {
-    const isThere = clusterCopies.some((copy) => copy.id === id);
-    // What was uploaded is somewhere else already.
-    if (file === null || backup === null || trial.state !== "passed" || isThere) return [];
-    return [{ backup, cluster, file, id }];
-  });
-  const overClusters = clusterCopies.filter(
-    ({ backup, id }) =>
-      over.includes(backup) ||
-      isDeleted(id) ||
-      isDeleted(backup) ||
-      (!copies.includes(backup) && clusters.every((kept) => kept.id !== id)),
-  );
-  return { clusters: lacking, meshes, over, overClusters };
-}
-
-export function fileNameOf(backup: string): string {
-  return `pi-controller-${backup}.age`;
-}
-
-export function clusterFileNameOf({
-  backup,
-  cluster,
-}: {
-  readonly backup: string;
-  readonly cluster: string;
-}): string {
-  return `pi-controller-${backup}-${cluster}.age`;
-}
-
-async function tryOut(settings: TargetSettings): Promise<void> {
-  const target = await openTarget(settings);
-  try {
-    const text = Buffer.from("Pi-Controller has tried whether it can write here.\n");
-    await target.write(TRY_OUT, text);
-    if (!text.equals(await target.read(TRY_OUT))) {
-      throw new MeshError("DATA_LOSS", "What was read back from there is not what was written");
-    }
-    await target.remove(TRY_OUT);
-  } finally {
-    target.close();
+    const after = { ...sync.record, problem };
+    if (!isDeepStrictEqual(after, before)) await own.collection(targetsCollection).put(id, after);
   }
 }
 
 const schema = targetAdditionSchema.omit({ node: true });
 
-/** What this node needs to write to its targets. */
+/** The addresses and credentials of this node's targets. */
 export class TargetSecrets extends SealedMap<TargetSettings> {
   constructor(components: { readonly vault: Vault }, { path }: { readonly path: string }) {
     super(components, { path, schema });

@@ -1,0 +1,112 @@
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { mkdir, open, readFile, rename, rm, stat, statfs, writeFile } from "node:fs/promises";
+import { dirname, isAbsolute } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { errorCode, ifThere } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { type CopyTarget, wrongField } from "../copy-target.ts";
+import { findMount, requireDrive } from "./drive.ts";
+import { folderError } from "./folder-errors.ts";
+
+const OWNER_ONLY = 0o600;
+
+type Content = Uint8Array | AsyncIterable<Uint8Array>;
+
+/**
+ * A folder on this machine, usually on a USB drive or a network share.
+ *
+ * @param lastMountPoint where its drive was mounted when the folder was last used
+ * @throws MeshError INVALID_ARGUMENT naming `place`; UNAVAILABLE if the drive is not mounted
+ */
+export async function folderTarget(folder: string, lastMountPoint?: string): Promise<CopyTarget> {
+  if (!isAbsolute(folder)) throw wrongField("place", "must be an absolute path, such as /mnt/usb/backups");
+  const closed = new AbortController();
+  const { signal } = closed;
+  const explained = async <T>(work: () => Promise<T>): Promise<T> => {
+    try {
+      return await work();
+    } catch (error) {
+      throw error instanceof MeshError ? error : folderError(error, folder, await findMount(folder));
+    }
+  };
+  const mountPoint = await explained(() => requireDrive(folder, lastMountPoint));
+  // Not `join`, which would resolve `..` without regard to symbolic links.
+  const pathOf = (name: string) => `${folder}/${name}`;
+  const store = (name: string, bytes: number, content: () => Content) =>
+    explained(async () => {
+      // The drive may have been unmounted since the previous file.
+      await requireDrive(folder, mountPoint);
+      await makeFolder(folder, { withParents: mountPoint !== undefined });
+      await requireSpace(folder, bytes);
+      await writeAtomically(pathOf(name), { temporary: pathOf(`.${name}.new`), content, signal });
+    });
+  return {
+    mountPoint,
+    write: (name, content) => store(name, content.length, () => content),
+    writeFile: (name, { bytes, path }) => store(name, bytes, () => createReadStream(path)),
+    read: (name) => explained(() => readFile(pathOf(name))),
+    sizeOf: (name) => explained(async () => (await ifThere(stat(pathOf(name))))?.size),
+    hashOf: (name) =>
+      explained(async () => {
+        const hash = createHash("sha256");
+        await pipeline(createReadStream(pathOf(name)), hash, { signal });
+        return hash.digest("hex");
+      }),
+    remove: (name) => explained(() => rm(pathOf(name), { force: true })),
+    close: () => closed.abort(),
+  };
+}
+
+/** @param options.withParents false on the system disk, where a missing parent may be a missing drive */
+async function makeFolder(folder: string, { withParents }: { readonly withParents: boolean }): Promise<void> {
+  if ((await ifThere(stat(folder))) !== undefined) return;
+  // Node's `recursive` never returns if a file system keeps answering ENOENT, as some do for a name that they forbid.
+  if (withParents) await makeFolder(dirname(folder), { withParents });
+  await mkdir(folder).catch((error: unknown) => {
+    if (errorCode(error) !== "EEXIST") throw error;
+  });
+}
+
+/** Spares a full drive from being filled again by every retry. */
+async function requireSpace(folder: string, bytes: number): Promise<void> {
+  const { bfree, blocks, bsize } = await statfs(folder);
+  // Some network file systems report no size at all.
+  if (blocks === 0 || bfree * bsize >= bytes) return;
+  const megabytes = (count: number) => `${(count / 1e6).toFixed(1)} MB`;
+  throw new MeshError(
+    "RESOURCE_EXHAUSTED",
+    `The drive that holds ${folder} is full: a file needs ${megabytes(bytes)}, and ${megabytes(bfree * bsize)} are free`,
+  );
+}
+
+/** Avoids `copyFile`, which also sets the file's mode. FAT, exFAT and NTFS refuse that to all but the drive's owner. */
+async function writeAtomically(
+  path: string,
+  options: { readonly temporary: string; readonly content: () => Content; readonly signal: AbortSignal },
+): Promise<void> {
+  const { content, signal, temporary } = options;
+  try {
+    {
+      await using file = await open(temporary, "w", OWNER_ONLY);
+      await writeFile(file, content(), { signal });
+      await file.sync();
+    }
+    await rename(temporary, path);
+  } catch (error) {
+    await rm(temporary, { force: true }).catch(() => undefined);
+    throw error;
+  }
+  await syncFolder(dirname(path));
+}
+
+/** Makes a rename durable, since people unplug drives without unmounting them. */
+async function syncFolder(folder: string): Promise<void> {
+  try {
+    await using directory = await open(folder, "r");
+    await directory.sync();
+  } catch (error) {
+    // Network shares often cannot sync a directory.
+    if (!["EINVAL", "ENOTSUP", "ENOSYS", "EACCES"].includes(errorCode(error) ?? "")) throw error;
+  }
+}

@@ -1,0 +1,119 @@
+import { hash } from "node:crypto";
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
+import { realpath } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ifThere } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import type { ListedCluster } from "../clusters/cluster-directory.ts";
+import type { Listed } from "../directory.ts";
+import type { TargetRecord } from "../records.ts";
+import { type CopyTarget, openTarget } from "./copy-target.ts";
+import { TargetSync } from "./target-sync.ts";
+
+let directory: string;
+let usb: string;
+let record: TargetRecord;
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "target-sync-"));
+  usb = join(directory, "usb");
+  record = { id: "target", kind: "folder", place: usb, copies: [], copiedAt: null, problem: null };
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+const fileOf = (id: string) => `pi-controller-${id}.age`;
+
+function stored(content: string) {
+  const sha256 = hash("sha256", content);
+  writeFileSync(join(directory, sha256), content);
+  return { bytes: content.length, sha256 };
+}
+
+const backup = (id: string) => ({ id, ...stored(`backup ${id}`) }) as Listed;
+const clusterData = (id: string, ofBackup: string) =>
+  ({ id, backup: ofBackup, cluster: "lab", file: stored(id), trial: { state: "passed" } }) as ListedCluster;
+
+async function fetch({ sha256 }: { readonly sha256: string }): Promise<string> {
+  const path = await ifThere(realpath(join(directory, sha256)));
+  if (path === undefined) throw new MeshError("UNAVAILABLE", "No node that has it is online");
+  return path;
+}
+
+async function sync(
+  backups: readonly Listed[],
+  { clusters = [], faults }: { clusters?: readonly ListedCluster[]; faults?: Partial<CopyTarget> } = {},
+): Promise<void> {
+  const wanted = { backups, clusters, keep: 2, isDeleted: () => false };
+  const pass = new TargetSync({ files: { fetch }, now: Date.now }, record, wanted);
+  try {
+    await pass.run(
+      { ...(await openTarget({ kind: "folder", place: usb })), ...faults },
+      new AbortController().signal,
+    );
+  } finally {
+    record = pass.record;
+  }
+}
+
+it("replaces copies that were deleted or truncated", async () => {
+  const backups = [backup("2"), backup("1")];
+  const clusters = [clusterData("lab-of-2", "2")];
+  await sync(backups, { clusters });
+  rmSync(join(usb, fileOf("2-lab")));
+  truncateSync(join(usb, fileOf("1")), 3);
+  await sync(backups, { clusters });
+  const contents = readdirSync(usb).map((name) => readFileSync(join(usb, name), "utf8"));
+  expect(contents).toEqual(["backup 1", "lab-of-2", "backup 2"]);
+});
+
+it("stops counting a lost copy that cannot be made again, and still makes the others", async () => {
+  const newest = backup("2");
+  const backups = [newest, backup("1")];
+  await sync(backups);
+  rmSync(usb, { recursive: true });
+  rmSync(join(directory, newest.sha256));
+  await expect(sync(backups)).rejects.toThrow(`Cannot get ${fileOf("2")} from the other nodes`);
+  expect(record.copies).toEqual(["1"]);
+  expect(readdirSync(usb)).toEqual([fileOf("1")]);
+});
+
+it("expires old copies on a drive that comes back, and leaves other files alone", async () => {
+  await sync([backup("2"), backup("1")], { clusters: [clusterData("lab-of-1", "1")] });
+  writeFileSync(join(usb, fileOf("0")), "from another mesh");
+  renameSync(usb, join(directory, "drawer"));
+  const later = [backup("3"), backup("2")];
+  await sync(later);
+  rmSync(usb, { recursive: true });
+  renameSync(join(directory, "drawer"), usb);
+  await sync(later);
+  expect(readdirSync(usb)).toEqual(["0", "2", "3"].map(fileOf));
+  expect(record.copies).toEqual(["2", "3"]);
+});
+
+it("neither counts nor keeps a copy that reads back differently", async () => {
+  const faults = { hashOf: async () => hash("sha256", "something else") };
+  await expect(sync([backup("1")], { faults })).rejects.toMatchObject({ code: "DATA_LOSS" });
+  expect(record).toMatchObject({ copies: [], copiedAt: null });
+  expect(readdirSync(usb)).toEqual([]);
+});
+
+it("writes nothing when all copies exist, even if two servers saved the same cluster", async () => {
+  const backups = [backup("1")];
+  const clusters = [clusterData("by one", "1"), clusterData("by another", "1")];
+  await sync(backups, { clusters });
+  const before = record;
+  await sync(backups, {
+    clusters,
+    faults: { writeFile: () => Promise.reject(new Error("Unexpected write")) },
+  });
+  expect(record).toEqual(before);
+});

@@ -1,0 +1,158 @@
+import { existsSync, globSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { openTarget, type TargetSettings } from "../../packages/features/backups/src/targets/copy-target.ts";
+import { testTarget } from "../../packages/features/backups/src/targets/verify.ts";
+import { capabilities, skipWithout } from "../capabilities.ts";
+import { freePort } from "../support/free-ports.ts";
+import { Cleanup } from "../support/peer-process.ts";
+import {
+  createCertificate,
+  MINIO_REGION,
+  S3_BUCKET,
+  S3_KEYS,
+  type S3Server,
+  startMinio,
+  startProxy,
+  startRclone,
+} from "../support/s3-servers.ts";
+
+const cleanup = new Cleanup();
+afterAll(() => cleanup.run());
+afterEach(() => {
+  vi.useRealTimers();
+  vi.unstubAllEnvs();
+});
+
+async function open(place: string, settings: Partial<TargetSettings> = {}) {
+  const target = await openTarget({ kind: "s3", place, ...S3_KEYS, ...settings });
+  onTestFinished(() => target.close());
+  return target;
+}
+
+const bucketAt = (host: string) => `http://${host}/${S3_BUCKET}`;
+const test = async (place: string, settings?: Partial<TargetSettings>) =>
+  testTarget(await open(place, settings), "test");
+
+describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
+  const servers = {} as Record<"rclone" | "MinIO", S3Server>;
+  beforeAll(async () => {
+    [servers.rclone, servers.MinIO] = await Promise.all([startRclone(cleanup), startMinio(cleanup)]);
+  });
+
+  describe.each(["rclone", "MinIO"] as const)("on %s", (name) => {
+    const bucket = () => bucketAt(servers[name].host);
+
+    it("passes the test, and leaves no file behind", async () => {
+      const target = await open(bucket());
+      await testTarget(target, "test");
+      expect(readdirSync(servers[name].bucketDirectory)).not.toContain("test");
+      await target.remove("test");
+      expect(await target.sizeOf("test")).toBeUndefined();
+      await expect(target.hashOf("test", 1)).rejects.toMatchObject({ code: "NOT_FOUND" });
+    });
+
+    it("tells the size of a file, even of an empty one", async () => {
+      const target = await open(bucket());
+      for (const bytes of [70_000, 1, 0]) {
+        await target.write("sized", new Uint8Array(bytes));
+        expect(await target.sizeOf("sized")).toBe(bytes);
+      }
+    });
+
+    it("uses a folder exactly as typed", async () => {
+      const folder = "my backups/a+b/100%/a%20b/Bücher 📚/what?#&=/it's (really) *new*!~";
+      const target = await open(`${bucket()}/${folder}/`);
+      await testTarget(target, "test");
+      await target.write("copy", Buffer.from("x"));
+      expect(existsSync(join(servers[name].bucketDirectory, folder, "copy"))).toBe(true);
+    });
+
+    it("tells a wrong secret from a wrong access key id, and repeats no secret", async () => {
+      await expect(test(bucket(), { targetPassword: "guess" })).rejects.toThrow(
+        /^(?!.*guess).*the secret access key is wrong/,
+      );
+      await expect(test(bucket(), { userName: "nobody" })).rejects.toThrow(
+        "does not know this access key id",
+      );
+    });
+
+    it("names a missing bucket", async () => {
+      await expect(test(`${bucket()}-typo`)).rejects.toThrow(`has no bucket ${S3_BUCKET}-typo`);
+    });
+
+    it("names a wrong clock, and does not mistake it for a lost copy", async () => {
+      vi.useFakeTimers({ toFake: ["Date"], now: Date.now() - 3_600_000 });
+      await expect(test(bucket())).rejects.toThrow(/clock is 6\d minutes behind/);
+      await expect((await open(bucket())).sizeOf("copy")).rejects.toThrow("clock");
+    });
+
+    it("names a port without TLS", async () => {
+      await expect(test(bucket().replace("http:", "https:"))).rejects.toThrow("does not use TLS");
+    });
+  });
+
+  it("names the right region when it is given a wrong one", async () => {
+    await expect(test(bucketAt(servers.MinIO.host), { region: "us-west-2" })).rejects.toMatchObject({
+      details: { fields: [{ field: "region", message: expect.stringContaining(MINIO_REGION) }] },
+    });
+  });
+
+  it("trusts a certificate as soon as the system does", async () => {
+    const { certificate, key } = createCertificate(cleanup);
+    const { host } = await startRclone(cleanup, ["--cert", certificate, "--key", key]);
+    const place = `https://${host}/${S3_BUCKET}`;
+    await expect(test(place)).rejects.toThrow(/certificate is self-signed.*update-ca-certificates/);
+    vi.stubEnv("SSL_CERT_FILE", certificate);
+    await test(place);
+    await expect(test(bucketAt(host))).rejects.toThrow("HTTP request to an HTTPS server");
+  });
+
+  it("names a closed port", async () => {
+    await expect(test(bucketAt(`127.0.0.1:${await freePort()}`))).rejects.toThrow(
+      "the connection was refused",
+    );
+  });
+
+  describe.skipIf(skipWithout(capabilities.nginx))("behind a proxy", () => {
+    async function proxied(directives: string): Promise<string> {
+      const forward = `proxy_pass http://${servers.MinIO.host}; proxy_set_header Host $http_host;`;
+      return bucketAt(await startProxy(cleanup, `location / { ${forward} ${directives} }`));
+    }
+
+    it("fails the test if large uploads are refused, and leaves no parts behind", async () => {
+      await expect(test(await proxied("client_max_body_size 1m;"))).rejects.toThrow(
+        "limits the size of uploads",
+      );
+      const uploads = join(servers.MinIO.bucketDirectory, "..", ".minio.sys", "multipart");
+      expect(globSync("**/xl.meta", { cwd: uploads })).toEqual([]);
+    });
+
+    it("uploads a large file in one piece if multipart uploads are not implemented", async () => {
+      const place = await proxied("client_max_body_size 0; if ($request_method = POST) { return 501; }");
+      await expect(test(place)).resolves.toBeUndefined();
+    });
+
+    it("recognises a missing file that is reported as AccessDenied", async () => {
+      const denied = 'if ($uri ~ /lost$) { return 403 "<Error><Code>AccessDenied</Code></Error>"; }';
+      expect(await (await open(await proxied(denied))).sizeOf("lost")).toBeUndefined();
+    });
+
+    it("repeats a request after a passing failure", async () => {
+      const place = await proxied("if ($connection_requests = 2) { return 503; } client_max_body_size 0;");
+      await expect(test(place, { region: MINIO_REGION })).resolves.toBeUndefined();
+    });
+
+    it.each([
+      ["return 502;", "web page instead of S3 (HTTP 502, 502 Bad Gateway)"],
+      [
+        'return 200 "<html><title>Guest Wi-Fi</title></html>";',
+        "web page instead of S3 (HTTP 200, Guest Wi-Fi)",
+      ],
+      ["return 302 https://login.example/start?token=1;", /redirects to https:\/\/login.example\/start$/],
+      ["if ($request_method = DELETE) { return 403; } client_max_body_size 0;", "HTTP 403, 403 Forbidden"],
+    ])("shows what the proxy says with %s", async (directives, message) => {
+      await expect(test(`${await proxied(directives)}/proxied`)).rejects.toThrow(message);
+    });
+  });
+});

@@ -99,6 +99,20 @@ function loopDisksMissing(): string | undefined {
   return existsSync("/dev/loop-control") ? undefined : "needs loop devices, to have disks of its own";
 }
 
+function sshServerMissing(): string | undefined {
+  const packages = {
+    "/usr/sbin/sshd": "openssh-server",
+    sudo: "sudo",
+    puttygen: "putty-tools",
+    "bsd-csh": "csh",
+    tcsh: "tcsh",
+    fish: "fish",
+    zsh: "zsh",
+  };
+  const missing = Object.entries(packages).map(([program, name]) => programMissing(program, name));
+  return mountsMissing() ?? missing.find((reason) => reason !== undefined);
+}
+
 function programMissing(program: string, debianPackage: string): string | undefined {
   return findProgram(program) === undefined
     ? `needs ${program} (Debian package ${debianPackage})`
@@ -117,6 +131,7 @@ export const capabilities = {
   otherProcessor: { name: "the other processor", missing: emulatorMissing() },
   mounts: { name: "mounts", missing: mountsMissing() },
   loopDisks: { name: "disks of its own", missing: loopDisksMissing() },
+  sshServer: { name: "an SSH server", missing: sshServerMissing() },
   partitions: { name: "partitions", missing: programMissing("sfdisk", "fdisk") },
   fakeTime: {
     name: "fake time",

@@ -1,2 +1,5 @@
+export { fetchHostKey } from "./connect.ts";
+export { openRemoteFolder } from "./folders/open-folder.ts";
+export { decodePrivateKey } from "./keys/private-key.ts";
 export { sshAccess } from "./ssh-access.ts";
-export { fetchHostKey, SshConnection, type SshLogin, type SshTarget } from "./ssh-connection.ts";
+export { SshConnection, type SshLogin, type SshTarget } from "./ssh-connection.ts";

@@ -3,6 +3,7 @@ import { createReadStream } from "node:fs";
 import { MeshError } from "@pi-controller/schema";
 import { MAX_TEXT_BYTES, type ProgramResult, type RootAccess, unfinished } from "../root-access.ts";
 import type { Input, SshConnection } from "./ssh-connection.ts";
+import { becomeRoot } from "./sudo.ts";
 
 const COPY_WITHIN_MS = 1_800_000;
 const ENVIRONMENT = [
@@ -34,16 +35,12 @@ const READ_PART = 'tail --bytes="+$2" "$1" | head --bytes="$3" | base64 --wrap=0
  * Another machine's root, over SSH: as root itself, or by sudo, with or without a password.
  *
  * @param password of the user, for sudo
- * @throws MeshError PERMISSION_DENIED when the user cannot become root
+ * @throws MeshError PERMISSION_DENIED or FAILED_PRECONDITION when the user cannot become root
  */
 export async function sshAccess(connection: SshConnection, password = ""): Promise<RootAccess> {
-  const become = await wayToRoot(connection, password);
+  const runAsRoot = await becomeRoot(connection, password);
   const run = (words: readonly string[], input: Input = [], timeoutMs?: number) =>
-    connection.run(
-      [...become.words, "env", "-i", ...ENVIRONMENT, ...words],
-      withLine(become.line, input),
-      timeoutMs,
-    );
+    runAsRoot(["env", "-i", ...ENVIRONMENT, ...words], { input, timeoutMs, name: words[0] });
   const replace = async (path: string, mode: number, input: Input, sha256: string): Promise<void> => {
     const parameters = [path, unfinished(path), mode.toString(8), sha256];
     const result = await run(["sh", "-c", REPLACE, "sh", ...parameters], input, COPY_WITHIN_MS);
@@ -73,34 +70,9 @@ export async function sshAccess(connection: SshConnection, password = ""): Promi
   };
 }
 
-/** What comes before a command, and the line that sudo reads before the command's own input. */
-async function wayToRoot(
-  connection: SshConnection,
-  password: string,
-): Promise<{ readonly words: readonly string[]; readonly line: string }> {
-  const { stdout } = await connection.run(["id", "-u"]);
-  if (stdout.trim() === "0") return { words: [], line: "" };
-  // Without what sudo remembers of an earlier password: it asks each time or never.
-  if ((await connection.run(["sudo", "-k", "-n", "true"])).exitCode === 0) {
-    return { words: ["sudo", "-n", "--"], line: "" };
-  }
-  const way = { words: ["sudo", "-k", "-S", "-p", "", "--"], line: `${password}\n` };
-  const { exitCode } = await connection.run([...way.words, "true"], [Buffer.from(way.line)]);
-  if (exitCode === 0) return way;
-  throw new MeshError(
-    "PERMISSION_DENIED",
-    "This user cannot use sudo there: the password is wrong, or the user has no permission",
-  );
-}
-
-async function* withLine(line: string, input: Input): AsyncGenerator<Uint8Array> {
-  if (line !== "") yield Buffer.from(line);
-  yield* input;
-}
-
 function succeeded(result: ProgramResult, path: string): ProgramResult {
   if (result.exitCode === 0) return result;
-  const complaint = result.stderr.trim().split("\n").at(-1) ?? "";
+  const complaint = result.stderr.trim().split("\n").at(-1) || `exit code ${result.exitCode}`;
   if (complaint.includes("No space left on device")) {
     throw new MeshError("RESOURCE_EXHAUSTED", `The disk of the machine is full: cannot write ${path}`);
   }

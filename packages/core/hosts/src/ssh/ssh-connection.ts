@@ -1,85 +1,74 @@
-import { createHash } from "node:crypto";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { Client, ClientChannel, ConnectConfig } from "ssh2";
+import type { ClientChannel, SFTPWrapper } from "ssh2";
 import { collectOutput } from "../local/run-program.ts";
 import type { ProgramResult } from "../root-access.ts";
+import { commandLine, frame } from "./command-line.ts";
+import { logIn, type Session, type SshServer } from "./connect.ts";
+import { decodePrivateKey } from "./keys/private-key.ts";
+import { accountProblem, quoteRemote } from "./remote-text.ts";
 
-export interface SshTarget {
-  /** Host name or address. */
-  readonly address: string;
-  readonly port: number;
+export interface SshTarget extends SshServer {
   readonly userName: string;
 }
 
-/** What to log in with, kept in memory alone. */
+/** Secrets to log in with. A server may require both the password and the key. */
 export interface SshLogin {
-  /** Of the user; for sudo as well. */
-  readonly password?: string;
-  /** In OpenSSH's or PEM's format. */
-  readonly privateKey?: string;
-  readonly passphrase?: string;
+  readonly password?: string | undefined;
+  /** In any format that `decodePrivateKey` reads. */
+  readonly privateKey?: string | undefined;
+  readonly passphrase?: string | undefined;
 }
 
 export type Input = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
-const CONNECT_WITHIN_MS = 20_000;
-const KEEPALIVE_MS = 10_000;
-const DEFAULT_TIMEOUT_MS = 60_000;
-
-/**
- * Asks a machine for its host key without logging in, for somebody who has to say whether it is the right one.
- *
- * @returns its fingerprint as `ssh` shows it, `SHA256:` and so on
- * @throws MeshError UNAVAILABLE when nobody answers there
- */
-export async function fetchHostKey(
-  { address, port }: Pick<SshTarget, "address" | "port">,
-  withinMs = CONNECT_WITHIN_MS,
-): Promise<string> {
-  let fingerprint: string | undefined;
-  const hostVerifier = (key: Buffer) => {
-    fingerprint = fingerprintOf(key);
-    return false;
-  };
-  try {
-    const client = await connectTo({
-      host: address,
-      port,
-      username: "nobody",
-      hostVerifier,
-      readyTimeout: withinMs,
-    });
-    client.end();
-  } catch (error) {
-    if (fingerprint === undefined) throw error;
-  }
-  return fingerprint ?? "";
+export interface RemoteRunOptions {
+  readonly input?: Input;
+  readonly timeoutMs?: number | undefined;
+  /** What error messages call the program; the first word by default. */
+  readonly name?: string | undefined;
 }
+
+const DEFAULT_TIMEOUT_MS = 60_000;
 
 /** A login on another machine. */
 export class SshConnection {
-  readonly #client: Client;
+  /** As `pi@nas.local`, for messages. */
+  readonly account: string;
+  readonly #session: Session;
+  readonly #password: string;
+  /** Rejected when the connection ends. */
+  readonly #waiting = new Set<(error: MeshError) => void>();
+  #closed: MeshError | undefined;
 
-  private constructor(client: Client) {
-    this.#client = client;
+  private constructor(session: Session, account: string, password: string) {
+    this.account = account;
+    this.#session = session;
+    this.#password = password;
+    session.client.on("error", (error) => this.#end(`was lost: ${this.quote(error.message)}`));
+    session.client.once("close", () => this.#end("was closed"));
   }
 
   /**
-   * @param fingerprint of the host key that somebody has confirmed; no secret is sent to a machine with another one
-   * @throws MeshError UNAVAILABLE, FAILED_PRECONDITION for another host key, PERMISSION_DENIED for a wrong login
+   * @param fingerprint of the host key that a user has confirmed; no secret is sent to a machine with another one
+   * @throws MeshError UNAVAILABLE; INVALID_ARGUMENT for a key that cannot be read; FAILED_PRECONDITION for another
+   *   host key; PERMISSION_DENIED when the login is refused
    */
   static async open(target: SshTarget, login: SshLogin, fingerprint: string): Promise<SshConnection> {
-    let found = "";
-    const hostVerifier = (key: Buffer) => {
-      found = fingerprintOf(key);
+    const { password } = login;
+    const privateKey = login.privateKey
+      ? await decodePrivateKey(login.privateKey, login.passphrase)
+      : undefined;
+    let found = fingerprint;
+    const acceptsHostKey = (offered: string): boolean => {
+      found = offered;
       return found === fingerprint;
     };
     try {
-      const { address: host, port, userName: username } = target;
-      return new SshConnection(await connectTo({ host, port, username, ...login, hostVerifier }));
+      const session = await logIn({ ...target, password, privateKey, acceptsHostKey });
+      return new SshConnection(session, `${target.userName}@${target.address}`, password ?? "");
     } catch (error) {
-      if (found === "" || found === fingerprint) throw error;
+      if (found === fingerprint) throw error;
       throw new MeshError(
         "FAILED_PRECONDITION",
         `${target.address} has the host key ${found}, not ${fingerprint}: it is another machine, was reinstalled, or the connection is being intercepted`,
@@ -87,26 +76,23 @@ export class SshConnection {
     }
   }
 
+  get isOpen(): boolean {
+    return this.#closed === undefined;
+  }
+
   /**
-   * Runs a program by its words.
+   * Runs a program with its arguments, whatever the login shell is and whatever that prints.
    *
-   * @throws MeshError UNAVAILABLE when the connection breaks, DEADLINE_EXCEEDED, INTERNAL for more output than
-   *   `MAX_OUTPUT_BYTES`
+   * @throws MeshError FAILED_PRECONDITION when the account cannot run commands; UNAVAILABLE when the connection breaks;
+   *   DEADLINE_EXCEEDED; INTERNAL for more output than `MAX_OUTPUT_BYTES`
    */
-  async run(
-    words: readonly string[],
-    input: Input = [],
-    timeoutMs = DEFAULT_TIMEOUT_MS,
-  ): Promise<ProgramResult> {
+  async run(words: readonly string[], options: RemoteRunOptions = {}): Promise<ProgramResult> {
+    const { input = [], name = words[0] ?? "", timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const framed = frame(words);
     const { promise, resolve, reject } = Promise.withResolvers<ProgramResult>();
-    const gone = () => reject(new MeshError("UNAVAILABLE", "The SSH connection was closed"));
-    const late = setTimeout(() => {
-      reject(new MeshError("DEADLINE_EXCEEDED", `${words[0]} took longer than ${timeoutMs / 1_000} s`));
-    }, timeoutMs);
-    this.#client.once("close", gone);
-    const started = this.#start(commandLine(words), (channel) => {
-      const tooMuch = () =>
-        reject(new MeshError("INTERNAL", `${words[0]} writes more than expected on the machine`));
+    const tooMuch = () =>
+      reject(new MeshError("INTERNAL", `${name} writes more than expected on the machine`));
+    const started = this.#start(commandLine(framed.words), (channel) => {
       const stdout = collectOutput(channel, tooMuch);
       const stderr = collectOutput(channel.stderr, tooMuch);
       let exitCode = 128;
@@ -115,40 +101,104 @@ export class SshConnection {
       });
       channel.on("close", () => resolve({ exitCode, stdout: stdout(), stderr: stderr() }));
     });
+    started.then((channel) => feed(channel, input)).catch(reject);
     try {
-      const channel = await Promise.race([started, promise.then(() => started)]);
-      feed(channel, input).catch(reject);
-      return await promise;
+      const result = await this.whileOpen(promise, timeoutMs, name);
+      const own = framed.unframe(result);
+      if (own === undefined) throw this.#notRun(result);
+      return own;
     } finally {
-      // A program that nobody waits for any more gets no further input, also when it starts only now.
+      // A program that nobody waits for any more gets no further input, even if it only starts now.
       started.then(
         (channel) => channel.close(),
         () => undefined,
       );
-      clearTimeout(late);
-      this.#client.off("close", gone);
     }
   }
 
-  /** @param listen called at once: a program that is quick may have ended by the time that a promise tells of its start */
+  /** @throws Error with the server's reason when it has no SFTP */
+  async startSftp(): Promise<SFTPWrapper> {
+    const started = new Promise<SFTPWrapper>((resolve, reject) => {
+      this.#session.client.sftp((error, sftp) => {
+        // A protocol error also fails the requests that are under way, which report it.
+        if (error === undefined) resolve(sftp.on("error", () => undefined));
+        else reject(error);
+      });
+    });
+    return this.whileOpen(started, DEFAULT_TIMEOUT_MS, "Starting SFTP");
+  }
+
+  /**
+   * Waits for an answer of the server.
+   *
+   * @throws MeshError UNAVAILABLE when the connection ends first, DEADLINE_EXCEEDED
+   */
+  async whileOpen<Result>(answer: Promise<Result>, timeoutMs: number, name: string): Promise<Result> {
+    const { promise: interrupted, reject } = Promise.withResolvers<never>();
+    const late = `${name} took longer than ${Math.round(timeoutMs / 1_000)} s`;
+    const timer = setTimeout(() => reject(new MeshError("DEADLINE_EXCEEDED", late)), timeoutMs);
+    if (this.#closed !== undefined) reject(this.#closed);
+    this.#waiting.add(reject);
+    try {
+      return await Promise.race([interrupted, answer]);
+    } finally {
+      clearTimeout(timer);
+      this.#waiting.delete(reject);
+    }
+  }
+
+  /** Prepares the machine's output for an error message. */
+  quote(text: string): string {
+    return quoteRemote(text, [this.#password]);
+  }
+
+  /** Fails whatever is under way. May be called more than once. */
+  close(): void {
+    this.#end("was closed");
+  }
+
+  #end(how: string): void {
+    this.#closed ??= new MeshError("UNAVAILABLE", `The SSH connection to ${this.account} ${how}`);
+    for (const reject of this.#waiting) reject(this.#closed);
+    this.#session.client.end();
+    this.#session.socket.destroySoon();
+  }
+
+  /** @param listen called synchronously, because a quick program may end before a promise reports its start */
   async #start(command: string, listen: (channel: ClientChannel) => void): Promise<ClientChannel> {
     const { promise, resolve, reject } = Promise.withResolvers<ClientChannel>();
     try {
-      // Throws at once when the connection is gone already.
-      this.#client.exec(command, (error, channel) => {
+      // Throws at once when the connection is already gone.
+      this.#session.client.exec(command, (error, channel) => {
         if (error !== undefined) return reject(error);
         listen(channel);
         resolve(channel);
       });
       return await promise;
     } catch (error) {
-      const reason = errorMessage(error);
-      throw new MeshError("UNAVAILABLE", `Cannot run programs on the machine over SSH: ${reason}`);
+      const reason = this.quote(errorMessage(error));
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `The server refuses commands from ${this.account}: ${reason}`,
+      );
     }
   }
 
-  close(): void {
-    this.#client.end();
+  #notRun({ exitCode, stdout, stderr }: ProgramResult): MeshError {
+    const output = `${stdout}\n${stderr}`;
+    const problem =
+      accountProblem(output, this.account) ??
+      `${this.account} cannot run commands: ${this.#whyNoShell(output, exitCode)}`;
+    return new MeshError("FAILED_PRECONDITION", problem);
+  }
+
+  #whyNoShell(output: string, exitCode: number): string {
+    if (/sftp connections only/i.test(output)) return "the account allows only SFTP";
+    if (/account is currently not available/i.test(output)) return "its login shell is nologin";
+    const said = this.quote(output);
+    if (said !== "") return `the server said: ${said}`;
+    // sshd discards its own warnings for an account that is forced to use SFTP.
+    return `the session ended with code ${exitCode} and no message (the login shell may be /bin/false, or the password of an SFTP account may have expired)`;
   }
 }
 
@@ -168,50 +218,4 @@ async function drained(channel: ClientChannel): Promise<void> {
   await promise;
   // Large files have thousands of chunks.
   channel.off("drain", resolve).off("close", resolve);
-}
-
-async function connectTo(config: ConnectConfig): Promise<Client> {
-  // 18 MB of memory that most peers never need.
-  const { default: ssh } = await import("ssh2");
-  const client = new ssh.Client();
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
-  // A machine that hangs up without a word makes no error.
-  const closed = () => reject(new Error("the machine closed the connection"));
-  client.once("ready", resolve).on("error", reject).once("close", closed);
-  try {
-    client.connect({ readyTimeout: CONNECT_WITHIN_MS, keepaliveInterval: KEEPALIVE_MS, ...config });
-    await promise;
-    return client;
-  } catch (error) {
-    client.end();
-    throw loginError(error as Error & { readonly level?: string }, config);
-  }
-}
-
-function loginError(
-  error: Error & { readonly level?: string },
-  { host, port, username }: ConnectConfig,
-): MeshError {
-  if (error.level === "client-authentication") {
-    return new MeshError("PERMISSION_DENIED", `${host} rejected this password or key for ${username}`);
-  }
-  if (error.message.startsWith("Cannot parse privateKey")) {
-    return new MeshError(
-      "INVALID_ARGUMENT",
-      "Cannot read the private key: it is not valid, or its passphrase is wrong",
-      {
-        fields: [{ field: "privateKey", message: "must be a private key in OpenSSH's format" }],
-      },
-    );
-  }
-  return new MeshError("UNAVAILABLE", `No SSH connection to ${host} on port ${port}: ${error.message}`);
-}
-
-function fingerprintOf(key: Buffer): string {
-  return `SHA256:${createHash("sha256").update(key).digest("base64").replace(/=+$/, "")}`;
-}
-
-/** A command line for a POSIX shell, which is all that SSH can carry: each word arrives as it is. */
-export function commandLine(words: readonly string[]): string {
-  return words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" ");
 }

@@ -1,0 +1,132 @@
+import { hash } from "node:crypto";
+import { connect, type Socket } from "node:net";
+import { describeNetworkError, MeshError } from "@pi-controller/schema";
+import type { Client } from "ssh2";
+import { Authentication, type Credentials } from "./authentication.ts";
+import { quoteRemote } from "./remote-text.ts";
+
+export interface SshServer {
+  /** Host name or address. */
+  readonly address: string;
+  readonly port: number;
+}
+
+interface ConnectOptions extends SshServer, Credentials {
+  /** Decides by its fingerprint whether to go on. Nothing secret is sent before. */
+  readonly acceptsHostKey: (fingerprint: string) => boolean;
+  readonly timeoutMs?: number;
+}
+
+/** A connection, with the means to drop it at once. */
+export interface Session {
+  readonly client: Client;
+  readonly socket: Socket;
+}
+
+type SshError = Error & { readonly level?: string };
+
+interface ProtocolInternals {
+  readonly _handlers: {
+    USERAUTH_INFO_REQUEST: (
+      protocol: unknown,
+      title: string,
+      instructions: string,
+      prompts: unknown[],
+    ) => void;
+  };
+}
+
+const CONNECT_TIMEOUT_MS = 20_000;
+const KEEPALIVE_MS = 10_000;
+
+/**
+ * Asks a machine for its host key without logging in, so that a user can confirm it.
+ *
+ * @returns the fingerprint as `ssh` shows it, starting with `SHA256:`
+ * @throws MeshError UNAVAILABLE when no SSH server answers there
+ */
+export async function fetchHostKey(server: SshServer, timeoutMs = CONNECT_TIMEOUT_MS): Promise<string> {
+  let found = "";
+  const acceptsHostKey = (fingerprint: string): boolean => {
+    found = fingerprint;
+    return false;
+  };
+  const anonymous = { userName: "nobody", password: undefined, privateKey: undefined };
+  await logIn({ ...server, ...anonymous, acceptsHostKey, timeoutMs }).catch((error: unknown) => {
+    if (found === "") throw error;
+  });
+  return found;
+}
+
+/** @throws MeshError UNAVAILABLE, or PERMISSION_DENIED when the server refuses the login */
+export async function logIn(options: ConnectOptions): Promise<Session> {
+  const { acceptsHostKey, address, port, timeoutMs = CONNECT_TIMEOUT_MS, userName } = options;
+  // 18 MB of memory that most peers never need.
+  const { default: ssh } = await import("ssh2");
+  const client = new ssh.Client();
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  const authentication = new Authentication(options, reject);
+  let greeting = "";
+  const socket = connect({ host: address, port, noDelay: true }).once("data", (data: Buffer) => {
+    greeting = data.toString();
+  });
+  const fail = (error: SshError): void => {
+    if (error.level === "client-authentication") return reject(authentication.refusal());
+    const message = `No SSH connection to ${address} on port ${port}: ${reasonFor(error, socket, greeting)}`;
+    reject(authentication.explainedRefusal() ?? new MeshError("UNAVAILABLE", message));
+  };
+  client.once("ready", resolve).on("error", fail);
+  client.once("close", () => fail(new Error("the machine closed the connection")));
+  client.on("banner", (message) => authentication.note(message));
+  client.on("change password", (message) => {
+    authentication.note(`Password change required. ${message}`);
+    reject(authentication.refusal());
+  });
+  try {
+    client.connect({
+      sock: socket,
+      username: userName,
+      readyTimeout: timeoutMs,
+      keepaliveInterval: KEEPALIVE_MS,
+      hostVerifier: (key: Buffer) => acceptsHostKey(fingerprintOf(key)),
+      authHandler: (remaining) => authentication.next(remaining),
+    });
+    onKeyboardNotice(client, (message) => authentication.note(message));
+    await promise;
+    return { client, socket };
+  } catch (error) {
+    client.end();
+    socket.destroySoon();
+    throw error;
+  }
+}
+
+/**
+ * Reports keyboard-interactive requests without a prompt, in which PAM says that an account is expired or locked.
+ * ssh2 answers them without an event, so this wraps its internal handler.
+ */
+function onKeyboardNotice(client: Client, listener: (message: string) => void): void {
+  const { _handlers: handlers } = (client as Client & { readonly _protocol: ProtocolInternals })._protocol;
+  const original = handlers.USERAUTH_INFO_REQUEST;
+  handlers.USERAUTH_INFO_REQUEST = (protocol, title, instructions, prompts) => {
+    if (prompts.length === 0) listener(instructions);
+    original(protocol, title, instructions, prompts);
+  };
+}
+
+/** @param greeting the first bytes that the other side sent */
+function reasonFor(error: SshError, socket: Socket, greeting: string): string {
+  if (greeting !== "" && !/^SSH-/m.test(greeting)) {
+    return `the answer was not an SSH greeting: ${quoteRemote(greeting.split("\n")[0] ?? "")}`;
+  }
+  if (error.level === "client-timeout") {
+    if (socket.connecting) return "the connection timed out";
+    return greeting === "" ? "the port is open, but no SSH server answers" : "the server stopped answering";
+  }
+  const reason = quoteRemote(describeNetworkError(error));
+  return reason.endsWith("refused") ? `${reason} (is SSH turned on there?)` : reason;
+}
+
+function fingerprintOf(key: Buffer): string {
+  return `SHA256:${hash("sha256", key, "base64").replace(/=+$/, "")}`;
+}

@@ -1,3 +1,4 @@
+import { generateKeyPairSync } from "node:crypto";
 import type { RootAccess } from "@pi-controller/hosts";
 import type { OperationPlan, OperationView, StepContext } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
@@ -160,6 +161,27 @@ describe("installing the peer from a node's page", () => {
       code: "UNAUTHENTICATED",
     });
     expect(plans).toEqual([]);
+  });
+
+  it("refuses a wrong passphrase before it starts anything", async () => {
+    const { plans, start } = world();
+    const { provisioning } = start();
+    const privateKey = generateKeyPairSync("ed25519")
+      .privateKey.export({
+        type: "pkcs8",
+        format: "pem",
+        cipher: "aes-256-cbc",
+        passphrase: secrets.passphrase,
+      })
+      .toString();
+    await expect(
+      provision(provisioning, { ...whole, privateKey, passphrase: "other" }, context),
+    ).rejects.toMatchObject({
+      details: { fields: [{ field: "passphrase" }] },
+    });
+    expect(plans).toEqual([]);
+    await provision(provisioning, { ...whole, privateKey }, context);
+    expect(plans).toHaveLength(1);
   });
 
   it("writes no secret into the operation, which every node can read", async () => {

@@ -1,6 +1,6 @@
 // What people ask for. All that takes long is an operation.
 import type { FeatureContext } from "@pi-controller/feature";
-import type { fetchHostKey } from "@pi-controller/hosts/ssh";
+import { decodePrivateKey, type fetchHostKey } from "@pi-controller/hosts/ssh";
 import type { OperationPlan, Operations, PlannedStep } from "@pi-controller/operations";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
@@ -42,7 +42,7 @@ export async function provision(
   if (input.hostKey === undefined) return hostKeyOf(parts, machine, input.port, context);
   const access = { verb: "create", resource: "join-tokens" } as const;
   demand(context.requester, access);
-  const { password, ...login } = loginOf(machine, input, input.hostKey);
+  const { password, ...login } = await loginOf(machine, input, input.hostKey);
   const made = await mesh.createJoinToken(`Installation on ${machine.name}`, password, context);
   const title = `Install Pi-Controller on ${machine.name}`;
   return start(parts, context, {
@@ -79,7 +79,7 @@ export async function deprovision(
     throw new MeshError("FAILED_PRECONDITION", `${machine.name} is in a cluster: remove Kubernetes first`);
   }
   if (input.hostKey === undefined) return hostKeyOf(parts, machine, input.port, context);
-  const { password, ...login } = loginOf(machine, input, input.hostKey);
+  const { password, ...login } = await loginOf(machine, input, input.hostKey);
   const { correlationId, requester } = context;
   const title = `Revoke ${machine.name} and remove Pi-Controller over SSH`;
   return start(parts, context, {
@@ -146,15 +146,15 @@ function addressOf({ address, name }: MachineView): string {
   throw new MeshError("FAILED_PRECONDITION", `The address of ${name} is unknown`);
 }
 
-/** @throws MeshError INVALID_ARGUMENT that names each field that is missing */
-function loginOf(
+/** @throws MeshError INVALID_ARGUMENT that names each field that is missing, or a key that cannot be read */
+async function loginOf(
   machine: MachineView,
   { port, userName, sshPassword, privateKey, passphrase, sudoPassword, password }: SshInput,
   hostKey: string,
-): Login & { readonly password: string } {
+): Promise<Login & { readonly password: string }> {
   const missing = [
     ...(userName === undefined ? [{ field: "userName", message: "enter a user of that machine" }] : []),
-    ...(sshPassword === undefined && privateKey === undefined
+    ...(sshPassword === undefined && !privateKey
       ? [{ field: "sshPassword", message: "enter the password of that user, or a private key" }]
       : []),
     ...(password === undefined ? [{ field: "password", message: "enter your password" }] : []),
@@ -170,8 +170,8 @@ function loginOf(
     hostKey,
     login: {
       ...(sshPassword === undefined ? {} : { password: sshPassword }),
-      ...(privateKey === undefined ? {} : { privateKey }),
-      ...(passphrase === undefined ? {} : { passphrase }),
+      // Decoded here, so that a wrong passphrase fails the request instead of the operation.
+      ...(privateKey ? { privateKey: await decodePrivateKey(privateKey, passphrase) } : {}),
     },
     sudoPassword: sudoPassword ?? sshPassword ?? "",
     password,

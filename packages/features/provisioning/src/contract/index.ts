@@ -11,7 +11,7 @@ const oneLine = (what: string) =>
 
 /** How to become root on another machine. The first request leaves all but the port out, and is told the host key. */
 const sshFields = {
-  port: z.int().min(1).max(65_535).default(22).describe("Of SSH"),
+  port: z.int().min(1).max(65_535).default(22).describe("SSH port"),
   hostKey: z
     .string()
     .regex(
@@ -25,14 +25,14 @@ const sshFields = {
     .regex(/^[^\s:\0]{1,64}$/, "must be a user of that machine, such as pi")
     .optional()
     .describe("Root, or somebody who may use sudo"),
-  sshPassword: oneLine("a password").optional().describe("Of that user; for sudo as well"),
+  sshPassword: oneLine("a password").optional().describe("Password of that user, for SSH and sudo"),
   privateKey: z
     .string()
-    .max(32_768, "must be a private key in OpenSSH format")
+    .max(32_768, "must be a private key of at most 32768 characters")
     .optional()
-    .describe("In OpenSSH's format, instead of the password"),
-  passphrase: oneLine("a passphrase").optional().describe("Of the private key"),
-  sudoPassword: oneLine("a password").optional().describe("Where sudo takes another one than SSH"),
+    .describe("SSH private key in OpenSSH, PEM, PKCS#8 or PuTTY format"),
+  passphrase: oneLine("a passphrase").optional().describe("Passphrase of the private key"),
+  sudoPassword: oneLine("a password").optional().describe("Password for sudo, if it differs"),
   password: passwordSchema.optional().describe("Your own in this mesh"),
 };
 

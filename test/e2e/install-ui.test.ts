@@ -1,6 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { startSshServer } from "@pi-controller/hosts/testing";
 import { afterAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectFits, launchBrowser, openLoggedIn } from "../support/browser.ts";
@@ -8,32 +7,20 @@ import { startOn } from "../support/hosts.ts";
 import { Ethernet } from "../support/namespaces.ts";
 import { Cleanup, startMesh } from "../support/peer-process.ts";
 import { encodingsOf } from "../support/secrets.ts";
+import { SSH_PASSWORD as PASSWORD, startSshServer } from "../support/ssh-server.ts";
 
-const PASSWORD = "of the machine alone";
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-describe.skipIf(skipWithout(capabilities.browser))(
+describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.sshServer))(
   "the page of a machine that was registered by hand",
   () => {
     it("has the host key compared, takes a login, and says what keeps the peer from being installed", async () => {
       const [peer] = await startMesh(cleanup, 1, { meshName: "install-ui" });
       if (peer === undefined) throw new Error("A peer was started");
-      // A machine of which only the system's architecture can be asked: nothing is run, or installed.
-      const startMachine = () =>
-        startSshServer({
-          password: PASSWORD,
-          run(command, channel) {
-            const answers = { "'id' '-u'": "0\n", "'dpkg' '--print-architecture'": "armhf\n" };
-            const [, answer] = Object.entries(answers).find(([asked]) => command.endsWith(asked)) ?? [];
-            channel.write(answer ?? "");
-            channel.exit(answer === undefined ? 127 : 0);
-            channel.end();
-          },
-        });
+      // The user may not use sudo, so nothing is installed.
+      const startMachine = () => startSshServer(cleanup, { accounts: { mona: {} } });
       const [machine, other] = [await startMachine(), await startMachine()];
-      cleanup.add(machine.stop);
-      cleanup.add(other.stop);
       const browser = await launchBrowser(cleanup);
       const { page, complaints } = await openLoggedIn(cleanup, browser, peer.url, peer.access);
 
@@ -45,7 +32,7 @@ describe.skipIf(skipWithout(capabilities.browser))(
 
       const dialog = page.getByRole("dialog");
       const port = dialog.getByRole("textbox", { name: "SSH port" });
-      await port.fill(String(machine.target.port));
+      await port.fill(String(machine.port));
       const key = dialog.getByText(/^SHA256:/);
       await key.waitFor();
       await dialog.getByRole("textbox", { name: "User on that machine" }).fill("mona");
@@ -58,19 +45,32 @@ describe.skipIf(skipWithout(capabilities.browser))(
       expect(await install.isEnabled()).toBe(true);
 
       // Another key was not compared.
-      await port.fill(String(other.target.port));
+      await port.fill(String(other.port));
       await isCompared.waitFor({ state: "detached" });
       expect(await install.isDisabled()).toBe(true);
       await key.waitFor();
       expect(await isCompared.isChecked()).toBe(false);
       expect(await install.isDisabled()).toBe(true);
-      await port.fill(String(machine.target.port));
+      await port.fill(String(machine.port));
       await isCompared.waitFor({ state: "detached" });
       await isCompared.check();
       await expectFits(page, "install-dialog");
+
+      await dialog.getByLabel("Log in with").selectOption("key");
+      await dialog
+        .getByRole("textbox", { name: "Private key" })
+        .fill("ssh-ed25519 AAAAC3NzaC1lZDI1NTE5 mona");
+      await install.click();
+      await dialog
+        .getByText(/this is a public key/i)
+        .first()
+        .waitFor();
+      await expectFits(page, "install-key");
+      await dialog.getByLabel("Log in with").selectOption("password");
+      await dialog.getByLabel("Your password", { exact: true }).fill(peer.access.password);
       await install.click();
 
-      await page.getByText("The machine needs a 64-bit Debian").first().waitFor();
+      await page.getByText("mona@127.0.0.1 is not allowed to use sudo").first().waitFor();
       await expectFits(page, "install-failed");
       expect(await page.content()).not.toContain(PASSWORD);
       const files = readdirSync(peer.dataDirectory, { recursive: true, withFileTypes: true })

@@ -76,13 +76,12 @@ function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
     sshPassword: "",
     privateKey: "",
     passphrase: "",
-    sudoPassword: "",
   });
-  const { userName, way, sshPassword, privateKey, passphrase, sudoPassword } = draft;
+  const { userName, way, sshPassword, privateKey, passphrase } = draft;
   const install = async (password: string) => {
     if (hostKey === null || !isCompared || port === null) return;
     const login =
-      way === "password" ? { sshPassword } : { privateKey, ...filledIn({ passphrase, sudoPassword }) };
+      way === "password" ? { sshPassword } : { privateKey, ...filledIn({ passphrase, sshPassword }) };
     const { operation } = await client.call(
       provisionNode,
       { id: node.id, port, hostKey, userName, password, ...login },
@@ -140,7 +139,7 @@ function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
           <PemField
             label="Private key"
             {...field("privateKey")}
-            hint="In OpenSSH format. It is only kept in memory, until the installation ends."
+            hint="In OpenSSH, PEM, PKCS#8 or PuTTY format. It is only kept in memory, until the installation ends."
           />
           <PasswordField
             label="Passphrase of the key (if any)"
@@ -148,9 +147,10 @@ function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
             kind="new-password"
           />
           <PasswordField
-            label="Password for sudo (if needed)"
-            {...field("sudoPassword")}
+            label="Password of that user (if needed)"
+            {...field("sshPassword")}
             kind="new-password"
+            hint="For sudo, or for a server that requires both a key and a password."
           />
         </>
       )}

@@ -63,10 +63,13 @@ function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
   // Not every number on the way to the one that is typed.
   useTimeout(() => setPort(isPort ? Number(portText) : null), TYPED_AFTER_MS, [portText]);
   const found = useLoaded(
-    async (peer, call) => (port === null ? null : peer.call(provisionNode, { id: node.id, port }, call)),
+    async (peer, call) =>
+      port === null ? null : { port, ...(await peer.call(provisionNode, { id: node.id, port }, call)) },
     [node.id, port],
   );
-  const hostKey = found.error === null && String(port) === portText ? (found.value?.hostKey ?? null) : null;
+  // The previous port's answer stays loaded until the next one arrives.
+  const isCurrent = found.error === null && String(found.value?.port) === portText;
+  const hostKey = isCurrent ? (found.value?.hostKey ?? null) : null;
   /** The key that the user has compared: none that came later counts as compared. */
   const [comparedKey, setComparedKey] = useState<string | null>(null);
   const isCompared = hostKey !== null && comparedKey === hostKey;

@@ -2,4 +2,3 @@
 export { describeHostContract, type HostUnderTest } from "./host-contract.ts";
 export { writeK3sFiles } from "./k3s-program.ts";
 export { writePeerPackage } from "./peer-package.ts";
-export { startSshServer } from "./ssh-server.ts";

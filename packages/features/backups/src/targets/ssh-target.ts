@@ -10,9 +10,7 @@ const SERVER = /^(?:(?:ssh|sftp):\/\/)?(?:(?<user>[^/:]+)@)?(?:\[(?<ipv6>[^\]]+)
 const PATH = /^(?:(?::(?<port>\d+):?|:)?(?<absolute>\/.*)|:(?!\d+$)(?<relative>[^/:@]+(?:\/.*)?))$/;
 
 /** A folder on another machine, reached through an account with a shell or with SFTP only. */
-export async function sshTarget(
-  settings: TargetSettings,
-): Promise<CopyTarget & { sizeOf(name: string): Promise<number | undefined> }> {
+export async function sshTarget(settings: TargetSettings): Promise<CopyTarget> {
   const { hostKey, passphrase, privateKey, targetPassword: password } = settings;
   const { folder, ...server } = sshPlace(settings);
   if (hostKey === undefined) throw wrongField("hostKey", "must be the fingerprint of the server's host key");

@@ -9,7 +9,7 @@ import { type TargetRecord, targetsCollection } from "../records.ts";
 import { SealedMap, type Vault } from "../sealed-map.ts";
 import type { CopiedBackups } from "./copy-plan.ts";
 import { openTarget, type TargetSettings } from "./copy-target.ts";
-import { sshPlace } from "./ssh-target.ts";
+import { sshPlace, sshSettingsToStore } from "./ssh-target.ts";
 import { TargetSync, type TargetSyncComponents } from "./target-sync.ts";
 import { testTarget } from "./verify.ts";
 
@@ -76,7 +76,7 @@ export class Targets {
     const id = newId();
     const target = await openTarget(settings);
     await testTarget(target, `pi-controller-test-${id}`).finally(() => target.close());
-    await secrets.set(id, settings);
+    await secrets.set(id, await sshSettingsToStore(settings));
     const { kind, place } = settings;
     const drive = target.mountPoint === undefined ? {} : { mountPoint: target.mountPoint };
     const empty = { copies: [], clusterCopies: [], copiedAt: null, problem: null };

@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
-import { backoffMs, type Clock, errorMessage, type Logger, type Random, sleep } from "@pi-controller/runtime";
-import { fieldError, type MeshError, type NodeId } from "@pi-controller/schema";
+import { backoffMs, type Clock, type Logger, type Random, sleep } from "@pi-controller/runtime";
+import { describeNetworkError, fieldError, type MeshError, type NodeId } from "@pi-controller/schema";
 import { withoutPeerId } from "../libp2p/dial-plan.ts";
 import type { DialResult, Network } from "../network.ts";
 
@@ -121,7 +121,7 @@ export function joinLoop(
     try {
       if (target.kind === "host") hosts = await lookUp(target.host);
     } catch (error) {
-      return { outcome: "unreachable", reason: `the host name was not found: ${errorMessage(error)}` };
+      return { outcome: "unreachable", reason: describeNetworkError(error) };
     }
     const own = new Set(network.status().addresses.map(withoutPeerId));
     const others = addressesOf(target, hosts).filter((address) => !own.has(address));

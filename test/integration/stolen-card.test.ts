@@ -174,7 +174,7 @@ async function listed(path: string): Promise<unknown> {
 }
 
 const named: string[] = [];
-/** A test of one claim of docs/stolen-cards.md. */
+/** A test of one claim of docs/cards.md. */
 function claim(name: string, prove: () => Promise<void>): void {
   named.push(name);
   it(name, prove, 60_000);
@@ -490,7 +490,7 @@ describe("a thief with the card of a node cannot", () => {
   });
 });
 
-describe("docs/stolen-cards.md", () => {
+describe("docs/cards.md", () => {
   it("has each claim of what cannot be done shown here, once", () => {
     const claims = claimsOfSecurity();
     expect(claims.length).toBeGreaterThanOrEqual(8);

@@ -5,7 +5,7 @@ import type { Health } from "@pi-controller/schema";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { examplesIn } from "../support/examples.ts";
+import { examplesInSection } from "../support/examples.ts";
 import { type KubeMesh, startKubeMesh } from "../support/kube-mesh.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import {
@@ -82,8 +82,10 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
   });
 
   it("runs the manual's examples, and the role in them allows pins but not quotas", async () => {
-    const page = readFileSync(join(repositoryRoot, "docs/kubernetes.md"), "utf8");
-    for (const { language, text } of examplesIn("docs/kubernetes.md", page)) {
+    const examples = ["Pin objects", "Roles"].flatMap((heading) =>
+      examplesInSection("docs/kubernetes.md", heading),
+    );
+    for (const { language, text } of examples) {
       const file = /^# (.+\.yaml)$/m.exec(text)?.[1];
       if (language === "yaml" && file !== undefined) writeFileSync(join(directory, file), text);
       else await mesh.shell(text, directory);
@@ -198,11 +200,12 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
   });
 
   it("shares a quota between objects and the claims of pods", async () => {
-    const page = readFileSync(join(repositoryRoot, "docs/pods.md"), "utf8");
     const blink = join(directory, "blink.yaml");
     writeFileSync(
       blink,
-      [...examplesIn("docs/pods.md", page)].find(({ text }) => text.includes("# blink.yaml"))?.text ?? "",
+      examplesInSection("docs/kubernetes.md", "Pins in pods").find(({ text }) =>
+        text.includes("# blink.yaml"),
+      )?.text ?? "",
     );
     const status = async () => (await cluster.read<Quota>("gq/one")).status;
     await cluster.apply(

@@ -11,7 +11,7 @@ import {
   type DeviceRequest,
   podWithClaim,
 } from "../support/claiming-pods.ts";
-import { examplesIn } from "../support/examples.ts";
+import { examplesInSection } from "../support/examples.ts";
 import {
   CLUSTER_WITHIN_MS,
   type MachineCluster,
@@ -136,8 +136,9 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
   afterAll(() => cleanup.run());
 
   it("work as the manual says", async () => {
-    const page = readFileSync(join(repositoryRoot, "docs/pods.md"), "utf8");
-    const [manifests = "", commands = ""] = examplesIn("docs/pods.md", page).map(({ text }) => text);
+    const [manifests = "", commands = ""] = examplesInSection("docs/kubernetes.md", "Pins in pods").map(
+      ({ text }) => text,
+    );
     expect(await cluster.shell(commands, { "blink.yaml": manifests })).toMatch(/high/);
     await allPinsAreFree();
   });

@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 
 const CLAIMS_MARK = "<!-- claims: each line is the name of a test -->";
 
-/** What docs/stolen-cards.md says that the holder of a stolen card cannot do. */
+/** What docs/cards.md says that the holder of a stolen card cannot do. */
 export function claimsOfSecurity(): string[] {
-  const text = readFileSync(new URL("../../docs/stolen-cards.md", import.meta.url), "utf8");
+  const text = readFileSync(new URL("../../docs/cards.md", import.meta.url), "utf8");
   const [, after = ""] = text.split(CLAIMS_MARK);
   const [list = ""] = after.trimStart().split("\n\n");
   return list

@@ -44,6 +44,14 @@ export function examplesOfManual(): readonly Example[] {
   return [...examplesOf(MANUAL), ...besideTheCode];
 }
 
+/** The fenced blocks under one second-level heading of a page. @param file relative to the repository */
+export function examplesInSection(file: string, heading: string): readonly Example[] {
+  const sections = readFileSync(join(repositoryRoot, file), "utf8").split(/^## /m);
+  const section = sections.find((text) => text.startsWith(`${heading}\n`));
+  if (section === undefined) throw new Error(`${file} has no section "${heading}"`);
+  return examplesIn(file, section);
+}
+
 function examplesOf(patterns: readonly string[]): readonly Example[] {
   return filesOf(patterns).flatMap((file) =>
     examplesIn(file, readFileSync(join(repositoryRoot, file), "utf8")),

@@ -132,6 +132,10 @@ export const capabilities = {
   mounts: { name: "mounts", missing: mountsMissing() },
   loopDisks: { name: "disks of its own", missing: loopDisksMissing() },
   sshServer: { name: "an SSH server", missing: sshServerMissing() },
+  networkManager: {
+    name: "NetworkManager",
+    missing: mountsMissing() ?? programMissing("nmcli", "network-manager"),
+  },
   partitions: { name: "partitions", missing: programMissing("sfdisk", "fdisk") },
   fakeTime: {
     name: "fake time",

@@ -6,9 +6,10 @@
 set -u
 export LC_ALL=C
 
-# In NetworkManager's order, which puts higher priorities first.
+# Higher priorities first, as NetworkManager would try them. nmcli itself lists profiles by name.
 inactive_profiles() {
-  nmcli --get-values UUID,TYPE,AUTOCONNECT,ACTIVE connection show | sed -n 's/:802-11-wireless:yes:no$//p'
+  nmcli --get-values AUTOCONNECT-PRIORITY,UUID,TYPE,AUTOCONNECT,ACTIVE connection show |
+    sed -n 's/:802-11-wireless:yes:no$//p' | sort --stable --numeric-sort --reverse | cut -d : -f 2
 }
 
 for device in $(nmcli --get-values DEVICE,TYPE,STATE device status | sed -n 's/:wifi:disconnected$//p'); do

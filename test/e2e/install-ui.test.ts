@@ -79,8 +79,9 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ss
       for (const kept of [Buffer.from(peer.log), ...files]) {
         expect(encodingsOf(PASSWORD).some((form) => kept.includes(form))).toBe(false);
       }
-      // Nobody listens at the usual port here.
-      expect(complaints.filter((text) => !text.includes("status of 503"))).toEqual([]);
+      // Nobody listens at the usual port here, and the public key was refused.
+      const unexpected = complaints.filter((text) => !text.includes("status of 503"));
+      expect(unexpected).toEqual([expect.stringContaining("status of 400")]);
     });
   },
 );

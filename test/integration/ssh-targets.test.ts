@@ -1,10 +1,13 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { hash, randomBytes } from "node:crypto";
 import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { fetchHostKey } from "@pi-controller/hosts/ssh";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { TargetSettings } from "../../packages/features/backups/src/targets/copy-target.ts";
 import { sshSettingsToStore, sshTarget } from "../../packages/features/backups/src/targets/ssh-target.ts";
+import { testTarget } from "../../packages/features/backups/src/targets/verify.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { JAIL, SSH_PASSWORD, type SshServer, startSshServer } from "../support/ssh-server.ts";
@@ -122,3 +125,39 @@ describe.skipIf(skipWithout(capabilities.sshServer))("a backup target on an SSH 
     }
   });
 });
+
+describe.skipIf(skipWithout(capabilities.sshServer) || skipWithout(capabilities.s3Servers))(
+  "a backup target on rclone's SFTP server",
+  () => {
+    it("passes its test, although that server cannot seek in a file", async () => {
+      const directory = cleanup.temporaryDirectory();
+      const hostKeyFile = join(cleanup.temporaryDirectory(), "key");
+      execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", hostKeyFile]);
+      const flags = {
+        addr: "127.0.0.1:0",
+        config: "/dev/null",
+        key: hostKeyFile,
+        "authorized-keys": "",
+        user: "mona",
+        pass: SSH_PASSWORD,
+        // It waits this long for writes that its own workers have reordered.
+        "vfs-write-wait": "20s",
+      };
+      const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+      const rclone = spawn("rclone", ["serve", "sftp", directory, ...args]);
+      cleanup.add(() => rclone.kill());
+      const port = await new Promise<number>((resolve) => {
+        createInterface(rclone.stderr).on("line", (line) => {
+          const found = /listening on 127\.0\.0\.1:(\d+)/.exec(line)?.[1];
+          if (found !== undefined) resolve(Number(found));
+        });
+      });
+      const hostKey = await fetchHostKey({ address: "127.0.0.1", port });
+      const place = `mona@127.0.0.1:${port}/backups`;
+      const target = await sshTarget({ kind: "ssh", place, hostKey, targetPassword: SSH_PASSWORD });
+      cleanup.add(() => target.close());
+      await testTarget(target, "test");
+      expect(readdirSync(join(directory, "backups"))).toEqual([]);
+    });
+  },
+);

@@ -46,7 +46,7 @@ export class SshConnection {
     this.#session = session;
     this.#password = password;
     session.client.on("error", (error) => this.#end(`was lost: ${this.quote(error.message)}`));
-    session.client.once("close", () => this.#end("was closed"));
+    session.client.once("end", () => this.close()).once("close", () => this.close());
   }
 
   /**
@@ -135,7 +135,7 @@ export class SshConnection {
    */
   async whileOpen<Result>(answer: Promise<Result>, timeoutMs: number, name: string): Promise<Result> {
     const { promise: interrupted, reject } = Promise.withResolvers<never>();
-    const late = `${name} took longer than ${Math.round(timeoutMs / 1_000)} s`;
+    const late = `${name} took longer than ${Math.ceil(timeoutMs / 1_000)} s`;
     const timer = setTimeout(() => reject(new MeshError("DEADLINE_EXCEEDED", late)), timeoutMs);
     if (this.#closed !== undefined) reject(this.#closed);
     this.#waiting.add(reject);

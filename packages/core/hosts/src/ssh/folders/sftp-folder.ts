@@ -11,8 +11,8 @@ type Callback<Result> = (error: Error | null | undefined, result?: Result) => vo
 /** Status codes of SFTP version 3. It has none for a full disk, which is a plain failure. */
 const NO_SUCH_FILE = 2;
 const FAILURE = 4;
-/** The largest block that every server accepts. */
-const BLOCK_BYTES = 32_768;
+/** ssh2 splits requests above 31,952 bytes and sends the rest later, which servers that cannot seek refuse. */
+const BLOCK_BYTES = 30_720;
 /** Requests that are sent without waiting for an answer, so that latency does not limit the speed. */
 const BLOCKS_IN_FLIGHT = 32;
 const REQUEST_TIMEOUT_MS = 120_000;

@@ -35,20 +35,25 @@ export async function buildClient(directory: string, manifest: Manifest): Promis
   for (const entry of ENTRIES)
     copyTypes(join(clientDirectory, ".types", `${entry}.d.ts`), join(directory, "dist", "types"));
   const { name, version, license, dependencies } = manifest;
-  const filesOf = (entry: string) => ({
-    types: `./dist/types/packages/client/${entry}.d.ts`,
-    default: `./dist/${entry}.js`,
-  });
   const packed = {
     name,
     version,
     license,
     type: "module",
-    exports: { ".": filesOf("index"), "./procedures": filesOf("procedures") },
+    exports: clientExports("."),
     files: ["dist"],
     dependencies: { zod: dependencies["zod"] },
   };
   writeFileSync(join(directory, "package.json"), `${JSON.stringify(packed, null, 2)}\n`);
+}
+
+/** The `exports` of a package.json. @param directory of the built package, relative to that file */
+export function clientExports(directory: string): Record<string, { types: string; default: string }> {
+  const filesOf = (entry: string) => ({
+    types: `${directory}/dist/types/packages/client/${entry}.d.ts`,
+    default: `${directory}/dist/${entry}.js`,
+  });
+  return { ".": filesOf("index"), "./procedures": filesOf("procedures") };
 }
 
 /** Copies a declaration file and all that it refers to in this repository, with references that hold there. */

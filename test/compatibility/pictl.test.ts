@@ -3,7 +3,7 @@ import { run } from "../../packages/cli/src/run.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { loggedInPictl } from "./pictl.ts";
 import { recordings } from "./releases.ts";
-import { startWatchedPeer } from "./watched-peer.ts";
+import { type SentRequest, startWatchedPeer } from "./watched-peer.ts";
 
 describe.each(recordings("pictl.json"))("a command line written for $commit", ({ recorded }) => {
   const cleanup = new Cleanup();
@@ -16,7 +16,14 @@ describe.each(recordings("pictl.json"))("a command line written for $commit", ({
   it.each(recorded.map((command) => [command.run, command] as const))("pictl %s", async (_line, command) => {
     const { exitCode, requests, stdout, stderr } = await pictl(command);
     expect(exitCode, stderr).toBe(command.exitCode);
-    if (command.sends !== undefined) expect(requests).toContainEqual(command.sends);
+    if (command.sends !== undefined) expect(requests).toContainEqual(corrected(command.sends));
     if (command.prints !== undefined) expect(stdout).toBe(command.prints);
   });
 });
+
+/** The release left the fencing token out of a batch of writes, so the node refused every such batch. */
+function corrected(request: SentRequest): SentRequest {
+  if (request.ask !== "POST /api/v1/gpio/batch") return request;
+  const { writes } = request.body as { readonly writes: readonly object[] };
+  return { ...request, body: { writes: writes.map((write) => ({ token: "{lamp-token}", ...write })) } };
+}

@@ -5,7 +5,7 @@ import { userInfo } from "node:os";
 import { join } from "node:path";
 import { commands } from "@pi-controller/cli/commands";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { bundleDirectory } from "../../scripts/processes.ts";
+import { installPackedCli } from "../support/packed-cli.ts";
 import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -18,6 +18,8 @@ afterAll(() => cleanup.run());
 let peers: readonly PeerProcess[];
 let env: NodeJS.ProcessEnv;
 let socketDirectory: string;
+/** The npm package, on Node 20. */
+let program: string;
 
 interface Result {
   readonly code: number;
@@ -32,14 +34,9 @@ function pictl(...args: readonly string[]): Promise<Result> {
 
 function pictlWith(others: NodeJS.ProcessEnv, ...args: readonly string[]): Promise<Result> {
   return new Promise((resolve) => {
-    execFile(
-      join(bundleDirectory, "pictl"),
-      args,
-      { env: { ...env, ...others } },
-      (error, stdout, stderr) => {
-        resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr });
-      },
-    );
+    execFile(program, args, { env: { ...env, ...others } }, (error, stdout, stderr) => {
+      resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr });
+    });
   });
 }
 
@@ -50,6 +47,7 @@ function first(): PeerProcess {
 }
 
 beforeAll(async () => {
+  program = await installPackedCli(cleanup.temporaryDirectory());
   socketDirectory = cleanup.temporaryDirectory();
   peers = await startMesh(cleanup, 2, {
     meshName: "home",
@@ -58,11 +56,10 @@ beforeAll(async () => {
   });
   env = {
     ...process.env,
-    NODE: process.execPath,
     PICTL_CONFIG: join(cleanup.temporaryDirectory(), "config.json"),
     PICTL_PASSWORD: first().access?.password,
   };
-});
+}, 120_000);
 
 describe("pictl", () => {
   it("trusts a mesh only by the fingerprint of its root, and keeps the login for its user alone", async () => {
@@ -92,7 +89,7 @@ describe("pictl", () => {
   it("logs in without a password when somebody approves its code on the page", async () => {
     const file = join(cleanup.temporaryDirectory(), "config.json");
     const url = first().url;
-    const waiting = spawn(join(bundleDirectory, "pictl"), ["login", url, "--browser", "--days", "1"], {
+    const waiting = spawn(program, ["login", url, "--browser", "--days", "1"], {
       env: { ...env, PICTL_CONFIG: file, PICTL_PASSWORD: undefined },
     });
     onTestFinished(() => void waiting.kill("SIGKILL"));
@@ -138,6 +135,24 @@ describe("pictl", () => {
       stderr: "GPIO17 of kitchen is not reserved\n",
     });
     expect((await pictl("__complete", "nodes", "get", "kit")).stdout).toBe("kitchen\n");
+  });
+
+  it("follows the changes of a node's pins without --watch", async () => {
+    await pictl("pins", "write", "kitchen", "GPIO22", "low");
+    const following = spawn(program, ["pins", "changes", "--node", "kitchen", "--id", "kitchen/GPIO22"], {
+      env,
+    });
+    onTestFinished(() => void following.kill("SIGKILL"));
+    let shown = "";
+    following.stdout.on("data", (chunk: Buffer) => {
+      shown += chunk.toString();
+    });
+    const isShown = async () => {
+      for (const level of ["high", "low"]) await pictl("pins", "write", "kitchen", "GPIO22", level);
+      return /kitchen {2}gpio\.state\.changed .*level=high/.test(shown);
+    };
+    await waitFor("a write is shown", isShown, { withinMs: WITHIN_MS });
+    expect((await pictl("pins", "release", "kitchen", "GPIO22")).code).toBe(0);
   });
 
   it("knows users by their names", async () => {
@@ -223,14 +238,14 @@ describe("pictl", () => {
     const uploaded = await pictl("backups", "upload-cluster", "lab", file, "-o", "json");
     const { id } = JSON.parse(uploaded.stdout) as { readonly id: string };
     const line = '"$0" backups download-cluster "$1" > "$2"';
-    execFileSync("sh", ["-c", line, join(bundleDirectory, "pictl"), id, `${file}.copy`], { env });
+    execFileSync("sh", ["-c", line, program, id, `${file}.copy`], { env });
     expect(readFileSync(`${file}.copy`).equals(content)).toBe(true);
     expect((await pictl("backups", "delete", id, "--yes")).code).toBe(0);
     expect(await pictl("backups", "download-cluster", id)).toMatchObject({ stdout: "", code: 5 });
   });
 
   it("follows events as they happen", async () => {
-    const watching = spawn(join(bundleDirectory, "pictl"), ["events", "--watch"], { env });
+    const watching = spawn(program, ["events", "--watch"], { env });
     onTestFinished(() => void watching.kill("SIGKILL"));
     let shown = "";
     watching.stdout.on("data", (chunk: Buffer) => {
@@ -267,7 +282,7 @@ describe("pictl", () => {
       code: 6,
       stderr: expect.stringContaining("K3s is not installed"),
     });
-    const following = spawn(join(bundleDirectory, "pictl"), ["logs", "kitchen", "-f", "--limit", "1"], {
+    const following = spawn(program, ["logs", "kitchen", "-f", "--limit", "1"], {
       env,
     });
     onTestFinished(() => void following.kill("SIGKILL"));

@@ -59,9 +59,14 @@ export function parseCommandLine(argv: readonly string[], fields: readonly Field
       allowNegative: true,
     });
     const given = values as Readonly<Record<string, unknown>>;
+    // With `allowNegative`, parseArgs stores `--no-wait` as `wait: false`, even though the option has that name.
+    const common = Object.keys(commonOptions).map((name) => [
+      name,
+      name === "no-wait" ? given["wait"] === false : given[name],
+    ]);
     return {
       words: positionals,
-      common: Object.fromEntries(Object.keys(commonOptions).map((name) => [name, given[name]])),
+      common: Object.fromEntries(common) as CommonFlags,
       flags: Object.fromEntries(own.map(([flag]) => [flag, given[flag] as (string | boolean)[] | undefined])),
     };
   } catch (error) {

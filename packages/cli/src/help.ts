@@ -1,6 +1,7 @@
+import type { BuiltIn } from "./built-in/definition.ts";
 import { type Command, nounOf, nouns, proceduresOf, verbOf } from "./commands.ts";
 import { type Field, fieldsOf, isNeeded, type ValueType } from "./input/fields.ts";
-import { argumentName } from "./input/read-input.ts";
+import { argumentName, referenceName } from "./input/read-input.ts";
 
 const COMMON = `  --FLAG no             the opposite of a flag that is typed without a value
   -o, --output FORMAT   table, wide, json, yaml or name
@@ -82,25 +83,47 @@ export function procedureHelp(definition: Command): string {
   ].join("\n\n");
 }
 
+export function builtInHelp(name: string, { description, example, flags, summary, usage }: BuiltIn): string {
+  const rows = Object.entries(flags).map(([flag, { help, short, value }]) => {
+    const spelling = `${short === undefined ? "" : `-${short}, `}--${flag} ${value ?? ""}`;
+    return [spelling.trimEnd(), help] as const;
+  });
+  const words = ["Usage: pictl", name, usage, rows.length === 0 ? undefined : "[--FLAG VALUE ...]"];
+  return sections([
+    `${summary}.`,
+    description,
+    words.filter((word) => word !== undefined).join(" "),
+    columns(rows),
+    `Example:\n  pictl ${name} ${example}`.trimEnd(),
+  ]);
+}
+
+function sections(parts: readonly (string | undefined)[]): string {
+  return `${parts.filter((part) => part !== undefined && part !== "").join("\n\n")}\n`;
+}
+
+function columns(rows: readonly (readonly [string, string])[]): string {
+  const width = Math.min(36, Math.max(0, ...rows.map(([left]) => left.length)));
+  return rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right}`.trimEnd()).join("\n");
+}
+
 function flagText(field: Field): string {
   return `--${field.flag}${placeholder(field)}`;
 }
 
-function placeholder({ isRequired, secret, type }: Field): string {
+function placeholder({ isNullable, isRequired, secret, type }: Field): string {
   if (secret === "asked") return "";
   if (type.kind === "switch") return isRequired ? " yes|no" : "";
   if (secret === "file") return " FILE";
-  return ` ${typeText(type)}`;
+  return ` ${typeText(type)}${isNullable && type.kind === "number" ? "|none" : ""}`;
 }
 
 function typeText(type: ValueType): string {
   switch (type.kind) {
     case "number":
       return "N";
-    case "node":
-      return "NODE";
-    case "user":
-      return "USER";
+    case "reference":
+      return referenceName(type.to);
     case "reservation":
       return "NODE/PIN";
     case "pin value":

@@ -30,8 +30,7 @@ describe("a mistyped command", () => {
   it.each([
     ["pins write kitchen GPIO17", "VALUE is missing"],
     ["pins write kitchen GPIO17 hgh", "“hgh” must be high, low, or for PWM"],
-    ["pins write kitchen high", "“kitchen” must be a node and its pin"],
-    ["pins release kitchen", "“kitchen” must be a node and its pin, such as kitchen GPIO17"],
+    ["nodes update kitchen --watch", "--watch is for commands that only read"],
     ["get nods", "There is nothing called “nods”. Choose one of: api-tokens,"],
     ["get", "What do you want to get? Choose one of: api-tokens,"],
     ["--colour", "Unknown option '--colour'"],
@@ -93,6 +92,16 @@ async function listening(server: Server) {
   onTestFinished(async () => void (await stop()));
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, stop };
 }
+
+it.each(["pins write kitchen high", "pins release kitchen"])(
+  "%s is told that the pin is missing",
+  async (typed) => {
+    const { url } = await node(200, { items: [], total: 0, nextCursor: null });
+    const { notes, terminal } = testTerminal();
+    expect(await run(typed.split(" "), { terminal, env: { PICTL_CONFIG: loggedIn(url) } })).toBe(2);
+    expect(notes.join("")).toContain("“kitchen” must be a node and its pin, such as kitchen GPIO17");
+  },
+);
 
 describe("a login", () => {
   it("that is over is to be made anew where it was made", async () => {
@@ -262,6 +271,10 @@ describe("deleting a cluster", () => {
 
   it("lists its volumes when --yes skips the question", async () => {
     expect((await declined("--yes", "running")).shown).toMatch(/default\/photos +pi-a +2\.5 GB +kept/);
+  });
+
+  it("does not follow the operation with --no-wait", async () => {
+    expect((await declined("--yes --no-wait", "running")).queries).toHaveLength(1);
   });
 
   it("lists the volumes that would be deleted before it asks", async () => {

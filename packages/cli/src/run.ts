@@ -1,24 +1,25 @@
 import { clusterChangeSchema } from "@pi-controller/clusters/contract";
-import { type OperationView, operationViewSchema } from "@pi-controller/operations/contract";
 import { type ProcedureDefinition, pathFields } from "@pi-controller/procedures/contract";
 import { MeshError } from "@pi-controller/schema";
 import { callWhole } from "./all-pages.ts";
 import { builtIn } from "./built-in.ts";
 import { type CommandLine, parseCommandLine, wordsOf } from "./command-line.ts";
 import { type Command, findCommand, findNoun, hasVerb, nounOf, verbOf } from "./commands.ts";
+import { complete } from "./completion/complete.ts";
 import { connectTo, isOfConnection, withAdvice } from "./connection/connect.ts";
 import { type Connection, connectionOf } from "./connection/contexts.ts";
 import { exitCodeOf, exitCodes } from "./exit-codes.ts";
 import { downloadFile, uploadFile } from "./file-transfer.ts";
-import { followOperation } from "./follow-operation.ts";
-import { generalHelp, nounHelp, procedureHelp, usageOf } from "./help.ts";
+import { builtInHelp, generalHelp, nounHelp, procedureHelp, usageOf } from "./help.ts";
 import { fieldsOf, type InputFields } from "./input/fields.ts";
 import { readInput } from "./input/read-input.ts";
-import { MeshNames } from "./mesh-names.ts";
+import type { Names } from "./input/read-value.ts";
+import { MeshNames } from "./names/mesh-names.ts";
+import { Reservations } from "./names/reservations.ts";
+import { once } from "./once.ts";
+import { report, volumesOf } from "./outcome/report.ts";
 import { plainText } from "./output/plain-text.ts";
-import { volumesText } from "./output/plan-text.ts";
-import { type Format, formatOf, outputText } from "./output/show.ts";
-import { tables } from "./output/tables.ts";
+import { type Format, formatOf } from "./output/show.ts";
 import { type Environment, processTerminal, type Terminal } from "./terminal.ts";
 import { ArgumentsError, UsageError } from "./usage-error.ts";
 import { watch } from "./watch.ts";
@@ -31,11 +32,24 @@ export async function run(
   const [first] = wordsOf(argv);
   if (first === "help") return run([...argv.filter((text) => text !== first), "--help"], environment);
   try {
+    if (first === "__complete") return await printCompletions(argv.slice(1), environment);
     const own = builtIn(first);
-    return own === undefined ? await runProcedure(argv, environment) : await own(argv, environment);
+    if (first === undefined || own === undefined) return await runProcedure(argv, environment);
+    const args = argv.toSpliced(argv.indexOf(first), 1);
+    if (!args.includes("--help") && !args.includes("-h"))
+      return (await own.run(args, environment)) ?? exitCodes.done;
+    environment.terminal.print(builtInHelp(first, own));
+    return exitCodes.done;
   } catch (error) {
     return tellError(error, environment.terminal);
   }
+}
+
+/** Called by the shells' completion scripts with the words up to the cursor. */
+async function printCompletions(words: readonly string[], environment: Environment): Promise<number> {
+  const candidates = await complete(words, environment);
+  environment.terminal.print(candidates.map((candidate) => `${candidate}\n`).join(""));
+  return exitCodes.done;
 }
 
 async function runProcedure(argv: readonly string[], { env, terminal }: Environment): Promise<number> {
@@ -115,15 +129,24 @@ async function ask(
   procedure: Command,
   { context, env, fields, format, line, terminal }: Invocation,
 ): Promise<number> {
+  const isWatching = line.common.watch === true || procedure.yields === true;
+  if (isWatching && procedure.effect !== "read")
+    throw new UsageError("--watch is for commands that only read");
   const connected = once(async () => {
     const chosen = await context();
     return {
-      client: await connectTo(chosen, { streams: line.common.watch === true }),
+      client: await connectTo(chosen, { streams: isWatching }),
       userName: chosen.userName,
     };
   });
   const typed = { words: findCommand(line.words).words, flags: line.flags, file: line.common.file };
-  const input = await readInput(fields, typed, { terminal, env, names: new MeshNames(connected, terminal) });
+  const names = new MeshNames(async () => (await connected()).client);
+  const reservations = new Reservations({ connected, names, terminal });
+  const ids: Names = {
+    id: (kind, text) => names.id(kind, text),
+    reservation: (text, value) => reservations.find(text, value),
+  };
+  const input = await readInput(fields, typed, { terminal, env, names: ids });
   const preview = async () => {
     if (procedure.output !== clusterChangeSchema) return "";
     return volumesOf(await callWhole((await connected()).client, procedure, { ...input, dryRun: true }));
@@ -133,44 +156,12 @@ async function ask(
     await downloadFile(async () => (await connected()).client, { command: procedure, input }, terminal);
     return exitCodes.done;
   }
-  const call = async () => {
-    const { client } = await connected();
-    if (procedure.maxBytes !== undefined) return uploadFile(client, procedure, input);
-    return callWhole(client, procedure, input);
-  };
-  if (line.common.watch === true || procedure.yields === true)
-    return watch((await connected()).client, { call, format, input, procedure, terminal });
-  const output = await call();
-  const operation = line.common["no-wait"] === true || format !== undefined ? undefined : operationIn(output);
-  if (operation !== undefined) {
-    // Nobody was asked, so nobody has seen the list yet.
-    if (line.common.yes === true) terminal.note(await volumesOf(output));
-    return followOperation((await connected()).client, operation, terminal);
-  }
-  const text = await outputText(procedure, output, { format, columns: terminal.columns });
-  terminal.print(text);
-  const table = tables.get(procedure.name);
-  const note = format === undefined || format === "wide" ? table?.note(output) : null;
-  if (text === "" || note) terminal.note(note ? `${plainText(note)}\n` : nothingText(procedure));
-  return table?.hasFailed(output) === true ? exitCodes.failed : exitCodes.done;
-}
-
-/** Lists the volumes that a change of a cluster affects; empty for any other answer. */
-function volumesOf(output: unknown): Promise<string> {
-  return volumesText(clusterChangeSchema.safeParse(output).data?.volumes ?? []);
-}
-
-function nothingText({ effect, name }: Command): string {
-  if (effect !== "read") return "Done\n";
-  return verbOf(name) === "list" ? `There are no ${nounOf(name)}\n` : "There is nothing\n";
-}
-
-function once<T>(make: () => Promise<T>): () => Promise<T> {
-  let made: Promise<T> | undefined;
-  return () => {
-    made ??= make();
-    return made;
-  };
+  const { client } = await connected();
+  const call = () => (procedure.maxBytes === undefined ? callWhole : uploadFile)(client, procedure, input);
+  if (isWatching) return watch(client, { call, format, input, names, procedure, terminal });
+  const waits = line.common["no-wait"] !== true;
+  const skippedQuestion = line.common.yes === true;
+  return report(procedure, await call(), { client, format, names, skippedQuestion, terminal, waits });
 }
 
 interface Question {
@@ -192,14 +183,6 @@ async function mayGoOn(
   const ids = pathFields(http?.path ?? "").map((field) => String(input[field]));
   terminal.note(`${summary}: ${plainText(words.slice(2).join(" ") || ids.join(" "))}\n${await preview()}`);
   return /^y(es)?$/i.test((await terminal.ask("Go on? [y/N] ")).trim());
-}
-
-/** The operation that was started, if that is what the answer tells of. */
-function operationIn(output: unknown): OperationView | undefined {
-  if (typeof output !== "object" || output === null) return undefined;
-  const { operation = output } = output as { readonly operation?: unknown };
-  const found = operationViewSchema.safeParse(operation).data;
-  return found?.state === "running" || found?.state === "undoing" ? found : undefined;
 }
 
 function tellError(error: unknown, terminal: Terminal): number {

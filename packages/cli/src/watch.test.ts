@@ -6,9 +6,10 @@ import { run } from "./run.ts";
 import { testTerminal } from "./testing/test-terminal.ts";
 import { watch } from "./watch.ts";
 
+const NODE = "12D3KooWBeijxU46Bb9Y4FzMVMUXBYWzeSE8xbMhy2G9Lr2qXzTo";
 const change: GpioChange = {
   type: "gpio.state.changed",
-  node: "node-a",
+  node: NODE,
   reservation: null,
   namespace: null,
   name: null,
@@ -24,7 +25,6 @@ it("tells of changes at pins, one in a line, until the login ends", async () => 
   const { notes, printed, terminal } = testTerminal();
   const asked: unknown[] = [];
   const client = {
-    nodes: { list: async () => ({ items: [{ id: "node-a", name: "pi-a" }], nextCursor: null }) },
     gpio: {
       follow(query: unknown, { onChanges, onInterruption, onStatus }: GpioStreamHandlers) {
         asked.push(query);
@@ -35,14 +35,15 @@ it("tells of changes at pins, one in a line, until the login ends", async () => 
       },
     },
   } as unknown as Client;
-  const watching = { procedure: watchPins, call: async () => null, format: undefined, terminal };
-  const end = watch(client, { ...watching, input: { node: "node-a" } });
+  const names = { forget: () => {}, labels: async () => new Map([[NODE, "pi-a"]]) };
+  const watching = { procedure: watchPins, names, call: async () => null, format: undefined, terminal };
+  const end = watch(client, { ...watching, input: { node: NODE } });
   await expect(end).rejects.toThrow("The login has ended");
   expect(printed).toEqual([
     "2026-01-01T00:00:00.000Z  pi-a  gpio.state.changed  gpio=18 cause=edge level=high kernelTimestampNs=1000\n",
   ]);
   expect(notes).toEqual(["2 changes were left out\n", "pi-a does not answer\n"]);
-  expect(asked).toEqual([{ node: "node-a" }, "closed"]);
+  expect(asked).toEqual([{ node: NODE }, "closed"]);
 });
 
 it("asks for what is followed, and not how", async () => {

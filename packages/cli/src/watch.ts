@@ -5,14 +5,15 @@ import { showLog } from "@pi-controller/logs/contract";
 import { watchPins } from "@pi-controller/pins/contract";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { GpioStreamQuery, MeshEvent } from "@pi-controller/schema";
-import { allPages } from "./all-pages.ts";
 import { interruptible } from "./interruptible.ts";
 import { showLogs } from "./logs/show-logs.ts";
+import type { MeshNames } from "./names/mesh-names.ts";
+import { hasIds, withNames } from "./names/show-names.ts";
 import { eventLine } from "./output/cells.ts";
+import { plainText } from "./output/plain-text.ts";
 import { type Format, outputText } from "./output/show.ts";
 import { patient } from "./patient.ts";
 import type { Terminal } from "./terminal.ts";
-import { UsageError } from "./usage-error.ts";
 
 const EVERY_MS = 2_000;
 
@@ -21,6 +22,7 @@ export interface Watching {
   readonly input: Readonly<Record<string, unknown>>;
   readonly call: () => Promise<unknown>;
   readonly format: Format | undefined;
+  readonly names: Pick<MeshNames, "forget" | "labels">;
   readonly terminal: Terminal;
 }
 
@@ -28,14 +30,9 @@ export interface Watching {
  * Goes on showing what a procedure answers with, until Ctrl-C: events as they happen, all else whenever it has changed.
  *
  * @returns the exit code
- * @throws UsageError for what does not only read
  */
-export function watch(
-  client: Pick<Client, "call" | "events" | "gpio" | "nodes">,
-  watching: Watching,
-): Promise<number> {
-  const { call, format, input, procedure, terminal } = watching;
-  if (procedure.effect !== "read") throw new UsageError("--watch is for commands that only read");
+export function watch(client: Pick<Client, "call" | "events" | "gpio">, watching: Watching): Promise<number> {
+  const { call, format, input, names, procedure, terminal } = watching;
   if (procedure.name === "events.list") return followEvents(client, input, watching);
   if (procedure.name === showLog.name) {
     const { id, ...query } = input;
@@ -46,7 +43,8 @@ export function watch(
   const look = patient(call);
   return interruptible(async (signal) => {
     for (let shown = ""; ; await sleep(EVERY_MS, undefined, { signal })) {
-      const text = await outputText(procedure, await look(), { format, columns: terminal.columns });
+      names.forget();
+      const text = await outputText(procedure, await look(), { format, columns: terminal.columns, names });
       if (text === shown) continue;
       // On a terminal the new state takes the place of the old one.
       if (terminal.columns !== undefined) terminal.print("\u001b[H\u001b[2J");
@@ -56,12 +54,12 @@ export function watch(
   });
 }
 
-async function followEvents(
-  client: Pick<Client, "events" | "nodes">,
+function followEvents(
+  client: Pick<Client, "events">,
   filter: EventFilter,
   watching: Watching,
 ): Promise<number> {
-  const print = await printer(client, watching);
+  const { print, flushed } = printer(watching);
   const { correlationId, node, type } = filter;
   const given = Object.entries({ correlationId, node, type }).filter(([, value]) => value !== undefined);
   return untilInterrupted((onStatus) =>
@@ -71,15 +69,15 @@ async function followEvents(
       onStatus,
       onGap: () => watching.terminal.note("Some events were left out\n"),
     }),
-  );
+  ).finally(flushed);
 }
 
-async function followPins(
-  client: Pick<Client, "gpio" | "nodes">,
+function followPins(
+  client: Pick<Client, "gpio">,
   query: GpioStreamQuery,
   watching: Watching,
 ): Promise<number> {
-  const print = await printer(client, watching);
+  const { print, flushed } = printer(watching);
   const { terminal } = watching;
   return untilInterrupted((onStatus) =>
     client.gpio.follow(query, {
@@ -94,22 +92,40 @@ async function followPins(
         terminal.note(isInterrupted ? `${reason}\n` : "It answers again\n"),
       onStatus,
     }),
-  );
+  ).finally(flushed);
 }
 
 type Happening = Pick<MeshEvent, "node" | "timestamp" | "type">;
 
-/** Prints what happens, each in one line: as people read it, or as JSON. */
-async function printer(
-  client: Pick<Client, "nodes">,
-  { format, terminal }: Pick<Watching, "format" | "terminal">,
-): Promise<(happening: Happening, data: MeshEvent["data"]) => void> {
-  const { items } = await allPages((page) => client.nodes.list(page));
-  const names = new Map(items.map(({ id, name }) => [id, name]));
-  return (happening, data) => {
-    const isText = format === undefined || format === "table" || format === "wide";
-    const line = isText ? eventLine({ ...happening, data }, names) : JSON.stringify(happening);
-    terminal.print(`${line}\n`);
+interface Printer {
+  readonly print: (happening: Happening, data: MeshEvent["data"]) => void;
+  /** Resolves when all lines so far are printed. */
+  readonly flushed: () => Promise<void>;
+}
+
+/** Prints one line for each event, in order: as text with names, or as JSON. */
+function printer({ format, names, terminal }: Watching): Printer {
+  const isText = format === undefined || format === "table" || format === "wide";
+  let queue = Promise.resolve();
+  let fetchedAtMs = performance.now();
+  const named = async (line: string) => {
+    const text = await withNames(line, names);
+    if (!hasIds(text) || performance.now() - fetchedAtMs < EVERY_MS) return text;
+    // A node may have joined since the names were fetched.
+    names.forget();
+    fetchedAtMs = performance.now();
+    return withNames(line, names);
+  };
+  return {
+    print(happening, data) {
+      queue = queue.then(async () => {
+        const line = isText
+          ? plainText(await named(eventLine({ ...happening, data })))
+          : JSON.stringify(happening);
+        return terminal.print(`${line}\n`);
+      });
+    },
+    flushed: () => queue,
   };
 }
 

@@ -1,18 +1,16 @@
-import { callWhole } from "../all-pages.ts";
-import { commonOptions } from "../command-line.ts";
-import { findCommand, findNoun, nouns, proceduresOf, verbOf } from "../commands.ts";
-import { connectTo } from "../connection/connect.ts";
-import { connectionOf } from "../connection/contexts.ts";
-import { type Field, fieldsOf, type ValueType } from "../input/fields.ts";
-import { outputText } from "../output/show.ts";
+import { builtIn, builtInNames } from "../built-in.ts";
+import { commonOptions, parseCommandLine } from "../command-line.ts";
+import { type Command, findCommand, findNoun, hasVerb, nouns, proceduresOf, verbOf } from "../commands.ts";
+import { fieldsOf, type ValueType } from "../input/fields.ts";
+import { isPinOfNode } from "../names/reservations.ts";
+import { formats } from "../output/show.ts";
 import type { Environment } from "../terminal.ts";
-
-const OWN = ["get", "discover", "login", "logout", "contexts", "logs", "doctor", "completion"];
+import { ValueSource } from "./values.ts";
 
 /**
- * What may come next. Names of nodes and other things are asked of the mesh.
+ * The words that may come next. Names of nodes and other objects are fetched from the mesh.
  *
- * @param words typed so far; the last one may be a part
+ * @param words typed so far; the last one may be incomplete
  */
 export async function complete(
   words: readonly string[],
@@ -20,67 +18,74 @@ export async function complete(
 ): Promise<readonly string[]> {
   const typed = words.at(-1) ?? "";
   const before = words.slice(0, -1);
-  const candidates = await candidatesAfter(before, typed.startsWith("-"), env).catch(() => []);
-  return candidates.filter((candidate) => candidate.startsWith(typed));
+  const contextAt = before.indexOf("--context");
+  const values = new ValueSource(env, contextAt < 0 ? undefined : before[contextAt + 1]);
+  // A shell has no place to show an error, such as a mistyped command or an unreachable mesh.
+  const candidates = await candidatesAfter(before, typed.startsWith("-"), values).catch(() => []);
+  return [...new Set(candidates)].filter((candidate) => candidate.startsWith(typed));
 }
 
 async function candidatesAfter(
-  typedBefore: readonly string[],
+  before: readonly string[],
   isFlag: boolean,
-  env: NodeJS.ProcessEnv,
+  values: ValueSource,
 ): Promise<readonly string[]> {
-  if (typedBefore[0] === "doctor" && isFlag) return ["--jumper", "--report", "--context", "--help"];
-  // These take a node, as `pictl nodes logs` and `pictl nodes doctor` do.
-  const before = ["logs", "doctor"].includes(typedBefore[0] ?? "") ? ["nodes", ...typedBefore] : typedBefore;
   const [first, second] = before;
-  if (first === undefined) return [...nouns(), ...OWN];
-  if (second === undefined) {
-    const noun = findNoun(first);
-    return noun === undefined ? nouns() : proceduresOf(noun).map(({ name }) => verbOf(name));
+  const last = before.at(-1);
+  if (first === undefined) return [...nouns(), "get", ...builtInNames()];
+  if (last === "--context") return values.contexts();
+  if (last === "--output" || last === "-o") return formats;
+  const own = builtIn(first);
+  if (own !== undefined) {
+    if (isFlag) return [...Object.keys(own.flags), "help"].map((flag) => `--${flag}`);
+    const flag = own.flags[last?.replace(/^--/, "") ?? ""];
+    if (flag?.value !== undefined) return flag.choices ?? [];
+    return own.complete?.(values) ?? [];
   }
-  const { procedure, words } = findCommand([...before, "…"]);
-  const { flags, positional } = fieldsOf(procedure);
-  const all = [...positional, ...flags];
-  if (isFlag)
-    return [...all.map(({ flag }) => flag), ...Object.keys(commonOptions)].map((flag) => `--${flag}`);
-  const flag = all.find((each) => `--${each.flag}` === before.at(-1));
-  if (flag !== undefined && flag.type.kind !== "switch") return valuesOf(flag, procedure.name, env);
-  const typed = words.filter((word) => !word.startsWith("-")).length - 1;
-  const field = positional[typed] ?? positional.findLast(({ type }) => type.kind === "list");
-  return field === undefined ? [] : valuesOf(field, procedure.name, env);
+  if (second !== undefined)
+    return argumentsOf(findCommand([...before, "…"]).procedure, before, isFlag, values);
+  const noun = findNoun(first);
+  if (noun === undefined) return nouns().filter((each) => hasVerb(each, first));
+  return proceduresOf(noun).map(({ name }) => verbOf(name));
 }
 
-async function valuesOf(
-  { path, type }: Field,
-  procedure: string,
-  env: NodeJS.ProcessEnv,
+async function argumentsOf(
+  command: Command,
+  before: readonly string[],
+  isFlag: boolean,
+  values: ValueSource,
 ): Promise<readonly string[]> {
-  const own = choicesOf(type);
-  if (own !== undefined) return own;
-  const noun = isOfNode(type)
-    ? "nodes"
-    : path[0] === "id"
-      ? procedure.slice(0, procedure.indexOf("."))
-      : undefined;
-  const list =
-    noun === undefined ? undefined : proceduresOf(noun).find(({ name }) => verbOf(name) === "list");
-  if (list === undefined) return [];
-  const client = await connectTo(await connectionOf(env, undefined));
-  const text = await outputText(list, await callWhole(client, list, {}), {
-    format: "name",
-    columns: undefined,
-  });
-  return text.trim().split("\n");
+  const { flags, positional } = fieldsOf(command);
+  const all = [...positional, ...flags];
+  if (isFlag) {
+    const common = Object.keys(commonOptions).filter((flag) => flag !== "watch" || command.effect === "read");
+    return [...all.map(({ flag }) => flag), ...common].map((flag) => `--${flag}`);
+  }
+  const pending = all.find(({ flag }) => `--${flag}` === before.at(-1));
+  if (pending !== undefined && pending.type.kind !== "switch" && pending.secret !== "asked") {
+    return values.of(pending.type);
+  }
+  const line = parseCommandLine(before, all);
+  const words = line.words.slice(2);
+  for (const { type } of positional.filter(({ flag }) => line.flags[flag] === undefined)) {
+    const candidates = await consume(type, words, values);
+    if (candidates !== undefined) return candidates;
+  }
+  return [];
 }
 
-function choicesOf(type: ValueType): readonly string[] | undefined {
-  if (type.kind === "list") return choicesOf(type.of);
-  if (type.kind === "object") return type.fields[0] && choicesOf(type.fields[0].type);
-  if (type.kind === "switch") return ["yes", "no"];
-  return type.kind === "choice" ? type.choices : undefined;
-}
-
-function isOfNode(type: ValueType): boolean {
-  if (type.kind === "list") return isOfNode(type.of);
-  return type.kind === "node" || (type.kind === "object" && type.fields[0]?.type.kind === "node");
+/** Removes one argument from `words`. @returns its candidates instead, if the cursor is in that argument */
+async function consume(
+  type: ValueType,
+  words: string[],
+  values: ValueSource,
+): Promise<readonly string[] | undefined> {
+  const [first] = words;
+  if (first === undefined || type.kind === "list") return values.of(type);
+  if (type.kind === "reservation" && words.length === 1) {
+    const pins = await values.reservedPins(first);
+    if (pins !== undefined) return pins;
+  }
+  words.splice(0, type.kind === "reservation" && isPinOfNode(words) ? 2 : 1);
+  return undefined;
 }

@@ -24,9 +24,11 @@ complete --command pictl --no-files --arguments '(__pictl_complete)'
 `,
 };
 
+export const shells: readonly string[] = Object.keys(scripts);
+
 /** @throws UsageError */
 export function completionScript(shell: string | undefined): string {
   const script = shell === undefined ? undefined : scripts[shell];
   if (script !== undefined) return script;
-  throw new UsageError(`Completion is for ${Object.keys(scripts).join(", ")}: pictl completion bash`);
+  throw new UsageError(`Completion is for ${shells.join(", ")}: pictl completion bash`);
 }

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { request } from "node:https";
 import { buffer } from "node:stream/consumers";
-import { MeshError } from "@pi-controller/schema";
+import { describeNetworkError, MeshError } from "@pi-controller/schema";
 import type { Terminal } from "../terminal.ts";
 import { UsageError } from "../usage-error.ts";
 
@@ -60,8 +60,8 @@ function download(url: URL): Promise<Buffer> {
         reject(new MeshError("UNAVAILABLE", `${url.host} does not answer as a node of Pi-Controller does`));
     });
     asked.once("timeout", () => asked.destroy(new Error("no answer")));
-    asked.once("error", ({ message }) =>
-      reject(new MeshError("UNAVAILABLE", `Cannot reach ${url.host}: ${message}`)),
+    asked.once("error", (error) =>
+      reject(new MeshError("UNAVAILABLE", `Cannot reach ${url.host}: ${describeNetworkError(error)}`)),
     );
     asked.end();
   });

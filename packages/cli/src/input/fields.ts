@@ -8,22 +8,22 @@ import {
   reservationIdSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
+import type { CatalogName } from "../names/catalogs.ts";
+import { referenceOf } from "./references.ts";
 
 /** How what is typed becomes a value. */
 export type ValueType =
   | { readonly kind: "text" | "number" | "switch" }
   | { readonly kind: "choice"; readonly choices: readonly string[] }
-  /** The id of a node; people type its name. */
-  | { readonly kind: "node" }
-  /** The id of a user; people type the name. */
-  | { readonly kind: "user" }
-  /** The id of a reservation; people type node and pin. */
+  /** The id of a node, user or other object; people type its name. */
+  | { readonly kind: "reference"; readonly to: CatalogName }
+  /** The id of a reservation; people type its name, or node and pin. */
   | { readonly kind: "reservation" }
   /** Of the reservation that is typed beside it: known from there. */
   | { readonly kind: "token" }
   /** Typed as `high` or `50%`. */
   | { readonly kind: "pin value" }
-  | { readonly kind: "list"; readonly of: ValueType }
+  | { readonly kind: "list"; readonly of: ValueType; readonly isCommaSeparated?: true }
   /** Typed as `role=door`. */
   | { readonly kind: "entries" }
   /** Typed as `kitchen,role=server`: the first field alone needs no name. */
@@ -38,6 +38,7 @@ export interface Field {
   /** As the procedure declares it. */
   readonly schema: z.ZodType;
   readonly isRequired: boolean;
+  readonly isNullable: boolean;
   /** Never typed where others can read it: asked for on the terminal, or read from a file that the flag names. */
   readonly secret: "asked" | "file" | null;
   readonly help: string;
@@ -55,18 +56,28 @@ const IN_FILE = /privateKey$/;
 /** What a procedure takes, as a command line has it: what is in its path comes first, then all else that it cannot do without. */
 export function fieldsOf(
   procedure: Pick<ProcedureDefinition, "input" | "http" | "yields"> &
-    Partial<Pick<UploadDefinition, "maxBytes">>,
+    Partial<Pick<UploadDefinition, "maxBytes" | "name">>,
 ): InputFields {
   const inPath = pathFields(procedure.http?.path ?? "");
   const { shape } = subjectOf(procedure);
   // Somebody has to say which file is sent, also where the mesh does not care what it is called.
-  const fields = fieldsIn(procedure.maxBytes === undefined ? shape : { fileName: z.string(), ...shape });
+  const fields = fieldsIn(procedure.maxBytes === undefined ? shape : { fileName: z.string(), ...shape }).map(
+    (field) => withReference(field, procedure.name ?? ""),
+  );
   const first = inPath.flatMap((name) => fields.filter(({ path }) => path.length === 1 && path[0] === name));
   const needed = fields.filter((field) => isNeeded(field) && !first.includes(field));
   // Nobody could tell where a list in the middle ends.
   const listAt = needed.findIndex(({ type }) => type.kind === "list");
   const positional = [...first, ...(listAt < 0 ? needed : needed.slice(0, listAt + 1))];
   return { positional, flags: fields.filter((field) => !positional.includes(field)) };
+}
+
+function withReference(field: Field, procedure: string): Field {
+  if (procedure === "pins.changes" && field.flag === "id") {
+    return { ...field, type: { kind: "list", of: { kind: "reservation" }, isCommaSeparated: true } };
+  }
+  const to = referenceOf(procedure, field.flag);
+  return to === undefined ? field : { ...field, type: { kind: "reference", to } };
 }
 
 /** Whether somebody has to type it: what is secret is asked for, and a token is found out. */
@@ -80,7 +91,7 @@ function fieldsIn(
   isInside = false,
 ): readonly Field[] {
   return Object.entries(shape).flatMap(([name, given]): readonly Field[] => {
-    const { schema, isOptional, help } = unwrapped(given as z.ZodType);
+    const { schema, isNullable, isOptional, help } = unwrapped(given as z.ZodType);
     const path = [...above, name];
     if (schema instanceof z.ZodObject && !isInside) return fieldsIn(schema.shape, path);
     return [
@@ -90,6 +101,7 @@ function fieldsIn(
         type: typeOf(schema),
         schema: given as z.ZodType,
         isRequired: !isOptional && above.length === 0,
+        isNullable,
         secret: ASKED.test(name) ? "asked" : IN_FILE.test(name) ? "file" : null,
         help,
       },
@@ -98,9 +110,15 @@ function fieldsIn(
 }
 
 /** Takes away what only says that a value may be missing, or what becomes of it. */
-function unwrapped(given: z.ZodType): { schema: z.ZodType; isOptional: boolean; help: string } {
+function unwrapped(given: z.ZodType): {
+  schema: z.ZodType;
+  isOptional: boolean;
+  isNullable: boolean;
+  help: string;
+} {
   let schema = given;
   let isOptional = false;
+  let isNullable = false;
   let help = "";
   for (;;) {
     help ||= schema.description ?? "";
@@ -114,23 +132,25 @@ function unwrapped(given: z.ZodType): { schema: z.ZodType; isOptional: boolean; 
       isOptional = true;
       schema = schema.unwrap() as z.ZodType;
     } else if (schema instanceof z.ZodNullable) {
+      isNullable = true;
       schema = schema.unwrap() as z.ZodType;
     } else {
-      return { schema, isOptional, help };
+      return { schema, isOptional, isNullable, help };
     }
   }
 }
 
-const knownTypes: ReadonlyMap<z.ZodType, ValueType> = new Map<z.ZodType, ValueType>([
-  [nodeIdSchema, { kind: "node" }],
-  [userIdSchema, { kind: "user" }],
-  [reservationIdSchema, { kind: "reservation" }],
-  [fencingTokenSchema, { kind: "token" }],
-  [gpioValueSchema, { kind: "pin value" }],
+/** By the schema's definition, which `describe()` keeps when it copies a schema. */
+const knownTypes: ReadonlyMap<object, ValueType> = new Map<object, ValueType>([
+  [nodeIdSchema.def, { kind: "reference", to: "node" }],
+  [userIdSchema.def, { kind: "reference", to: "user" }],
+  [reservationIdSchema.def, { kind: "reservation" }],
+  [fencingTokenSchema.def, { kind: "token" }],
+  [gpioValueSchema.def, { kind: "pin value" }],
 ]);
 
 function typeOf(schema: z.ZodType): ValueType {
-  const known = knownTypes.get(schema);
+  const known = knownTypes.get(schema.def);
   if (known !== undefined) return known;
   if (schema instanceof z.ZodBoolean) return { kind: "switch" };
   if (schema instanceof z.ZodNumber) return { kind: "number" };

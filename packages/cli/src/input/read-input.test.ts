@@ -5,11 +5,11 @@ import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
 import * as z from "zod";
 import { parseCommandLine } from "../command-line.ts";
-import type { Names } from "../mesh-names.ts";
 import { testTerminal } from "../testing/test-terminal.ts";
 import { UsageError } from "../usage-error.ts";
 import { fieldsOf } from "./fields.ts";
 import { PASSWORD_VARIABLE, readInput } from "./read-input.ts";
+import type { Names } from "./read-value.ts";
 
 const procedure = {
   input: z.strictObject({
@@ -33,8 +33,7 @@ const { terminal } = testTerminal({
 });
 
 const names: Names = {
-  node: async (name) => `id-of-${name}`,
-  user: async (name) => `id-of-${name}`,
+  id: async (_kind, name) => `id-of-${name}`,
   reservation: async (text) => ({ id: text, token: "1.7" }),
 };
 

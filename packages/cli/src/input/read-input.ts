@@ -1,11 +1,10 @@
 import { readFile } from "node:fs/promises";
 import { decodeTyped } from "@pi-controller/runtime";
-import { type GpioValue, gpioValueSchema, reservationIdSchema } from "@pi-controller/schema";
-import { isPinOfNode, type Names } from "../mesh-names.ts";
+import { isPinOfNode } from "../names/reservations.ts";
 import type { Terminal } from "../terminal.ts";
 import { ArgumentsError, UsageError } from "../usage-error.ts";
 import { type Field, type InputFields, isNeeded } from "./fields.ts";
-import { readGiven, readList, readValue } from "./read-value.ts";
+import { meansNull, type Names, readFields, readList, readValue } from "./read-value.ts";
 
 export interface TypedInput {
   readonly words: readonly string[];
@@ -36,57 +35,37 @@ export async function readInput(
   typed: TypedInput,
   helpers: InputHelpers,
 ): Promise<Fields> {
-  const input = typed.file === undefined ? {} : await readFields(typed.file, fields, helpers.terminal);
+  const inFile = typed.file === undefined ? {} : await fieldsInFile(typed.file, fields, helpers.terminal);
   const texts = typedTexts(fields, typed);
   const all = [...fields.positional, ...fields.flags];
   const isMissing = (field: Field) =>
-    field.isRequired && !texts.has(field) && input[field.path[0] ?? ""] === undefined;
+    field.isRequired && !texts.has(field) && inFile[field.path[0] ?? ""] === undefined;
   const missing = all.find((field) => isNeeded(field) && isMissing(field));
   if (missing !== undefined) {
     const expected = missing.type.kind === "switch" ? ": yes or no" : "";
     throw new ArgumentsError(`${argumentName(missing)} is missing${expected}`);
   }
-  await resolveNames(
-    input,
-    all.filter((field) => !texts.has(field)),
+  const reservation = all.find(({ type }) => type.kind === "reservation");
+  const input = await readFields(
+    inFile,
+    all.filter((field) => !texts.has(field) && field !== reservation),
     helpers.names,
   );
-  const value = all.find(({ type }) => type.kind === "pin value");
-  if (value !== undefined && texts.has(value)) {
-    put(input, value.path, await valueOf(texts.get(value) ?? [], value, helpers));
-  }
   for (const field of all) {
     const given = texts.get(field);
     if (field.secret === "asked") {
       if (given !== undefined || isMissing(field)) put(input, field.path, await askFor(field, helpers));
-    } else if (given === undefined || field === value) {
-      continue;
-    } else if (field.secret === "file") {
-      put(input, field.path, await readText(String(given[0]), helpers.terminal));
-    } else if (field.type.kind === "reservation") {
-      const wanted = value && pinValueIn(input, value);
-      const { id, mode, token } = await helpers.names.reservation(pinOf(given), wanted);
-      // "off" has to work on a pin that was switched on with a duty cycle.
-      if (value !== undefined && wanted !== undefined && "level" in wanted && mode?.kind === "pwm") {
-        put(input, value.path, { dutyCycle: wanted.level === "high" ? 1 : 0 });
-      }
-      // The user would have to look it up.
-      if (token !== null) input["token"] ??= token;
-      put(input, field.path, id);
-    } else {
+    } else if (given !== undefined) {
       put(input, field.path, await valueOf(given, field, helpers));
     }
   }
-  return input;
-}
-
-/** In a file, too, people call things by their names. */
-async function resolveNames(input: Fields, fields: readonly Field[], names: Names): Promise<void> {
-  for (const { path, type } of fields) {
-    const [name = "", ...below] = path;
-    if (below.length === 0 && input[name] !== undefined)
-      input[name] = await readGiven(input[name], type, names);
-  }
+  if (reservation === undefined) return input;
+  // Last, because it may reserve the pin: everything else has been read without an error by now.
+  return readFields(
+    input,
+    all.filter((field) => field === reservation || field.type.kind === "token"),
+    helpers.names,
+  );
 }
 
 type Texts = readonly (string | boolean)[];
@@ -108,28 +87,25 @@ function wordsFor({ type }: Field, words: string[]): Texts {
   return words.splice(0, type.kind === "reservation" && isPinOfNode(words) ? 2 : 1);
 }
 
-/** @returns the id of a reservation, or `NODE/PIN` */
-function pinOf(given: Texts): string {
-  const text = given.join("/");
-  if (text.includes("/") || reservationIdSchema.safeParse(text).success) return text;
-  throw new ArgumentsError(`“${text}” must be a node and its pin, such as kitchen GPIO17`);
-}
-
-function pinValueIn(input: Fields, { path }: Field): GpioValue | undefined {
-  return gpioValueSchema.safeParse(input[path[0] ?? ""]).data;
+/** The placeholder for an object's name in the help, such as `API-TOKEN`. */
+export function referenceName(kind: string): string {
+  return kind.toUpperCase().replaceAll(" ", "-");
 }
 
 /** What an argument without a flag is called in help and errors. */
 export function argumentName({ flag, type }: Field): string {
-  if (type.kind === "node") return "NODE";
-  if (type.kind === "user") return "USER";
+  if (type.kind === "reference" && ["id", "user-id"].includes(flag)) return referenceName(type.to);
   if (type.kind === "reservation") return "NODE PIN";
   return type.kind === "list" ? `${flag.replace(/s$/, "").toUpperCase()}...` : flag.toUpperCase();
 }
 
-function valueOf(given: Texts, { type }: Field, { names }: InputHelpers) {
+function valueOf(given: Texts, field: Field, { names, terminal }: InputHelpers) {
+  const { secret, type } = field;
   const texts = given.map(String);
-  if (type.kind === "list") return readList(texts, type.of, names);
+  if (secret === "file") return readText(texts[0] ?? "", terminal);
+  if (meansNull(texts.at(-1) ?? "", field)) return null;
+  if (type.kind === "reservation") return texts.join("/");
+  if (type.kind === "list") return readList(texts, type, names);
   if (type.kind === "entries") return readEntries(texts, names);
   return readValue(texts.at(-1) ?? "", type, names);
 }
@@ -163,7 +139,7 @@ function put(input: Fields, path: readonly string[], value: unknown): void {
   input[name] = inner;
 }
 
-async function readFields(
+async function fieldsInFile(
   file: string,
   { positional, flags }: InputFields,
   terminal: Terminal,

@@ -1,8 +1,25 @@
-import { type GpioValue, pinValueOf } from "@pi-controller/schema";
-import type { Names } from "../mesh-names.ts";
+import { type GpioValue, gpioValueSchema, pinValueOf } from "@pi-controller/schema";
+import type { CatalogName } from "../names/catalogs.ts";
+import type { Reservation } from "../names/reservations.ts";
 import { yesOrNo } from "../switches.ts";
 import { UsageError } from "../usage-error.ts";
-import type { ValueType } from "./fields.ts";
+import type { Field, ValueType } from "./fields.ts";
+
+/** Port: finds the ids of the objects that people name. */
+export interface Names {
+  /** @throws MeshError */
+  id(kind: CatalogName, text: string): Promise<string>;
+  /** @param value about to be written; the pin is reserved first if the user does not hold it. @throws MeshError */
+  reservation(text: string, value?: GpioValue): Promise<Reservation>;
+}
+
+const NULL_WORDS = /^(?:never|none|null|off)$/i;
+
+/** Whether `text` clears a field: `never` for a number, or an empty text where the field cannot be empty. */
+export function meansNull(text: string, { isNullable, schema, type }: Field): boolean {
+  if (!isNullable) return false;
+  return type.kind === "text" ? text === "" && !schema.safeParse("").success : NULL_WORDS.test(text);
+}
 
 /**
  * Makes a value of what was typed. What cannot be one is passed on as it is: the schema then says what was expected.
@@ -16,33 +33,40 @@ export async function readValue(text: string, type: ValueType, names: Names): Pr
     case "choice":
       return text;
     case "number":
-      return /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text;
+      return /^(?:-?\d+(?:\.\d+)?|0x[\da-f]+)$/i.test(text) ? Number(text) : text;
     case "switch":
       return yesOrNo(text) ?? text;
-    case "node":
-      return names.node(text);
-    case "user":
-      return names.user(text);
+    case "reference":
+      return names.id(type.to, text);
     case "reservation":
       return (await names.reservation(text)).id;
     case "pin value":
       return readPinValue(text);
     case "list":
-      return readList([text], type.of, names);
+      return readList([text], type, names);
     case "entries":
       return Object.fromEntries([split(text)]);
-    case "object": {
-      const [first = "", ...others] = text.split(",");
-      const [key] = type.fields;
-      const entries = [[key?.flag ?? "", first] as const, ...others.map((entry) => split(entry))];
-      const values = entries.map(async ([name, value]) => {
-        const field = type.fields.find(({ flag }) => flag === name);
-        if (field === undefined) throw new UsageError(`“${text}”: there is no “${name}”`);
-        return [field.path.at(-1) ?? "", await readValue(value, field.type, names)] as const;
-      });
-      return Object.fromEntries(await Promise.all(values));
-    }
+    case "object":
+      return readGiven(splitObject(text, type.fields), type, names);
   }
+}
+
+/** Splits `kitchen,role=server` into fields. A part without `=` continues a list or a PWM value, as in `bytes=1,2`. */
+function splitObject(text: string, fields: readonly Field[]): Record<string, string> {
+  const texts = new Map<Field, string>();
+  let [field] = fields;
+  for (const [index, part] of text.split(",").entries()) {
+    const continues = index === 0 || field?.type.kind === "list" || field?.type.kind === "pin value";
+    if (field !== undefined && continues && !part.includes("=")) {
+      texts.set(field, index === 0 ? part : `${texts.get(field)},${part}`);
+      continue;
+    }
+    const [name, value] = split(part);
+    field = fields.find(({ flag, path }) => flag === name || path.at(-1) === name);
+    if (field === undefined) throw new UsageError(`“${text}”: there is no “${name}”`);
+    texts.set(field, value);
+  }
+  return Object.fromEntries([...texts].map(([{ path }, value]) => [path.at(-1) ?? "", value]));
 }
 
 /** A value of a file: as `readValue` where it is text that was meant to be typed, else as it is. */
@@ -52,23 +76,47 @@ export async function readGiven(value: unknown, type: ValueType, names: Names): 
     return Promise.all(value.map((item) => readGiven(item, type.of, names)));
   }
   if (type.kind !== "object" || typeof value !== "object" || value === null) return value;
-  const entries = Object.entries(value).map(async ([name, item]) => {
-    const field = type.fields.find(({ path }) => path.at(-1) === name);
-    return [name, field === undefined ? item : await readGiven(item, field.type, names)] as const;
-  });
-  return Object.fromEntries(await Promise.all(entries));
+  return readFields(value as Record<string, unknown>, type.fields, names);
+}
+
+/** Reads the top-level fields of an object. A reservation supplies its fencing token, which the user would have to look up. */
+export async function readFields(
+  given: Readonly<Record<string, unknown>>,
+  fields: readonly Field[],
+  names: Names,
+): Promise<Record<string, unknown>> {
+  const values = { ...given };
+  const present = fields.filter(({ path: [name = "", below] }) => below === undefined && name in given);
+  const keyOf = ({ path }: Field): string => path[0] ?? "";
+  for (const field of present.filter(({ type }) => type.kind !== "reservation")) {
+    const value = given[keyOf(field)];
+    const isNull = typeof value === "string" && meansNull(value, field);
+    values[keyOf(field)] = isNull ? null : await readGiven(value, field.type, names);
+  }
+  const reservation = present.find(({ type }) => type.kind === "reservation");
+  const text = reservation && given[keyOf(reservation)];
+  if (reservation === undefined || typeof text !== "string") return values;
+  const needsToken = fields.some(({ type }) => type.kind === "token") && values["token"] === undefined;
+  const wanted = gpioValueSchema.safeParse(values["value"]).data;
+  const { id, mode, token } = await names.reservation(text, wanted);
+  // "off" has to work on a pin that was switched on with a duty cycle.
+  if (wanted !== undefined && "level" in wanted && mode?.kind === "pwm") {
+    values["value"] = { dutyCycle: wanted.level === "high" ? 1 : 0 };
+  }
+  return { ...values, [keyOf(reservation)]: id, ...(needsToken && token !== null ? { token } : {}) };
 }
 
 /** A list may be typed with commas, or in several arguments. */
 export async function readList(
   texts: readonly string[],
-  of: ValueType,
+  { isCommaSeparated, of }: Extract<ValueType, { kind: "list" }>,
   names: Names,
-): Promise<readonly unknown[]> {
-  // Of objects, the comma separates the fields.
+): Promise<readonly unknown[] | string> {
+  // In an object, the comma separates the fields.
   const items =
     of.kind === "object" ? texts : texts.flatMap((text) => text.split(",").filter((item) => item !== ""));
-  return Promise.all(items.map((item) => readValue(item, of, names)));
+  const values = await Promise.all(items.map((item) => readValue(item, of, names)));
+  return isCommaSeparated === true ? values.join(",") : values;
 }
 
 function readPinValue(text: string): GpioValue {

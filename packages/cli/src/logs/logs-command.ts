@@ -1,49 +1,48 @@
 import { logLevels, logSources } from "@pi-controller/logs/contract";
 import { allPages } from "../all-pages.ts";
-import { parseWords } from "../command-line.ts";
+import { type BuiltIn, contextFlag, readArguments } from "../built-in/definition.ts";
 import { withMesh } from "../connection/connect.ts";
-import { MeshNames } from "../mesh-names.ts";
+import { MeshNames } from "../names/mesh-names.ts";
 import { formatOf } from "../output/show.ts";
 import type { Environment } from "../terminal.ts";
 import { UsageError } from "../usage-error.ts";
 import { showLogs } from "./show-logs.ts";
 
-export const LOGS_HELP = `Show the logs of nodes, of all that are there when NODE is left out.
-
-Usage: pictl logs [NODE ...] [--FLAG VALUE ...]
-
-  -f, --follow               go on with what comes; -w, --watch is the same
-  --source ${logSources.join("|")}          whose log: that of Pi-Controller itself, or of K3s
-  --level ${logLevels.join("|")}   leave out what matters less
-  --since TIME               a time, or an age such as 10m
-  --search TEXT              only lines with this text, in any case
-  --limit N                  the newest so many; 200 when left out
-  -o, --output json          a line of JSON for each entry
-  --context NAME             another mesh than the current one
-`;
-
-const options = {
-  follow: { type: "boolean", short: "f" },
-  watch: { type: "boolean", short: "w" },
-  source: { type: "string" },
-  level: { type: "string" },
-  since: { type: "string" },
-  search: { type: "string" },
-  limit: { type: "string" },
-  output: { type: "string", short: "o" },
-  context: { type: "string" },
+const flags = {
+  follow: { short: "f", help: "Keep showing new lines" },
+  watch: { short: "w", help: "The same as --follow" },
+  source: {
+    value: logSources.join("|"),
+    choices: logSources,
+    help: "The log of Pi-Controller itself, or of K3s",
+  },
+  level: { value: logLevels.join("|"), choices: logLevels, help: "Only this level and higher ones" },
+  since: { value: "TIME", help: "Only lines after this time, or newer than a duration such as 10m" },
+  search: { value: "TEXT", help: "Only lines with this text, ignoring case" },
+  limit: { value: "N", help: "The number of most recent lines (default 200)" },
+  output: { value: "json", short: "o", help: "Print one line of JSON for each entry" },
+  context: contextFlag,
 } as const;
 
-/** `pictl logs`: as `pictl nodes logs`, of several nodes together. */
-export function logsCommand(args: readonly string[], { env, terminal }: Environment): Promise<number> {
-  const { positionals: names, values } = parseWords(args, options);
+/** Like `pictl nodes logs`, for several nodes together. */
+export const logsCommand: BuiltIn = {
+  summary: "Show the logs of some or all nodes",
+  usage: "[NODE ...]",
+  flags,
+  example: "kitchen --since 10m --level warn -f",
+  complete: (values) => values.names("node"),
+  run: logs,
+};
+
+function logs(args: readonly string[], { env, terminal }: Environment): Promise<number> {
+  const { values, words: names } = readArguments(args, flags, Number.POSITIVE_INFINITY);
   const { context, follow = false, limit, output, watch = false, ...filter } = values;
   const format = formatOf(output);
   if (limit !== undefined && !/^\d+$/.test(limit)) throw new UsageError("--limit must be a whole number");
   return withMesh(env, context, async (client) => {
     const { items } = await allPages((page) => client.nodes.list(page));
-    const known = new MeshNames(async () => ({ client, userName: "" }), terminal);
-    const ids = await Promise.all(names.map((name) => known.node(name)));
+    const known = new MeshNames(async () => client);
+    const ids = await Promise.all(names.map((name) => known.id("node", name)));
     const nodes = items.filter(({ id, kind, membership }) =>
       names.length > 0 ? ids.includes(id) : kind === "peer" && membership.state === "alive",
     );

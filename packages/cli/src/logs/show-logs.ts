@@ -59,7 +59,7 @@ export async function showLogs(
   }
   print(first.entries.slice(-(query.limit ?? DEFAULT_ENTRIES)));
   if (first.entries.length === 0) terminal.note("Nothing was written that matches\n");
-  if (!isFollowed) return exitCodes.done;
+  if (!isFollowed) return first.error === undefined ? exitCodes.done : exitCodes.failed;
   const { since: _, ...filter } = query;
   return interruptible(async (signal) => {
     for (;;) {

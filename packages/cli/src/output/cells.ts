@@ -1,5 +1,4 @@
-import type { MeshEvent, NodeId } from "@pi-controller/schema";
-import { plainText } from "./plain-text.ts";
+import type { MeshEvent } from "@pi-controller/schema";
 
 const UNITS = [
   ["d", 86_400],
@@ -15,12 +14,13 @@ export function ageText(timestamp: string | null, nowMs = Date.now()): string {
   return `${Math.floor(seconds / size)}${unit}`;
 }
 
-/** An event in one line. @param names of nodes by their ids */
-export function eventLine(
-  { data, node, timestamp, type }: Pick<MeshEvent, "data" | "node" | "timestamp" | "type">,
-  names: ReadonlyMap<NodeId, string>,
-): string {
-  return plainText([timestamp, names.get(node) ?? node, type, dataText(data)].join("  "));
+export function eventLine({
+  data,
+  node,
+  timestamp,
+  type,
+}: Pick<MeshEvent, "data" | "node" | "timestamp" | "type">): string {
+  return [timestamp, node, type, dataText(data)].join("  ");
 }
 
 export function dataText(data: MeshEvent["data"]): string {

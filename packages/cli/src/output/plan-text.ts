@@ -37,9 +37,7 @@ export async function planText(
       .join(""),
     await volumesText(volumes),
     stepLines(operation),
-    canStart
-      ? "Nothing has been changed: leave out --dry-run to start.\n"
-      : "This cannot start yet: see the problems above.\n",
+    canStart ? "Nothing has been changed: leave out --dry-run to start.\n" : "",
   ];
   return parts.filter((part) => part !== "").join("\n");
 }

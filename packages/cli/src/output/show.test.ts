@@ -46,7 +46,7 @@ describe("an output", () => {
     const items = [{ ...saved, id: "1", by: null }];
     const clusters = [{ ...saved, id: "2", cluster: "lab" }];
     const show = (found: object, format?: "name") =>
-      outputText(listBackups, found, { format, columns: undefined });
+      outputText(listBackups, { targets: [], lostNodes: [], ...found }, { format, columns: undefined });
     const ofClusters = "ID  AGE  TRIAL   CLUSTER  COPIES  PROBLEM\n2   0s   passed  lab      2       -\n";
     expect(await show({ items, clusters })).toBe(
       `ID  AGE  TRIAL   BY        COPIES  PROBLEM\n1   0s   passed  schedule  2       -\n\n${ofClusters}`,

@@ -1,8 +1,11 @@
 import { clusterChangeSchema } from "@pi-controller/clusters/contract";
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
+import { type Entry, labelOf } from "../names/catalogs.ts";
+import { type Labels, namer, withNamedFields } from "../names/show-names.ts";
 import type { Terminal } from "../terminal.ts";
 import { UsageError } from "../usage-error.ts";
+import { plainText } from "./plain-text.ts";
 import { operationPlanText, planText } from "./plan-text.ts";
 import { type Column, tableText } from "./table.ts";
 import { tables } from "./tables.ts";
@@ -19,11 +22,19 @@ export function formatOf(text: string | undefined): Format | undefined {
   throw new UsageError(`-o must be one of ${formats.join(", ")}, not “${text}”`);
 }
 
+interface Showing extends Pick<Terminal, "columns"> {
+  readonly format: Format | undefined;
+  /** Without it, ids are shown as they are. */
+  readonly names?: Labels;
+}
+
+const noNames: Labels = { labels: async () => new Map() };
+
 /** The output of a procedure as text: a table where there are rows, text as it is, all else as YAML. */
 export async function outputText(
   { name }: Pick<ProcedureDefinition, "name">,
   output: unknown,
-  { format, columns: width }: { readonly format: Format | undefined } & Pick<Terminal, "columns">,
+  { format, columns: width, names = noNames }: Showing,
 ): Promise<string> {
   if (output === null) return "";
   if (format === "json") return `${JSON.stringify(output, null, 2)}\n`;
@@ -33,23 +44,38 @@ export async function outputText(
   const planned = format === undefined ? operationViewSchema.safeParse(output).data : undefined;
   if (planned?.state === "planned") return operationPlanText(planned);
   const rows = rowsOf(name, output);
-  if (format === "name") return (rows ?? [output]).map((row) => `${nameOf(row)}\n`).join("");
+  if (format === "name") return namesText(rows ?? [output]);
   if (format === "yaml" || rows === undefined) {
     const { default: yaml } = await import("yaml");
-    return yaml.stringify(output);
+    return yaml.stringify(format === "yaml" ? output : await withNamedFields(output, names));
   }
-  const { columns, next } = tables.get(name) ?? {};
-  const parts = [
-    { rows, columns },
-    ...(next === undefined ? [] : [{ rows: next.rows(output), columns: next.columns }]),
-  ].filter((part) => part.rows.length > 0);
-  const texts = parts.map((part) => {
-    const shown = (part.columns ?? ownColumns(part.rows)).filter(
-      ({ isWide }) => format === "wide" || isWide === undefined,
-    );
-    return tableText(part.rows as readonly never[], shown, format === "wide" ? undefined : width);
-  });
+  const { columns, more = [] } = tables.get(name) ?? {};
+  const parts = [{ rows, columns }, ...more.map((table) => ({ ...table, rows: table.rows(output) ?? [] }))];
+  const texts = parts
+    .filter((part) => part.rows.length > 0)
+    .map(async (part) => {
+      const all = (part.columns ?? ownColumns(part.rows)) as readonly Column<unknown>[];
+      const shown = all.filter(({ isWide }) => format === "wide" || isWide === undefined);
+      return tableText(
+        part.rows,
+        await namedColumns(shown, part.rows, names),
+        format === "wide" ? undefined : width,
+      );
+    });
   return (await Promise.all(texts)).join("\n");
+}
+
+/** The same columns with names instead of ids, except in the column that is meant to show the id. */
+async function namedColumns<Row>(
+  columns: readonly Column<Row>[],
+  rows: readonly Row[],
+  names: Labels,
+): Promise<readonly Column<Row>[]> {
+  const others = columns.filter(({ title }) => title.toLowerCase() !== "id");
+  const rename = await namer(rows.flatMap((row) => others.map(({ of }) => of(row))).join(" "), names);
+  return columns.map((column) =>
+    others.includes(column) ? { ...column, of: (row) => rename(String(column.of(row) ?? "")) } : column,
+  );
 }
 
 function rowsOf(name: string, output: unknown): readonly unknown[] | undefined {
@@ -73,7 +99,13 @@ function textOf(value: unknown): string | null {
   return ["string", "number", "boolean"].includes(typeof value) ? String(value) : null;
 }
 
-function nameOf(row: unknown): string {
-  const { name, id } = row as { readonly name?: unknown; readonly id?: unknown };
-  return String(name ?? id ?? Object.values(row as Fields)[0]);
+/** One line for each object, which commands accept as an argument. */
+function namesText(rows: readonly unknown[]): string {
+  const entries = rows.map((row): Entry => {
+    if (typeof row === "string") return { id: row };
+    const { fingerprint, id = fingerprint, name } = row as Partial<Entry & { fingerprint: string }>;
+    return { id: String(id ?? name ?? Object.values(row as Fields)[0]), name };
+  });
+  const labels = new Set(entries.map((entry) => labelOf(entry, entries)));
+  return [...labels].map((label) => `${plainText(label)}\n`).join("");
 }

@@ -1,6 +1,23 @@
-import { listAuditRecords, listPendingNodes, listUsers } from "@pi-controller/access/contract";
+import {
+  listApiTokens,
+  listAuditRecords,
+  listCertificates,
+  listClientCertificates,
+  listJoinTokens,
+  listPendingNodes,
+  listSessions,
+  listUsers,
+  renewCertificate,
+} from "@pi-controller/access/contract";
 import { listBackups } from "@pi-controller/backups/contract";
-import { listClusterNodes, listClusters, listReleases } from "@pi-controller/clusters/contract";
+import {
+  downloadRelease,
+  importRelease,
+  listClusterNodes,
+  listClusters,
+  listReleases,
+  type ReleaseTransfer,
+} from "@pi-controller/clusters/contract";
 import {
   confirmFirewall,
   listFirewalls,
@@ -12,16 +29,28 @@ import { logFieldsText, showLog } from "@pi-controller/logs/contract";
 import {
   type Check,
   diagnoseNode,
-  hasFailedCheck,
   headerInterfaces,
   setInterface,
   showInterfaces,
   testPins,
 } from "@pi-controller/machine/contract";
 import { getMeshAddress, setMeshAddress } from "@pi-controller/mesh-address/contract";
-import { listEvents, listNodes } from "@pi-controller/nodes/contract";
+import { getNodeMetrics, getNodeWear, listEvents, listNodes } from "@pi-controller/nodes/contract";
 import { listOperations } from "@pi-controller/operations/contract";
-import { listReservations, reservePin, showPins, writePin } from "@pi-controller/pins/contract";
+import {
+  clearStop,
+  clearStopOfAll,
+  getReservation,
+  listReservations,
+  listStops,
+  reservePin,
+  scanI2c,
+  showPins,
+  stopAllPins,
+  stopPins,
+  transferPin,
+  writePin,
+} from "@pi-controller/pins/contract";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { GpioView, Observed } from "@pi-controller/schema";
 import { listSystems, listUpgrades } from "@pi-controller/upgrades/contract";
@@ -30,14 +59,14 @@ import { ageText, dataText } from "./cells.ts";
 import type { Column } from "./table.ts";
 
 export interface Table {
-  readonly rows: (output: unknown) => readonly unknown[];
+  readonly rows: (output: unknown) => readonly unknown[] | undefined;
   readonly columns: readonly Column<never>[];
-  /** Of a change of several nodes: whether one of them did not do it. */
-  readonly hasFailed: (output: unknown) => boolean;
+  /** The ids of the nodes whose hardware is shown, so that a simulated board can be pointed out. */
+  readonly boards: (output: unknown) => readonly string[];
   /** What people should know beside the rows. */
   readonly note: (output: unknown) => string | null;
-  /** Other things that the output has; they follow as a table of their own. */
-  readonly next: Pick<Table, "rows" | "columns"> | undefined;
+  /** Other things that the output has; each kind follows as a table of its own. */
+  readonly more: readonly Pick<Table, "rows" | "columns">[];
 }
 
 const reservationColumns: readonly Column<GpioView>[] = [
@@ -53,10 +82,17 @@ const reservationColumns: readonly Column<GpioView>[] = [
   {
     title: "Ends in",
     of: ({ remainingMs, ttlMs }) =>
-      ttlMs === null ? "-" : remainingMs === null ? "unknown" : `${Math.ceil(remainingMs / 1_000)}s`,
+      ttlMs === null ? "never" : remainingMs === null ? "unknown" : `${Math.ceil(remainingMs / 1_000)}s`,
   },
   { title: "Id", isWide: true, of: ({ id }) => id },
   { title: "Token", isWide: true, of: ({ token }) => token },
+];
+
+const transferColumns: readonly Column<ReleaseTransfer>[] = [
+  { title: "Version", of: ({ version }) => version },
+  { title: "File", of: ({ fileName }) => fileName },
+  { title: "Transfer", of: ({ state }) => state },
+  { title: "Problem", of: ({ reason }) => reason },
 ];
 
 const checkColumns: readonly Column<Check>[] = [
@@ -93,7 +129,7 @@ export const tables: ReadonlyMap<string, Table> = new Map([
   table(listNodes, ({ items }) => items, [
     { title: "Name", of: ({ name }) => name },
     { title: "State", of: ({ kind, membership }) => (kind === "manual" ? "no peer" : membership.state) },
-    { title: "Model", of: ({ board }) => board?.family },
+    { title: "Model", of: ({ board }) => board && marked(board.family, board.simulated) },
     { title: "Temperature", of: ({ metrics }) => measured(metrics.value?.temperatureCelsius, "°C") },
     { title: "CPU", of: ({ metrics }) => share(metrics.value?.cpuUsage) },
     {
@@ -113,7 +149,7 @@ export const tables: ReadonlyMap<string, Table> = new Map([
   table(listEvents, ({ items }) => items.toReversed(), [
     { title: "Time", of: ({ timestamp }) => timestamp },
     { title: "Event", of: ({ type }) => type },
-    { title: "Node", isWide: true, of: ({ node }) => node },
+    { title: "Node", of: ({ node }) => node },
     { title: "What", of: ({ data }) => dataText(data) },
   ]),
   table(showLog, ({ items }) => items, [
@@ -139,26 +175,108 @@ export const tables: ReadonlyMap<string, Table> = new Map([
     ),
   ),
   table(diagnoseNode, ({ checks }) => checks, checkColumns, {
-    hasFailed: ({ checks }) => hasFailedCheck(checks),
     note: checksNote,
   }),
   table(testPins, ({ checks }) => checks, checkColumns, {
-    hasFailed: ({ checks }) => hasFailedCheck(checks),
     note: checksNote,
   }),
-  table(listReservations, ({ items }) => items, reservationColumns),
-  table(reservePin, (reservation) => [reservation], reservationColumns),
-  table(writePin, (reservation) => [reservation], reservationColumns),
-  table(showPins, ({ header }) => header, [
-    { title: "Place", of: ({ position }) => position },
-    { title: "Pin", of: ({ gpio, kind }) => (gpio === null ? kind : `GPIO${gpio}`) },
-    { title: "Functions", of: ({ functions }) => functions.map(({ name }) => name).join(" ") },
-    { title: "At power-up", isWide: true, of: ({ powerUpPull }) => powerUpPull },
+  table(listReservations, ({ items }) => items, reservationColumns, {
+    boards: ({ items }) => items.map(({ node }) => node),
+  }),
+  ...[reservePin, writePin, transferPin].map((command) =>
+    table(command, (reservation) => [reservation], reservationColumns, { boards: ({ node }) => [node] }),
+  ),
+  ...[getNodeMetrics, getNodeWear, getReservation].map(
+    (command: ProcedureDefinition<z.ZodObject, z.ZodType<{ node: string }>>) =>
+      table(command, undefined, [], { boards: ({ node }) => [node] }),
+  ),
+  table(
+    scanI2c,
+    ({ addresses, bus }) =>
+      addresses.map((address) => `i2c-${bus}:0x${address.toString(16).padStart(2, "0")}`),
+    [{ title: "Device", of: (device) => device }],
     {
-      title: "In use",
-      of: ({ bus, reservation, reservedFor }) => bus ?? reservedFor ?? (reservation && "reserved"),
+      boards: ({ node }) => [node],
+      note: ({ addresses }) => (addresses.length === 0 ? "No device answered" : null),
     },
+  ),
+  ...[listStops, stopPins, stopAllPins, clearStop, clearStopOfAll].map((command) =>
+    table(
+      command,
+      ({ mesh, nodes }) => [
+        ...mesh.map((stop) => ({ ...stop, where: "(all)" })),
+        ...nodes.flatMap(({ nodeName, stops }) => stops.map((stop) => ({ ...stop, where: nodeName }))),
+      ],
+      [
+        { title: "Node", of: ({ where }) => where },
+        { title: "Cause", of: ({ cause }) => cause },
+        { title: "By", of: ({ by }) => by },
+        { title: "Age", of: ({ since }) => ageText(since) },
+        { title: "Reason", of: ({ reason }) => reason },
+      ],
+    ),
+  ),
+  table(
+    showPins,
+    ({ header }) => header,
+    [
+      { title: "Place", of: ({ position }) => position },
+      { title: "Pin", of: ({ gpio, kind }) => (gpio === null ? kind : `GPIO${gpio}`) },
+      { title: "Functions", of: ({ functions }) => functions.map(({ name }) => name).join(" ") },
+      { title: "At power-up", isWide: true, of: ({ powerUpPull }) => powerUpPull },
+      {
+        title: "In use",
+        of: ({ bus, reservation, reservedFor }) => bus ?? reservedFor ?? (reservation && "reserved"),
+      },
+    ],
+    { boards: ({ node }) => [node] },
+  ),
+  table(listApiTokens, ({ items }) => items, [
+    { title: "Name", of: ({ name }) => name },
+    { title: "User", of: ({ userName }) => userName },
+    { title: "State", of: ({ state }) => state },
+    { title: "Expires", of: ({ expiresAt }) => expiresAt },
+    { title: "Id", of: ({ id }) => id },
   ]),
+  table(listJoinTokens, ({ items }) => items, [
+    { title: "Label", of: ({ label }) => label },
+    { title: "By", of: ({ createdBy }) => createdBy },
+    { title: "State", of: ({ state }) => state },
+    { title: "Used", of: ({ used, uses }) => `${used} of ${uses}` },
+    { title: "Expires", of: ({ expiresAt }) => expiresAt },
+    { title: "Id", of: ({ id }) => id },
+  ]),
+  table(listClientCertificates, ({ items }) => items, [
+    { title: "Name", of: ({ name }) => name },
+    { title: "User", of: ({ userName }) => userName },
+    { title: "State", of: ({ state }) => state },
+    { title: "Expires", of: ({ expiresAt }) => expiresAt },
+    { title: "Fingerprint", of: ({ fingerprint }) => fingerprint },
+  ]),
+  table(listSessions, ({ items }) => items, [
+    { title: "Id", of: ({ id }) => id },
+    { title: "User", of: ({ userName }) => userName },
+    { title: "Node", of: ({ node }) => node },
+    { title: "Address", of: ({ address }) => address },
+    { title: "Last used", of: ({ lastUsedAt }) => ageText(lastUsedAt) },
+    { title: "Browser", of: ({ userAgent }) => userAgent },
+  ]),
+  ...[listCertificates, renewCertificate].map((command) =>
+    table(
+      command,
+      ({ items }) => items,
+      [
+        { title: "Kind", of: ({ kind }) => kind },
+        { title: "Node", of: ({ node }) => node },
+        { title: "Expires", of: ({ notAfter }) => notAfter },
+        { title: "Fingerprint", of: ({ fingerprint }) => fingerprint },
+      ],
+      {
+        note: ({ waiting }) =>
+          waiting.length === 0 ? null : `Waiting for an admin's password: ${waiting.join(", ")}`,
+      },
+    ),
+  ),
   table(listUsers, ({ items }) => items, [
     { title: "Name", of: ({ name }) => name },
     { title: "Called", of: ({ displayName }) => displayName },
@@ -183,7 +301,14 @@ export const tables: ReadonlyMap<string, Table> = new Map([
   ]),
   table(listClusters, ({ items }) => items, [
     { title: "Name", of: ({ id }) => id },
-    { title: "State", of: ({ state }) => state },
+    {
+      title: "State",
+      of: ({ nodes, state }) =>
+        marked(
+          state,
+          nodes.some(({ simulated }) => simulated),
+        ),
+    },
     { title: "Nodes", of: ({ nodes }) => nodes.length },
     { title: "Version", of: ({ version }) => version },
     { title: "Age", of: ({ createdAt }) => ageText(createdAt) },
@@ -194,7 +319,7 @@ export const tables: ReadonlyMap<string, Table> = new Map([
   table(listClusterNodes, ({ items }) => items, [
     { title: "Name", of: ({ name }) => name },
     { title: "Role", of: ({ role }) => role },
-    { title: "State", of: ({ state }) => state },
+    { title: "State", of: ({ simulated, state }) => marked(state, simulated) },
     { title: "Version", of: ({ version }) => version },
     { title: "Certificates end", isWide: true, of: ({ certificateExpiresAt }) => certificateExpiresAt },
     { title: "Not as it should be", of: ({ drift }) => drift.join("; ") },
@@ -223,52 +348,94 @@ export const tables: ReadonlyMap<string, Table> = new Map([
     ],
     {
       note: ({ problem }) => problem,
-      next: table(listBackups, ({ clusters }) => clusters, [
-        { title: "Id", of: ({ id }) => id },
-        { title: "Age", of: ({ madeAt }) => ageText(madeAt) },
-        { title: "Trial", of: ({ trial }) => trial.state },
-        { title: "Cluster", of: ({ cluster }) => cluster },
-        { title: "Copies", of: ({ holders }) => holders.length },
-        { title: "Problem", of: ({ trial }) => trial.problem },
-      ]),
+      more: [
+        table(listBackups, ({ clusters }) => clusters, [
+          { title: "Id", of: ({ id }) => id },
+          { title: "Age", of: ({ madeAt }) => ageText(madeAt) },
+          { title: "Trial", of: ({ trial }) => trial.state },
+          { title: "Cluster", of: ({ cluster }) => cluster },
+          { title: "Copies", of: ({ holders }) => holders.length },
+          { title: "Problem", of: ({ trial }) => trial.problem },
+        ]),
+        table(listBackups, ({ targets }) => targets, [
+          { title: "Target", of: ({ place }) => place },
+          { title: "Node", of: ({ nodeName }) => nodeName },
+          { title: "Copies", of: ({ copies }) => copies },
+          { title: "Id", isWide: true, of: ({ id }) => id },
+          { title: "Problem", of: ({ problem }) => problem },
+        ]),
+        table(listBackups, ({ lostNodes }) => lostNodes, [
+          { title: "Lost node", of: ({ name }) => name },
+          { title: "Model", of: ({ model }) => model },
+          { title: "Reservations", of: ({ reservations }) => reservations },
+        ]),
+      ],
     },
   ),
-  table(listReleases, ({ items }) => items, [
-    { title: "Version", of: ({ version }) => version },
-    { title: "File", of: ({ fileName }) => fileName },
-    { title: "Size", of: ({ bytes }) => `${Math.round(bytes / 1_000_000)} MB` },
-    { title: "Nodes", of: ({ holders }) => holders.length },
-    { title: "Confirmed", of: ({ confirmed }) => (confirmed ? "yes" : "no") },
-  ]),
-  table(listUpgrades, ({ items }) => items, [
-    { title: "Name", of: ({ name }) => name },
-    { title: "Version", of: ({ version }) => version ?? "unknown" },
-    { title: "Architecture", isWide: true, of: ({ architecture }) => architecture },
-    { title: "Note", of: ({ isAlive, obstacle }) => obstacle ?? (isAlive ? null : "offline") },
-  ]),
+  table(
+    listReleases,
+    ({ items }) => items,
+    [
+      { title: "Version", of: ({ version }) => version },
+      { title: "File", of: ({ fileName }) => fileName },
+      { title: "Size", of: ({ bytes }) => `${Math.round(bytes / 1_000_000)} MB` },
+      { title: "Nodes", of: ({ holders }) => holders.length },
+      { title: "Confirmed", of: ({ confirmed }) => (confirmed ? "yes" : "no") },
+      { title: "SHA-256", isWide: true, of: ({ sha256 }) => sha256 },
+    ],
+    {
+      more: [
+        table(
+          listReleases,
+          ({ transfers }) => transfers.filter(({ state }) => state !== "done"),
+          transferColumns,
+        ),
+      ],
+    },
+  ),
+  ...[downloadRelease, importRelease].map((command) =>
+    table(command, ({ transfers }) => transfers, transferColumns),
+  ),
+  table(
+    listUpgrades,
+    ({ items }) => items,
+    [
+      { title: "Name", of: ({ name }) => name },
+      { title: "Version", of: ({ version }) => version ?? "unknown" },
+      { title: "Architecture", isWide: true, of: ({ architecture }) => architecture },
+      { title: "Note", of: upgradeNote },
+    ],
+    {
+      note: ({ sharing }) =>
+        sharing?.state === "failed" ? `A version was not shared: ${sharing.reason}` : null,
+      more: [
+        table(listUpgrades, ({ packages }) => packages, [
+          { title: "Package", of: ({ version }) => version },
+          { title: "Architecture", of: ({ architecture }) => architecture },
+          { title: "Nodes", of: ({ holders }) => holders.length },
+          { title: "Confirmed", of: ({ confirmed }) => (confirmed ? "yes" : "no") },
+        ]),
+      ],
+    },
+  ),
   table(listSystems, ({ items }) => items, [
     { title: "Name", of: ({ name }) => name },
     { title: "System", of: ({ operatingSystem }) => operatingSystem ?? "unknown" },
     { title: "Kernel", of: ({ kernel }) => kernel },
-    { title: "Note", of: ({ isAlive, obstacle }) => obstacle ?? (isAlive ? null : "offline") },
+    { title: "Note", of: upgradeNote },
   ]),
   table(listFirewalls, ({ items }) => items, [
     { title: "Name", of: ({ name }) => name },
-    { title: "Firewall", of: ({ state }) => state },
+    { title: "Firewall", of: ({ simulated, state }) => marked(state, simulated) },
     { title: "Further ports", of: ({ settings }) => settings?.ports.join(", ") ?? null },
     { title: "Note", of: ({ obstacle }) => obstacle },
   ]),
   ...[tryFirewall, confirmFirewall, removeFirewall].map((change) =>
-    table(
-      change,
-      ({ items }) => items,
-      [
-        { title: "Name", of: ({ name }) => name },
-        { title: "Firewall", of: ({ state }) => state },
-        { title: "Problem", of: ({ problem }) => problem },
-      ],
-      { hasFailed: ({ items }) => items.some(({ problem }) => problem !== null) },
-    ),
+    table(change, ({ items }) => items, [
+      { title: "Name", of: ({ name }) => name },
+      { title: "Firewall", of: ({ simulated, state }) => marked(state, simulated) },
+      { title: "Problem", of: ({ problem }) => problem },
+    ]),
   ),
   ...[getMeshAddress, setMeshAddress].map((command) =>
     table(
@@ -277,7 +444,7 @@ export const tables: ReadonlyMap<string, Table> = new Map([
       [
         { title: "Address", of: ({ address }) => address },
         { title: "Node", of: ({ name }) => name },
-        { title: "State", of: ({ state }) => state },
+        { title: "State", of: ({ simulated, state }) => marked(state, simulated) },
         { title: "Problem", of: ({ problem }) => problem },
       ],
       { note: ({ address }) => (address === null ? NO_ADDRESS : null) },
@@ -293,12 +460,33 @@ export const tables: ReadonlyMap<string, Table> = new Map([
   ]),
 ]);
 
+function marked(text: string, simulated: boolean | undefined): string {
+  return simulated === true ? `${text} (simulated)` : text;
+}
+
+interface UpgradedNode {
+  readonly isAlive: boolean;
+  readonly obstacle: string | null;
+  readonly simulated?: boolean | undefined;
+  readonly heldPackages?: readonly string[] | undefined;
+}
+
+function upgradeNote({ heldPackages = [], isAlive, obstacle, simulated }: UpgradedNode): string {
+  const notes = [
+    obstacle ?? (isAlive ? null : "offline"),
+    simulated === true ? "simulated: upgrades install nothing" : null,
+    heldPackages.length === 0 ? null : `on hold: ${heldPackages.join(", ")}`,
+  ];
+  return notes.filter((note) => note !== null).join("; ");
+}
+
 function valueText(observed: Observed | null): string | null {
   if (observed === null) return "unknown";
   const { dutyCycle, fault, frequencyHz, level, stopped } = observed;
   if (fault !== null) return `fault: ${fault}`;
   if (stopped) return "stopped";
-  return dutyCycle === null ? level : `${Math.round(dutyCycle * 1_000) / 10}%,${frequencyHz ?? "?"}Hz`;
+  if (dutyCycle === null) return level;
+  return `${Math.round(dutyCycle * 1_000) / 10}%${frequencyHz === null ? "" : `,${frequencyHz}Hz`}`;
 }
 
 function measured(value: number | null | undefined, unit: string): string | null {
@@ -309,24 +497,25 @@ function share(ratio: number | null | undefined): string | null {
   return typeof ratio === "number" ? measured(ratio * 100, "%") : null;
 }
 
+/** @param rows undefined for an answer that is shown as YAML */
 function table<Output extends z.ZodType, Row>(
   { name }: ProcedureDefinition<z.ZodObject, Output>,
-  rows: (output: z.infer<Output>) => readonly Row[],
+  rows: ((output: z.infer<Output>) => readonly Row[]) | undefined,
   columns: readonly Column<Row>[],
-  more: {
-    readonly hasFailed?: (output: z.infer<Output>) => boolean;
+  options: {
+    readonly boards?: (output: z.infer<Output>) => readonly string[];
     readonly note?: (output: z.infer<Output>) => string | null;
-    readonly next?: readonly [string, Table];
+    readonly more?: readonly (readonly [string, Table])[];
   } = {},
 ): readonly [string, Table] {
   return [
     name,
     {
-      rows: (output) => rows(output as z.infer<Output>),
+      rows: (output) => rows?.(output as z.infer<Output>),
       columns,
-      hasFailed: (output) => more.hasFailed?.(output as z.infer<Output>) ?? false,
-      note: (output) => more.note?.(output as z.infer<Output>) ?? null,
-      next: more.next?.[1],
+      boards: (output) => options.boards?.(output as z.infer<Output>) ?? [],
+      note: (output) => options.note?.(output as z.infer<Output>) ?? null,
+      more: options.more?.map(([, each]) => each) ?? [],
     },
   ];
 }

@@ -2,7 +2,6 @@ import { writeFile } from "node:fs/promises";
 import type { Client } from "@pi-controller/client";
 import {
   type Check,
-  DOCTOR_FLAGS_HELP,
   diagnoseNode,
   diagnosisText,
   hasFailedCheck,
@@ -12,24 +11,34 @@ import {
 } from "@pi-controller/machine/contract";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { parseWords } from "./command-line.ts";
-import { withMesh } from "./connection/connect.ts";
-import { exitCodes } from "./exit-codes.ts";
-import { MeshNames } from "./mesh-names.ts";
-import { plainText } from "./output/plain-text.ts";
-import type { Environment } from "./terminal.ts";
-import { UsageError } from "./usage-error.ts";
+import { parseWords } from "../command-line.ts";
+import { withMesh } from "../connection/connect.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { MeshNames } from "../names/mesh-names.ts";
+import { plainText } from "../output/plain-text.ts";
+import type { Environment } from "../terminal.ts";
+import { UsageError } from "../usage-error.ts";
+import { type BuiltIn, contextFlag } from "./definition.ts";
 
-export const DOCTOR_HELP = `Check a node's hardware and system, and show how to fix each problem. Exits with 1 if a check fails.
+/** The same as `pi-controller doctor`, for any node. */
+export const doctorCommand: BuiltIn = {
+  summary: "Check a node's hardware and system, and show how to fix each problem",
+  description: "Exits with 1 if a check fails.",
+  usage: "NODE",
+  flags: {
+    jumper: {
+      value: "PIN,PIN",
+      help: "Also test two pins joined by a jumper wire. Both are driven: disconnect everything else",
+    },
+    report: { value: "[FILE]", help: "Also write the results to a file for a bug report" },
+    context: contextFlag,
+  },
+  example: "kitchen --jumper GPIO23,GPIO24",
+  complete: (values) => values.names("node"),
+  run: doctor,
+};
 
-Usage: pictl doctor NODE [--FLAG VALUE ...]
-
-${DOCTOR_FLAGS_HELP}
-  --context NAME    another mesh than the current one
-`;
-
-/** `pictl doctor`: the same as `pi-controller doctor`, for any node. */
-export function doctorCommand(args: readonly string[], { env, terminal }: Environment): Promise<number> {
+function doctor(args: readonly string[], { env, terminal }: Environment): Promise<number> {
   const { jumper, reportFile, rest } = readDoctorFlags(args);
   const { positionals, values } = parseWords(rest, { context: { type: "string" } });
   const [name] = positionals;
@@ -37,7 +46,7 @@ export function doctorCommand(args: readonly string[], { env, terminal }: Enviro
     throw new UsageError("Name one node: pictl doctor NODE [--jumper PIN,PIN] [--report [FILE]]");
   }
   return withMesh(env, values.context, async (client) => {
-    const id = await new MeshNames(async () => ({ client, userName: "" }), terminal).node(name);
+    const id = await new MeshNames(async () => client).id("node", name);
     const diagnosis = await client.call(diagnoseNode, { id });
     const checks = [
       ...diagnosis.checks,

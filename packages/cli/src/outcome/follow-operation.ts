@@ -1,14 +1,21 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "@pi-controller/client";
 import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
-import { exitCodes } from "./exit-codes.ts";
-import { interruptible } from "./interruptible.ts";
-import { plainText } from "./output/plain-text.ts";
-import { patient } from "./patient.ts";
-import type { Terminal } from "./terminal.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { interruptible } from "../interruptible.ts";
+import { plainText } from "../output/plain-text.ts";
+import { patient } from "../patient.ts";
+import type { Terminal } from "../terminal.ts";
 
 const EVERY_MS = 500;
 const BAR_CHARACTERS = 24;
+
+interface Following {
+  readonly terminal: Terminal;
+  /** The final state that counts as success (default `done`). */
+  readonly goal?: "done" | "cancelled";
+  readonly onEnd?: (operation: OperationView) => Promise<void>;
+}
 
 /**
  * Shows how far an operation is until it has ended. Ctrl-C ends only the showing.
@@ -18,7 +25,7 @@ const BAR_CHARACTERS = 24;
 export async function followOperation(
   client: Pick<Client, "operations">,
   started: OperationView,
-  terminal: Terminal,
+  { goal = "done", onEnd, terminal }: Following,
 ): Promise<number> {
   const told = new Set<string>();
   const get = patient(() => client.operations.get(started.id), started);
@@ -39,7 +46,11 @@ export async function followOperation(
         clearLine(terminal);
         terminal.note(`${marks[state] ?? " "} ${plainText(title)}\n`);
       }
-      if (operation.endedAt !== null) return tellEnd(operation, terminal);
+      if (operation.endedAt !== null) {
+        tellEnd(operation, terminal);
+        await onEnd?.(operation);
+        return operation.state === goal ? exitCodes.done : exitCodes.failed;
+      }
       if (terminal.isAnimated) terminal.note(`\r\u001b[K${progressLine(operation, terminal.columns)}`);
       await sleep(EVERY_MS, undefined, { signal });
     }
@@ -56,16 +67,15 @@ function isOver(state: OperationStepView["state"]): boolean {
   return marks[state] !== undefined;
 }
 
-function tellEnd({ problem, state, title }: OperationView, terminal: Terminal): number {
+function tellEnd({ problem, state, title }: OperationView, terminal: Terminal): void {
   clearLine(terminal);
   if (state === "done") {
     terminal.note(`Done: ${plainText(title)}\n`);
-    return exitCodes.done;
+    return;
   }
-  const reason = problem === null ? state : plainText(problem.message);
+  const reason = problem === null ? plainText(title) : plainText(problem.message);
   terminal.note(`${state === "cancelled" ? "Cancelled" : "Failed"}: ${reason}\n`);
   if (problem?.advice) terminal.note(`${plainText(problem.advice)}\n`);
-  return exitCodes.failed;
 }
 
 function progressLine({ progress, state, steps }: OperationView, columns: number | undefined): string {

@@ -1,8 +1,8 @@
 import type { OperationView } from "@pi-controller/operations/contract";
 import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
+import { testTerminal } from "../testing/test-terminal.ts";
 import { followOperation } from "./follow-operation.ts";
-import { testTerminal } from "./testing/test-terminal.ts";
 
 const running = {
   id: "1",
@@ -25,6 +25,6 @@ it("goes on following an operation when its node was away for a moment", async (
   };
   const { notes, terminal } = testTerminal();
   const client = { operations: { get } } as unknown as Parameters<typeof followOperation>[0];
-  expect(await followOperation(client, running as unknown as OperationView, terminal)).toBe(0);
+  expect(await followOperation(client, running as unknown as OperationView, { terminal })).toBe(0);
   expect(notes).toEqual(["Done: Create cluster home\n"]);
 });

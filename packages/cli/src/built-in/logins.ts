@@ -1,0 +1,95 @@
+import { MeshError } from "@pi-controller/schema";
+import { type Context, readSettings, settingsFile, writeSettings } from "../connection/contexts.ts";
+import { findPages, pageTable } from "../connection/discover.ts";
+import { login } from "../connection/login.ts";
+import { plainText } from "../output/plain-text.ts";
+import { type Column, tableText } from "../output/table.ts";
+import { UsageError } from "../usage-error.ts";
+import { type BuiltIn, readArguments } from "./definition.ts";
+
+const TOKEN_DAYS = 90;
+
+const loginFlags = {
+  browser: { help: "Enter a code on the node's web page instead of a password here" },
+  user: { value: "NAME", help: "Your user name; asked for when left out" },
+  fingerprint: { value: "SHA-256", help: "Expected fingerprint of the mesh's root certificate, for scripts" },
+  days: { value: "N", help: `How long the login lasts (default ${TOKEN_DAYS})` },
+  name: { value: "NAME", help: "What to call the mesh on this computer (default: its own name)" },
+} as const;
+
+export const loginCommand: BuiltIn = {
+  summary: "Log in to a mesh",
+  description: `ADDRESS is any node, such as pi-a.local or https://192.168.1.20:8080. Without it, pictl uses this machine's node, or lets
+you choose one on your network. Scripts pass the password in the environment variable PICTL_PASSWORD.`,
+  usage: "[ADDRESS]",
+  flags: loginFlags,
+  example: "pi-a.local --user admin",
+  async run(args, environment) {
+    const { values, words } = readArguments(args, loginFlags);
+    const tokenDays = Number(values.days ?? TOKEN_DAYS);
+    if (!Number.isInteger(tokenDays) || tokenDays < 1)
+      throw new UsageError("--days must be a whole number from 1 on");
+    const { browser: byBrowser = false, fingerprint, name, user: userName } = values;
+    const context = await login(
+      { address: words[0], byBrowser, userName, fingerprint, name, tokenDays },
+      environment,
+    );
+    environment.terminal.note(`Logged in to ${context}\n`);
+  },
+};
+
+export const logoutCommand: BuiltIn = {
+  summary: "Forget the login to a mesh",
+  usage: "[NAME]",
+  flags: {},
+  example: "home",
+  complete: (values) => values.contexts(),
+  async run(args, { env, terminal }) {
+    const file = settingsFile(env);
+    const { contexts, current } = await readSettings(file);
+    const name = readArguments(args, {}).words[0] ?? current;
+    if (name === null || contexts[name] === undefined) throw new UsageError("You are not logged in there");
+    const { [name]: _forgotten, ...others } = contexts;
+    await writeSettings(file, { current: name === current ? null : current, contexts: others });
+    terminal.note(
+      `Forgot the login to ${name}. Its token would stay valid until it expires: revoke it on the web page under Security.\n`,
+    );
+  },
+};
+
+export const contextsCommand: BuiltIn = {
+  summary: "List the meshes that you are logged in to, or switch to one",
+  usage: "[NAME]",
+  flags: {},
+  example: "home",
+  complete: (values) => values.contexts(),
+  async run(args, { env, terminal }) {
+    const file = settingsFile(env);
+    const settings = await readSettings(file);
+    const [wanted] = readArguments(args, {}).words;
+    if (wanted === undefined) {
+      const columns: readonly Column<readonly [string, Context]>[] = [
+        { title: "Name", of: ([name]) => (name === settings.current ? `${name} *` : name) },
+        { title: "User", of: ([, { userName }]) => userName },
+        { title: "Until", of: ([, { tokenExpiresAt }]) => tokenExpiresAt.slice(0, 10) },
+        { title: "Address", of: ([, { urls }]) => urls[0] },
+      ];
+      return terminal.print(await tableText(Object.entries(settings.contexts), columns, terminal.columns));
+    }
+    if (settings.contexts[wanted] === undefined) throw new UsageError(`You are not logged in to ${wanted}`);
+    await writeSettings(file, { ...settings, current: wanted });
+  },
+};
+
+export const discoverCommand: BuiltIn = {
+  summary: "List the nodes on your network, including those that are not set up yet",
+  flags: {},
+  example: "",
+  async run(args, { terminal }) {
+    readArguments(args, {}, 0);
+    const { pages, problems } = await findPages();
+    for (const problem of problems) terminal.note(`${plainText(problem)}\n`);
+    if (pages.length === 0) throw new MeshError("UNAVAILABLE", "No node answers on this network");
+    terminal.print(await pageTable(pages, terminal.columns));
+  },
+};

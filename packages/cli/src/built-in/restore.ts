@@ -1,0 +1,78 @@
+import { readFile } from "node:fs/promises";
+import { createClient } from "@pi-controller/client";
+import { decodeTyped } from "@pi-controller/runtime";
+import { OWN_PEER, urlOf } from "../connection/login.ts";
+import { PASSWORD_VARIABLE } from "../input/read-input.ts";
+import type { Environment } from "../terminal.ts";
+import { UsageError } from "../usage-error.ts";
+import { type BuiltIn, readArguments } from "./definition.ts";
+
+const NOTHING_REPLACED = `This machine has not replaced any node of the backup, so it drives no outputs.
+If it is wired like one of them, give it that node's name and reservations: pictl backups replace-node --help
+`;
+
+const flags = {
+  node: { value: "ADDRESS", help: "The node that is not set up yet (default: this machine)" },
+  user: { value: "NAME", help: "An admin of the mesh; asked for when left out" },
+  forgotten: { help: "The admin's password is forgotten: the one that you enter is a new one" },
+  replaces: {
+    value: "NAME",
+    help: "The node of the backup whose name, labels and reservations this one gets (default: none)",
+  },
+  kit: { value: "FILE", help: "File with the key of the emergency kit; asked for when left out" },
+  "code-file": { value: "FILE", help: "File with the node's set-up code; asked for when left out" },
+} as const;
+
+export const restoreCommand: BuiltIn = {
+  summary: "Restore a mesh from a backup, on a node that is not set up yet",
+  description: "Scripts pass the password in the environment variable PICTL_PASSWORD.",
+  usage: "FILE",
+  flags,
+  example: "home.age --replaces kitchen",
+  run: restore,
+};
+
+async function restore(args: readonly string[], { env, terminal }: Environment): Promise<void> {
+  const {
+    values,
+    words: [path],
+  } = readArguments(args, flags);
+  const {
+    node: address,
+    "code-file": codeFile,
+    forgotten: isForgotten = false,
+    kit: kitFile,
+    replaces,
+  } = values;
+  if (path === undefined) throw new UsageError("Which backup? Type the name of its file");
+  const backup = await textOf(path);
+  const client = createClient({ baseUrl: urlOf(address ?? OWN_PEER) });
+  const { nodeName, state } = await client.session.status();
+  if (state !== "unclaimed")
+    throw new UsageError(`${nodeName} belongs to a mesh already: restore on a new node`);
+  const code =
+    codeFile === undefined ? await terminal.ask(`Set-up code of ${nodeName}: `) : await textOf(codeFile);
+  const key =
+    kitFile === undefined ? await terminal.askSecret("Key of the emergency kit: ") : await textOf(kitFile);
+  const userName = values.user ?? (await terminal.ask("Admin of the mesh: "));
+  const question = isForgotten ? "New password: " : "Password: ";
+  const password = env[PASSWORD_VARIABLE] ?? (await terminal.askSecret(question));
+  await client.restore({
+    code: code.trim(),
+    backup,
+    key,
+    userName,
+    ...(isForgotten ? { newPassword: password } : { password }),
+    ...(replaces === undefined ? {} : { replaces }),
+  });
+  terminal.note("The mesh is restored. Log in with: pictl login\n");
+  if (replaces === undefined) terminal.note(NOTHING_REPLACED);
+}
+
+async function textOf(path: string): Promise<string> {
+  try {
+    return decodeTyped(await readFile(path));
+  } catch (error) {
+    throw new UsageError(`Cannot read ${path}: ${(error as Error).message}`, { cause: error });
+  }
+}

@@ -1,0 +1,78 @@
+import type { GpioView } from "@pi-controller/schema";
+import { allPages } from "../all-pages.ts";
+import { connectTo } from "../connection/connect.ts";
+import { connectionOf, readSettings, settingsFile } from "../connection/contexts.ts";
+import type { ValueType } from "../input/fields.ts";
+import { type CatalogName, labelOf, matching } from "../names/catalogs.ts";
+import { MeshNames } from "../names/mesh-names.ts";
+import { once } from "../once.ts";
+
+/** Bash inserts a candidate unquoted, so any other name is replaced with its id. */
+const SHELL_SAFE = /^\w[\w.+@/-]*$/;
+
+/** The values that completion offers for an argument. */
+export class ValueSource {
+  readonly #env: NodeJS.ProcessEnv;
+  readonly #client: () => ReturnType<typeof connectTo>;
+  readonly #names: MeshNames;
+
+  /** @param context the mesh to ask; the current one when left out */
+  constructor(env: NodeJS.ProcessEnv, context?: string) {
+    this.#env = env;
+    this.#client = once(async () => connectTo(await connectionOf(env, context)));
+    this.#names = new MeshNames(this.#client);
+  }
+
+  async of(type: ValueType): Promise<readonly string[]> {
+    switch (type.kind) {
+      case "list":
+        return this.of(type.of);
+      case "object":
+        return type.fields[0] === undefined ? [] : this.of(type.fields[0].type);
+      case "switch":
+        return ["yes", "no"];
+      case "choice":
+        return type.choices;
+      case "pin value":
+        return ["high", "low"];
+      case "reference":
+        return this.names(type.to);
+      case "reservation":
+        return this.#reservations();
+      case "entries":
+      case "number":
+      case "text":
+      case "token":
+        return [];
+    }
+  }
+
+  async names(kind: CatalogName): Promise<readonly string[]> {
+    const entries = await this.#names.entries(kind);
+    return entries.map((entry) => {
+      const label = labelOf(entry, entries);
+      return SHELL_SAFE.test(label) ? label : entry.id;
+    });
+  }
+
+  async contexts(): Promise<readonly string[]> {
+    return Object.keys((await readSettings(settingsFile(this.#env))).contexts);
+  }
+
+  /** @returns undefined if `node` is not a node */
+  async reservedPins(node: string): Promise<readonly string[] | undefined> {
+    const [found] = matching(await this.#names.entries("node"), node);
+    if (found === undefined) return undefined;
+    return (await this.#granted()).filter((each) => each.node === found.id).map(({ resource }) => resource);
+  }
+
+  async #reservations(): Promise<readonly string[]> {
+    const [granted, labels] = await Promise.all([this.#granted(), this.#names.labels("node")]);
+    return granted.map(({ node, resource }) => `${labels.get(node) ?? node}/${resource}`);
+  }
+
+  async #granted(): Promise<readonly GpioView[]> {
+    const client = await this.#client();
+    return (await allPages((page) => client.gpio.list({ ...page, state: "granted" }))).items;
+  }
+}

@@ -1,0 +1,105 @@
+import type { Client } from "@pi-controller/client";
+import {
+  type GpioValue,
+  type GpioView,
+  gpioResourceTextSchema,
+  MeshError,
+  reservationIdSchema,
+} from "@pi-controller/schema";
+import { plainText } from "../output/plain-text.ts";
+import type { Terminal } from "../terminal.ts";
+import { ArgumentsError } from "../usage-error.ts";
+import type { MeshNames } from "./mesh-names.ts";
+
+export interface Connected {
+  readonly client: Pick<Client, "gpio" | "session">;
+  /** Empty without a login: only the node knows what it calls a Unix user. */
+  readonly userName: string;
+}
+
+export type Reservation = Pick<GpioView, "id" | "token"> & Partial<Pick<GpioView, "mode">>;
+
+interface ReservationsComponents {
+  readonly connected: () => Promise<Connected>;
+  readonly names: Pick<MeshNames, "id">;
+  readonly terminal: Pick<Terminal, "note">;
+}
+
+/** Whether the first two words are a node and a pin, which together stand for a reservation. */
+export function isPinOfNode([node, pin]: readonly string[]): boolean {
+  const isWhole = node === undefined || node.includes("/") || reservationIdSchema.safeParse(node).success;
+  return !isWhole && gpioResourceTextSchema.safeParse(pin).success;
+}
+
+/** Finds a reservation by its id, its name, or its node and pin. */
+export class Reservations {
+  readonly #components: ReservationsComponents;
+
+  constructor(components: ReservationsComponents) {
+    this.#components = components;
+  }
+
+  /**
+   * @param text an id, a name, or `NODE/PIN`
+   * @param value about to be written; the pin is reserved first if the user does not hold it
+   * @throws MeshError; ArgumentsError for a word that is neither an id nor a reservation's name
+   */
+  async find(text: string, value?: GpioValue): Promise<Reservation> {
+    const { client } = await this.#components.connected();
+    if (reservationIdSchema.safeParse(text).success) return client.gpio.get(text);
+    const slash = text.lastIndexOf("/");
+    return slash < 0 ? this.#byName(text) : this.#byPin(text.slice(0, slash), text.slice(slash + 1), value);
+  }
+
+  async #byName(name: string): Promise<Reservation> {
+    const { client } = await this.#components.connected();
+    const { items } = await client.gpio.list({ name }).catch((error: unknown) => {
+      if (error instanceof MeshError && error.code === "INVALID_ARGUMENT") return { items: [] };
+      throw error;
+    });
+    const [first, second] = items;
+    if (first === undefined) {
+      throw new ArgumentsError(
+        `“${name}” must be a node and its pin, such as kitchen GPIO17, or the name of a reservation`,
+      );
+    }
+    if (second === undefined) return first;
+    const pins = items.map(({ nodeName, resource }) => `${nodeName}/${resource}`).join(", ");
+    throw new MeshError("INVALID_ARGUMENT", `Several reservations are called ${name}; give one of: ${pins}`);
+  }
+
+  async #byPin(nodeName: string, resource: string, value: GpioValue | undefined): Promise<Reservation> {
+    const { connected, names, terminal } = this.#components;
+    const { client } = await connected();
+    const node = await names.id("node", nodeName);
+    const { items } = await client.gpio.list({ node, resource });
+    const userName = items.length === 0 ? undefined : await this.#userName();
+    const own = items.filter(({ holder }) => holder.userName === userName);
+    const isGranted = ({ state }: GpioView) => state === "granted";
+    const held = own.find(isGranted);
+    if (held !== undefined) return held;
+    if (value === undefined) {
+      // The user's own place in the queue comes before somebody else's reservation.
+      const found = own[0] ?? items.find(isGranted);
+      if (found !== undefined) return found;
+      throw new MeshError("NOT_FOUND", `${resource} of ${nodeName} is not reserved`);
+    }
+    const mode = modeFor(value);
+    const made = await client.gpio.reserve({ node, resource, mode, ttlMs: null, purpose: "pictl" });
+    const name = plainText(made.nodeName);
+    terminal.note(`You hold ${resource} of ${name} now, until: pictl pins release ${name} ${resource}\n`);
+    return made;
+  }
+
+  async #userName(): Promise<string | undefined> {
+    const { client, userName } = await this.#components.connected();
+    return userName === "" ? (await client.session.status()).principal?.userName : userName;
+  }
+}
+
+/** The frequency belongs in the reservation, because the default one is too high for a pin without hardware PWM. */
+function modeFor(value: GpioValue) {
+  if ("level" in value) return { kind: "output" } as const;
+  const { frequencyHz } = value;
+  return { kind: "pwm", ...(frequencyHz === undefined ? {} : { frequencyHz }) } as const;
+}

@@ -1,0 +1,8 @@
+/** Calls `make` the first time, and returns the same promise from then on. */
+export function once<T>(make: () => Promise<T>): () => Promise<T> {
+  let made: Promise<T> | undefined;
+  return () => {
+    made ??= make();
+    return made;
+  };
+}

@@ -1,0 +1,91 @@
+import type { OperationView } from "@pi-controller/operations/contract";
+import { describe, expect, it } from "vitest";
+import { findCommand } from "../commands.ts";
+import { testTerminal } from "../testing/test-terminal.ts";
+import { type Reporting, report } from "./report.ts";
+
+const NODE = "12D3KooWBeijxU46Bb9Y4FzMVMUXBYWzeSE8xbMhy2G9Lr2qXzTo";
+const operation: OperationView = {
+  id: "01JBAAAAAAAAAAAAAAAAAAAAAA",
+  kind: "clusters.create",
+  title: "Create cluster home",
+  subject: { type: "cluster", id: "home" },
+  state: "running",
+  progress: 0,
+  by: "mona",
+  createdAt: "2026-12-01T00:00:00.000Z",
+  endedAt: null,
+  steps: [],
+  remarks: [],
+  problem: null,
+  cancellable: true,
+  coordinator: NODE,
+};
+const ended = (state: OperationView["state"]) => ({ ...operation, state, endedAt: operation.createdAt });
+const plan = { cluster: "home", version: "v1.37.2+k3s1", datastore: "sqlite", nodes: [], volumes: [] };
+
+/** @param later the mesh's answer to any further request */
+async function reported(line: string, output: unknown, later?: unknown, options: Partial<Reporting> = {}) {
+  const { notes, printed, terminal } = testTerminal();
+  const client = { call: async () => later, operations: { get: async () => later } } as Reporting["client"];
+  const names = { labels: async () => new Map([[NODE, "porch"]]), simulated: async () => [] };
+  const reporting = { client, names, terminal, format: undefined, waits: true, skippedQuestion: false };
+  const code = await report(findCommand(line.split(" ")).procedure, output, { ...reporting, ...options });
+  return { code, stdout: printed.join(""), stderr: notes.join("") };
+}
+
+describe("a command fails although the mesh has answered", () => {
+  it.each([
+    [
+      "clusters create",
+      { ...plan, canStart: false, operation: { ...operation, state: "planned" } },
+      "cannot start",
+    ],
+    ["pins stop-all", { mesh: [], nodes: [], unconfirmed: [NODE] }, "porch has not confirmed"],
+    ["backups replace-node", { reservations: 0, problems: ["GPIO17 is taken"] }, "GPIO17 is taken"],
+    [
+      "backups restore-part",
+      { changes: [{ name: "bob", state: "impossible", problem: "gone" }] },
+      "bob: gone",
+    ],
+    ["backups add-target", { hostKey: "SHA256:x", target: null }, "--host-key 'SHA256:x'"],
+    ["nodes provision", { hostKey: "SHA256:x", operation: null }, "Nothing was done yet"],
+    [
+      "mesh-address set",
+      { address: "192.0.2.1", nodes: [{ name: "porch", state: "off" }] },
+      "no node can answer",
+    ],
+    ["upgrades start", ended("failed"), "Failed"],
+  ])("%s", async (line, output, message) => {
+    expect(await reported(line, output)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) });
+  });
+});
+
+describe("background work", () => {
+  it("of a backup includes its trial restore, unless --no-wait is given", async () => {
+    const started = { id: "1", trial: { state: "running" } };
+    const later = { items: [{ id: "1", trial: { state: "failed", problem: "damaged" } }] };
+    expect(await reported("backups create", started, later)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("damaged"),
+    });
+    expect(await reported("backups create", started, later, { waits: false })).toMatchObject({ code: 0 });
+  });
+
+  it("of a node that shares its version is awaited", async () => {
+    const later = { sharing: { state: "failed", reason: "The disk is full" } };
+    await expect(reported("upgrades share", null, later)).rejects.toThrow("The disk is full");
+    expect(await reported("upgrades share", null, { sharing: null })).toMatchObject({ code: 0 });
+  });
+
+  it("of an operation is awaited with -o json too, which prints its final state", async () => {
+    const { code, stdout } = await reported("upgrades start", operation, ended("failed"), { format: "json" });
+    expect(code).toBe(1);
+    expect(JSON.parse(stdout)).toMatchObject({ state: "failed" });
+  });
+
+  it("of a cancellation succeeds only if the operation ends as cancelled", async () => {
+    expect(await reported("operations cancel", ended("cancelled"))).toMatchObject({ code: 0 });
+    expect(await reported("operations cancel", ended("done"))).toMatchObject({ code: 1 });
+  });
+});

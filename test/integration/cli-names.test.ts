@@ -1,0 +1,192 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type Command, commands, nounOf, verbOf } from "@pi-controller/cli/commands";
+import { createClient } from "@pi-controller/client";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { builtIn } from "../../packages/cli/src/built-in.ts";
+import { complete } from "../../packages/cli/src/completion/complete.ts";
+import { type Field, fieldsOf, type ValueType } from "../../packages/cli/src/input/fields.ts";
+import { type Names, readValue } from "../../packages/cli/src/input/read-value.ts";
+import { NODE_ID } from "../../packages/cli/src/names/catalogs.ts";
+import { MeshNames } from "../../packages/cli/src/names/mesh-names.ts";
+import { Reservations } from "../../packages/cli/src/names/reservations.ts";
+import { run } from "../../packages/cli/src/run.ts";
+import { testTerminal } from "../../packages/cli/src/testing/test-terminal.ts";
+import { Cleanup, startMesh } from "../support/peer-process.ts";
+
+const cleanup = new Cleanup();
+afterAll(() => cleanup.run());
+
+let env: NodeJS.ProcessEnv;
+let names: Names;
+let dataDirectory: string;
+
+async function pictl(line: string) {
+  const { notes, printed, terminal } = testTerminal({ askSecret: async () => "a long new password" });
+  const code = await run(line.split(" "), { terminal, env });
+  return { code, stdout: printed.join(""), stderr: notes.join("") };
+}
+
+async function succeed(line: string): Promise<string> {
+  const { code, stderr, stdout } = await pictl(line);
+  expect(code, `${line}: ${stderr}`).toBe(0);
+  return stdout;
+}
+
+const completions = (...words: readonly string[]) => complete(words, { env });
+const wordsOf = ({ name }: Command) => [nounOf(name), verbOf(name)];
+
+function allFields(command: Command): readonly Field[] {
+  const { flags, positional } = fieldsOf(command);
+  return [...positional, ...flags];
+}
+
+/** The type of the first word that is typed for a field. */
+function firstType(type: ValueType): ValueType {
+  if (type.kind === "list") return firstType(type.of);
+  return type.kind === "object" && type.fields[0] !== undefined ? firstType(type.fields[0].type) : type;
+}
+
+/** Checks that a word is accepted for a field, without running the command, which might delete the object. */
+async function expectAccepted(word: string, { flag, schema, type }: Field): Promise<void> {
+  const value = await readValue(word, type, names);
+  const issues = schema.safeParse(value).error?.issues ?? [];
+  // The other fields of an object are still to be typed.
+  const wrong = issues.filter(({ code, path }) => path.length === 0 || code === "invalid_format");
+  expect(type.kind === "switch" ? [] : wrong, `--${flag} ${word}`).toEqual([]);
+}
+
+beforeAll(async () => {
+  const [peer] = await startMesh(cleanup, 1, { meshName: "home" });
+  if (peer === undefined) throw new Error("A peer was started");
+  const { apiToken, password, userName } = peer.access;
+  dataDirectory = peer.dataDirectory;
+  env = { PICTL_CONFIG: join(cleanup.temporaryDirectory(), "config.json"), PICTL_PASSWORD: password };
+  await succeed(`login ${peer.url} --user ${userName}`);
+  const client = createClient({ baseUrl: peer.url, credentials: { bearer: apiToken } });
+  const meshNames = new MeshNames(async () => client);
+  const connected = async () => ({ client, userName });
+  const reservations = new Reservations({ connected, names: meshNames, terminal: testTerminal().terminal });
+  names = { id: (kind, text) => meshNames.id(kind, text), reservation: (text) => reservations.find(text) };
+  for (const line of [
+    "nodes register 127.1.0.9 --name printer",
+    "users create mona monitor",
+    "api-tokens create deploy 1",
+    "join-tokens create 1 1 --label shed",
+    "pins reserve pi-a GPIO23 output --name pump --ttl-ms never",
+    "pins write pi-a GPIO17 high",
+    "pin-quotas set garden --pins 4",
+  ]) {
+    await succeed(line);
+  }
+}, 120_000);
+
+describe("every command", () => {
+  it("takes a name wherever it takes an id", () => {
+    const plain = commands.flatMap((command) =>
+      allFields(command)
+        .filter(({ flag }) => /^(id|nodes?|fingerprint|backup)$|-(id|node)$/.test(flag))
+        .filter(({ flag, type }) => flag !== "correlation-id" && firstType(type).kind === "text")
+        .map(({ flag }) => `${command.name} ${flag}`),
+    );
+    // This id is the name of the new cluster.
+    expect(plain).toEqual(["clusters.create id"]);
+  });
+
+  it("accepts the flags and values that it completes", async () => {
+    const checked = new Set<string>();
+    for (const command of commands) {
+      for (const flag of await completions(...wordsOf(command), "--")) {
+        const { stderr } = await pictl(`${wordsOf(command).join(" ")} --help ${flag} x`);
+        expect(stderr, `${command.name} ${flag}`).toBe("");
+      }
+      for (const field of allFields(command).filter(({ type }) => type.kind !== "switch")) {
+        if (field.secret !== null) continue;
+        for (const word of await completions(...wordsOf(command), `--${field.flag}`, "")) {
+          await expectAccepted(word, field);
+          checked.add(word);
+        }
+      }
+    }
+    expect([...checked]).toEqual(
+      expect.arrayContaining(["pi-a", "mona", "deploy", "shed", "pi-a/GPIO17", "garden"]),
+    );
+  }, 120_000);
+
+  it("exists if it is completed", async () => {
+    for (const first of await completions("")) {
+      const seconds = builtIn(first) === undefined ? await completions(first, "") : [""];
+      for (const second of seconds) await succeed(`${first} ${second} --help`.replace("  ", " "));
+    }
+  });
+
+  it("shows names instead of ids, and accepts the names that its list prints", async () => {
+    const lists = commands.filter(({ name }) => verbOf(name) === "list");
+    for (const list of lists) {
+      const line = wordsOf(list).join(" ");
+      expect(await succeed(line), line).not.toMatch(new RegExp(`${NODE_ID}|user-[a-z0-9]{16}`));
+      const printed = (await succeed(`${line} -o name`)).split("\n").filter((name) => name !== "");
+      const siblings = commands.filter(({ name }) => nounOf(name) === nounOf(list.name));
+      for (const command of siblings.filter(({ name }) =>
+        /^(get|update|delete|remove|revoke)$/.test(verbOf(name)),
+      )) {
+        const [subject] = fieldsOf(command).positional;
+        if (subject === undefined || command.name === "upgrades.delete") continue;
+        for (const name of printed) await expectAccepted(name, subject);
+      }
+    }
+  }, 120_000);
+});
+
+describe("pictl", () => {
+  it("names the node of an event", async () => {
+    expect(await succeed("get events")).toMatch(/^TIME +EVENT +NODE +WHAT\n\S+ +\S+ +pi-a /);
+  });
+
+  it("finds a reservation by its name, and supplies its token in a batch", async () => {
+    expect(await completions("pins", "release", "pi-a", "")).toEqual(
+      expect.arrayContaining(["GPIO17", "GPIO23"]),
+    );
+    expect(await pictl("pins write pump high")).toEqual({
+      code: 0,
+      stdout: expect.stringMatching(/pi-a +GPIO23 +output +high +admin +pump +never/),
+      stderr: "Simulated, not real hardware: pi-a\n",
+    });
+    await succeed("pins write-batch pump,value=low pi-a/GPIO17,value=low");
+    expect(await succeed("pins list")).not.toContain("high");
+  });
+
+  it("reserves a pin without hardware PWM at the frequency that is written", async () => {
+    expect(await succeed("pins write pi-a GPIO27 50%,1Hz")).toContain("50%,1Hz");
+  });
+
+  it("revokes tokens by their names", async () => {
+    await succeed("api-tokens revoke deploy --yes");
+    await succeed("join-tokens revoke shed --yes");
+    expect(await pictl("api-tokens revoke deploy --yes")).toMatchObject({ code: 5 });
+  });
+
+  it("fails when a write of a batch fails", async () => {
+    expect(await pictl("pins write-batch pump,value=50%,100Hz")).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("Write 1: "),
+    });
+  });
+
+  it("fails when a pin that it waits for does not become free", async () => {
+    expect(await pictl("pins reserve pi-a GPIO23 input --wait-ms 500")).toMatchObject({
+      code: 6,
+      stderr: expect.stringContaining("did not become free in time"),
+    });
+  });
+
+  it("fails when an import fails in the background", async () => {
+    mkdirSync(join(dataDirectory, "import"), { recursive: true });
+    writeFileSync(join(dataDirectory, "import", "k3s-arm64"), "not a program");
+    expect(await pictl("k3s-releases import v1.37.2+k3s1")).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("k3s-arm64: "),
+    });
+    expect(await succeed("k3s-releases list")).toMatch(/k3s-arm64 +failed/);
+  });
+});

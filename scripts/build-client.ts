@@ -14,9 +14,14 @@ const ENTRIES = ["index", "procedures"] as const;
  * Writes the package to a directory.
  *
  * @param manifest of packages/client
+ * @param tscFlags for the build of the type declarations
  */
-export async function buildClient(directory: string, manifest: Manifest): Promise<void> {
-  execFileSync(join(repositoryRoot, "node_modules", ".bin", "tsc"), ["-b", clientDirectory], {
+export async function buildClient(
+  directory: string,
+  manifest: Manifest,
+  tscFlags: readonly string[] = [],
+): Promise<void> {
+  execFileSync(join(repositoryRoot, "node_modules", ".bin", "tsc"), ["-b", clientDirectory, ...tscFlags], {
     stdio: "inherit",
   });
   rmSync(join(directory, "dist"), { recursive: true, force: true });

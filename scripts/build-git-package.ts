@@ -13,7 +13,8 @@ const sourceOf = (name: string): string => join(repositoryRoot, "packages", name
 /** Makes the SDK what a program gets when it imports the root package. */
 async function addClient(): Promise<void> {
   const directory = join(prebuilt, "client");
-  await buildClient(directory, readManifest(join(sourceOf("client"), "package.json")));
+  // Checking the whole project's types would only make the installation slower.
+  await buildClient(directory, readManifest(join(sourceOf("client"), "package.json")), ["--noCheck"]);
   // npm has resolved the package's dependencies before this runs, so zod has to be inside.
   const zod = join("node_modules", "zod");
   cpSync(join(sourceOf("client"), zod), join(directory, zod), { recursive: true, dereference: true });

@@ -21,8 +21,9 @@ describe.each(recordings("pictl.json"))("a command line written for $commit", ({
   });
 });
 
-/** The release left the fencing token out of a batch of writes, so the node refused every such batch. */
+/** The release added the fencing token to `pins get`, which takes none, and left it out of a batch, which needs it. */
 function corrected(request: SentRequest): SentRequest {
+  if (request.ask.startsWith("GET /api/v1/gpio/{lamp}?token=")) return { ask: "GET /api/v1/gpio/{lamp}" };
   if (request.ask !== "POST /api/v1/gpio/batch") return request;
   const { writes } = request.body as { readonly writes: readonly object[] };
   return { ...request, body: { writes: writes.map((write) => ({ token: "{lamp-token}", ...write })) } };

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterView } from "@pi-controller/clusters";
 import type { Health } from "@pi-controller/schema";

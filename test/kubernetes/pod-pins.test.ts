@@ -1,8 +1,5 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import type { GpioPage, GpioView, Level, NodePage } from "@pi-controller/schema";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { repositoryRoot } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import {
   claimingDeployment,

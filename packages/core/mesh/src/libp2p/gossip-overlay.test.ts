@@ -1,10 +1,18 @@
 import { generateKeyPair } from "@libp2p/crypto/keys";
+import type { GossipSub } from "@libp2p/gossipsub";
+import type { Connection, PeerId, Stream } from "@libp2p/interface";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { AddressBook } from "../address-book.ts";
 import { until } from "../testing/libp2p-peer.ts";
 import { createNode, startNode } from "./create-node.ts";
 import { GossipOverlay } from "./gossip-overlay.ts";
+
+/** gossipsub's internals, through which the tests cause faults that are otherwise races. */
+type Router = GossipSub & {
+  streamsOutbound: Map<string, { rawStream: Stream } | undefined>;
+  handlePeerReadStreamError(error: Error, peer: PeerId): void;
+};
 
 const TOPIC = "news";
 type Peer = Awaited<ReturnType<typeof startPeer>>;
@@ -20,12 +28,12 @@ async function startPeer() {
   );
   const overlay = new GossipOverlay({ ...shared, node, addressBook: new AddressBook() });
   await startNode(node, listen);
-  const router = node.services.gossipsub;
+  const router = node.services.gossipsub as Router;
   const heard = new Set<string>();
   router.subscribe(TOPIC);
   router.addEventListener("message", ({ detail }) => heard.add(Buffer.from(detail.data).toString()));
   const link = () => {
-    const [connection] = node.getConnections();
+    const connection = node.getConnections()[0] as Connection;
     return { connection, open: true, peer: connection.remotePeer.toString() };
   };
   return { node, overlay, router, heard, link };
@@ -55,10 +63,10 @@ afterEach(async () => {
 
 describe("GossipOverlay.repair", () => {
   it("replaces a closed stream that gossipsub still holds", async () => {
-    const { peer, connection } = one.link();
+    const { peer } = one.link();
     const held = one.router.streamsOutbound.get(peer);
-    connection.streams.find((stream) => stream === held.rawStream).abort(new Error("lost"));
-    await until(() => other.router.getPeers().length === 0 || other.link().connection.streams.length < 2);
+    held?.rawStream.abort(new Error("lost"));
+    await until(() => !one.router.streamsOutbound.has(peer));
     one.router.streamsOutbound.set(peer, held);
 
     await repairUntilBothHear("after");

@@ -163,7 +163,7 @@ function hostOf(root: SimulatedRoot) {
       operatingSystem: "",
       kernel: "",
       hasSecond: false,
-      heldPackages: [],
+      heldPackages: [] as string[],
       upgrade: null,
     }),
   } as Parameters<typeof upgradesFeature>[0]["host"];

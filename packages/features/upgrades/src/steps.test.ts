@@ -17,7 +17,7 @@ it("fails before anything is installed when a hold is newer than the plan", asyn
 });
 
 it("lets a simulated node go through the same upgrade again", async () => {
-  expect(await stepsOn({ version: "0.2.0" }, true).install?.isDone(INPUT, CONTEXT)).toBe(true);
-  expect(await stepsOn({ version: "0.1.0" }, true).install?.isDone(INPUT, CONTEXT)).toBe(false);
-  expect(await stepsOn({ version: "0.2.0" }).install?.isDone(INPUT, CONTEXT)).toBe(false);
+  expect(await stepsOn({ version: "0.2.0" }, true).install?.isDone?.(INPUT, CONTEXT)).toBe(true);
+  expect(await stepsOn({ version: "0.1.0" }, true).install?.isDone?.(INPUT, CONTEXT)).toBe(false);
+  expect(await stepsOn({ version: "0.2.0" }).install?.isDone?.(INPUT, CONTEXT)).toBe(false);
 });

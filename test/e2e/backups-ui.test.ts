@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { setupCodeIn } from "../../scripts/mesh-setup.ts";
@@ -12,6 +12,26 @@ const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () => {
+  it("get a target once it has passed its test", async () => {
+    const [peer] = (await startMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
+    const browser = await launchBrowser(cleanup);
+    const { page } = await openLoggedIn(cleanup, browser, `${peer.url}/backups`, peer.access);
+    await page.getByRole("button", { name: "Add a backup target" }).click();
+    const dialog = page.getByRole("dialog", { name: "Add a backup target" });
+    await dialog.getByLabel("Kind").selectOption("ssh");
+    await dialog.getByLabel("Log in with").selectOption("key");
+    await dialog.getByRole("textbox", { name: "Passphrase of the key" }).waitFor();
+    await expectFits(page, "backups-target");
+    await expectAccessible(page, "adding a backup target");
+
+    await dialog.getByLabel("Kind").selectOption("folder");
+    const folder = join(cleanup.temporaryDirectory(), "my backups ");
+    await dialog.getByRole("textbox", { name: "Folder" }).fill(folder);
+    await dialog.getByRole("button", { name: "Add", exact: true }).click();
+    await dialog.waitFor({ state: "hidden", timeout: 60_000 });
+    expect(readdirSync(folder)).toEqual([]);
+  });
+
   it("begin with a kit to print, are proved, and become a mesh on a new node", async () => {
     const [first] = (await startMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
     const browser = await launchBrowser(cleanup);

@@ -1,5 +1,6 @@
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { TargetView } from "@pi-controller/backups/contract";
 import type { GpioView, NodePage } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runtimeFlags } from "../../scripts/build.ts";
@@ -223,6 +224,34 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on a fresh mach
       level: "high",
     });
     await command("DELETE", `gpio/${held.id}?token=${held.token}`);
+  });
+
+  it("writes backups to drives below /mnt and /media, and says why it cannot write elsewhere", async () => {
+    const command = commandOver(askOver(laptop, one), access);
+    const { items } = await command<NodePage>("GET", "nodes?name=pi-a");
+    const targets = `nodes/${items[0]?.id}/backup-targets`;
+    const add = (place: string) =>
+      command<{ target: TargetView }>("POST", targets, { kind: "folder", place });
+    const passesTest = async (place: string) =>
+      command("DELETE", `${targets}/${(await add(place)).target.id}`);
+    const plugIn = (at: string) => one.run(["mount", "--mkdir", "-t", "tmpfs", "stick", at]);
+
+    // One drive is there when the service starts, and the other one comes later.
+    await plugIn("/media/usb");
+    await one.run(["systemctl", "restart", "pi-controller"]);
+    await becomesMember(askOver(laptop, one));
+    await passesTest("/media/usb/backups");
+    await expect(add("/mnt/backups")).rejects.toThrow("The drive is not mounted");
+    await plugIn("/mnt");
+    await passesTest("/mnt/backups");
+    await one.run(["test", "-d", "/mnt/backups", "-a", "-d", "/media/usb/backups"]);
+    await one.run(["umount", "/mnt", "/media/usb"]);
+    await expect(add("/media/usb")).rejects.toThrow("The drive is not mounted");
+
+    await one.run(["install", "--directory", "--owner=pi-controller", "/srv/backups", "/home/backups"]);
+    for (const place of ["/srv/backups", "/home/backups"])
+      await expect(add(place)).rejects.toThrow("sandbox");
+    await expect(add("/var/tmp/backups")).rejects.toThrow("systemd empties");
   });
 
   it("comes back by itself after a kill and a reboot, as the member that it was", async () => {

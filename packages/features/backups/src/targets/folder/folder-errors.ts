@@ -52,7 +52,8 @@ export function folderError(error: unknown, folder: string, mount: Mount | undef
 }
 
 function whyDenied(folder: string, mount: Mount | undefined): string {
-  if (mount?.root.includes("/systemd/inaccessible/") === true) return outsideSandbox(folder);
+  // systemd hides home directories by mounting this over them.
+  if (mount?.root.endsWith("/inaccessible/dir") === true) return outsideSandbox(folder);
   const user = userName();
   const denied = `The user ${user} may not write to ${folder}`;
   if (mount !== undefined && OWNED_BY_MOUNT_OPTION.has(mount.type)) {

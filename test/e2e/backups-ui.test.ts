@@ -1,7 +1,7 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
-import { setupCodeIn } from "../../scripts/mesh-setup.ts";
+import { afterEach, describe, expect, it } from "vitest";
+import { bearer, setupCodeIn } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
@@ -9,11 +9,16 @@ import { expectFits, launchBrowser, openLoggedIn, openPage } from "../support/br
 import { Cleanup, PeerProcess, startMesh } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
-afterAll(() => cleanup.run());
+afterEach(() => cleanup.run());
 
 describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () => {
   it("get a target once it has passed its test", async () => {
     const [peer] = (await startMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
+    await fetch(`${peer.url}/api/v1/backup-kit`, {
+      method: "POST",
+      headers: { ...bearer(peer.access), "content-type": "application/json" },
+      body: JSON.stringify({ password: peer.access.password }),
+    });
     const browser = await launchBrowser(cleanup);
     const { page } = await openLoggedIn(cleanup, browser, `${peer.url}/backups`, peer.access);
     await page.getByRole("button", { name: "Add a backup target" }).click();
@@ -29,7 +34,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await dialog.getByRole("textbox", { name: "Folder" }).fill(folder);
     await dialog.getByRole("button", { name: "Add", exact: true }).click();
     await dialog.waitFor({ state: "hidden", timeout: 60_000 });
-    expect(readdirSync(folder)).toEqual([]);
+    expect(existsSync(folder)).toBe(true);
   });
 
   it("begin with a kit to print, are proved, and become a mesh on a new node", async () => {

@@ -3,9 +3,11 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { openTarget, type TargetSettings } from "../../packages/features/backups/src/targets/copy-target.ts";
 import { testTarget } from "../../packages/features/backups/src/targets/verify.ts";
+import { bearer } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
+import { nodeOf } from "../support/acts.ts";
 import { freePort } from "../support/free-ports.ts";
-import { Cleanup } from "../support/peer-process.ts";
+import { Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";
 import {
   createCertificate,
   MINIO_REGION,
@@ -136,6 +138,19 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
     it("recognises a missing file that is reported as AccessDenied", async () => {
       const denied = 'if ($uri ~ /lost$) { return 403 "<Error><Code>AccessDenied</Code></Error>"; }';
       expect(await (await open(await proxied(denied))).sizeOf("lost")).toBeUndefined();
+    });
+
+    it("is added even if its test takes longer than other requests may", async () => {
+      // Reading the test file back takes over 8 seconds.
+      const place = await proxied("client_max_body_size 0; limit_rate 520k;");
+      const [peer] = (await startMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
+      const path = `/api/v1/nodes/${await nodeOf(peer)}/backup-targets`;
+      const answer = await fetch(`${peer.url}${path}`, {
+        method: "POST",
+        headers: { ...bearer(peer.access), "content-type": "application/json" },
+        body: JSON.stringify({ kind: "s3", place, ...S3_KEYS }),
+      });
+      expect(await answer.json()).toMatchObject({ target: { place, problem: null } });
     });
 
     it("repeats a request after a passing failure", async () => {

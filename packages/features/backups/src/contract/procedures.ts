@@ -111,6 +111,7 @@ export const addBackupTarget = procedure({
   right: { verb: "update", resource: "backups" },
   at: ({ node }) => node,
   effect: "write",
+  isUntimed: true,
   http: { method: "POST", path: "/api/v1/nodes/{node}/backup-targets" },
 });
 

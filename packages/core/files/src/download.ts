@@ -1,4 +1,3 @@
-import { type FileHandle, open, stat } from "node:fs/promises";
 import { encodeJson } from "@pi-controller/mesh";
 import { sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -7,18 +6,9 @@ import { decodePieces, decodeReadAnswer, PIECES_METHOD, READ_METHOD } from "./fi
 import type { ComingFile } from "./file-server.ts";
 import { type MeshFileStoreComponents, type StoredFile, throwIfCancelled } from "./file-store.ts";
 import type { Holders } from "./holders.ts";
+import { PartFile } from "./part-file.ts";
 import { PieceSources, type WantedPiece } from "./piece-sources.ts";
-import {
-  hashFile,
-  isPiece,
-  PIECE_BYTES,
-  type PieceList,
-  pieceCount,
-  pieceLength,
-  readPiece,
-  SlowHash,
-  writeAll,
-} from "./pieces.ts";
+import { isPiece, PIECE_BYTES, type PieceList, pieceCount, SlowHash } from "./pieces.ts";
 
 export interface DownloadComponents
   extends Pick<MeshFileStoreComponents, "clock" | "logger" | "random" | "network"> {
@@ -26,114 +16,120 @@ export interface DownloadComponents
   readonly holders: Pick<Holders, "of" | "forget">;
 }
 
-/** Where pieces go. */
+/** The destination of downloaded pieces. */
 type CollectedPart = Pick<PartFile, "doneBytes" | "pieces" | "write">;
 
-/** Pieces under way at a time: more would not be faster on a Pi, and cost it memory. */
+/** Concurrent piece requests. More would cost a Pi memory without being faster. */
 const PARALLEL = 4;
-/** Of one question; a piece over a bad wireless link takes some seconds. */
+/** Per request; a piece takes several seconds over a bad wireless link. */
 const TIMEOUT_MS = 60_000;
-/** A node that has just started soon hears who has what. */
-const NOBODY_MS = 5_000;
-/** Without a new piece for so long the transfer ends; what is there is kept for the next attempt. */
+/** How long to wait for any holder: a node that has just started does not know yet who has which file. */
+const NO_HOLDER_MS = 5_000;
+/** The transfer fails after this long without a new piece. Its pieces are kept for the next attempt. */
 const STALL_MS = 60_000;
-const LOOK_AGAIN_MS = 50;
+const POLL_MS = 50;
 const DEFAULT_RETRY_MS = 100;
 
-export interface Download {
-  /** What is there so far, for others. */
-  coming(): ComingFile | undefined;
-  /** @throws MeshError as `FileStore.fetch` */
-  run(signal: AbortSignal): Promise<void>;
-  /** The pieces in their order, a few at a time, in memory alone. @throws MeshError as `FileStore.read` */
-  read(signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined>;
-}
-
 /**
- * Gets one file from other nodes. The hashes of its pieces are only another node's word until the file is whole: then
- * its own hash says whether they were right. If not, another node is asked for them, and what fits is kept.
+ * Downloads one file from other nodes. The piece hashes are only one node's claim until the whole file's hash confirms them.
+ * If it does not, another node is asked for the hashes, and the pieces that match those are kept.
  */
-export function fileDownload(
-  components: DownloadComponents,
-  file: StoredFile,
-  onProgress: (doneBytes: number) => void,
-): Download {
-  const { clock, directory, holders, logger, network, random } = components;
-  const { bytes, sha256 } = file;
-  let coming: PartFile | undefined;
-  return {
-    coming: () => coming,
+export class Download {
+  readonly #components: DownloadComponents;
+  readonly #file: StoredFile;
+  readonly #onProgress: (doneBytes: number) => void;
+  #partFile: PartFile | undefined;
 
-    async run(signal) {
-      const liars = new Set<NodeId>();
-      for (;;) {
-        const { node, pieces } = await askPieces(liars, signal);
-        const part = await PartFile.open(`${directory.pathOf(sha256)}.part`, pieces, signal);
-        try {
-          await directory.checkRoom(bytes - part.doneBytes);
-          coming = part;
-          const isComplete = await collect(part, sourcesOf(part.missing()), signal);
-          if (isComplete && (await part.finish(signal)) === sha256) {
-            await directory.adopt(part.path, file, pieces);
-            return;
-          }
-        } finally {
-          coming = undefined;
-          await part.close();
+  constructor(components: DownloadComponents, file: StoredFile, onProgress: (doneBytes: number) => void) {
+    this.#components = components;
+    this.#file = file;
+    this.#onProgress = onProgress;
+  }
+
+  /** The pieces received so far, which other nodes may fetch already. */
+  coming(): ComingFile | undefined {
+    return this.#partFile;
+  }
+
+  /** Downloads the file to the disk. @throws MeshError as `FileStore.fetch` */
+  async run(signal: AbortSignal): Promise<void> {
+    const { directory, logger } = this.#components;
+    const { bytes, sha256 } = this.#file;
+    const distrusted = new Set<NodeId>();
+    for (;;) {
+      const { node, pieces } = await this.#fetchPieceHashes(distrusted, signal);
+      const part = await PartFile.open(`${directory.pathOf(sha256)}.part`, pieces, signal);
+      try {
+        await directory.checkRoom(bytes - part.doneBytes);
+        this.#partFile = part;
+        const isComplete = await this.#collect(part, this.#sourcesOf(part.missing()), signal);
+        if (isComplete && (await part.finish(signal)) === sha256) {
+          await directory.adopt(part.path, this.#file, pieces);
+          return;
         }
-        logger.warn({ sha256, node }, "A node gave hashes that are not those of the file");
-        liars.add(node);
+      } finally {
+        this.#partFile = undefined;
+        await part.close();
       }
-    },
+      logger.warn({ sha256, node }, "A node gave hashes that are not those of the file");
+      distrusted.add(node);
+    }
+  }
 
-    async *read(signal) {
-      const { node, pieces } = await askPieces(new Set(), signal);
-      const sources = sourcesOf([]);
-      const whole = new SlowHash();
-      const count = pieceCount(bytes);
-      for (let first = 0; first < count; first += PARALLEL) {
-        const next = Array.from({ length: Math.min(PARALLEL, count - first) }, (_, index) => first + index);
-        const found = new Map<number, Uint8Array>();
-        sources.want(next);
-        const part = {
-          pieces,
-          doneBytes: first * PIECE_BYTES,
-          write: async (piece: number, content: Uint8Array) => void found.set(piece, content),
-        };
-        if (!(await collect(part, sources, signal))) throw damaged(sha256);
-        for (const piece of next) {
-          const content = found.get(piece) as Uint8Array;
-          await whole.update(content);
-          if (piece === count - 1 && whole.digest() !== sha256) {
-            logger.warn({ sha256, node }, "A node gave hashes that are not those of the file");
-            // The next attempt asks another one.
-            holders.forget(node, sha256);
-            throw damaged(sha256);
-          }
-          yield content;
+  /** Yields the pieces in order, without storing them. @throws MeshError as `FileStore.read` */
+  async *read(signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
+    const { holders, logger } = this.#components;
+    const { bytes, sha256 } = this.#file;
+    const { node, pieces } = await this.#fetchPieceHashes(new Set(), signal);
+    const sources = this.#sourcesOf([]);
+    const whole = new SlowHash();
+    const count = pieceCount(bytes);
+    for (let first = 0; first < count; first += PARALLEL) {
+      const next = Array.from({ length: Math.min(PARALLEL, count - first) }, (_, index) => first + index);
+      const found = new Map<number, Uint8Array>();
+      sources.want(next);
+      const part = {
+        pieces,
+        doneBytes: first * PIECE_BYTES,
+        write: async (piece: number, content: Uint8Array) => void found.set(piece, content),
+      };
+      if (!(await this.#collect(part, sources, signal))) throw damaged(sha256);
+      for (const piece of next) {
+        const content = found.get(piece) as Uint8Array;
+        await whole.update(content);
+        if (piece === count - 1 && whole.digest() !== sha256) {
+          logger.warn({ sha256, node }, "A node gave hashes that are not those of the file");
+          // So that the next attempt asks another node.
+          holders.forget(node, sha256);
+          throw damaged(sha256);
         }
+        yield content;
       }
-    },
-  };
+    }
+  }
 
-  function sourcesOf(pieces: readonly number[]): PieceSources {
+  #sourcesOf(pieces: readonly number[]): PieceSources {
+    const { holders, random } = this.#components;
+    const { sha256 } = this.#file;
     return new PieceSources({ random, holders: () => holders.of(sha256) }, pieces);
   }
 
   /** @throws MeshError NOT_FOUND, UNAVAILABLE, DATA_LOSS */
-  async function askPieces(
-    liars: ReadonlySet<NodeId>,
+  async #fetchPieceHashes(
+    distrusted: ReadonlySet<NodeId>,
     signal: AbortSignal,
   ): Promise<{ readonly node: NodeId; readonly pieces: PieceList }> {
+    const { clock, holders, network } = this.#components;
+    const { sha256 } = this.#file;
     const startedAtMs = clock.monotonic();
     for (;;) {
       throwIfCancelled(signal);
       const known = holders.of(sha256);
-      for (const node of known.filter((holder) => !liars.has(holder))) {
+      for (const node of known.filter((holder) => !distrusted.has(holder))) {
         try {
           const options = { timeoutMs: TIMEOUT_MS, signal };
           const answer = await network.request(node, PIECES_METHOD, encodeJson({ sha256 }), options);
-          const pieces = decodePieces(answer, file);
+          const pieces = decodePieces(answer, this.#file);
           if (pieces !== undefined) return { node, pieces };
           holders.forget(node, sha256);
         } catch (error) {
@@ -143,45 +139,47 @@ export function fileDownload(
         }
       }
       const waitedMs = clock.monotonic() - startedAtMs;
-      if (known.length === 0 && waitedMs > NOBODY_MS) {
-        if (liars.size > 0) throw damaged(sha256);
+      if (known.length === 0 && waitedMs > NO_HOLDER_MS) {
+        if (distrusted.size > 0) throw damaged(sha256);
         throw new MeshError("NOT_FOUND", `No reachable node has the file ${sha256}`);
       }
-      if (known.length > 0 && known.every((node) => liars.has(node))) throw damaged(sha256);
-      if (waitedMs > STALL_MS) throw silent(sha256);
+      if (known.length > 0 && known.every((node) => distrusted.has(node))) throw damaged(sha256);
+      if (waitedMs > STALL_MS) throw noResponse(sha256);
       await sleep(clock, 500, signal).catch(() => throwIfCancelled(signal));
     }
   }
 
-  /** @returns false when nobody is left who gives what the hashes say, so that those may be wrong */
-  async function collect(part: CollectedPart, sources: PieceSources, signal: AbortSignal): Promise<boolean> {
+  /** @returns false if no node delivers pieces that match the hashes, which suggests that the hashes are wrong */
+  async #collect(part: CollectedPart, sources: PieceSources, signal: AbortSignal): Promise<boolean> {
+    const { clock } = this.#components;
+    const { sha256 } = this.#file;
     const failure = new AbortController();
-    const ends = AbortSignal.any([signal, failure.signal]);
-    let underWay = 0;
+    const cancelled = AbortSignal.any([signal, failure.signal]);
+    let inFlight = 0;
     let lastPieceAtMs = clock.monotonic();
-    onProgress(part.doneBytes);
+    this.#onProgress(part.doneBytes);
     const work = async (): Promise<void> => {
-      while (!sources.isEmpty || underWay > 0) {
-        throwIfCancelled(ends);
+      while (!sources.isEmpty || inFlight > 0) {
+        throwIfCancelled(cancelled);
         const next = sources.next(clock.monotonic());
         if (next === undefined) {
-          if (underWay === 0 && sources.isExhausted) return;
-          if (clock.monotonic() - lastPieceAtMs > STALL_MS) throw silent(sha256);
-          await sleep(clock, LOOK_AGAIN_MS, ends).catch(() => throwIfCancelled(ends));
+          if (inFlight === 0 && sources.isExhausted) return;
+          if (clock.monotonic() - lastPieceAtMs > STALL_MS) throw noResponse(sha256);
+          await sleep(clock, POLL_MS, cancelled).catch(() => throwIfCancelled(cancelled));
           continue;
         }
-        underWay += 1;
+        inFlight += 1;
         try {
-          if (await ask(part, sources, next.wanted, next.node, ends)) {
+          if (await this.#fetchPiece(part, sources, next.wanted, next.node, cancelled)) {
             lastPieceAtMs = clock.monotonic();
-            onProgress(part.doneBytes);
+            this.#onProgress(part.doneBytes);
           }
         } finally {
-          underWay -= 1;
+          inFlight -= 1;
         }
       }
     };
-    // When one fails the others end, too; the first reason is the one that counts.
+    // The first worker that fails cancels the others, and its error is reported.
     await Promise.all(
       Array.from({ length: PARALLEL }, () => work().catch((error: unknown) => failure.abort(error))),
     );
@@ -190,14 +188,16 @@ export function fileDownload(
     return sources.isEmpty;
   }
 
-  /** Asks one node for one piece. @returns whether it is here now */
-  async function ask(
+  /** Requests one piece from one node. @returns whether the piece was received */
+  async #fetchPiece(
     part: CollectedPart,
     sources: PieceSources,
     wanted: WantedPiece,
     node: NodeId,
     signal: AbortSignal,
   ): Promise<boolean> {
+    const { clock, holders, logger, network, random } = this.#components;
+    const { sha256 } = this.#file;
     const { asked, piece } = wanted;
     let payload: Uint8Array;
     try {
@@ -232,7 +232,7 @@ export function fileDownload(
   }
 }
 
-function silent(sha256: string): MeshError {
+function noResponse(sha256: string): MeshError {
   return new MeshError("UNAVAILABLE", `No node that has the file ${sha256} is responding`, {
     retryAfterMs: 10_000,
   });
@@ -240,71 +240,4 @@ function silent(sha256: string): MeshError {
 
 function damaged(sha256: string): MeshError {
   return new MeshError("DATA_LOSS", `All reachable copies of the file ${sha256} are damaged`);
-}
-
-/** A file that is still coming, on the disk. What is there is judged by the hashes of its pieces, after a kill too. */
-class PartFile {
-  readonly path: string;
-  readonly pieces: PieceList;
-  readonly #file: FileHandle;
-  readonly #there: Set<number>;
-
-  private constructor(path: string, pieces: PieceList, file: FileHandle, there: Set<number>) {
-    this.path = path;
-    this.pieces = pieces;
-    this.#file = file;
-    this.#there = there;
-  }
-
-  /** Opens what an earlier attempt has left, or begins anew. */
-  static async open(path: string, pieces: PieceList, signal: AbortSignal): Promise<PartFile> {
-    const isNew = (await stat(path).catch(() => undefined)) === undefined;
-    const file = await open(path, isNew ? "wx+" : "r+", 0o600);
-    try {
-      const there = new Set<number>();
-      const { size } = await file.stat();
-      for (let piece = 0; piece < pieceCount(Math.min(size, pieces.bytes)); piece++) {
-        throwIfCancelled(signal);
-        if (await isPiece(pieces, piece, await readPiece(file, pieces.bytes, piece))) there.add(piece);
-      }
-      await file.truncate(pieces.bytes);
-      return new PartFile(path, pieces, file, there);
-    } catch (error) {
-      await file.close();
-      throw error;
-    }
-  }
-
-  get doneBytes(): number {
-    const { bytes } = this.pieces;
-    const last = pieceCount(bytes) - 1;
-    const lastIsShort = this.#there.has(last) ? pieceLength(bytes, 0) - pieceLength(bytes, last) : 0;
-    return this.#there.size * pieceLength(bytes, 0) - lastIsShort;
-  }
-
-  missing(): readonly number[] {
-    const all = Array.from({ length: pieceCount(this.pieces.bytes) }, (_, piece) => piece);
-    return all.filter((piece) => !this.#there.has(piece));
-  }
-
-  /** @param content that was judged */
-  async write(piece: number, content: Uint8Array): Promise<void> {
-    await writeAll(this.#file, content, piece * pieceLength(this.pieces.bytes, 0));
-    this.#there.add(piece);
-  }
-
-  async read(piece: number): Promise<Uint8Array | undefined> {
-    return this.#there.has(piece) ? readPiece(this.#file, this.pieces.bytes, piece) : undefined;
-  }
-
-  /** The hash of all of it, synced to the disk. */
-  async finish(signal: AbortSignal): Promise<string> {
-    const { sha256 } = await hashFile(this.#file, this.pieces.bytes, signal);
-    await this.#file.sync();
-    return sha256;
-  }
-
-  async close(): Promise<void> {
-    await this.#file.close();
-  }
 }

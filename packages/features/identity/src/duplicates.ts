@@ -7,6 +7,7 @@ import {
   Emitter,
   type Logger,
   PatientChecks,
+  type Service,
   Subscriptions,
   type Unsubscribe,
 } from "@pi-controller/runtime";
@@ -24,7 +25,7 @@ import {
 import * as z from "zod";
 import { overlapOf } from "./sign-of-life.ts";
 
-/** Records that are checked in one go: some 30 ms of a Pi. */
+/** Records verified per turn of the event loop; about 30 ms on a Pi. */
 const CHECKED_IN_ONE_TURN = 50;
 /** The decision is used at once; it counts for as long as its signer has the right to make it. */
 const SIGNED_FOR_MS = 1_000;
@@ -37,7 +38,7 @@ export interface Duplicate {
 }
 
 export interface DuplicatesComponents {
-  /** Once the documents are open. */
+  /** Called only after the documents are open. */
   readonly mesh: () => WritableDocument;
   readonly signer: Pick<SelfReportSigner, "verify">;
   /** Whether somebody who may revoke the node has signed this. */
@@ -50,71 +51,79 @@ export interface DuplicatesComponents {
   readonly logger: Logger;
 }
 
-export type Duplicates = ReturnType<typeof createDuplicates>;
-
 /**
- * Which nodes run on several machines at once, and what was decided about that. Any member may write into the mesh
- * document, so both count only as far as they are proven: the one by the node's key, the other by an admin.
+ * Tracks which nodes run on several machines at once, and which machine an admin chose to keep. Any member can write to the
+ * mesh document, so a record counts only with a valid signature: the node's for a proof, and an admin's for a decision.
  */
-export function createDuplicates(components: DuplicatesComponents) {
-  const { mesh, signer, isSigned, onFound, now, clock, logger } = components;
-  const proofs = () => mesh().collection(duplicatedIdentitiesCollection);
-  const decisions = () => mesh().collection(dismissedMachinesCollection);
-  const changes = new Emitter<void>((error) =>
-    logger.error({ error }, "A listener to duplicated identities failed"),
-  );
-  const duplicates = new Map<NodeId, Duplicate>();
-  /** By the run that has to go; verified. */
-  const dismissals = new Map<string, Dismissal>();
-  /** Of dismissals whose signer may not be known here yet. */
-  const checks = new PatientChecks<Dismissal>({ clock, look: lookLater });
-  /** Records that were looked at: what they say does not change. */
-  const read = new WeakSet<object>();
-  const subscriptions = new Subscriptions();
+export class Duplicates implements Service {
+  readonly name = "duplicated identities";
+  readonly #components: DuplicatesComponents;
+  readonly #changes: Emitter<void>;
+  readonly #duplicates = new Map<NodeId, Duplicate>();
+  /** Verified dismissals, by the run that has to give up the identity. */
+  readonly #dismissals = new Map<string, Dismissal>();
+  /** Retries dismissals whose signer may not be known here yet. */
+  readonly #checks: PatientChecks<Dismissal>;
+  /** Records are immutable, so each is verified only once. */
+  readonly #seenProofs = new WeakSet<object>();
+  readonly #subscriptions = new Subscriptions();
 
-  async function start(): Promise<void> {
-    subscriptions.add(proofs().observe(lookLater), decisions().observe(lookLater));
-    await look();
+  constructor(components: DuplicatesComponents) {
+    const { clock, logger } = components;
+    this.#components = components;
+    this.#changes = new Emitter((error) =>
+      logger.error({ error }, "A listener to duplicated identities failed"),
+    );
+    this.#checks = new PatientChecks({ clock, look: () => this.#refreshInBackground() });
   }
 
-  async function stop(): Promise<void> {
-    subscriptions.end();
-    checks.stop();
+  async start(): Promise<void> {
+    this.#subscriptions.add(
+      this.#proofs().observe(() => this.#refreshInBackground()),
+      this.#decisions().observe(() => this.#refreshInBackground()),
+    );
+    await this.#refresh();
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#checks.stop();
   }
 
   /** Calls back when a node was found on several machines, or something was decided. */
-  function observe(listener: () => void): Unsubscribe {
-    return changes.on(listener);
+  observe(listener: () => void): Unsubscribe {
+    return this.#changes.on(listener);
   }
 
   /** Undefined while the node runs once, and after it was decided which machine it is. */
-  function of(node: NodeId): Duplicate | undefined {
-    const found = duplicates.get(node);
-    return found?.machines.some(({ run }) => dismissals.has(run)) ? undefined : found;
+  of(node: NodeId): Duplicate | undefined {
+    const found = this.#duplicates.get(node);
+    return found?.machines.some(({ run }) => this.#dismissals.has(run)) ? undefined : found;
   }
 
-  function dismissalsOf(node: NodeId): readonly Dismissal[] {
-    return [...dismissals.values()].filter((dismissal) => dismissal.node === node);
+  dismissalsOf(node: NodeId): readonly Dismissal[] {
+    return [...this.#dismissals.values()].filter((dismissal) => dismissal.node === node);
   }
 
-  /** Takes proof that a node runs twice, and tells the mesh. What proves nothing is left out. */
-  function report(node: NodeId, signs: readonly SignOfLife[]): void {
-    if (!take(node, signs)) return;
-    changes.emit();
-    proofs()
+  /** Records proof that a node runs twice, and shares it with the mesh. Invalid proof is ignored. */
+  report(node: NodeId, signs: readonly SignOfLife[]): void {
+    const { logger } = this.#components;
+    if (!this.#addProof(node, signs)) return;
+    this.#changes.emit();
+    this.#proofs()
       .put(node, { id: node, signs: [...signs] })
       .catch((error: unknown) =>
         logger.warn({ error, node }, "Could not tell the mesh that a node runs on two machines"),
       );
   }
 
-  /** Takes a decision that came another way than by the document. */
-  async function adopt(others: readonly Dismissal[]): Promise<void> {
+  /** Records decisions that arrived directly from the other machine instead of through the document. */
+  async adopt(others: readonly Dismissal[]): Promise<void> {
     for (const dismissal of others) {
-      if (dismissals.has(dismissal.run) || !(await isGood(dismissal))) continue;
-      await decisions().put(dismissal.run, dismissal);
+      if (this.#dismissals.has(dismissal.run) || !(await this.#isAuthorised(dismissal))) continue;
+      await this.#decisions().put(dismissal.run, dismissal);
     }
-    await look();
+    await this.#refresh();
   }
 
   /**
@@ -122,12 +131,13 @@ export function createDuplicates(components: DuplicatesComponents) {
    *
    * @throws MeshError FAILED_PRECONDITION when the node runs once, INVALID_ARGUMENT for a run that is none of the machines'
    */
-  async function keep(
+  async keep(
     node: NodeId,
     run: string,
     sign: (digest: string, validForMs: number) => Promise<string>,
   ): Promise<void> {
-    const duplicate = of(node);
+    const { now } = this.#components;
+    const duplicate = this.of(node);
     if (duplicate === undefined) {
       throw new MeshError("FAILED_PRECONDITION", "This node only runs on one machine");
     }
@@ -139,63 +149,72 @@ export function createDuplicates(components: DuplicatesComponents) {
       if (machine.run === run) continue;
       const decision = { run: machine.run, node, keep: run, decidedAt };
       const signature = await sign(dismissalDigest(decision), SIGNED_FOR_MS);
-      await decisions().put(machine.run, { ...decision, signature });
+      await this.#decisions().put(machine.run, { ...decision, signature });
     }
-    await look();
+    await this.#refresh();
   }
 
-  function lookLater(): void {
-    look().catch((error: unknown) =>
+  #refreshInBackground(): void {
+    const { logger } = this.#components;
+    this.#refresh().catch((error: unknown) =>
       logger.warn({ error }, "Could not check what is said of duplicated identities"),
     );
   }
 
-  async function look(): Promise<void> {
+  async #refresh(): Promise<void> {
     let isChanged = false;
     let checked = 0;
-    for (const dismissal of decisions().all()) {
-      if (dismissals.has(dismissal.run) || !checks.isDue(dismissal)) continue;
-      // Any member may write many, genuine or not: the machine goes on with all else meanwhile.
+    for (const dismissal of this.#decisions().all()) {
+      if (this.#dismissals.has(dismissal.run) || !this.#checks.isDue(dismissal)) continue;
+      // Any member can write many records, genuine or not, and they must not block the event loop.
       if (++checked % CHECKED_IN_ONE_TURN === 0) await setImmediate();
-      if (await isGood(dismissal)) {
-        dismissals.set(dismissal.run, dismissal);
+      if (await this.#isAuthorised(dismissal)) {
+        this.#dismissals.set(dismissal.run, dismissal);
         isChanged = true;
-      } else checks.failed(dismissal);
+      } else this.#checks.failed(dismissal);
     }
-    for (const record of proofs().all()) {
-      if (read.has(record)) continue;
-      read.add(record);
+    for (const record of this.#proofs().all()) {
+      if (this.#seenProofs.has(record)) continue;
+      this.#seenProofs.add(record);
       if (++checked % CHECKED_IN_ONE_TURN === 0) await setImmediate();
-      if (take(record.id, record.signs)) isChanged = true;
+      if (this.#addProof(record.id, record.signs)) isChanged = true;
     }
-    if (isChanged) changes.emit();
+    if (isChanged) this.#changes.emit();
   }
 
-  /** @returns whether it is news */
-  function take(node: NodeId, signs: readonly SignOfLife[]): boolean {
-    const known = of(node);
+  /** @returns whether the proof is valid and adds something */
+  #addProof(node: NodeId, signs: readonly SignOfLife[]): boolean {
+    const { onFound, signer } = this.#components;
+    const known = this.of(node);
     if (known !== undefined && isSame(known.signs, signs)) return false;
     const machines = overlapOf(signer, node, signs);
-    if (machines === undefined || machines.some(({ run }) => dismissals.has(run))) return false;
-    // Each member that notices has its own proof of the same two: one is enough that says where both are.
+    if (machines === undefined || machines.some(({ run }) => this.#dismissals.has(run))) return false;
+    // Every member that notices has its own proof for the same two machines. Keep the one that locates more of them.
     const isKnown =
       known?.machines.every(({ run }) => machines.some((machine) => machine.run === run)) ?? false;
-    if (isKnown && countPlaced(known?.machines) >= countPlaced(machines)) return false;
+    if (isKnown && countWithUrls(known?.machines) >= countWithUrls(machines)) return false;
     const duplicate = { node, machines, signs };
-    duplicates.set(node, duplicate);
+    this.#duplicates.set(node, duplicate);
     if (known === undefined) onFound(duplicate);
     return true;
   }
 
-  async function isGood({ signature, ...decision }: Dismissal): Promise<boolean> {
+  async #isAuthorised({ signature, ...decision }: Dismissal): Promise<boolean> {
+    const { isSigned } = this.#components;
     return isSigned(signature, dismissalDigest(decision), decision.node);
   }
 
-  return { name: "duplicated identities", start, stop, observe, of, dismissalsOf, report, adopt, keep };
+  #proofs() {
+    return this.#components.mesh().collection(duplicatedIdentitiesCollection);
+  }
+
+  #decisions() {
+    return this.#components.mesh().collection(dismissedMachinesCollection);
+  }
 }
 
-/** How many of them people can find. */
-function countPlaced(machines: readonly NodeMachine[] = []): number {
+/** Counts the machines that have a URL. */
+function countWithUrls(machines: readonly NodeMachine[] = []): number {
   return machines.filter(({ urls }) => urls.length > 0).length;
 }
 
@@ -215,13 +234,13 @@ export const duplicatedIdentitiesCollection = defineCollection({
   schema: duplicatedIdentitySchema,
 });
 
-/** What was decided about them: key `dismissed-machines/<run>` of the mesh document. */
+/** Admins' decisions about duplicated identities: key `dismissed-machines/<run>` of the mesh document. */
 export const dismissedMachinesCollection = defineCollection({
   name: "dismissed-machines",
   schema: dismissalSchema,
 });
 
-/** What an admin signs who decides it. @returns SHA-256 as 64 hexadecimal digits */
+/** The digest that the deciding admin signs. @returns SHA-256 as 64 hexadecimal digits */
 export function dismissalDigest({ run, node, keep, decidedAt }: Omit<Dismissal, "signature">): string {
   return hash("sha256", canonicalJson({ kind: "dismissed machine", run, node, keep, decidedAt }));
 }

@@ -10,8 +10,8 @@ import {
 } from "@pi-controller/schema";
 import { keepMachine } from "./contract/index.ts";
 import { type DuplicateWatchComponents, duplicateWatch } from "./duplicate-watch.ts";
-import { createDuplicates, type DuplicatesComponents } from "./duplicates.ts";
-import { type OwnIdentityComponents, ownIdentity } from "./own-identity.ts";
+import { Duplicates, type DuplicatesComponents } from "./duplicates.ts";
+import { OwnIdentity, type OwnIdentityComponents } from "./own-identity.ts";
 import { ownRun } from "./own-run.ts";
 import { isAskedBy } from "./sign-of-life.ts";
 
@@ -52,14 +52,14 @@ export function createIdentity(
 ): IdentityFeature {
   const { confirm, describe, signer } = components;
   const run = ownRun(options.self, signer, describe);
-  const duplicates = createDuplicates(components);
+  const duplicates = new Duplicates(components);
   const watch = duplicateWatch({ ...components, duplicates, run });
-  const own = ownIdentity({ ...components, duplicates, run }, options.contestPath);
+  const own = new OwnIdentity({ ...components, duplicates, run }, options.contestPath);
   return {
     introduction: watch,
     serve: (network) => watch.serve(network),
     run: run.id,
-    isContested: own.isContested,
+    isContested: own.wasContested,
     machinesOf: (node) => duplicates.of(node)?.machines ?? [],
     meet: (urls) => void own.meet(urls),
     answer(question) {
@@ -81,5 +81,5 @@ export function createIdentity(
   };
 }
 
-/** Of decisions about this node, the latest. */
+/** How many of the latest decisions about this node an answer includes. */
 const MAX_TOLD = 16;

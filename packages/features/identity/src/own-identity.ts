@@ -22,9 +22,9 @@ import type { Duplicate, Duplicates } from "./duplicates.ts";
 import type { OwnRun } from "./own-run.ts";
 import { readSign } from "./sign-of-life.ts";
 
-/** While nobody has decided, the machines ask each other whether somebody has. */
+/** How often the machines ask each other for a decision, until there is one. */
 const ASK_INTERVAL_MS = 3_000;
-/** For so long a machine that has to go still tells the other one of the decision. */
+/** How long a dismissed machine keeps running, so that the other one can learn the decision from it. */
 const FAREWELL_MS = 10_000;
 
 export interface OwnIdentityComponents {
@@ -41,62 +41,76 @@ export interface OwnIdentityComponents {
   readonly logger: Logger;
 }
 
-export interface OwnIdentity extends Service {
-  /** Whether it has been in doubt since before this start: known before anything starts. */
-  readonly isContested: boolean;
-  /** Somebody nearby says to be this node, at these URLs: perhaps it is true. */
-  meet(urls: readonly string[]): Promise<void>;
-}
-
 /**
- * Whether this machine is the only one with its identity. It hears of another one from members that both are connected to,
- * or meets it on its own network. From then on it waits for somebody to decide which of them stays the node.
+ * Watches for another machine with this node's identity. It learns of one from members that both are connected to, or finds it
+ * on the local network. From then on it waits for an admin to decide which machine keeps the identity.
  */
-export function ownIdentity(components: OwnIdentityComponents, contestPath: string): OwnIdentity {
-  const { run, duplicates, signer, ask, onContested, onSettled, clock, logger } = components;
-  const earlier = readContest(contestPath);
-  const runs = new Set([run.id, ...(earlier?.runs ?? [])]);
-  const stopped = new AbortController();
-  const subscriptions = new Subscriptions();
-  let isContested = earlier !== undefined;
-  let isSettled = false;
-  let isMeeting = false;
-  let noting: Promise<void> = Promise.resolve();
+export class OwnIdentity implements Service {
+  readonly name = "own identity";
+  /** Whether the conflict dates from before this run. Known before anything starts. */
+  readonly wasContested: boolean;
+  readonly #components: OwnIdentityComponents;
+  readonly #contestPath: string;
+  /** This machine's runs since the conflict became known. */
+  readonly #runs: ReadonlySet<string>;
+  readonly #stopped = new AbortController();
+  readonly #subscriptions = new Subscriptions();
+  #isContested: boolean;
+  #isSettled = false;
+  #isMeeting = false;
+  #saving: Promise<void> = Promise.resolve();
 
-  async function start(): Promise<void> {
-    const contest = readContest(contestPath);
+  constructor(components: OwnIdentityComponents, contestPath: string) {
+    const earlier = readContest(contestPath);
+    this.#components = components;
+    this.#contestPath = contestPath;
+    this.#runs = new Set([components.run.id, ...(earlier?.runs ?? [])]);
+    this.wasContested = earlier !== undefined;
+    this.#isContested = this.wasContested;
+  }
+
+  async start(): Promise<void> {
+    const { clock, duplicates, logger, run } = this.#components;
+    const contest = readContest(this.#contestPath);
     if (contest !== undefined) {
-      await writeContest(contestPath, { ...contest, runs: [...runs] });
+      await writeContest(this.#contestPath, { ...contest, runs: [...this.#runs] });
       duplicates.report(run.node, contest.signs);
     }
     const onError = (error: unknown) =>
       logger.warn({ error }, "Could not ask the other machine with this identity");
-    subscriptions.add(duplicates.observe(look), repeat(clock, ASK_INTERVAL_MS, askOthers, onError));
-    look();
+    this.#subscriptions.add(
+      duplicates.observe(() => this.#update()),
+      repeat(clock, ASK_INTERVAL_MS, () => this.#askOthers(), onError),
+    );
+    this.#update();
   }
 
-  async function stop(): Promise<void> {
-    stopped.abort(new Error("stopped"));
-    subscriptions.end();
-    await noting;
+  async stop(): Promise<void> {
+    this.#stopped.abort(new Error("stopped"));
+    this.#subscriptions.end();
+    await this.#saving;
   }
 
-  async function meet(urls: readonly string[]): Promise<void> {
-    // One at a time: anybody on the network can say so.
-    if (isMeeting) return;
-    isMeeting = true;
+  /** Checks an unverified claim that a machine at these URLs has this node's identity. */
+  async meet(urls: readonly string[]): Promise<void> {
+    // One at a time, because anybody on the network can make this claim.
+    if (this.#isMeeting) return;
+    this.#isMeeting = true;
     try {
-      for (const url of urls) await meetAt(url);
+      for (const url of urls) await this.#meetAt(url);
     } finally {
-      isMeeting = false;
+      this.#isMeeting = false;
     }
   }
 
-  async function meetAt(url: string): Promise<void> {
+  async #meetAt(url: string): Promise<void> {
+    const { ask, duplicates, logger, run, signer } = this.#components;
     const first = readSign(signer, run.node, run.answer(randomBytes(32).toString("hex")));
     if (first === undefined) return;
     try {
-      const answer = signOfLifeAnswerSchema.parse(await ask(url, run.ask(first.digest), stopped.signal));
+      const answer = signOfLifeAnswerSchema.parse(
+        await ask(url, run.ask(first.digest), this.#stopped.signal),
+      );
       const other = readSign(signer, run.node, answer.sign);
       if (other === undefined || other.machine.run === run.id) return;
       // Before the proof: it may have been decided already.
@@ -107,82 +121,85 @@ export function ownIdentity(components: OwnIdentityComponents, contestPath: stri
     }
   }
 
-  async function askOthers(): Promise<void> {
-    if (!isContested) return;
-    const urls = otherMachines().flatMap((machine) => machine.urls);
-    await meet(urls.slice(0, 8));
+  async #askOthers(): Promise<void> {
+    if (!this.#isContested) return;
+    const urls = this.#otherMachines().flatMap((machine) => machine.urls);
+    await this.meet(urls.slice(0, 8));
   }
 
-  function otherMachines(): readonly NodeMachine[] {
-    return (duplicates.of(run.node)?.machines ?? []).filter((machine) => !runs.has(machine.run));
+  #otherMachines(): readonly NodeMachine[] {
+    const { duplicates, run } = this.#components;
+    return (duplicates.of(run.node)?.machines ?? []).filter((machine) => !this.#runs.has(machine.run));
   }
 
-  function look(): void {
-    if (isSettled) return;
+  #update(): void {
+    const { duplicates, run } = this.#components;
+    if (this.#isSettled) return;
     const dismissals = duplicates.dismissalsOf(run.node);
-    if (dismissals.some((dismissal) => runs.has(dismissal.run))) {
-      isSettled = true;
-      beDismissed();
+    if (dismissals.some((dismissal) => this.#runs.has(dismissal.run))) {
+      this.#isSettled = true;
+      this.#giveUpIdentity();
       return;
     }
-    if (isContested && dismissals.some(({ keep }) => runs.has(keep))) {
-      isSettled = true;
-      beKept();
+    if (this.#isContested && dismissals.some(({ keep }) => this.#runs.has(keep))) {
+      this.#isSettled = true;
+      this.#keepIdentity();
       return;
     }
     const duplicate = duplicates.of(run.node);
-    if (duplicate?.machines.some((machine) => runs.has(machine.run))) beContested(duplicate);
+    if (duplicate?.machines.some((machine) => this.#runs.has(machine.run))) this.#becomeContested(duplicate);
   }
 
-  function beContested({ signs }: Duplicate): void {
-    if (isContested) return;
-    isContested = true;
-    const others = otherMachines();
+  #becomeContested({ signs }: Duplicate): void {
+    const { logger, onContested } = this.#components;
+    if (this.#isContested) return;
+    this.#isContested = true;
+    const others = this.#otherMachines();
     onContested(others);
     logger.error(
       { others },
       "Another machine runs with the identity of this node, as after its memory card was copied. The outputs of both go to " +
         "their safe states and cannot be driven. Decide on any page of the mesh which machine stays this node.",
     );
-    noting = writeContest(contestPath, { runs: [...runs], signs: [...signs] }).catch((error: unknown) =>
-      logger.warn({ error }, "Could not write down that this node runs on two machines"),
+    this.#saving = writeContest(this.#contestPath, { runs: [...this.#runs], signs: [...signs] }).catch(
+      (error: unknown) => logger.warn({ error }, "Could not write down that this node runs on two machines"),
     );
   }
 
-  function beKept(): void {
+  #keepIdentity(): void {
+    const { logger, onSettled } = this.#components;
     logger.warn(
       {},
       "It was decided that this machine stays the node: it starts anew and drives its pins again",
     );
-    rm(contestPath, { force: true }).then(
+    rm(this.#contestPath, { force: true }).then(
       () => onSettled("kept"),
       (error: unknown) => logger.error({ error }, "Could not note that this machine stays the node"),
     );
   }
 
-  function beDismissed(): void {
-    if (!isContested) onContested(otherMachines());
-    isContested = true;
+  #giveUpIdentity(): void {
+    const { clock, logger, onContested, onSettled } = this.#components;
+    if (!this.#isContested) onContested(this.#otherMachines());
+    this.#isContested = true;
     logger.warn(
       {},
       "It was decided that another machine stays this node: this one forgets its identity and can be set up anew",
     );
-    subscriptions.add(clock.setTimer(() => onSettled("dismissed"), FAREWELL_MS));
+    this.#subscriptions.add(clock.setTimer(() => onSettled("dismissed"), FAREWELL_MS));
   }
-
-  return { name: "own identity", isContested: earlier !== undefined, start, stop, meet };
 }
 
 const contestSchema = z.object({
-  /** Of this machine, since it became known that there is another one. */
+  /** This machine's runs since the conflict became known. */
   runs: z.array(runIdSchema),
   signs: z.array(signOfLifeSchema),
 });
-/** That this machine's identity is another one's, too, and nobody has decided yet whose it is. */
+/** An undecided conflict with another machine that has the same identity. */
 type Contest = z.infer<typeof contestSchema>;
 
 /**
- * A file keeps that over restarts: a node that starts in doubt drives nothing from the first moment.
+ * The conflict is kept in a file, so that a restarted node drives no pins from its first moment.
  *
  * @returns undefined when there is none, or none that can be read: then the other machine is found again
  */

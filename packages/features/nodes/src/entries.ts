@@ -35,14 +35,18 @@ export function revisionOf(record: Readonly<Record<string, unknown>>): string {
   return createHash("sha256").update(canonicalJson(record)).digest("hex").slice(0, 16);
 }
 
-/** What people call a node and the values of its labels, where it differs from what programs go by. */
-export interface Called {
+/** A node's name and label values as users wrote them, where they differ from the normalised ones. */
+export interface DisplayNames {
   readonly text?: string | undefined;
   readonly labels?: Labels | undefined;
 }
 
-/** Writes it down in place of what was there. */
-export function putCalled(transaction: Transaction, id: NodeId, { text, labels = {} }: Called): void {
+/** Replaces a node's display names, or deletes the record if there are none. */
+export function putDisplayNames(
+  transaction: Transaction,
+  id: NodeId,
+  { text, labels = {} }: DisplayNames,
+): void {
   if (text === undefined && Object.keys(labels).length === 0) {
     transaction.delete(displayNamesCollection, id);
     return;
@@ -52,12 +56,12 @@ export function putCalled(transaction: Transaction, id: NodeId, { text, labels =
 }
 
 /**
- * Takes labels apart into values in Kubernetes' form and the texts that these stand for.
+ * Splits labels into values that Kubernetes accepts, and the original texts of those that had to be normalised.
  *
  * @param typed values as people write them
- * @param before the texts that there are: a user who sends back the value that they read does not mean to change the text
+ * @param before the current texts: a user who sends back the value that they read does not mean to change the text
  */
-export function partLabels(typed: Labels, before: Labels = {}) {
+export function splitLabels(typed: Labels, before: Labels = {}) {
   const labels: Record<string, string> = {};
   const texts: Record<string, string> = {};
   for (const [key, value] of Object.entries(typed)) {
@@ -70,7 +74,7 @@ export function partLabels(typed: Labels, before: Labels = {}) {
   return { labels, texts };
 }
 
-/** The machine that was registered by hand at one of a peer's addresses: the same one, found twice. */
+/** Finds the manually registered machine that has one of a peer's addresses. */
 export function registeredAt(
   nodes: readonly NodeRecord[],
   addresses: readonly string[],
@@ -81,7 +85,7 @@ export function registeredAt(
   );
 }
 
-/** Takes the entry of a registered machine out of the roster, and leaves what people call it to its peer. */
+/** Removes a manually registered machine from the roster, and gives its display names to the member that replaces it. */
 export function handOver(transaction: Transaction, registered: NodeRecord, member: NodeId): void {
   const called = transaction.get(displayNamesCollection, registered.id);
   if (called !== undefined && transaction.get(displayNamesCollection, member) === undefined) {

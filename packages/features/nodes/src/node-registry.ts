@@ -13,75 +13,84 @@ import {
   toNodeName,
 } from "@pi-controller/schema";
 import { announcementsCollection, displayNamesCollection, nodesCollection } from "./collections.ts";
-import { handOver, partLabels, putCalled, registeredAt, revisionOf, uniqueNodeName } from "./entries.ts";
+import {
+  handOver,
+  putDisplayNames,
+  registeredAt,
+  revisionOf,
+  splitLabels,
+  uniqueNodeName,
+} from "./entries.ts";
 import { hostOf } from "./host-address.ts";
 import { type EventsPort, isListed, type MembersPort } from "./ports.ts";
 
 const DIAL_TIMEOUT_MS = 3_000;
-/** A peer that was dialled has joined when it stands in the roster; syncing takes a moment. */
+/** How long to wait for a dialled peer to appear in the roster. */
 const JOIN_TIMEOUT_MS = 10_000;
 
 export interface NodeRegistryComponents {
   readonly network: Pick<Network, "self" | "dial">;
   readonly documents: Pick<Documents, "mesh">;
   readonly members: Pick<MembersPort, "has">;
-  /** Whether a peer answers at an address that belongs to no mesh yet. */
+  /** Whether an unclaimed peer answers at the address. */
   readonly isPending: (address: string) => Promise<boolean>;
   readonly events: EventsPort;
   readonly clock: Clock;
-  /** Makes multiaddrs to dial from what a person typed. */
+  /** Resolves a host name or address, as a user typed it, to multiaddrs. */
   readonly toMultiaddrs: (address: string) => Promise<readonly string[]>;
 }
 
-/** Who asks, as far as a use case cares. */
 export interface RequestContext {
   readonly correlationId: string;
 }
 
-/** What somebody who admits a node wants it to be. */
+/** The name and labels that an admin chose for a new member, and what the member reported. */
 export interface AdmissionWish {
   readonly name?: string | undefined;
   readonly labels?: Labels | undefined;
-  /** What the node calls itself. */
+  /** The name that the node proposed. */
   readonly ownName: string;
-  /** Where it answers. */
+  /** The node's multiaddrs. */
   readonly addresses: readonly string[];
 }
 
-export type NodeRegistry = ReturnType<typeof nodeRegistry>;
+/** Reads and changes the roster on behalf of users. */
+export class NodeRegistry {
+  readonly #components: NodeRegistryComponents;
 
-/** Changes of the roster that people ask for. */
-export function nodeRegistry(components: NodeRegistryComponents) {
-  const { network, documents, members, isPending, events, clock, toMultiaddrs } = components;
-  const nodes = () => documents.mesh.collection(nodesCollection);
-  const now = () => new Date(clock.now()).toISOString();
+  constructor(components: NodeRegistryComponents) {
+    this.#components = components;
+  }
 
   /** @throws MeshError NOT_FOUND */
-  function get(id: NodeId): NodeRecord {
-    return required(nodes().get(id), id);
+  get(id: NodeId): NodeRecord {
+    return this.#requireListed(this.#nodes().get(id), id);
   }
 
   /**
-   * Enters a machine in the roster that runs no peer. Where a member answers at the address, it is that one.
+   * Adds a machine that runs no peer to the roster. If a member answers at the address, that member is used instead.
    *
    * @returns its record, and whether it is new
    * @throws MeshError ALREADY_EXISTS when another node has the name, FAILED_PRECONDITION when a peer answers that has
    *   to be approved, UNAVAILABLE when a member answered and is not in the roster in time
    */
-  async function register(
+  async register(
     registration: NodeRegistration,
     context: RequestContext,
   ): Promise<{ readonly record: NodeRecord; readonly created: boolean }> {
-    requireFreeName(nodes().all(), registration.name);
-    const dialled = await dial(registration.address);
-    if (dialled !== undefined) return adopt(dialled, registration, context);
+    const { documents, events, isPending } = this.#components;
+    requireFreeName(this.#nodes().all(), registration.name);
+    const dialled = await this.#dial(registration.address);
+    if (dialled !== undefined) return this.#adopt(dialled, registration, context);
     if (await isPending(registration.address)) {
       throw new MeshError(
         "FAILED_PRECONDITION",
         "This node is not part of a mesh yet: approve it in the list of nodes waiting for approval",
       );
     }
-    const outcome = await documents.mesh.transact((transaction) => recordMachine(transaction, registration));
+    const outcome = await documents.mesh.transact((transaction) =>
+      this.#recordMachine(transaction, registration),
+    );
     if (outcome.created) {
       const { id, name, kind } = outcome.record;
       events.emit("cluster.node.added", {
@@ -94,31 +103,32 @@ export function nodeRegistry(components: NodeRegistryComponents) {
   }
 
   /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION (revision), ALREADY_EXISTS (name) */
-  async function update(
+  async update(
     id: NodeId,
     change: NodeUpdate,
     ifMatch: readonly string[] | undefined,
     { correlationId }: RequestContext,
   ): Promise<NodeRecord> {
+    const { documents, events } = this.#components;
     const { record, changed } = await documents.mesh.transact((transaction) => {
-      const before = required(transaction.get(nodesCollection, id), id);
+      const before = this.#requireListed(transaction.get(nodesCollection, id), id);
       requireRevision(before, ifMatch);
       requireFreeName(transaction.all(nodesCollection), change.name, id);
-      const called = transaction.get(displayNamesCollection, id);
-      const typed = change.labels ?? { ...before.labels, ...called?.labels };
-      const { labels, texts } = partLabels(typed, called?.labels);
-      const text = change.displayName === undefined ? called?.text : (change.displayName ?? undefined);
+      const display = transaction.get(displayNamesCollection, id);
+      const typed = change.labels ?? { ...before.labels, ...display?.labels };
+      const { labels, texts } = splitLabels(typed, display?.labels);
+      const text = change.displayName === undefined ? display?.text : (change.displayName ?? undefined);
       const name = change.name ?? before.name;
       const fields = [
         ...(name === before.name ? [] : ["name"]),
-        ...(text === called?.text ? [] : ["displayName"]),
-        ...(isDeepStrictEqual([labels, texts], [before.labels, called?.labels ?? {}]) ? [] : ["labels"]),
+        ...(text === display?.text ? [] : ["displayName"]),
+        ...(isDeepStrictEqual([labels, texts], [before.labels, display?.labels ?? {}]) ? [] : ["labels"]),
       ];
       if (fields.length === 0) return { record: before, changed: fields };
-      const after: NodeRecord = { ...before, name, labels, updatedAt: now() };
-      // Always, so that the revision is another one.
+      const after: NodeRecord = { ...before, name, labels, updatedAt: this.#now() };
+      // Written even if only the display name changed, so that the revision changes.
       transaction.put(nodesCollection, id, after);
-      putCalled(transaction, id, { text, labels: texts });
+      putDisplayNames(transaction, id, { text, labels: texts });
       return { record: after, changed: fields };
     });
     if (changed.length > 0) {
@@ -128,13 +138,10 @@ export function nodeRegistry(components: NodeRegistryComponents) {
   }
 
   /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION when the revision is another one or the node is a member */
-  async function remove(
-    id: NodeId,
-    ifMatch: readonly string[] | undefined,
-    context: RequestContext,
-  ): Promise<void> {
+  async remove(id: NodeId, ifMatch: readonly string[] | undefined, context: RequestContext): Promise<void> {
+    const { documents } = this.#components;
     const record = await documents.mesh.transact((transaction) => {
-      const before = required(transaction.get(nodesCollection, id), id);
+      const before = this.#requireListed(transaction.get(nodesCollection, id), id);
       requireRevision(before, ifMatch);
       if (before.kind === "peer") {
         throw new MeshError(
@@ -146,22 +153,23 @@ export function nodeRegistry(components: NodeRegistryComponents) {
       transaction.delete(displayNamesCollection, id);
       return before;
     });
-    tellRemoved(record, context);
+    this.#emitRemoved(record, context);
   }
 
   /**
-   * Enters a member that was just admitted, before it does so itself: it shall be called what somebody wants it to be, or
-   * what the machine was called that was registered at its address.
+   * Adds a newly admitted member before it adds itself, so that it gets the name that the admin chose, or else the name of
+   * the machine that was registered at its address.
    */
-  async function admit(id: NodeId, wish: AdmissionWish): Promise<void> {
+  async admit(id: NodeId, wish: AdmissionWish): Promise<void> {
+    const { documents } = this.#components;
     await documents.mesh.transact((transaction) => {
       const others = transaction.all(nodesCollection).filter((node) => node.id !== id);
       const before = transaction.get(nodesCollection, id);
       const registered = registeredAt(others, wish.addresses);
       const taken = new Set(others.filter((node) => node !== registered).map(({ name }) => name));
       const wanted = wish.name ?? before?.name ?? registered?.name ?? toNodeName(wish.ownName);
-      const time = now();
-      const typed = wish.labels === undefined ? undefined : partLabels(wish.labels);
+      const time = this.#now();
+      const typed = wish.labels === undefined ? undefined : splitLabels(wish.labels);
       transaction.put(nodesCollection, id, {
         id,
         kind: "peer",
@@ -173,35 +181,36 @@ export function nodeRegistry(components: NodeRegistryComponents) {
       if (registered !== undefined) handOver(transaction, registered, id);
       if (typed !== undefined) {
         const { text } = transaction.get(displayNamesCollection, id) ?? {};
-        putCalled(transaction, id, { text, labels: typed.texts });
+        putDisplayNames(transaction, id, { text, labels: typed.texts });
       }
     });
   }
 
   /**
-   * Makes one node of a machine that was registered by hand and the member that runs there now, under the name and labels
-   * of the machine.
+   * Merges a manually registered machine into the member that now runs on it, keeping the machine's name and labels.
    *
    * @returns false when the member is not in the roster yet; then nothing was done
    */
-  async function merge(machine: NodeId, member: NodeId, context: RequestContext): Promise<boolean> {
+  async merge(machine: NodeId, member: NodeId, context: RequestContext): Promise<boolean> {
+    const { documents } = this.#components;
     const merged = await documents.mesh.transact((transaction) => {
       const before = transaction.get(nodesCollection, member);
       const registered = transaction.get(nodesCollection, machine);
-      // It may have been found by its address already.
+      // They may have been merged already, by their address.
       if (before === undefined || registered === undefined) return { before };
       const { name, labels } = registered;
-      const record = { ...before, name, labels, updatedAt: now() };
+      const record = { ...before, name, labels, updatedAt: this.#now() };
       transaction.put(nodesCollection, member, record);
       handOver(transaction, registered, member);
       return { before, registered };
     });
-    if (merged.registered !== undefined) tellRemoved(merged.registered, context);
+    if (merged.registered !== undefined) this.#emitRemoved(merged.registered, context);
     return merged.before !== undefined;
   }
 
-  /** Takes out of the roster what is there of a node that belongs to the mesh no more; nothing there is no error. */
-  async function forget(id: NodeId, context: RequestContext): Promise<void> {
+  /** Removes every record of a former member. Does nothing if there is none. */
+  async forget(id: NodeId, context: RequestContext): Promise<void> {
+    const { documents } = this.#components;
     const record = await documents.mesh.transact((transaction) => {
       const before = transaction.get(nodesCollection, id);
       transaction.delete(nodesCollection, id);
@@ -209,49 +218,53 @@ export function nodeRegistry(components: NodeRegistryComponents) {
       transaction.delete(announcementsCollection, id);
       return before;
     });
-    if (record !== undefined) tellRemoved(record, context);
+    if (record !== undefined) this.#emitRemoved(record, context);
   }
 
-  function tellRemoved({ id, name }: NodeRecord, { correlationId }: RequestContext): void {
+  #emitRemoved({ id, name }: NodeRecord, { correlationId }: RequestContext): void {
+    const { events } = this.#components;
     events.emit("cluster.node.removed", { node: id, data: { name }, correlationId });
   }
 
-  function required(record: NodeRecord | undefined, id: NodeId): NodeRecord {
+  #requireListed(record: NodeRecord | undefined, id: NodeId): NodeRecord {
+    const { members } = this.#components;
     if (record !== undefined && isListed(record, members)) return record;
     throw new MeshError("NOT_FOUND", `Node ${id} not found`);
   }
 
-  async function dial(address: string): Promise<NodeId | undefined> {
+  async #dial(address: string): Promise<NodeId | undefined> {
+    const { network, toMultiaddrs } = this.#components;
     const addresses = await toMultiaddrs(address);
     if (addresses.length === 0) return undefined;
     const result = await network.dial({ addresses }, DIAL_TIMEOUT_MS);
     return result.outcome === "connected" ? result.peer : undefined;
   }
 
-  async function adopt(id: NodeId, registration: NodeRegistration, context: RequestContext) {
-    const created = nodes().get(id) === undefined;
-    const record = await joined(id);
+  async #adopt(id: NodeId, registration: NodeRegistration, context: RequestContext) {
+    const created = this.#nodes().get(id) === undefined;
+    const record = await this.#waitUntilListed(id);
     const { name, labels } = registration;
     if (name === undefined && labels === undefined) return { record, created };
-    return { record: await update(id, { name, labels }, undefined, context), created };
+    return { record: await this.update(id, { name, labels }, undefined, context), created };
   }
 
-  async function joined(id: NodeId): Promise<NodeRecord> {
-    const whenThere = (wake: () => void) =>
-      nodes().observe(() => {
-        if (nodes().get(id) !== undefined) wake();
+  async #waitUntilListed(id: NodeId): Promise<NodeRecord> {
+    const { clock } = this.#components;
+    const onceListed = (wake: () => void) =>
+      this.#nodes().observe(() => {
+        if (this.#nodes().get(id) !== undefined) wake();
       });
-    if (nodes().get(id) === undefined) await sleepUntilWoken(clock, JOIN_TIMEOUT_MS, whenThere);
-    const record = nodes().get(id);
+    if (this.#nodes().get(id) === undefined) await sleepUntilWoken(clock, JOIN_TIMEOUT_MS, onceListed);
+    const record = this.#nodes().get(id);
     if (record !== undefined) return record;
     const message = `The node at this address (${id}) has not joined the mesh yet`;
     throw new MeshError("UNAVAILABLE", message, { retryAfterMs: JOIN_TIMEOUT_MS });
   }
 
-  /** A machine that is in the roster already, by its address or its MAC address, is that node. */
-  function recordMachine(transaction: Transaction, registration: NodeRegistration) {
+  /** Returns the existing record if the roster has the machine's address or MAC address already. */
+  #recordMachine(transaction: Transaction, registration: NodeRegistration) {
     const { address, macAddress } = registration;
-    const { labels, texts } = partLabels(registration.labels ?? {});
+    const { labels, texts } = splitLabels(registration.labels ?? {});
     const all = transaction.all(nodesCollection);
     const host = hostOf(address);
     const existing = all.find(
@@ -262,7 +275,7 @@ export function nodeRegistry(components: NodeRegistryComponents) {
     if (existing !== undefined) return { record: existing, created: false };
     requireFreeName(all, registration.name);
     const id = `manual-${randomUUID()}`;
-    const time = now();
+    const time = this.#now();
     const record: NodeRecord = {
       id,
       kind: "manual",
@@ -274,11 +287,17 @@ export function nodeRegistry(components: NodeRegistryComponents) {
       ...(macAddress === undefined ? {} : { macAddress }),
     };
     transaction.put(nodesCollection, id, record);
-    putCalled(transaction, id, { labels: texts });
+    putDisplayNames(transaction, id, { labels: texts });
     return { record, created: true };
   }
 
-  return { get, register, update, remove, admit, merge, forget };
+  #nodes() {
+    return this.#components.documents.mesh.collection(nodesCollection);
+  }
+
+  #now(): string {
+    return new Date(this.#components.clock.now()).toISOString();
+  }
 }
 
 function requireFreeName(all: readonly NodeRecord[], name: string | undefined, except?: NodeId): void {

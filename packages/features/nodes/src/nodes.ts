@@ -17,12 +17,7 @@ import type { MetricsExchange } from "@pi-controller/telemetry";
 import { revisionOf } from "./entries.ts";
 import type { Partition } from "./mesh-watch.ts";
 import { listNodes } from "./node-list.ts";
-import {
-  type NodeRegistry,
-  type NodeRegistryComponents,
-  nodeRegistry,
-  type RequestContext,
-} from "./node-registry.ts";
+import { NodeRegistry, type NodeRegistryComponents, type RequestContext } from "./node-registry.ts";
 import { type NodeViews, type NodeViewsComponents, nodeViews } from "./node-views.ts";
 
 export interface NodesComponents extends NodeRegistryComponents, NodeViewsComponents {
@@ -80,16 +75,19 @@ export interface NodeUseCases extends Pick<NodeRegistry, "remove" | "admit" | "m
   mesh(): MeshView;
 }
 
-/** What can be asked of, and done with, the nodes of the mesh: see `NodeUseCases`. */
+/** Creates the use cases that list and change the mesh's nodes. */
 export function createNodes(components: NodesComponents, options: NodesOptions): NodeUseCases {
   const views = nodeViews(components);
-  const registry = nodeRegistry(components);
+  const registry = new NodeRegistry(components);
   const revised = (record: NodeRecord): Revised<NodeView> => ({
     value: views.view(record),
     revision: revisionOf(record),
   });
   return {
-    ...registry,
+    remove: (id, ifMatch, context) => registry.remove(id, ifMatch, context),
+    admit: (id, wish) => registry.admit(id, wish),
+    merge: (machine, member, context) => registry.merge(machine, member, context),
+    forget: (id, context) => registry.forget(id, context),
     list: (query) => listNodes(views.all(), query),
     get: (id) => revised(registry.get(id)),
     async register(registration, context) {

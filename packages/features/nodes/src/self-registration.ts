@@ -16,13 +16,12 @@ import { addressesForOthers, MAX_ADDRESSES } from "./host-address.ts";
 import type { EventsPort } from "./ports.ts";
 
 /**
- * How long a peer that is new waits for the roster of others before it adds itself, so that it does not
- * take a name that is in use. On a LAN the others are found sooner; should it be too short, the later one
- * gives way in name.
+ * How long a new peer waits for the others' roster before it adds itself, so that it does not take a name that is in use.
+ * That is ample on a LAN. If it is too short, the newer node renames itself later.
  */
 const WAIT_FOR_ROSTER_MS = 1_500;
 
-/** No peer existed before: a Pi without a battery starts in 1970, and would be senior to all. */
+/** Earlier times come from an unset clock: a Pi without a battery starts in 1970, and would be older than all others. */
 const EARLIEST_TIME = "2025";
 
 export interface SelfRegistrationComponents {
@@ -41,7 +40,7 @@ export interface SelfRegistrationOptions {
   readonly bootEpoch: number;
   /** Whether the mesh is known to have no other member, so that there is nobody to wait for. */
   readonly isAlone?: () => boolean;
-  /** Where this peer's API answers; asked again whenever addresses change. */
+  /** The URLs of this peer's API. Called again whenever its addresses change. */
   readonly apiUrls: () => readonly string[];
   /** Whether a TPM protects this node's private keys. */
   readonly keysInTpm?: boolean;
@@ -51,72 +50,92 @@ type OwnChange =
   | { readonly kind: "added"; readonly record: NodeRecord }
   | { readonly kind: "renamed"; readonly record: NodeRecord; readonly previous: string };
 
-/** Keeps what the documents say of this very node true: its roster entry, its announcement and its board. */
+/** Creates the service that keeps this node's roster entry, announcement and board up to date in the documents. */
 export function selfRegistration(
   components: SelfRegistrationComponents,
   options: SelfRegistrationOptions,
 ): Service {
-  const { network, documents, events, clock, logger } = components;
-  const subscriptions = new Subscriptions();
-  const stopped = new AbortController();
-  const now = () => new Date(clock.now()).toISOString();
-  const ownRecord = () => documents.mesh.collection(nodesCollection).get(network.self);
-  let work: Promise<void> = Promise.resolve();
-  /** True while a correction waits for its turn: one is enough, whatever changes until then. */
-  let isScheduled = false;
+  return new SelfRegistration(components, options);
+}
 
-  async function start(): Promise<void> {
-    subscriptions.add(
-      documents.mesh.collection(nodesCollection).observe(schedule),
+class SelfRegistration implements Service {
+  readonly name = "self-registration";
+  readonly #components: SelfRegistrationComponents;
+  readonly #options: SelfRegistrationOptions;
+  readonly #subscriptions = new Subscriptions();
+  readonly #stopped = new AbortController();
+  #queue: Promise<void> = Promise.resolve();
+  /** Whether a correction is queued. One is enough, however many changes arrive before it runs. */
+  #isScheduled = false;
+
+  constructor(components: SelfRegistrationComponents, options: SelfRegistrationOptions) {
+    this.#components = components;
+    this.#options = options;
+  }
+
+  async start(): Promise<void> {
+    const { documents, network } = this.#components;
+    this.#subscriptions.add(
+      documents.mesh.collection(nodesCollection).observe(() => this.#schedule()),
       network.observe((event) => {
-        if (event.kind === "addresses-changed") schedule();
+        if (event.kind === "addresses-changed") this.#schedule();
       }),
     );
-    enqueue(publishBoard);
-    if (ownRecord() === undefined && options.isAlone?.() !== true) enqueue(waitForRoster);
-    schedule();
-    enqueue(async () => tellStarted());
+    this.#enqueue(() => this.#publishBoard());
+    if (this.#ownRecord() === undefined && this.#options.isAlone?.() !== true)
+      this.#enqueue(() => this.#waitForRoster());
+    this.#schedule();
+    this.#enqueue(async () => this.#emitStarted());
   }
 
-  async function stop(): Promise<void> {
-    subscriptions.end();
-    stopped.abort();
-    await work;
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#stopped.abort();
+    await this.#queue;
   }
 
-  function schedule(): void {
-    if (isScheduled) return;
-    isScheduled = true;
-    enqueue(() => {
-      isScheduled = false;
-      return correct();
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#enqueue(() => {
+      this.#isScheduled = false;
+      return this.#correct();
     });
   }
 
-  /** One thing at a time: two corrections under way would both see the record missing. */
-  function enqueue(task: () => Promise<void>): void {
-    const { signal } = stopped;
-    work = work.then(async () => {
+  /** Runs tasks one at a time, because two concurrent corrections would both find the record missing. */
+  #enqueue(task: () => Promise<void>): void {
+    const { logger } = this.#components;
+    const { signal } = this.#stopped;
+    this.#queue = this.#queue.then(async () => {
       if (signal.aborted) return;
-      // A peer may have to wait long before its first write, and must not stop as late as that.
+      // A peer's first write can be held up for a long time, and stopping must not wait for it.
       await abortable(task(), signal).catch((error: unknown) => {
         if (!signal.aborted) logger.error({ error }, "Could not save this node's entry in the list of nodes");
       });
     });
   }
 
-  function waitForRoster(): Promise<void> {
-    return unlessLate(clock, WAIT_FOR_ROSTER_MS, abortable(documents.synced, stopped.signal), async () => {});
+  #waitForRoster(): Promise<void> {
+    const { clock, documents } = this.#components;
+    return unlessLate(
+      clock,
+      WAIT_FOR_ROSTER_MS,
+      abortable(documents.synced, this.#stopped.signal),
+      async () => {},
+    );
   }
 
-  function tellStarted(): void {
-    const { version, bootEpoch } = options;
-    const name = ownRecord()?.name ?? options.name;
+  #emitStarted(): void {
+    const { events, network } = this.#components;
+    const { version, bootEpoch } = this.#options;
+    const name = this.#ownRecord()?.name ?? this.#options.name;
     events.emit("cluster.node.started", { node: network.self, data: { name, version, bootEpoch } });
   }
 
-  async function correct(): Promise<void> {
-    const change = await documents.mesh.transact(correctRecord);
+  async #correct(): Promise<void> {
+    const { documents, events, logger } = this.#components;
+    const change = await documents.mesh.transact((transaction) => this.#correctRecord(transaction));
     if (change?.kind === "added") {
       const { id, name, kind } = change.record;
       logger.info({ node: id, nodeName: name }, "Added this node to the list of nodes");
@@ -129,37 +148,41 @@ export function selfRegistration(
       );
       events.emit("cluster.node.updated", { node: id, data: { name, changed: ["name"] } });
     }
-    await announce();
+    await this.#announce();
   }
 
-  function correctRecord(transaction: Transaction): OwnChange | undefined {
+  #correctRecord(transaction: Transaction): OwnChange | undefined {
+    const { network } = this.#components;
     const others = transaction.all(nodesCollection);
     const own = transaction.get(nodesCollection, network.self);
-    return own === undefined ? register(transaction, others) : giveWayInName(transaction, own, others);
+    return own === undefined
+      ? this.#register(transaction, others)
+      : this.#resolveNameConflict(transaction, own, others);
   }
 
-  function register(transaction: Transaction, others: readonly NodeRecord[]): OwnChange {
-    const foretold = registeredAt(others, network.status().addresses);
-    const taken = new Set(others.filter((node) => node !== foretold).map((node) => node.name));
-    const time = now();
+  #register(transaction: Transaction, others: readonly NodeRecord[]): OwnChange {
+    const { network } = this.#components;
+    const registered = registeredAt(others, network.status().addresses);
+    const taken = new Set(others.filter((node) => node !== registered).map((node) => node.name));
+    const time = this.#now();
     const record: NodeRecord = {
       id: network.self,
       kind: "peer",
-      name: uniqueNodeName(foretold?.name ?? options.name, network.self, taken),
-      labels: foretold?.labels ?? {},
+      name: uniqueNodeName(registered?.name ?? this.#options.name, network.self, taken),
+      labels: registered?.labels ?? {},
       createdAt: time,
       updatedAt: time,
     };
     transaction.put(nodesCollection, record.id, record);
-    if (foretold !== undefined) handOver(transaction, foretold, record.id);
+    if (registered !== undefined) handOver(transaction, registered, record.id);
     return { kind: "added", record };
   }
 
   /**
-   * Two sides of a partition may give one name twice. The later of the two takes another name; each node
-   * decides that for itself alone.
+   * Both sides of a partition may assign the same name. The newer node takes another one; a node only ever renames
+   * itself.
    */
-  function giveWayInName(
+  #resolveNameConflict(
     transaction: Transaction,
     own: NodeRecord,
     all: readonly NodeRecord[],
@@ -168,35 +191,44 @@ export function selfRegistration(
     const holder = others.find((node) => node.name === own.name);
     if (holder === undefined || seniority(own) < seniority(holder)) return undefined;
     const name = uniqueNodeName(own.name, own.id, new Set(others.map((node) => node.name)));
-    const record = { ...own, name, updatedAt: now() };
+    const record = { ...own, name, updatedAt: this.#now() };
     transaction.put(nodesCollection, own.id, record);
     return { kind: "renamed", record, previous: own.name };
   }
 
-  async function announce(): Promise<void> {
+  async #announce(): Promise<void> {
+    const { documents, network } = this.#components;
     const announcements = documents.mesh.collection(announcementsCollection);
     const announcement: Announcement = {
       id: network.self,
       addresses: addressesForOthers(network.status().addresses),
-      version: options.version,
-      apiUrls: options.apiUrls().slice(0, MAX_ADDRESSES),
-      ...(options.keysInTpm === true ? { keysInTpm: true } : {}),
+      version: this.#options.version,
+      apiUrls: this.#options.apiUrls().slice(0, MAX_ADDRESSES),
+      ...(this.#options.keysInTpm === true ? { keysInTpm: true } : {}),
     };
     if (isDeepStrictEqual(announcements.get(network.self), announcement)) return;
     await announcements.put(network.self, announcement);
   }
 
-  async function publishBoard(): Promise<void> {
-    const board = await components.board();
+  async #publishBoard(): Promise<void> {
+    const { documents, network } = this.#components;
+    const board = await this.#components.board();
     const boards = documents.own.collection(boardsCollection);
     if (isDeepStrictEqual(boards.get(network.self)?.board, board)) return;
-    await boards.put(network.self, { id: network.self, board, detectedAt: now() });
+    await boards.put(network.self, { id: network.self, board, detectedAt: this.#now() });
   }
 
-  return { name: "self-registration", start, stop };
+  #ownRecord(): NodeRecord | undefined {
+    const { documents, network } = this.#components;
+    return documents.mesh.collection(nodesCollection).get(network.self);
+  }
+
+  #now(): string {
+    return new Date(this.#components.clock.now()).toISOString();
+  }
 }
 
-/** Sorts by age in the roster, those whose clock was not set behind all others; the id decides between equals. */
+/** Sort key: oldest roster entry first, entries made with an unset clock last, and ties broken by id. */
 function seniority(node: NodeRecord): string {
   const isClockSet = node.createdAt >= EARLIEST_TIME;
   return `${isClockSet ? 0 : 1} ${node.createdAt} ${node.id}`;

@@ -6,9 +6,9 @@ export const nodesMutations: readonly Mutation[] = [
   {
     name: "nodes-correct-themselves-once",
     file: `${folder}/self-registration.ts`,
-    find: `      isScheduled = false;
-      return correct();`,
-    replace: "      return correct();",
+    find: `      this.#isScheduled = false;
+      return this.#correct();`,
+    replace: "      return this.#correct();",
     why: "A node puts its entry right as often as somebody changes it, and gives way in name when it has to.",
     invariant: "roster",
     hunt: {

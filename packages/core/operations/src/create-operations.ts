@@ -3,9 +3,9 @@ import { answeredWith, noAnswerOfIts, whileThere } from "@pi-controller/procedur
 import type { Service } from "@pi-controller/runtime";
 import { type NodeId, parseInput } from "@pi-controller/schema";
 import type { OperationsComponents } from "./components.ts";
-import { coordinators } from "./coordinator/coordinators.ts";
+import { Coordinators } from "./coordinator/coordinators.ts";
 import type { OperationsOptions } from "./coordinator/drive.ts";
-import { meshOperations } from "./mesh-operations.ts";
+import { MeshOperations } from "./mesh-operations.ts";
 import { OperationStore } from "./operation-store.ts";
 import { progressNews } from "./progress-news.ts";
 import { Questions } from "./questions.ts";
@@ -38,7 +38,7 @@ export function createOperations(
   const questions = new Questions(parts);
   const progress = progressNews(parts);
   const runner = new StepRunner({ ...parts, questions, progress }, { self });
-  const coordinating = coordinators(
+  const coordinators = new Coordinators(
     {
       ...parts,
       alive: () => nodes.all().filter((id) => id === self || nodes.stateOf(id) === "alive"),
@@ -50,12 +50,12 @@ export function createOperations(
     },
     { ...options, self },
   );
-  const useCases = meshOperations({ ...parts, progress, questions });
+  const useCases = new MeshOperations({ ...parts, progress, questions });
   network.handle(STEP_METHOD, async ({ from, payload }) =>
     encodeJson(await runner.answer(from, parseInput(stepRequestSchema, decodeJson(payload), "step"))),
   );
   network.handle(ASK_METHOD, (request) => questions.answer(request));
-  return { useCases, services: [runner, coordinating] };
+  return { useCases, services: [runner, coordinators] };
 }
 
 async function sendStep(

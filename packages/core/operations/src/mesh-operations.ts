@@ -1,15 +1,21 @@
-import { demand, KEY_LIFETIME_MS, otherRequest, requestKeyOf } from "@pi-controller/procedures";
-import { ulidFactory } from "@pi-controller/runtime";
+import {
+  type CallContext,
+  demand,
+  KEY_LIFETIME_MS,
+  otherRequest,
+  requestKeyOf,
+} from "@pi-controller/procedures";
+import { type Unsubscribe, ulidFactory } from "@pi-controller/runtime";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import type { OperationsComponents } from "./components.ts";
-import type { OperationView } from "./contract/index.ts";
+import type { OperationPage, OperationView } from "./contract/index.ts";
 import { hasEnded, isSameSubject, type OperationStore, type StoredOperation } from "./operation-store.ts";
 import { operationState, operationView } from "./operation-view.ts";
 import type { ProgressNews } from "./progress-news.ts";
 import type { Questions } from "./questions.ts";
 import { cancellationsCollection, planSchema } from "./records.ts";
 import { cancellationDigest, LIFETIME_MS, planDigest } from "./signatures.ts";
-import type { OperationPlan, Operations } from "./use-cases.ts";
+import type { AskingNode, OperationPlan, Operations } from "./use-cases.ts";
 
 export interface MeshOperationsComponents
   extends Pick<OperationsComponents, "documents" | "events" | "nodes" | "action" | "now" | "random"> {
@@ -18,96 +24,116 @@ export interface MeshOperationsComponents
   readonly questions: Questions;
 }
 
-/** What any peer does for people: it takes plans and cancellations, and shows how far everything is. */
-export function meshOperations(components: MeshOperationsComponents): Operations {
-  const { documents, events, nodes, now, progress, questions, random, store } = components;
-  const nextId = ulidFactory({ clock: components, random });
-  const get = (id: string) => viewOf(find(id));
-  return {
-    get,
-    handle: (question, answer) => questions.handle(question, answer),
+/** Starts, cancels and lists operations for users. Any peer can do that, whichever one coordinates them. */
+export class MeshOperations implements Operations {
+  readonly #components: MeshOperationsComponents;
+  readonly #nextId: () => string;
 
-    preview(plan, { requester }) {
-      const draft = { ...draftOf(plan), by: requester.userName };
-      const view = operationView(draft, {
-        nameOf: (node) => nodes.nameOf(node),
-        isAway: () => false,
-        run: undefined,
-        cancellation: undefined,
-        outcomes: new Map(),
-        progressOf: () => undefined,
+  constructor(components: MeshOperationsComponents) {
+    this.#components = components;
+    this.#nextId = ulidFactory({ clock: components, random: components.random });
+  }
+
+  get(id: string): OperationView {
+    return this.#viewOf(this.#find(id));
+  }
+
+  handle(question: string, answer: (payload: unknown, from: AskingNode) => Promise<unknown>): Unsubscribe {
+    const { questions } = this.#components;
+    return questions.handle(question, answer);
+  }
+
+  preview(plan: OperationPlan, { requester }: CallContext): OperationView {
+    const { nodes } = this.#components;
+    const draft = { ...this.#draftOf(plan), by: requester.userName };
+    const view = operationView(draft, {
+      nameOf: (node) => nodes.nameOf(node),
+      isAway: () => false,
+      run: undefined,
+      cancellation: undefined,
+      outcomes: new Map(),
+      progressOf: () => undefined,
+    });
+    return { ...view, state: "planned", cancellable: false };
+  }
+
+  async start(plan: OperationPlan, context: CallContext): Promise<OperationView> {
+    const { events, store } = this.#components;
+    const { correlationId, requester } = context;
+    demand(requester, plan.access);
+    const requestKey = requestKeyOf(context);
+    const earlier = this.#findRepeated(plan, requestKey);
+    if (earlier !== undefined) return this.get(earlier.id);
+    const draft = this.#draftOf(plan);
+    this.#requireNoConflict(draft);
+    const signature = await context.signIntent(planDigest(draft), LIFETIME_MS);
+    const operation = { ...draft, by: requester.userName, requestKey, signature };
+    await store.add(operation, () => this.#requireNoConflict(draft));
+    const { title } = operation.plan;
+    const data = { operation: operation.id, title, state: "running", by: requester.userName };
+    events.emit("operation.started", data, correlationId);
+    return this.get(operation.id);
+  }
+
+  list({ cursor, limit, state, subject }: Parameters<Operations["list"]>[0]): OperationPage {
+    const { store } = this.#components;
+    const found = store
+      .all()
+      .filter(({ plan }) => subject === undefined || plan.subject.id === subject)
+      .map((operation) => this.#viewOf(operation))
+      .filter((view) => state === undefined || view.state === state)
+      .toReversed();
+    const page = found.filter(({ id }) => cursor === undefined || id < cursor);
+    const items = page.slice(0, limit);
+    const nextCursor = page.length > limit ? (items.at(-1)?.id ?? null) : null;
+    return { items, total: found.length, nextCursor };
+  }
+
+  plans(kind: string): ReturnType<Operations["plans"]> {
+    const { store } = this.#components;
+    return store
+      .all()
+      .filter(({ plan }) => plan.kind === kind)
+      .map(({ id, plan }) => {
+        const facts = { run: store.run(id), cancellation: store.cancellation(id) };
+        return { plan, state: operationState(plan, facts) };
       });
-      return { ...view, state: "planned", cancellable: false };
-    },
+  }
 
-    async start(plan, context) {
-      const { correlationId, requester } = context;
-      demand(requester, plan.access);
-      const requestKey = requestKeyOf(context);
-      const earlier = repeated(plan, requestKey);
-      if (earlier !== undefined) return get(earlier.id);
-      const draft = draftOf(plan);
-      demandAlone(draft);
-      const signature = await context.signIntent(planDigest(draft), LIFETIME_MS);
-      const operation = { ...draft, by: requester.userName, requestKey, signature };
-      await store.add(operation, () => demandAlone(draft));
-      const { title } = operation.plan;
-      const data = { operation: operation.id, title, state: "running", by: requester.userName };
-      events.emit("operation.started", data, correlationId);
-      return get(operation.id);
-    },
+  async cancel(id: string, context: CallContext): Promise<OperationView> {
+    const { documents, events, now, store } = this.#components;
+    const { correlationId, requester } = context;
+    const { plan } = this.#find(id);
+    demand(requester, plan.access);
+    if (hasEnded(store.run(id)))
+      throw new MeshError("FAILED_PRECONDITION", "The operation has already ended");
+    if (!this.get(id).cancellable) return this.get(id);
+    const signature = await context.signIntent(cancellationDigest(id), LIFETIME_MS);
+    const at = new Date(now()).toISOString();
+    const by = requester.userName;
+    await documents.mesh.collection(cancellationsCollection).put(id, { id, by, at, signature });
+    const data = { operation: id, title: plan.title, state: "undoing", by };
+    events.emit("operation.cancelled", data, correlationId);
+    return this.get(id);
+  }
 
-    list({ cursor, limit, state, subject }) {
-      const found = store
-        .all()
-        .filter(({ plan }) => subject === undefined || plan.subject.id === subject)
-        .map((operation) => viewOf(operation))
-        .filter((view) => state === undefined || view.state === state)
-        .toReversed();
-      const page = found.filter(({ id }) => cursor === undefined || id < cursor);
-      const items = page.slice(0, limit);
-      const nextCursor = page.length > limit ? (items.at(-1)?.id ?? null) : null;
-      return { items, total: found.length, nextCursor };
-    },
-
-    plans(kind) {
-      return store
-        .all()
-        .filter(({ plan }) => plan.kind === kind)
-        .map(({ id, plan }) => {
-          const facts = { run: store.run(id), cancellation: store.cancellation(id) };
-          return { plan, state: operationState(plan, facts) };
-        });
-    },
-
-    async cancel(id, context) {
-      const { correlationId, requester } = context;
-      const { plan } = find(id);
-      demand(requester, plan.access);
-      if (hasEnded(store.run(id)))
-        throw new MeshError("FAILED_PRECONDITION", "The operation has already ended");
-      if (!get(id).cancellable) return get(id);
-      const signature = await context.signIntent(cancellationDigest(id), LIFETIME_MS);
-      const at = new Date(now()).toISOString();
-      const by = requester.userName;
-      await documents.mesh.collection(cancellationsCollection).put(id, { id, by, at, signature });
-      const data = { operation: id, title: plan.title, state: "undoing", by };
-      events.emit("operation.cancelled", data, correlationId);
-      return get(id);
-    },
-  };
-
-  function draftOf(plan: OperationPlan) {
-    return { id: nextId(), createdAt: new Date(now()).toISOString(), plan: checkPlan(plan, components) };
+  #draftOf(plan: OperationPlan) {
+    const { now } = this.#components;
+    return {
+      id: this.#nextId(),
+      createdAt: new Date(now()).toISOString(),
+      plan: checkPlan(plan, this.#components),
+    };
   }
 
   /**
-   * The operation that the same request has started before, perhaps at another peer. Steps don't tell: a plan that is
-   * made again has other ids in it.
+   * Finds the operation that the same request started earlier, possibly on another peer. Steps are not compared, because a
+   * plan gets new ids each time it is made.
    *
    * @throws MeshError INVALID_ARGUMENT when the key was used for another request
    */
-  function repeated(plan: OperationPlan, requestKey: string | null): StoredOperation | undefined {
+  #findRepeated(plan: OperationPlan, requestKey: string | null): StoredOperation | undefined {
+    const { now, store } = this.#components;
     const isRecent = ({ createdAt }: StoredOperation) => now() - Date.parse(createdAt) < KEY_LIFETIME_MS;
     if (requestKey === null) return undefined;
     const earlier = store.all().findLast((each) => each.requestKey === requestKey && isRecent(each));
@@ -117,8 +143,9 @@ export function meshOperations(components: MeshOperationsComponents): Operations
     throw otherRequest();
   }
 
-  /** @throws MeshError ABORTED */
-  function demandAlone(draft: Pick<StoredOperation, "plan" | "id">): void {
+  /** @throws MeshError ABORTED while another operation on the same subject is running */
+  #requireNoConflict(draft: Pick<StoredOperation, "plan" | "id">): void {
+    const { store } = this.#components;
     const other = store.all().find((each) => isSameSubject(each, draft) && !hasEnded(store.run(each.id)));
     if (other === undefined) return;
     throw new MeshError(
@@ -127,13 +154,15 @@ export function meshOperations(components: MeshOperationsComponents): Operations
     );
   }
 
-  function find(id: string): StoredOperation {
+  #find(id: string): StoredOperation {
+    const { store } = this.#components;
     const operation = store.get(id);
     if (operation === undefined) throw new MeshError("NOT_FOUND", "Operation not found");
     return operation;
   }
 
-  function viewOf(operation: StoredOperation): OperationView {
+  #viewOf(operation: StoredOperation): OperationView {
+    const { nodes, progress, store } = this.#components;
     const { id } = operation;
     return operationView(operation, {
       nameOf: (node) => nodes.nameOf(node),
@@ -147,7 +176,7 @@ export function meshOperations(components: MeshOperationsComponents): Operations
 }
 
 /**
- * Checks a plan before anybody signs it: that it can end, and that its steps can be understood.
+ * Checks a plan before anybody signs it: its steps must be valid, and must not wait for each other in a cycle.
  *
  * @returns the plan as it is stored
  * @throws MeshError INVALID_ARGUMENT that names the step

@@ -13,77 +13,94 @@ export interface CoordinatorsComponents extends DriveComponents {
 export type CoordinatorsOptions = Omit<DriveOptions, "leastTerm">;
 
 /** After its start a peer believes itself alone for a moment, and would take over everything. */
-const START_MS = 5_000;
-/** After a failure, or when a node follows somebody else: that one may be known here in a moment. */
-const AGAIN_MS = 3_000;
-/** What changes in the documents of other nodes tells nobody. */
-const LOOK_INTERVAL_MS = 15_000;
+const START_DELAY_MS = 5_000;
+/** The pause after a failure, or after a node turned out to follow another coordinator, which may become known here soon. */
+const RETRY_MS = 3_000;
+/** Changes in other nodes' documents raise no event, so they are polled. */
+const POLL_INTERVAL_MS = 15_000;
 const TIDY_INTERVAL_MS = 3_600_000;
-const KEPT_MS = 30 * 24 * 3_600_000;
+const RETENTION_MS = 30 * 24 * 3_600_000;
 const MAX_KEPT = 200;
 
-/** Carries on the operations that fall to this peer. */
-export function coordinators(components: CoordinatorsComponents, options: CoordinatorsOptions): Service {
-  const { clock, forget, logger, nodes, now, store } = components;
-  const { self } = options;
-  const drives = new Map<string, { drive: Drive; abort: AbortController; ended: Promise<void> }>();
-  const leastTerms = new Map<string, number>();
-  const subscriptions = new Subscriptions();
-  let isRunning = false;
-  return { name: "operation coordinator", start, stop };
+/** Coordinates the operations for which this peer is elected. */
+export class Coordinators implements Service {
+  readonly name = "operation coordinator";
+  readonly #components: CoordinatorsComponents;
+  readonly #options: CoordinatorsOptions;
+  /** The operations that this peer is coordinating, by id. */
+  readonly #drives = new Map<string, { drive: Drive; abort: AbortController; ended: Promise<void> }>();
+  readonly #leastTerms = new Map<string, number>();
+  readonly #subscriptions = new Subscriptions();
+  #isRunning = false;
 
-  async function start(): Promise<void> {
+  constructor(components: CoordinatorsComponents, options: CoordinatorsOptions) {
+    this.#components = components;
+    this.#options = options;
+  }
+
+  async start(): Promise<void> {
+    const { clock, logger, nodes, store } = this.#components;
+    const { self } = this.#options;
     // Not fatal: others then leave this peer out.
     await store.takePart(self).catch((error: unknown) => {
       logger.warn({ error }, "Others cannot be told that this peer takes part in operations");
     });
     const begin = () => {
-      isRunning = true;
-      subscriptions.add(
-        nodes.observe(check),
+      this.#isRunning = true;
+      this.#subscriptions.add(
+        nodes.observe(() => this.#reconcile()),
         ...store.observe((ids) => {
-          for (const id of ids) drives.get(id)?.drive.wake();
-          check();
+          for (const id of ids) this.#drives.get(id)?.drive.wake();
+          this.#reconcile();
         }),
       );
-      check();
+      this.#reconcile();
     };
     const warn = (message: string) => (error: unknown) => logger.warn({ error }, message);
-    subscriptions.add(
-      clock.setTimer(begin, START_MS),
-      repeat(clock, LOOK_INTERVAL_MS, async () => check(), warn("Operations could not be looked at")),
-      repeat(clock, TIDY_INTERVAL_MS, tidy, warn("Old operations could not be forgotten")),
+    this.#subscriptions.add(
+      clock.setTimer(begin, START_DELAY_MS),
+      repeat(
+        clock,
+        POLL_INTERVAL_MS,
+        async () => this.#reconcile(),
+        warn("Operations could not be looked at"),
+      ),
+      repeat(clock, TIDY_INTERVAL_MS, () => this.#removeOld(), warn("Old operations could not be forgotten")),
     );
   }
 
-  async function stop(): Promise<void> {
-    isRunning = false;
-    subscriptions.end();
-    const ending = [...drives.values()];
+  async stop(): Promise<void> {
+    this.#isRunning = false;
+    this.#subscriptions.end();
+    const ending = [...this.#drives.values()];
     for (const { abort } of ending) abort.abort(new MeshError("CANCELLED", "The peer stops"));
     await Promise.all(ending.map(({ ended }) => ended));
   }
 
-  /** Takes over what is this peer's now, and leaves what is another's. */
-  function check(): void {
-    if (!isRunning) return;
-    const alive = components.alive();
+  /** Takes over the operations for which this peer is now elected, and gives up the others. */
+  #reconcile(): void {
+    const { store } = this.#components;
+    if (!this.#isRunning) return;
+    const alive = this.#components.alive();
     for (const operation of store.all()) {
-      const driven = drives.get(operation.id);
-      if (driven === undefined && !needsWork(operation, alive)) continue;
-      const isMine = isOwn(operation, alive);
-      if (isMine && driven === undefined) takeOver(operation);
+      const driven = this.#drives.get(operation.id);
+      if (driven === undefined && !this.#needsWork(operation, alive)) continue;
+      const isMine = this.#isElected(operation, alive);
+      if (isMine && driven === undefined) this.#takeOver(operation);
       if (!isMine) driven?.abort.abort(new MeshError("CANCELLED", "Another peer coordinates the operation"));
     }
   }
 
-  /** Of those that are alive, one that takes part coordinates it. */
-  function isOwn(operation: StoredOperation, alive: readonly NodeId[]): boolean {
-    const able = alive.filter((id) => id === self || store.takesPart(id, operation));
-    return electCoordinator(operation.id, able) === self;
+  /** The coordinator is elected among the live peers that take part in the operation. */
+  #isElected(operation: StoredOperation, alive: readonly NodeId[]): boolean {
+    const { store } = this.#components;
+    const { self } = this.#options;
+    const candidates = alive.filter((id) => id === self || store.takesPart(id, operation));
+    return electCoordinator(operation.id, candidates) === self;
   }
 
-  function needsWork(operation: StoredOperation, alive: readonly NodeId[]): boolean {
+  #needsWork(operation: StoredOperation, alive: readonly NodeId[]): boolean {
+    const { now, store } = this.#components;
     const { createdAt, id, plan } = operation;
     const run = store.run(id);
     const end = run?.end ?? null;
@@ -93,37 +110,39 @@ export function coordinators(components: CoordinatorsComponents, options: Coordi
     return left.some(({ node }) => alive.includes(node));
   }
 
-  function takeOver(operation: StoredOperation): void {
+  #takeOver(operation: StoredOperation): void {
+    const { clock, logger } = this.#components;
     const { id } = operation;
     const abort = new AbortController();
-    const leastTerm = leastTerms.get(id) ?? 0;
-    const drive = new Drive(components, operation, { ...options, leastTerm });
+    const leastTerm = this.#leastTerms.get(id) ?? 0;
+    const drive = new Drive(this.#components, operation, { ...this.#options, leastTerm });
     const work = async () => {
       try {
         const higherTerm = await drive.run(abort.signal);
-        if (higherTerm === undefined) leastTerms.delete(id);
-        else leastTerms.set(id, higherTerm);
+        if (higherTerm === undefined) this.#leastTerms.delete(id);
+        else this.#leastTerms.set(id, higherTerm);
       } catch (error) {
         if (!abort.signal.aborted)
           logger.warn({ error, operation: id }, "An operation could not be coordinated");
       }
-      drives.delete(id);
+      this.#drives.delete(id);
       // Not at once: what stopped it would stop it again.
-      if (isRunning) clock.setTimer(check, AGAIN_MS);
+      if (this.#isRunning) clock.setTimer(() => this.#reconcile(), RETRY_MS);
     };
-    // Listed before the work begins, which may write, and so have `check` look at this list.
+    // Registered before the work begins, because its first write triggers `#reconcile`, which reads this map.
     const driven = { drive, abort, ended: Promise.resolve() };
-    drives.set(id, driven);
+    this.#drives.set(id, driven);
     driven.ended = work();
   }
 
-  async function tidy(): Promise<void> {
+  async #removeOld(): Promise<void> {
+    const { forget, now, store } = this.#components;
     const ended = store.all().filter(({ id }) => hasEnded(store.run(id)));
-    const isOld = ({ createdAt }: StoredOperation) => now() - Date.parse(createdAt) > KEPT_MS;
+    const isOld = ({ createdAt }: StoredOperation) => now() - Date.parse(createdAt) > RETENTION_MS;
     const old = ended.filter((operation, index) => isOld(operation) || index < ended.length - MAX_KEPT);
-    const members = components.alive();
+    const members = this.#components.alive();
     for (const operation of old) {
-      if (isOwn(operation, members)) await store.remove(operation.id);
+      if (this.#isElected(operation, members)) await store.remove(operation.id);
     }
     await forget(24 * 3_600_000);
   }

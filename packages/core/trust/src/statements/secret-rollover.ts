@@ -25,7 +25,7 @@ const LOG_PERIOD_MS = 60_000;
 const REPEAT_MS = 10_000;
 const DOMAIN = "mesh secret acknowledgement";
 
-/** Each node says which mesh secret it has: id is the node. */
+/** The mesh secret that each node has, by node id. */
 export const acknowledgementsCollection = defineCollection({
   name: "trust-acknowledgements",
   schema: z.object({
@@ -33,7 +33,7 @@ export const acknowledgementsCollection = defineCollection({
     epoch: z.int().min(1),
     /** Which secret of that epoch: see `SecretName`. */
     tag: z.base64url().max(64),
-    /** Of the node, over mesh, node, epoch and tag. */
+    /** The node's signature of the mesh id, node id, epoch and tag. */
     signature: z.base64url().length(86),
   }),
 });
@@ -49,88 +49,102 @@ export interface SecretRolloverComponents {
 }
 
 /**
- * Brings all members to the newest mesh secret: says which one this node has, learns which one others have, and
- * hands a newer one on to those that this node sponsored and that the authority did not know of when it changed it.
+ * Creates the service that moves all members to the newest mesh secret. It acknowledges the secret that this node has,
+ * verifies the others' acknowledgements, and forwards a newer secret to members that this node sponsored and that the
+ * authority did not know of when it changed the secret.
  */
 export function secretRollover(components: SecretRolloverComponents): Service {
-  const { clock, document, logger, node, secrets, trust } = components;
-  const limited = limitedLogger(components, LOG_PERIOD_MS);
-  const subscriptions = new Subscriptions();
-  const verified = new Map<NodeId, Acknowledgement>();
-  let said: (SecretName & { readonly atMs: number }) | undefined;
-  let working: Promise<void> = Promise.resolve();
-  /** Says again later what somebody set back so soon that it was not answered at once. */
-  const repeating = new SingleTimer(clock, () => update());
+  return new SecretRollover(components);
+}
 
-  return {
-    name: "mesh secret rollover",
-    async start() {
-      subscriptions.add(
-        document.collection(acknowledgementsCollection).observe((changes) => {
-          update(changes.map(({ id }) => id));
-        }),
-        trust.observe(() => update()),
-        secrets.observe(() => update()),
-      );
-      update();
-    },
-    async stop() {
-      subscriptions.end();
-      await working;
-      repeating.cancel();
-    },
-  };
+class SecretRollover implements Service {
+  readonly name = "mesh secret rollover";
+  readonly #components: SecretRolloverComponents;
+  readonly #limitedLogger: ReturnType<typeof limitedLogger>;
+  readonly #subscriptions = new Subscriptions();
+  readonly #verified = new Map<NodeId, Acknowledgement>();
+  /** Rewrites this node's acknowledgement if it was overwritten too soon to be restored at once. */
+  readonly #rewriteTimer: SingleTimer;
+  #lastWritten: (SecretName & { readonly atMs: number }) | undefined;
+  #queue: Promise<void> = Promise.resolve();
 
-  /** @param changed whose acknowledgements may be others than before; all when left out */
-  function update(changed?: Iterable<NodeId>): void {
-    learn(changed);
-    working = working
-      .then(() => acknowledge())
-      .then(() => handOn())
+  constructor(components: SecretRolloverComponents) {
+    this.#components = components;
+    this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
+    this.#rewriteTimer = new SingleTimer(components.clock, () => this.#update());
+  }
+
+  async start(): Promise<void> {
+    const { document, secrets, trust } = this.#components;
+    this.#subscriptions.add(
+      document.collection(acknowledgementsCollection).observe((changes) => {
+        this.#update(changes.map(({ id }) => id));
+      }),
+      trust.observe(() => this.#update()),
+      secrets.observe(() => this.#update()),
+    );
+    this.#update();
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    await this.#queue;
+    this.#rewriteTimer.cancel();
+  }
+
+  /** @param changed the nodes whose acknowledgements may have changed; all by default */
+  #update(changed?: Iterable<NodeId>): void {
+    this.#readAcknowledgements(changed);
+    this.#queue = this.#queue
+      .then(() => this.#acknowledge())
+      .then(() => this.#forwardSecret())
       .catch((error: unknown) => {
         const message = "The mesh secret could not be acknowledged or handed on";
-        limited.warn({ error }, message);
+        this.#limitedLogger.warn({ error }, message);
       });
   }
 
-  function learn(changed?: Iterable<NodeId>): void {
+  #readAcknowledgements(changed?: Iterable<NodeId>): void {
+    const { document, secrets, trust } = this.#components;
     const { members } = trust.view;
     const records = document.collection(acknowledgementsCollection);
-    for (const id of [...verified.keys()]) if (!members.has(id)) verified.delete(id);
-    // All members acknowledge a new secret, one after the other: that is no reason to read all of them each time.
+    for (const id of [...this.#verified.keys()]) if (!members.has(id)) this.#verified.delete(id);
+    // Members acknowledge a new secret one after another, so reading all records each time would be quadratic.
     for (const id of changed ?? members.keys()) {
       if (!members.has(id)) continue;
       const record = records.get(id);
-      const known = verified.get(id);
-      // What was acknowledged once stays so: a record that somebody set back changes nothing.
+      const known = this.#verified.get(id);
+      // Acknowledgements only move forward: a record that was rolled back is ignored.
       if (record === undefined || record.epoch < (known?.epoch ?? 0)) continue;
       if (record.signature === known?.signature) continue;
-      if (record.id === id && isGenuine(record)) verified.set(id, record);
+      if (record.id === id && this.#isGenuine(record)) this.#verified.set(id, record);
     }
-    secrets.setAcknowledged(new Map(verified));
+    secrets.setAcknowledged(new Map(this.#verified));
   }
 
-  async function acknowledge(): Promise<void> {
+  async #acknowledge(): Promise<void> {
+    const { clock, document, node, secrets, trust } = this.#components;
     const { newest } = secrets;
     const records = document.collection(acknowledgementsCollection);
     if (newest === undefined || !trust.view.members.has(node.node)) return;
-    const there = records.get(node.node);
-    if (there?.id === node.node && isSame(there, newest) && isGenuine(there)) return;
-    // A member that keeps setting it back is answered now and then.
+    const stored = records.get(node.node);
+    if (stored?.id === node.node && isSame(stored, newest) && this.#isGenuine(stored)) return;
+    // Rate-limited, in case another member keeps rolling the record back.
     const nowMs = clock.monotonic();
-    const before = said;
+    const before = this.#lastWritten;
     if (before !== undefined && isSame(before, newest) && nowMs - before.atMs < REPEAT_MS) {
-      // Perhaps nothing else happens that would bring it up again.
-      repeating.set(before.atMs + REPEAT_MS - nowMs);
+      // No other change may come that would trigger an update.
+      this.#rewriteTimer.set(before.atMs + REPEAT_MS - nowMs);
       return;
     }
-    said = { epoch: newest.epoch, tag: newest.tag, atMs: nowMs };
+    this.#lastWritten = { epoch: newest.epoch, tag: newest.tag, atMs: nowMs };
     const record = { id: node.node, epoch: newest.epoch, tag: newest.tag };
-    const signature = toBase64Url(node.sign(textOf(record)));
+    const signature = toBase64Url(node.sign(this.#signedBytes(record)));
     await records.put(node.node, { ...record, signature });
   }
 
-  async function handOn(): Promise<void> {
+  async #forwardSecret(): Promise<void> {
+    const { logger, node, secrets, trust } = this.#components;
     const { newest } = secrets;
     const { members, meshSecrets } = trust.view;
     if (newest === undefined || !members.has(node.node)) return;
@@ -152,11 +166,12 @@ export function secretRollover(components: SecretRolloverComponents): Service {
     }
   }
 
-  function isGenuine(record: Acknowledgement): boolean {
-    return verifyEncodedSignature(publicKeyOfNode(record.id), textOf(record), record.signature);
+  #isGenuine(record: Acknowledgement): boolean {
+    return verifyEncodedSignature(publicKeyOfNode(record.id), this.#signedBytes(record), record.signature);
   }
 
-  function textOf({ id, epoch, tag }: Omit<Acknowledgement, "signature">): Uint8Array {
+  #signedBytes({ id, epoch, tag }: Omit<Acknowledgement, "signature">): Uint8Array {
+    const { trust } = this.#components;
     return inDomain(DOMAIN, `${trust.view.meshId} ${id} ${epoch} ${tag}`);
   }
 }

@@ -28,7 +28,7 @@ import { createContacts } from "./contacts.ts";
 import { createJoinToken, isGoodJoinToken, listJoinTokens, revokeJoinToken } from "./join-tokens.ts";
 import { knockJudge, lookUpPending, PendingList } from "./pending-list.ts";
 import { createDeparture, revocationAnswers, revoker } from "./revocations.ts";
-import { createTokenAdmission } from "./token-admission.ts";
+import { TokenAdmission } from "./token-admission.ts";
 
 type EnrolmentEvent =
   | "security.node.admitted"
@@ -126,7 +126,7 @@ export function createEnrolment(components: EnrolmentComponents): Enrolment {
   const admission = createAdmission(components);
   const admitter = { ...components, pending, admission, contacts: createContacts(components) };
   // Contacts of its own: made-up nodes that claim to carry a token must keep no person waiting.
-  const tokenAdmission = createTokenAdmission({ ...admitter, contacts: createContacts(components) });
+  const tokenAdmission = new TokenAdmission({ ...admitter, contacts: createContacts(components) });
   const believe = knockJudge(components);
   const departure = createDeparture(components);
   const subscriptions = new Subscriptions();

@@ -8,94 +8,99 @@ import type { Contact } from "./contacts.ts";
 import { greet, presentedBy } from "./exchange.ts";
 import { joinTokenProblems, joinTokenState } from "./join-tokens.ts";
 
-/** After an attempt that came to nothing: the others have had their turn by then. */
-const AGAIN = { initialMs: 15_000, maximumMs: 5 * 60_000, jitterFraction: 0.2 };
-/** Nodes that are waited for, as many as can be known. */
+/** Long enough after a failed attempt for the other members to have their turn. */
+const RETRY_BACKOFF = { initialMs: 15_000, maximumMs: 5 * 60_000, jitterFraction: 0.2 };
+/** As many as the list of pending nodes can hold. */
 const MAX_WAITING = 320;
 
 interface Waiting {
   readonly timer: SingleTimer;
   failures: number;
-  /** Whether it was its token that did not do, and not that it could not be reached. */
+  /** Whether the last attempt failed because of the token, rather than the connection. */
   isTokenBad: boolean;
 }
 
-interface TokenAdmission {
-  start(): void;
-  stop(): void;
-  /**
-   * Takes note that a node is pending; does nothing for one that carries no token, or is waited for already.
-   *
-   * @param delayMs until this member's turn, when others know of the node, too
-   */
-  consider(node: Pick<PendingNode, "id" | "joinToken">, delayMs?: number): void;
-  /** It is there no longer. */
-  forget(id: NodeId): void;
-}
-
 /**
- * Admits nodes that carry a join token, without a click. All members that find such a node work out the same order
- * among themselves: the first dials it at once, each of the others a turn later unless it is gone by then. What
- * this member signs is its own word that the token was good: its limits are looked at last thing before.
+ * Admits nodes that have a join token, without an admin's approval. All members that find such a node compute the same order
+ * among themselves: the first dials it at once, and each other one a turn later unless it has been admitted by then. A
+ * member's signature vouches that the token was valid, so the token's limits are checked right before signing.
  */
-export function createTokenAdmission(components: AdmitterComponents): TokenAdmission {
-  const { admission, aliveMembers, clock, contacts, enterNode, events } = components;
-  const { logger, nodeKey, pending, random, trust } = components;
-  const waitingFor = new Map<NodeId, Waiting>();
-  let stopped = true;
-  let unsubscribe: Unsubscribe | undefined;
+export class TokenAdmission {
+  readonly #components: AdmitterComponents;
+  readonly #waiting = new Map<NodeId, Waiting>();
+  #isStopped = true;
+  #unsubscribe: Unsubscribe | undefined;
 
-  return {
-    start() {
-      stopped = false;
-      // A token that was not known, or used up, may be good now.
-      unsubscribe = trust.observe(() => reconsiderAll());
-    },
-    stop() {
-      stopped = true;
-      unsubscribe?.();
-      for (const { timer } of waitingFor.values()) timer.cancel();
-      waitingFor.clear();
-    },
-    consider({ id, joinToken }, delayMs = turnMs(id)) {
-      if (stopped || joinToken === null || waitingFor.has(id)) return;
-      if (waitingFor.size >= MAX_WAITING) return;
-      const timer = new SingleTimer(clock, () => void attempt(id));
-      timer.set(delayMs);
-      waitingFor.set(id, { timer, failures: 0, isTokenBad: false });
-    },
-    forget(id) {
-      waitingFor.get(id)?.timer.cancel();
-      waitingFor.delete(id);
-    },
-  };
+  constructor(components: AdmitterComponents) {
+    this.#components = components;
+  }
 
-  function turnMs(id: NodeId): number {
+  start(): void {
+    const { trust } = this.#components;
+    this.#isStopped = false;
+    // A token that was unknown or used up may be valid now.
+    this.#unsubscribe = trust.observe(() => this.#reconsiderAll());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#unsubscribe?.();
+    for (const { timer } of this.#waiting.values()) timer.cancel();
+    this.#waiting.clear();
+  }
+
+  /**
+   * Schedules the admission of a pending node. Does nothing if it has no join token or is scheduled already.
+   *
+   * @param delayMs the time until this member's turn
+   */
+  consider(
+    { id, joinToken }: Pick<PendingNode, "id" | "joinToken">,
+    delayMs: number = this.#turnMs(id),
+  ): void {
+    const { clock } = this.#components;
+    if (this.#isStopped || joinToken === null || this.#waiting.has(id)) return;
+    if (this.#waiting.size >= MAX_WAITING) return;
+    const timer = new SingleTimer(clock, () => void this.#attempt(id));
+    timer.set(delayMs);
+    this.#waiting.set(id, { timer, failures: 0, isTokenBad: false });
+  }
+
+  /** Cancels the admission of a node that has disappeared. */
+  forget(id: NodeId): void {
+    this.#waiting.get(id)?.timer.cancel();
+    this.#waiting.delete(id);
+  }
+
+  #turnMs(id: NodeId): number {
+    const { aliveMembers, nodeKey } = this.#components;
     return sponsorDelayMs(nodeKey.node, aliveMembers(), id);
   }
 
-  function reconsiderAll(): void {
+  #reconsiderAll(): void {
+    const { pending } = this.#components;
     for (const node of pending.all()) {
-      const waiting = waitingFor.get(node.id);
-      if (waiting === undefined || !waiting.isTokenBad || problemOf(node) !== null) continue;
+      const waiting = this.#waiting.get(node.id);
+      if (waiting === undefined || !waiting.isTokenBad || this.#tokenProblem(node) !== null) continue;
       waiting.isTokenBad = false;
-      waiting.timer.set(turnMs(node.id));
+      waiting.timer.set(this.#turnMs(node.id));
     }
   }
 
   /** Never rejects. */
-  async function attempt(id: NodeId): Promise<void> {
-    const waiting = waitingFor.get(id);
+  async #attempt(id: NodeId): Promise<void> {
+    const { logger, pending, random } = this.#components;
+    const waiting = this.#waiting.get(id);
     const node = pending.get(id);
     if (waiting === undefined) return;
     if (node === undefined) {
-      waitingFor.delete(id);
+      this.#waiting.delete(id);
       return;
     }
-    let problem = problemOf(node);
+    let problem = this.#tokenProblem(node);
     waiting.isTokenBad = problem !== null;
     try {
-      if (problem === null) await admit(node);
+      if (problem === null) await this.#admit(node);
     } catch (error) {
       if (error instanceof MeshError) problem = error.message;
       else problem = "It could not be admitted, for a reason that is in the log";
@@ -103,17 +108,18 @@ export function createTokenAdmission(components: AdmitterComponents): TokenAdmis
     }
     if (problem === null) {
       pending.forget(id);
-      waitingFor.delete(id);
+      this.#waiting.delete(id);
       return;
     }
     pending.note(id, problem);
     waiting.failures++;
-    if (waitingFor.get(id) !== waiting) return;
-    waiting.timer.set(turnMs(id) + backoffMs(waiting.failures, AGAIN, random));
+    if (this.#waiting.get(id) !== waiting) return;
+    waiting.timer.set(this.#turnMs(id) + backoffMs(waiting.failures, RETRY_BACKOFF, random));
   }
 
-  /** Why its token does not do; null when it does. An entry that was made before needs no token any more. */
-  function problemOf({ id, joinToken }: PendingNode): string | null {
+  /** Why the node's token is not valid, or null. A node that this token has admitted already may finish even so. */
+  #tokenProblem({ id, joinToken }: PendingNode): string | null {
+    const { trust } = this.#components;
     const by = trust.view.members.get(id)?.admittedBy;
     const token = joinToken === null ? undefined : trust.view.joinTokens.get(joinToken);
     if (token === undefined) return joinTokenProblems.unknown;
@@ -122,19 +128,21 @@ export function createTokenAdmission(components: AdmitterComponents): TokenAdmis
   }
 
   /**
-   * The entry has to lie within the life of the token as that was signed: which may have been by a wrong clock, and
-   * have been dated anew since.
+   * The entry's time must not be after the expiry that was signed. That may have come from a wrong clock, and have been
+   * corrected since.
    */
-  function entryTimeMs(token: string): number {
+  #entryTimeMs(token: string): number {
+    const { trust } = this.#components;
     const signed = trust.statement(`join-token/${token}`)?.statement;
     const endMs = signed?.kind === "join-token" ? Date.parse(signed.expiresAt) : Number.POSITIVE_INFINITY;
     return Math.min(trust.now(), endMs);
   }
 
-  async function admit(node: PendingNode): Promise<void> {
+  async #admit(node: PendingNode): Promise<void> {
+    const { contacts, trust } = this.#components;
     const target = { node: node.id, addresses: node.addresses };
     try {
-      await contacts.reach(target, (contact) => meet(contact, node));
+      await contacts.reach(target, (contact) => this.#runExchange(contact, node));
     } catch (error) {
       // Another member was faster.
       const isMember = error instanceof MeshError && error.code === "ALREADY_EXISTS";
@@ -142,14 +150,15 @@ export function createTokenAdmission(components: AdmitterComponents): TokenAdmis
     }
   }
 
-  async function meet(contact: Contact, node: PendingNode): Promise<void> {
+  async #runExchange(contact: Contact, node: PendingNode): Promise<void> {
+    const { admission, clock, enterNode, events, nodeKey, trust } = this.#components;
     const token = trust.view.joinTokens.get(node.joinToken ?? "");
     if (token === undefined) throw refused(joinTokenProblems.unknown);
     const wanted = {
       id: token.id,
       sponsor: nodeKey.node,
       memberVersion: trust.nextVersion(`member/${node.id}`),
-      issuedAt: new Date(entryTimeMs(token.id)).toISOString(),
+      issuedAt: new Date(this.#entryTimeMs(token.id)).toISOString(),
     };
     const greeted = await greet(clock, contact, trust.view.meshId, wanted);
     const { application, member } = presentedBy(greeted, token.publicKey);
@@ -158,7 +167,7 @@ export function createTokenAdmission(components: AdmitterComponents): TokenAdmis
       application,
       signer: nodeKey,
       entry: () => {
-        const problem = problemOf(node);
+        const problem = this.#tokenProblem(node);
         if (problem !== null) throw refused(problem);
         const expected: StatementOf<"member"> = {
           kind: "member",
@@ -168,9 +177,9 @@ export function createTokenAdmission(components: AdmitterComponents): TokenAdmis
           boxKey: application.boxKey,
           admittedBy: { kind: "join-token", token: token.id, sponsor: nodeKey.node },
         };
-        // It has to say that and nothing else, in whatever order.
-        const said = parseJson(member.statement);
-        if (said === undefined || canonicalJson(said) !== canonicalJson(expected)) {
+        // The statement must have exactly these fields, in any order.
+        const signed = parseJson(member.statement);
+        if (signed === undefined || canonicalJson(signed) !== canonicalJson(expected)) {
           throw refused("It signed another entry than it was asked to");
         }
         return coSign(member, nodeKey);
@@ -189,7 +198,7 @@ function refused(problem: string): MeshError {
   return new MeshError("FAILED_PRECONDITION", problem);
 }
 
-/** How long each sponsor leaves to the one before it, the dial and two messages being a matter of a second. */
+/** The time that each sponsor gives the previous one. A dial and two messages take about a second. */
 const TURN_MS = 2_000;
 
 /**

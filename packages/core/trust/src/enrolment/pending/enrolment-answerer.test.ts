@@ -15,7 +15,7 @@ import {
 } from "../protocol/messages.ts";
 import { codeKey, proofOf, transcriptOf } from "../protocol/transcript.ts";
 import { AttemptLimits } from "./attempt-limits.ts";
-import { type EnrolmentAnswerer, enrolmentAnswerer } from "./enrolment-answerer.ts";
+import { EnrolmentAnswerer } from "./enrolment-answerer.ts";
 import { MeshBinding } from "./mesh-binding.ts";
 
 const node = testNode("answering");
@@ -36,7 +36,7 @@ beforeEach(() => {
   network = new DirectNetwork(node.node);
   joined = [];
   const store = { load: async () => new Map<string, number>(), save: async () => {} };
-  answerer = enrolmentAnswerer(
+  answerer = new EnrolmentAnswerer(
     {
       network,
       clock,

@@ -42,7 +42,7 @@ import type { MeshBinding } from "./mesh-binding.ts";
 export interface Admitted {
   readonly meshId: string;
   readonly by: "setup-code" | "join-token";
-  /** Under the id that it dialled with. */
+  /** The peer id with which the admitting member dialled. */
   readonly member: NodeId;
 }
 
@@ -53,9 +53,9 @@ export interface AnswererComponents {
   readonly limits: AttemptLimits;
   readonly binding: MeshBinding;
   readonly nodeKey: SigningKey;
-  /** Undefined when this node carries none. */
+  /** Undefined when this node has no join token. */
   readonly joinToken: JoinTokenSecret | undefined;
-  /** What this node asks to be admitted with. */
+  /** Creates this node's application to a mesh. */
   readonly application: (meshId: string) => Promise<Application>;
   /**
    * Verifies the whole chain from the id of the mesh down to this node's entry and mesh secret, and stores it.
@@ -77,53 +77,56 @@ export interface AnswererOptions {
 
 const NEW_CONNECTION_MS = 100;
 
-/** What comes next in an attempt. */
+/** The message that an attempt waits for. */
 type Step =
   | { readonly awaits: "proof" }
-  /** With what was proven, and what was answered: the same message gets the same answer again. */
+  /** Keeps the proof and the answer, so that a repeated message gets the same answer. */
   | { readonly awaits: "admission"; readonly proof: Uint8Array; readonly answer: Promise<Uint8Array> }
   | { readonly awaits: "token-admission" }
   | { readonly awaits: "nothing"; readonly answer: Promise<Uint8Array> };
 
-export interface EnrolmentAnswerer {
-  /** Answers from now on, until the result is called. */
-  listen(): Unsubscribe;
-  /** Attempts that are under way. */
-  openAttempts(): number;
-}
-
 /**
- * The pending node's side of the enrolment protocol, the only one that strangers can speak to. An attempt belongs
- * to the connection's proven peer id and one pair of nonces; nothing of it is worth anything to somebody else, in
- * another mesh or later.
+ * The unclaimed node's side of the enrolment protocol, which is the only protocol open to strangers. An attempt is bound to
+ * the connection's authenticated peer id and to one pair of nonces, so it cannot be replayed by another peer, in another
+ * mesh, or later.
  */
-export function enrolmentAnswerer(
-  components: AnswererComponents,
-  { board, name, setupCode }: AnswererOptions,
-): EnrolmentAnswerer {
-  const { accept, application, binding, clock, joinToken, limits, logger, network, nodeKey, onAdmitted } =
-    components;
-  const token = joinToken && { ...joinToken, key: joinTokenSigningKey(joinToken) };
-  const key = codeKey(setupCode);
-  const attempts = new OpenAttempts<Step>();
+export class EnrolmentAnswerer {
+  readonly #components: AnswererComponents;
+  readonly #options: AnswererOptions;
+  readonly #token: (JoinTokenSecret & { readonly key: ReturnType<typeof joinTokenSigningKey> }) | undefined;
+  readonly #codeKey: ReturnType<typeof codeKey>;
+  readonly #attempts = new OpenAttempts<Step>();
 
-  return {
-    listen() {
-      const handlers = [
-        network.handle(HELLO_METHOD, (request) => answerHello(request)),
-        network.handle(PROVE_METHOD, (request) => prove(request)),
-        network.handle(ADMIT_METHOD, (request) => admit(request)),
-      ];
-      return () => {
-        for (const stop of handlers) stop();
-        attempts.clear();
-      };
-    },
-    openAttempts: () => attempts.size,
-  };
+  constructor(components: AnswererComponents, options: AnswererOptions) {
+    const { joinToken } = components;
+    this.#components = components;
+    this.#options = options;
+    this.#token = joinToken && { ...joinToken, key: joinTokenSigningKey(joinToken) };
+    this.#codeKey = codeKey(options.setupCode);
+  }
 
-  async function answerHello({ from, payload }: IncomingRequest): Promise<Uint8Array> {
-    const source = sourceOf(from);
+  /** Handles requests until the returned function is called. */
+  listen(): Unsubscribe {
+    const { network } = this.#components;
+    const handlers = [
+      network.handle(HELLO_METHOD, (request) => this.#answerHello(request)),
+      network.handle(PROVE_METHOD, (request) => this.#answerProof(request)),
+      network.handle(ADMIT_METHOD, (request) => this.#answerAdmission(request)),
+    ];
+    return () => {
+      for (const stop of handlers) stop();
+      this.#attempts.clear();
+    };
+  }
+
+  /** The number of attempts in progress. */
+  openAttempts(): number {
+    return this.#attempts.size;
+  }
+
+  async #answerHello({ from, payload }: IncomingRequest): Promise<Uint8Array> {
+    const { binding, clock, limits, network } = this.#components;
+    const source = this.#sourceOf(from);
     limits.greet(source);
     const hello = decodeMessage(helloSchema, payload, "greeting");
     binding.check(hello.meshId);
@@ -134,32 +137,34 @@ export function enrolmentAnswerer(
       memberNonce: Buffer.from(hello.nonce, "base64url"),
       pendingNonce: randomBytes(NONCE_BYTES),
     };
-    const presented = hello.joinToken && (await present(hello.joinToken, conversation));
+    const presented = hello.joinToken && (await this.#presentToken(hello.joinToken, conversation));
     const answer: HelloAnswer = {
       version: ENROLMENT_VERSION,
       nonce: toBase64Url(conversation.pendingNonce),
-      name,
-      board,
-      joinToken: token?.id ?? null,
+      name: this.#options.name,
+      board: this.#options.board,
+      joinToken: this.#token?.id ?? null,
       token: presented ?? null,
     };
     const awaits = presented === undefined ? "proof" : "token-admission";
-    attempts.open(conversation, source, { awaits }, clock.monotonic());
+    this.#attempts.open(conversation, source, { awaits }, clock.monotonic());
     return encodeMessage(answer);
   }
 
   /**
-   * Proves that this node carries the token, and signs the member entry with it, and as itself: for the token's own mesh
-   * alone, and for this node alone.
+   * Proves that this node has the join token, and signs its member entry with both the token's key and its own. The entry
+   * is valid only for the token's mesh and for this node.
    *
-   * @param wanted what the sponsor, who signs after it, wants the entry to say
+   * @param wanted the entry's contents as the sponsor, who signs last, proposes them
    */
-  async function present(wanted: NonNullable<Hello["joinToken"]>, conversation: Conversation) {
+  async #presentToken(wanted: NonNullable<Hello["joinToken"]>, conversation: Conversation) {
+    const { application, nodeKey } = this.#components;
+    const token = this.#token;
     if (token === undefined || token.id !== wanted.id || token.meshId !== conversation.meshId) {
       throw new MeshError("NOT_FOUND", "This node carries no such join token of that mesh");
     }
     const applied = await application(conversation.meshId);
-    const said = transcriptOf(conversation, "pending", applicationBytes(applied));
+    const transcript = transcriptOf(conversation, "pending", applicationBytes(applied));
     const member: StatementOf<"member"> = {
       kind: "member",
       version: wanted.memberVersion,
@@ -168,51 +173,56 @@ export function enrolmentAnswerer(
       boxKey: applied.boxKey,
       admittedBy: { kind: "join-token", token: token.id, sponsor: wanted.sponsor },
     };
-    const proof = toBase64Url(token.key.sign(inDomain(TOKEN_PROOF_DOMAIN, said)));
+    const proof = toBase64Url(token.key.sign(inDomain(TOKEN_PROOF_DOMAIN, transcript)));
     return { ...applied, proof, member: signStatement(member, [token.key, nodeKey]) };
   }
 
-  async function prove({ from, payload }: IncomingRequest): Promise<Uint8Array> {
+  async #answerProof({ from, payload }: IncomingRequest): Promise<Uint8Array> {
+    const { clock, limits } = this.#components;
     const message = decodeMessage(proveSchema, payload, "proof");
-    const attempt = find(from, message.attempt);
+    const attempt = this.#findAttempt(from, message.attempt);
     const { conversation, source, state } = attempt;
     const proof = Buffer.from(message.proof, "base64url");
     if (state.awaits === "admission" && equalBytes(proof, state.proof)) return state.answer;
     if (state.awaits !== "proof") throw attemptOver();
     limits.tryCode(source);
-    if (!equalBytes(proof, proofOf(key, transcriptOf(conversation, "member")))) {
-      // One attempt, one proof.
-      attempts.close(conversation);
+    if (!equalBytes(proof, proofOf(this.#codeKey, transcriptOf(conversation, "member")))) {
+      // Each attempt gets only one try.
+      this.#attempts.close(conversation);
       limits.failed(source);
       throw new MeshError("UNAUTHENTICATED", "Wrong set-up code");
     }
-    const answer = proveBack(conversation);
-    attempts.advance(attempt, { awaits: "admission", proof, answer }, clock.monotonic());
+    const answer = this.#proveBack(conversation);
+    this.#attempts.advance(attempt, { awaits: "admission", proof, answer }, clock.monotonic());
     return answer;
   }
 
-  async function proveBack(conversation: Conversation): Promise<Uint8Array> {
-    const said = await application(conversation.meshId);
-    const proof = proofOf(key, transcriptOf(conversation, "pending", applicationBytes(said)));
-    return encodeMessage({ proof: toBase64Url(proof), ...said });
+  async #proveBack(conversation: Conversation): Promise<Uint8Array> {
+    const { application } = this.#components;
+    const applied = await application(conversation.meshId);
+    const proof = proofOf(this.#codeKey, transcriptOf(conversation, "pending", applicationBytes(applied)));
+    return encodeMessage({ proof: toBase64Url(proof), ...applied });
   }
 
-  async function admit({ from, payload }: IncomingRequest): Promise<Uint8Array> {
-    // A bundle is large: it is read only from somebody who has come so far.
-    if (!attempts.some(from, ({ awaits }) => awaits !== "proof", clock.monotonic())) throw attemptOver();
+  async #answerAdmission({ from, payload }: IncomingRequest): Promise<Uint8Array> {
+    const { clock, limits } = this.#components;
+    // The statements are large, so they are decoded only for a peer that has passed the proof.
+    if (!this.#attempts.some(from, ({ awaits }) => awaits !== "proof", clock.monotonic()))
+      throw attemptOver();
     const message = decodeMessage(admitSchema, payload, "admission", MAX_ADMIT_BYTES);
-    const attempt = find(from, message.attempt);
+    const attempt = this.#findAttempt(from, message.attempt);
     const { source, state } = attempt;
     if (state.awaits === "proof") throw attemptOver();
     if (state.awaits === "nothing") return state.answer;
-    // Anyone who knows the id of a token, which is no secret, gets this far: what they send counts as a try.
+    // A token's id is no secret, so anyone can get this far. Count it against the limit on attempts.
     if (state.awaits === "token-admission") limits.tryCode(source);
-    const answer = join(attempt, message.envelopes);
-    attempts.advance(attempt, { awaits: "nothing", answer }, clock.monotonic());
+    const answer = this.#join(attempt, message.envelopes);
+    this.#attempts.advance(attempt, { awaits: "nothing", answer }, clock.monotonic());
     return answer;
   }
 
-  async function join(attempt: OpenAttempt<Step>, envelopes: readonly Envelope[]): Promise<Uint8Array> {
+  async #join(attempt: OpenAttempt<Step>, envelopes: readonly Envelope[]): Promise<Uint8Array> {
+    const { accept, binding, limits, logger, onAdmitted } = this.#components;
     const { conversation, source } = attempt;
     const { meshId, member } = conversation;
     const by = attempt.state.awaits === "token-admission" ? "join-token" : "setup-code";
@@ -220,7 +230,7 @@ export function enrolmentAnswerer(
       const isNew = await binding.join(meshId, () => accept(meshId, envelopes, by));
       if (isNew) onAdmitted({ meshId, by, member });
     } catch (error) {
-      attempts.close(conversation);
+      this.#attempts.close(conversation);
       if (by === "join-token") limits.failed(source);
       const reason = error instanceof MeshError ? error.message : "it could not be stored";
       logger.warn({ peer: member, reason }, "An admission was refused");
@@ -229,23 +239,24 @@ export function enrolmentAnswerer(
     return encodeMessage({ meshId });
   }
 
-  function find(from: NodeId, nonce: string): OpenAttempt<Step> {
+  #findAttempt(from: NodeId, nonce: string): OpenAttempt<Step> {
+    const { clock } = this.#components;
     const now = clock.monotonic();
-    const attempt = attempts.find(from, Buffer.from(nonce, "base64url"), now);
+    const attempt = this.#attempts.find(from, Buffer.from(nonce, "base64url"), now);
     if (attempt === undefined) throw attemptOver();
     return attempt;
   }
 
   /**
-   * The address that a peer's connection comes from: its id costs it nothing.
+   * The IP address of a peer's connection. Limits go by address, because a new peer id costs nothing.
    *
-   * @throws MeshError RESOURCE_EXHAUSTED for the moment in which a connection is so new that the network does not
-   *   show it: a repeated request is answered
+   * @throws MeshError RESOURCE_EXHAUSTED while the connection is too new for the network to list it; a retry succeeds
    */
-  function sourceOf(peer: NodeId): string {
+  #sourceOf(peer: NodeId): string {
+    const { network } = this.#components;
     const { connections } = network.status();
     const multiaddr = connections.find((candidate) => candidate.peer === peer)?.address ?? "";
-    // One that is link-local begins with its zone: /ip6zone/eth0/ip6/fe80::1/tcp/4101.
+    // A link-local address begins with its zone: /ip6zone/eth0/ip6/fe80::1/tcp/4101.
     const address = /\/ip[46]\/([^/]+)/.exec(multiaddr)?.[1];
     if (address !== undefined) return address;
     const details = { retryAfterMs: NEW_CONNECTION_MS };

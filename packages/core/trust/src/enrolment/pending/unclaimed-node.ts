@@ -12,7 +12,7 @@ import type { NodeId } from "@pi-controller/schema";
 import { fingerprintOf, toBase64Url } from "../../crypto/index.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import { AttemptLimits, type LockOutStore, lockOutFile } from "./attempt-limits.ts";
-import { type EnrolmentAnswerer, enrolmentAnswerer } from "./enrolment-answerer.ts";
+import { EnrolmentAnswerer } from "./enrolment-answerer.ts";
 import {
   type EnrolmentSecrets,
   type EnrolmentSecretsOptions,
@@ -99,7 +99,7 @@ export class UnclaimedNode implements Service {
       },
       { ...options, setupCode },
     );
-    this.#answerer = enrolmentAnswerer(
+    this.#answerer = new EnrolmentAnswerer(
       {
         ...shared,
         joinToken,

@@ -17,7 +17,7 @@ import type { PinAdapters, PinHardware, PinHardwareOptions } from "./pin-hardwar
 export interface PinHardwareComponents {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** For the times at which a lost daemon is tried again. */
+  /** Jitters the attempts to reconnect to pigpiod. */
   readonly random?: Random;
   /** Keeps outputs at their levels while the peer restarts. */
   readonly store?: DescriptorStore | undefined;
@@ -30,9 +30,8 @@ const SIMULATED_FAMILY = "pi-4";
 const PIGPIO_WITHIN_MS = 300;
 
 /**
- * What this board's header can do. Which adapters do it depends on the board: those of a simulated board are
- * simulated; a Pi up to the 4 has pigpio's where its daemon answers; otherwise they are the kernel's. Their code is
- * loaded by `start`, and native parts of it with their first use.
+ * Creates the drivers for a board's header. A simulated board gets simulated drivers, a Pi 4 or older gets pigpio's if its daemon
+ * answers, and every other board gets the kernel's. `start` loads their code, and native addons load on first use.
  */
 export function openPinHardware(
   components: PinHardwareComponents,
@@ -42,97 +41,121 @@ export function openPinHardware(
   /** Set once a simulated header has started. */
   readonly simulation: PinSimulation | null;
 } {
-  const { logger, store } = components;
-  const choice = chooseDriver(board, options);
-  const header = headerFor(board, options, choice);
-  let adapters = absentHardware(NOT_STARTED);
-  let simulation: PinSimulation | null = null;
-  let problem: string | null = null;
+  return new LazyPinHardware(components, board, options);
+}
 
-  async function open(signal: AbortSignal): Promise<PinAdapters> {
+class LazyPinHardware implements PinHardware {
+  readonly header: Header;
+  readonly uarts: readonly string[];
+  readonly #components: PinHardwareComponents;
+  readonly #board: Board;
+  readonly #options: PinHardwareOptions;
+  readonly #choice: DriverChoice;
+  #adapters = absentHardware(NOT_STARTED);
+  #simulation: PinSimulation | null = null;
+  #problem: string | null = null;
+
+  constructor(components: PinHardwareComponents, board: Board, options: PinHardwareOptions) {
+    this.#components = components;
+    this.#board = board;
+    this.#options = options;
+    this.#choice = chooseDriver(board, options);
+    this.header = headerFor(board, options, this.#choice);
+    // A real board's UARTs do not occupy pins of a simulated header.
+    this.uarts = this.#choice.kind !== "simulated" || board.simulated ? (board.uarts ?? []) : [];
+  }
+
+  get kind(): PinHardware["kind"] {
+    return this.#adapters.kind;
+  }
+
+  get gpio(): PinHardware["gpio"] {
+    return this.#adapters.gpio;
+  }
+
+  get pwm(): PinHardware["pwm"] {
+    return this.#adapters.pwm;
+  }
+
+  get i2c(): PinHardware["i2c"] {
+    return this.#adapters.i2c;
+  }
+
+  get spi(): PinHardware["spi"] {
+    return this.#adapters.spi;
+  }
+
+  get problem(): string | null {
+    return this.#problem ?? this.#adapters.problem?.() ?? null;
+  }
+
+  get simulation(): PinSimulation | null {
+    return this.#simulation;
+  }
+
+  /** Can be called again to retry if no hardware was found. */
+  async start(signal: AbortSignal): Promise<void> {
+    const { logger, store } = this.#components;
+    if (this.#adapters.kind !== "none") return;
+    try {
+      const opened = await this.#open(signal);
+      // Drops descriptors that an earlier process with another driver left.
+      if (opened.kind !== "gpiod" && store !== undefined) dropAll(store);
+      await startAll([opened.gpio, opened.pwm, ...opened.services], signal);
+      this.#adapters = opened;
+      this.#problem = null;
+    } catch (error) {
+      if (!(error instanceof MeshError)) throw error;
+      this.#problem = error.message;
+      this.#adapters = absentHardware(error.message);
+      logger.info({ family: this.#board.family }, `No GPIO: ${error.message}`);
+    }
+  }
+
+  async stop(): Promise<void> {
+    const { gpio, pwm, i2c, spi, services } = this.#adapters;
+    this.#adapters = absentHardware(NOT_STARTED);
+    const buses = [
+      { name: "spi", start: async () => {}, stop: () => spi.stop() },
+      { name: "i2c", start: async () => {}, stop: () => i2c.stop() },
+    ];
+    // Software PWM stops before the lines that it switches are released.
+    await stopAll([gpio, pwm, ...services, ...buses]);
+  }
+
+  async #open(signal: AbortSignal): Promise<PinAdapters> {
+    const choice = this.#choice;
     switch (choice.kind) {
       case "none":
         throw new MeshError("FAILED_PRECONDITION", choice.problem);
       case "simulated": {
         const { simulatedHardware } = await import("./gpio/simulated/simulated-hardware.ts");
-        const simulated = simulatedHardware(components, { board, header, file: options.simulationFile });
-        simulation = simulated.simulation;
+        const simulated = simulatedHardware(this.#components, {
+          board: this.#board,
+          header: this.header,
+          file: this.#options.simulationFile,
+        });
+        this.#simulation = simulated.simulation;
         return simulated;
       }
       case "gpiod":
-        return openGpiod(choice.chip);
+        return this.#openGpiod(choice.chip);
       case "pigpio":
       case "pigpio-or-gpiod": {
         const { pigpioHardware, pigpioHardwareIfThere } = await import("./pigpio/pigpio-hardware.ts");
-        const withRandom = { random: systemRandom(), ...components };
-        const daemon = { board, header, address: options.pigpiodAddress };
+        const withRandom = { random: systemRandom(), ...this.#components };
+        const daemon = { board: this.#board, header: this.header, address: this.#options.pigpiodAddress };
         if (!("chip" in choice)) return pigpioHardware(withRandom, daemon);
         const pigpio = await pigpioHardwareIfThere(withRandom, daemon, PIGPIO_WITHIN_MS, signal);
-        return pigpio ?? openGpiod(choice.chip);
+        return pigpio ?? this.#openGpiod(choice.chip);
       }
     }
   }
 
-  async function openGpiod(chip: string): Promise<PinAdapters> {
+  async #openGpiod(chip: string): Promise<PinAdapters> {
     const { gpiodHardware } = await import("./gpio/gpiod/gpiod-hardware.ts");
-    return gpiodHardware(components, { board, header, chip });
+    return gpiodHardware(this.#components, { board: this.#board, header: this.header, chip });
   }
-
-  return {
-    header,
-    // Those of a real board are none of a simulated header's business.
-    uarts: choice.kind !== "simulated" || board.simulated ? (board.uarts ?? []) : [],
-    get kind() {
-      return adapters.kind;
-    },
-    get problem() {
-      return problem ?? adapters.problem?.() ?? null;
-    },
-    get simulation() {
-      return simulation;
-    },
-    get gpio() {
-      return adapters.gpio;
-    },
-    get pwm() {
-      return adapters.pwm;
-    },
-    get i2c() {
-      return adapters.i2c;
-    },
-    get spi() {
-      return adapters.spi;
-    },
-
-    /** Looks again when there was no hardware before. */
-    async start(signal) {
-      if (adapters.kind !== "none") return;
-      try {
-        const opened = await open(signal);
-        // Left by a process that had another driver.
-        if (opened.kind !== "gpiod" && store !== undefined) dropAll(store);
-        await startAll([opened.gpio, opened.pwm, ...opened.services], signal);
-        adapters = opened;
-        problem = null;
-      } catch (error) {
-        if (!(error instanceof MeshError)) throw error;
-        problem = error.message;
-        adapters = absentHardware(error.message);
-        logger.info({ family: board.family }, `No GPIO: ${error.message}`);
-      }
-    },
-
-    async stop() {
-      const { gpio, pwm, i2c, spi, services } = adapters;
-      adapters = absentHardware(NOT_STARTED);
-      const buses = [
-        { name: "spi", start: async () => {}, stop: () => spi.stop() },
-        { name: "i2c", start: async () => {}, stop: () => i2c.stop() },
-      ];
-      // PWM by software ends before the lines that it switches are gone.
-      await stopAll([gpio, pwm, ...services, ...buses]);
-    },
-  };
 }
 
 function headerFor(board: Board, { chip }: PinHardwareOptions, choice: DriverChoice): Header {

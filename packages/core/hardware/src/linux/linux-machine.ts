@@ -1,8 +1,8 @@
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger } from "@pi-controller/runtime";
-import type { MetricsSample, Throttling } from "@pi-controller/schema";
-import type { Machine } from "../machine.ts";
+import type { Board, MetricsSample, Throttling } from "@pi-controller/schema";
+import type { DiskCounters, Machine } from "../machine.ts";
 import { askSystemInformation, detectBoard } from "./board.ts";
 import { readDiskCounters } from "./disks.ts";
 import { FileTree } from "./file-tree.ts";
@@ -25,125 +25,152 @@ export interface LinuxMachineComponents {
 export interface LinuxMachineOptions {
   /** Folder in which /proc, /sys, /dev and /etc are looked for. Anything but `/` is a copy, as tests use. */
   readonly root: string;
-  /** The program that asks a Pi's firmware; left out: that of this machine, if the files are its own. */
+  /** The program that queries a Pi's firmware. Defaults to this machine's `vcgencmd` when `root` is `/`. */
   readonly vcgencmd?: string;
 }
 
-/** As many as the schema of a sample takes. */
+/** The limit in the schema of a sample. */
 const MAX_INTERFACES = 32;
-/** Of statfs(2): OVERLAYFS_SUPER_MAGIC. */
+/** OVERLAYFS_SUPER_MAGIC in statfs(2). */
 const OVERLAY = 0x794c7630;
 
+/** Creates a `Machine` that reads /proc, /sys and the Pi's firmware. */
 export function linuxMachine(
-  { clock, logger }: LinuxMachineComponents,
+  components: LinuxMachineComponents,
   options: LinuxMachineOptions = { root: "/" },
 ): Machine {
-  const files = new FileTree(options.root);
-  /** True when the files are this machine's own, so that commands and system calls tell of the same one. */
-  const isOwn = files.root === "/";
-  const vcgencmd = options.vcgencmd ?? (isOwn ? "vcgencmd" : undefined);
-  const reported = new Set<string>();
-  let cpuTimes: CpuTimes | undefined;
-  let sensorSearch: Promise<Sensors> | undefined;
+  return new LinuxMachine(components, options);
+}
 
-  async function findSensors(): Promise<Sensors> {
-    const firmware = { vcgencmd, monotonicMs: () => clock.monotonic() };
+class LinuxMachine implements Machine {
+  readonly #components: LinuxMachineComponents;
+  readonly #files: FileTree;
+  /** Whether the files are this machine's own, so that commands and system calls describe the same machine. */
+  readonly #isLocal: boolean;
+  readonly #vcgencmd: string | undefined;
+  /** Sensors whose failure has been logged. */
+  readonly #failing = new Set<string>();
+  #cpuTimes: CpuTimes | undefined;
+  #sensors: Promise<Sensors> | undefined;
+
+  constructor(components: LinuxMachineComponents, options: LinuxMachineOptions) {
+    this.#components = components;
+    this.#files = new FileTree(options.root);
+    this.#isLocal = this.#files.root === "/";
+    this.#vcgencmd = options.vcgencmd ?? (this.#isLocal ? "vcgencmd" : undefined);
+  }
+
+  detect(): Promise<Board> {
+    return detectBoard(
+      this.#files,
+      this.#isLocal ? askSystemInformation : undefined,
+      (what, read, otherwise) => this.#attempt(what, read, otherwise),
+    );
+  }
+
+  async sample(): Promise<MetricsSample> {
+    const { clock } = this.#components;
+    this.#sensors ??= this.#findSensors();
+    const sensors = await this.#sensors;
+    const [usage, load, memory, disk, temperatureCelsius, alarm, flags, network, uptimeSeconds] =
+      await Promise.all([
+        this.#attempt("CPU usage", () => this.#readCpuUsage(), null),
+        this.#attempt("load", async () => parseLoad(await this.#readProc("loadavg")), NO_LOAD),
+        this.#attempt("memory", async () => parseMemory(await this.#readProc("meminfo")), NO_MEMORY),
+        this.#attempt("disk", () => this.#readDisk(), NO_DISK),
+        this.#attempt("temperature", () => this.#readTemperature(sensors), null),
+        this.#attempt("under-voltage", async () => (await sensors.firmware.underVoltage?.()) ?? null, null),
+        this.#attempt("throttling", async () => (await sensors.firmware.throttling?.()) ?? null, null),
+        this.#attempt("network", () => this.#readNetwork(), []),
+        this.#attempt("uptime", async () => parseUptime(await this.#readProc("uptime")), 0),
+      ]);
     return {
-      temperatureFile: await attempt("search for sensors", () => findTemperatureFile(files), undefined),
-      firmware: await attempt(
+      time: new Date(clock.now()).toISOString(),
+      uptimeSeconds,
+      cpuUsage: usage,
+      load,
+      memoryUsedBytes: memory.usedBytes,
+      memoryTotalBytes: memory.totalBytes,
+      diskUsedBytes: disk.usedBytes,
+      diskTotalBytes: disk.totalBytes,
+      temperatureCelsius,
+      ...powerOf(alarm, flags),
+      network,
+      processMemoryBytes: process.memoryUsage.rss(),
+    };
+  }
+
+  diskCounters(): Promise<DiskCounters | null> {
+    return this.#attempt("disk counters", () => readDiskCounters(this.#files), null);
+  }
+
+  async #findSensors(): Promise<Sensors> {
+    const { clock } = this.#components;
+    const firmware = { vcgencmd: this.#vcgencmd, monotonicMs: () => clock.monotonic() };
+    return {
+      temperatureFile: await this.#attempt(
+        "search for sensors",
+        () => findTemperatureFile(this.#files),
+        undefined,
+      ),
+      firmware: await this.#attempt(
         "search for throttling flags",
-        () => findFirmwareSensors(files, firmware),
+        () => findFirmwareSensors(this.#files, firmware),
         NO_FIRMWARE,
       ),
     };
   }
 
-  async function readCpuUsage(): Promise<number | null> {
-    const before = cpuTimes;
-    const after = parseCpuTimes(await proc("stat"));
-    cpuTimes = after;
+  async #readCpuUsage(): Promise<number | null> {
+    const before = this.#cpuTimes;
+    const after = parseCpuTimes(await this.#readProc("stat"));
+    this.#cpuTimes = after;
     return before === undefined ? null : cpuUsage(before, after);
   }
 
-  async function readDisk(): Promise<{ usedBytes: number | null; totalBytes: number | null }> {
-    const { root } = files;
+  async #readDisk(): Promise<{ usedBytes: number | null; totalBytes: number | null }> {
+    const { root } = this.#files;
     const system = await statfs(root);
-    // Where only memory is written at `/`, the disk is where data are.
+    // With a read-only root, `/` is an overlay in memory, and /var is on the disk.
     const { blocks, bfree, bsize } = system.type === OVERLAY ? await statfs(join(root, "var")) : system;
     return { usedBytes: (blocks - bfree) * bsize, totalBytes: blocks * bsize };
   }
 
-  async function readTemperature({ temperatureFile }: Sensors): Promise<number | null> {
+  async #readTemperature({ temperatureFile }: Sensors): Promise<number | null> {
     if (temperatureFile === undefined) return null;
-    const thousandths = await files.number(temperatureFile);
+    const thousandths = await this.#files.number(temperatureFile);
     return thousandths === undefined ? null : thousandths / 1000;
   }
 
-  /** Only interfaces with a device behind them: what a bridge or a pod's link carries is in those again. */
-  async function readNetwork(): Promise<MetricsSample["network"]> {
-    const all = parseNetworkCounters(await proc("net/dev")).filter(({ name }) => name !== "lo");
-    const links = await Promise.all(all.map(({ name }) => files.list(`sys/class/net/${name}/device`)));
+  /** Prefers physical interfaces, because the traffic of bridges and pods' links would be counted twice. */
+  async #readNetwork(): Promise<MetricsSample["network"]> {
+    const all = parseNetworkCounters(await this.#readProc("net/dev")).filter(({ name }) => name !== "lo");
+    const links = await Promise.all(all.map(({ name }) => this.#files.list(`sys/class/net/${name}/device`)));
     const physical = all.filter((_, index) => (links[index] ?? []).length > 0);
     return (physical.length > 0 ? physical : all).slice(0, MAX_INTERFACES);
   }
 
-  async function proc(name: string): Promise<string> {
-    const text = await files.text(`proc/${name}`);
+  async #readProc(name: string): Promise<string> {
+    const text = await this.#files.text(`proc/${name}`);
     if (text === undefined) throw new Error(`/proc/${name} is missing`);
     return text;
   }
 
   /** A sensor that fails is reported once, and again only after it has worked in between. */
-  async function attempt<T>(what: string, read: () => Promise<T>, otherwise: T): Promise<T> {
+  async #attempt<T>(what: string, read: () => Promise<T>, otherwise: T): Promise<T> {
+    const { logger } = this.#components;
     try {
       const value = await read();
-      if (reported.delete(what)) logger.info({ sensor: what }, "A sensor works again.");
+      if (this.#failing.delete(what)) logger.info({ sensor: what }, "A sensor works again.");
       return value;
     } catch (error) {
-      if (!reported.has(what)) {
-        reported.add(what);
+      if (!this.#failing.has(what)) {
+        this.#failing.add(what);
         logger.warn({ sensor: what, error }, "A sensor cannot be read; its values stay empty.");
       }
       return otherwise;
     }
   }
-
-  return {
-    detect: () => detectBoard(files, isOwn ? askSystemInformation : undefined, attempt),
-
-    async sample() {
-      sensorSearch ??= findSensors();
-      const sensors = await sensorSearch;
-      const [usage, load, memory, disk, temperatureCelsius, alarm, flags, network, uptimeSeconds] =
-        await Promise.all([
-          attempt("CPU usage", readCpuUsage, null),
-          attempt("load", async () => parseLoad(await proc("loadavg")), NO_LOAD),
-          attempt("memory", async () => parseMemory(await proc("meminfo")), NO_MEMORY),
-          attempt("disk", readDisk, NO_DISK),
-          attempt("temperature", () => readTemperature(sensors), null),
-          attempt("under-voltage", async () => (await sensors.firmware.underVoltage?.()) ?? null, null),
-          attempt("throttling", async () => (await sensors.firmware.throttling?.()) ?? null, null),
-          attempt("network", readNetwork, []),
-          attempt("uptime", async () => parseUptime(await proc("uptime")), 0),
-        ]);
-      return {
-        time: new Date(clock.now()).toISOString(),
-        uptimeSeconds,
-        cpuUsage: usage,
-        load,
-        memoryUsedBytes: memory.usedBytes,
-        memoryTotalBytes: memory.totalBytes,
-        diskUsedBytes: disk.usedBytes,
-        diskTotalBytes: disk.totalBytes,
-        temperatureCelsius,
-        ...powerOf(alarm, flags),
-        network,
-        processMemoryBytes: process.memoryUsage.rss(),
-      };
-    },
-
-    diskCounters: () => attempt("disk counters", () => readDiskCounters(files), null),
-  };
 }
 
 interface Sensors {
@@ -156,7 +183,7 @@ const NO_MEMORY = { usedBytes: 0, totalBytes: 0 };
 const NO_FIRMWARE = { underVoltage: undefined, throttling: undefined };
 const NO_DISK = { usedBytes: null, totalBytes: null };
 
-/** @param alarm of low voltage, which is newer than the flags; null: not known */
+/** @param alarm the under-voltage alarm, which is more recent than the flags; null if unknown */
 function powerOf(
   alarm: boolean | null,
   flags: Throttling | null,

@@ -1,11 +1,13 @@
-import { type Clock, Emitter, type Logger, sleep } from "@pi-controller/runtime";
+import { type Clock, Emitter, type Logger, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { type Level, MeshError } from "@pi-controller/schema";
 import { deviceQueue } from "../device-queue.ts";
 import {
   type Edge,
   type GpioDriver,
+  type GpioFeatures,
   idleInput,
   type LineConfig,
+  type LineLevel,
   type LinePull,
   noOutput,
   noSuchLine,
@@ -35,8 +37,8 @@ const LINES = 28;
 /** pigpio.h, `PI_MAX_STEADY`: 300000 us. */
 const MAX_DEBOUNCE_MS = 300;
 /**
- * The daemon's filter begins with the level that it finds when it looks at samples next, each millisecond unless it is
- * busy: a change before that would be taken for no change.
+ * The daemon's glitch filter starts from the level in its next batch of samples, which comes every millisecond unless it is
+ * busy. An edge before that would be missed.
  */
 const FILTER_BEGINS_MS = 20;
 const MAX_WAITING = 1_024;
@@ -44,168 +46,188 @@ const INPUT = 0;
 const PULLS = { none: 0, down: 1, up: 2 } as const;
 
 /**
- * GPIO through pigpiod: changes are stamped to some microseconds, by sampling. It knows no owners of lines: that
- * another program uses one does not show.
+ * Creates a GPIO driver that uses pigpiod. The daemon samples the lines, and so timestamps edges to a few microseconds. It has
+ * no notion of ownership, so it does not report that another program uses a line.
  */
-export function pigpioGpio(
-  { clock, connection, logger }: PigpioGpioComponents,
-  { powerUpPulls }: PigpioGpioOptions,
-): GpioDriver {
-  const queue = deviceQueue(MAX_WAITING);
-  const configured = new Map<number, LineConfig>();
-  const changes = new ChangesOfReports();
-  let started = false;
-  const listeners = new Emitter<readonly Edge[]>((error) =>
-    logger.error({ error }, "A listener to edges failed"),
-  );
-  connection.addUser({ restore, reports: reported });
+export function pigpioGpio(components: PigpioGpioComponents, options: PigpioGpioOptions): GpioDriver {
+  return new PigpioGpio(components, options);
+}
 
-  async function setUp(line: number, config: LineConfig, request: Request): Promise<void> {
+class PigpioGpio implements GpioDriver {
+  readonly name = "pigpio-gpio";
+  readonly features: GpioFeatures = {
+    pulls: true,
+    openDrain: false,
+    openSource: false,
+    debounce: true,
+    edges: true,
+  };
+  readonly #clock: Clock;
+  readonly #connection: PigpioConnection;
+  readonly #powerUpPulls: PowerUpPulls;
+  readonly #queue = deviceQueue(MAX_WAITING);
+  readonly #configured = new Map<number, LineConfig>();
+  readonly #changes = new ChangesOfReports();
+  readonly #listeners: Emitter<readonly Edge[]>;
+  #isStarted = false;
+
+  constructor({ clock, connection, logger }: PigpioGpioComponents, { powerUpPulls }: PigpioGpioOptions) {
+    this.#clock = clock;
+    this.#connection = connection;
+    this.#powerUpPulls = powerUpPulls;
+    this.#listeners = new Emitter((error) => logger.error({ error }, "A listener to edges failed"));
+    connection.addUser({
+      restore: (request) => this.#restore(request),
+      reports: (reports) => this.#onReports(reports),
+    });
+  }
+
+  async start(signal: AbortSignal): Promise<void> {
+    await this.#connection.start(signal);
+    this.#isStarted = true;
+  }
+
+  /** Outputs keep their levels, because the daemon keeps running. */
+  async stop(): Promise<void> {
+    await this.#queue.run(async () => {
+      this.#isStarted = false;
+      this.#configured.clear();
+      this.#changes.restart();
+      await this.#connection.stop();
+    });
+  }
+
+  async configure(lines: ReadonlyMap<number, LineConfig>): Promise<void> {
+    await this.#queue.run(async () => {
+      this.#requireStarted();
+      for (const [line, config] of lines) checkConfig(line, config);
+      const done: number[] = [];
+      try {
+        for (const [line, config] of lines) {
+          done.push(line);
+          await this.#setUp(line, config, this.#connection.request);
+        }
+        await this.#watch(this.#connection.request);
+        if ([...lines.values()].some(isFiltered)) await sleep(this.#clock, FILTER_BEGINS_MS);
+      } catch (error) {
+        await this.#undo(done);
+        throw error;
+      }
+      for (const [line, config] of lines) this.#configured.set(line, config);
+    });
+  }
+
+  async release(line: number, leave: "input" | "as-is"): Promise<void> {
+    await this.#queue.run(async () => {
+      this.#requireStarted();
+      // Even while the daemon is unreachable, so that the line is not restored when it returns.
+      if (!this.#configured.delete(line)) return;
+      const watched = this.#changes.mask();
+      this.#changes.forget(line);
+      if (leave === "input") await this.#setUp(line, idleInput, this.#connection.request);
+      if (watched !== this.#changes.mask()) await this.#watch(this.#connection.request);
+    });
+  }
+
+  async read(lines: readonly number[]): Promise<readonly Level[]> {
+    return this.#queue.run(async () => {
+      this.#requireStarted();
+      const configs = lines.map((line) => this.#configOf(line));
+      const bits = await this.#connection.request(command.BR1);
+      return lines.map((line, index) =>
+        swappedWhen(configs[index]?.activeLow ?? false, isHigh(bits, line) ? "high" : "low"),
+      );
+    });
+  }
+
+  async write(levels: readonly LineLevel[]): Promise<void> {
+    await this.#queue.run(async () => {
+      this.#requireStarted();
+      const outputs = new Map<number, LineConfig & { readonly direction: "output" }>();
+      for (const { line, level } of levels) {
+        const config = this.#configOf(line);
+        if (config.direction === "input") throw noOutput(line);
+        outputs.set(line, { ...config, level });
+      }
+      const bits = (wanted: Level) =>
+        [...outputs]
+          .filter(([, { activeLow, level }]) => swappedWhen(activeLow, level) === wanted)
+          .reduce((mask, [line]) => mask | (1 << line), 0);
+      const [low, high] = [bits("low"), bits("high")];
+      // Sent back to back, so that they take effect a few microseconds apart.
+      await Promise.all([
+        low === 0 ? undefined : this.#connection.request(command.BC1, low),
+        high === 0 ? undefined : this.#connection.request(command.BS1, high),
+      ]);
+      for (const [line, config] of outputs) this.#configured.set(line, config);
+    });
+  }
+
+  observe(listener: (edges: readonly Edge[]) => void): Unsubscribe {
+    return this.#listeners.on(listener);
+  }
+
+  async #setUp(line: number, config: LineConfig, request: Request): Promise<void> {
     if (config.direction === "output") {
-      changes.forget(line);
-      // Should another program make an input of it, it does not float.
-      await request(command.PUD, line, pullOf(line, "power-up"));
-      // Sets the level before the direction: the pin shows no other one in between.
+      this.#changes.forget(line);
+      // So that the line does not float if another program makes it an input.
+      await request(command.PUD, line, this.#pullOf(line, "power-up"));
+      // Sets the level before the direction: the pin does not glitch.
       await request(command.WRITE, line, swappedWhen(config.activeLow, config.level) === "high" ? 1 : 0);
       return;
     }
     await request(command.MODES, line, INPUT);
-    await request(command.PUD, line, pullOf(line, config.pull));
+    await request(command.PUD, line, this.#pullOf(line, config.pull));
     await request(command.FG, line, Math.round(config.debounceMs * 1_000));
     if (config.edges === "none") {
-      changes.forget(line);
+      this.#changes.forget(line);
       return;
     }
-    const sinceNs = connection.timeOf(await request(command.TICK));
+    const sinceNs = this.#connection.timeOf(await request(command.TICK));
     const high = isHigh(await request(command.BR1), line);
     const { edges, activeLow } = config;
-    changes.watch(line, { edges, activeLow, sinceNs, high, lost: 0 });
+    this.#changes.watch(line, { edges, activeLow, sinceNs, high, lost: 0 });
   }
 
-  function pullOf(line: number, pull: LinePull): number {
-    return PULLS[pull === "power-up" ? (powerUpPulls.get(line) ?? "none") : pull];
+  #pullOf(line: number, pull: LinePull): number {
+    return PULLS[pull === "power-up" ? (this.#powerUpPulls.get(line) ?? "none") : pull];
   }
 
-  async function watch(request: Request): Promise<void> {
-    await connection.watch(changes.mask(), request);
+  async #watch(request: Request): Promise<void> {
+    await this.#connection.watch(this.#changes.mask(), request);
   }
 
-  /** Lines of a set-up that failed are as they were before. */
-  async function undo(lines: readonly number[]): Promise<void> {
-    const { request } = connection;
-    await Promise.allSettled(lines.map((line) => setUp(line, configured.get(line) ?? idleInput, request)));
-    await Promise.allSettled([watch(request)]);
+  /** Restores the previous configuration of lines after a failed `configure`. */
+  async #undo(lines: readonly number[]): Promise<void> {
+    const { request } = this.#connection;
+    await Promise.allSettled(
+      lines.map((line) => this.#setUp(line, this.#configured.get(line) ?? idleInput, request)),
+    );
+    await Promise.allSettled([this.#watch(request)]);
   }
 
-  /** With the levels that were written last. */
-  async function restore(request: Request): Promise<void> {
-    changes.restart();
-    for (const [line, config] of configured) await setUp(line, config, request);
-    await watch(request);
+  /** Configures all lines again after a reconnect, with the levels that were written last. */
+  async #restore(request: Request): Promise<void> {
+    this.#changes.restart();
+    for (const [line, config] of this.#configured) await this.#setUp(line, config, request);
+    await this.#watch(request);
   }
 
-  function reported(reports: readonly Report[]): void {
-    const timeOf = (tick: number) => connection.timeOf(tick);
-    const edges = reports.flatMap((report) => changes.edgesOf(report, timeOf));
-    if (edges.length > 0) listeners.emit(edges);
+  #onReports(reports: readonly Report[]): void {
+    const timeOf = (tick: number) => this.#connection.timeOf(tick);
+    const edges = reports.flatMap((report) => this.#changes.edgesOf(report, timeOf));
+    if (edges.length > 0) this.#listeners.emit(edges);
   }
 
-  function taken(line: number): LineConfig {
-    const config = configured.get(line);
+  #configOf(line: number): LineConfig {
+    const config = this.#configured.get(line);
     if (config === undefined) throw notTaken(line);
     return config;
   }
 
-  function check(): void {
-    if (!started) throw notStarted();
+  #requireStarted(): void {
+    if (!this.#isStarted) throw notStarted();
   }
-
-  return {
-    name: "pigpio-gpio",
-    features: { pulls: true, openDrain: false, openSource: false, debounce: true, edges: true },
-    async start(signal) {
-      await connection.start(signal);
-      started = true;
-    },
-
-    /** Outputs stay as they are: the daemon goes on without us. */
-    async stop() {
-      await queue.run(async () => {
-        started = false;
-        configured.clear();
-        changes.restart();
-        await connection.stop();
-      });
-    },
-
-    async configure(lines) {
-      await queue.run(async () => {
-        check();
-        for (const [line, config] of lines) checkConfig(line, config);
-        const done: number[] = [];
-        try {
-          for (const [line, config] of lines) {
-            done.push(line);
-            await setUp(line, config, connection.request);
-          }
-          await watch(connection.request);
-          if ([...lines.values()].some(isFiltered)) await sleep(clock, FILTER_BEGINS_MS);
-        } catch (error) {
-          await undo(done);
-          throw error;
-        }
-        for (const [line, config] of lines) configured.set(line, config);
-      });
-    },
-
-    async release(line, leave) {
-      await queue.run(async () => {
-        check();
-        // Also when the daemon is away: it must not be set up again when that returns.
-        if (!configured.delete(line)) return;
-        const watched = changes.mask();
-        changes.forget(line);
-        if (leave === "input") await setUp(line, idleInput, connection.request);
-        if (watched !== changes.mask()) await watch(connection.request);
-      });
-    },
-
-    async read(lines) {
-      return queue.run(async () => {
-        check();
-        const configs = lines.map((line) => taken(line));
-        const bits = await connection.request(command.BR1);
-        return lines.map((line, index) =>
-          swappedWhen(configs[index]?.activeLow ?? false, isHigh(bits, line) ? "high" : "low"),
-        );
-      });
-    },
-
-    async write(levels) {
-      await queue.run(async () => {
-        check();
-        const outputs = new Map<number, LineConfig & { readonly direction: "output" }>();
-        for (const { line, level } of levels) {
-          const config = taken(line);
-          if (config.direction === "input") throw noOutput(line);
-          outputs.set(line, { ...config, level });
-        }
-        const bits = (wanted: Level) =>
-          [...outputs]
-            .filter(([, { activeLow, level }]) => swappedWhen(activeLow, level) === wanted)
-            .reduce((mask, [line]) => mask | (1 << line), 0);
-        const [low, high] = [bits("low"), bits("high")];
-        // One after the other without waiting in between: a few microseconds apart.
-        await Promise.all([
-          low === 0 ? undefined : connection.request(command.BC1, low),
-          high === 0 ? undefined : connection.request(command.BS1, high),
-        ]);
-        for (const [line, config] of outputs) configured.set(line, config);
-      });
-    },
-
-    observe: (listener) => listeners.on(listener),
-  };
 }
 
 function checkConfig(line: number, config: LineConfig): void {

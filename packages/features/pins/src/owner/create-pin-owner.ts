@@ -13,7 +13,7 @@ import { leaseExpiry } from "./leases/expiry.ts";
 import { LeaseFile } from "./leases/lease-file.ts";
 import { leaseNotes, leaseSnapshot } from "./leases/lease-notes.ts";
 import { ownerQueue } from "./owner-queue.ts";
-import { type OwnerService, ownerService } from "./owner-service.ts";
+import { OwnerService } from "./owner-service.ts";
 import type { OwnerParts } from "./parts.ts";
 import { Records } from "./records/records.ts";
 import { Sealed } from "./records/sealing.ts";
@@ -95,5 +95,5 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
   };
 
   const repairs = ownerRepairs(parts);
-  return ownerService({ ...parts, feed, leases, expiry, repairs, newStopId: nextUlid });
+  return new OwnerService({ ...parts, feed, leases, expiry, repairs, newStopId: nextUlid });
 }

@@ -1,9 +1,29 @@
-import { demand, Idempotency } from "@pi-controller/procedures";
-import { MeshError, type Verb } from "@pi-controller/schema";
+import { type CallOrigin, demand, Idempotency } from "@pi-controller/procedures";
+import {
+  type BusResult,
+  type EmergencyStop,
+  type I2cTransaction,
+  MeshError,
+  type Renewal,
+  type Renewed,
+  type ReservationId,
+  type ReservationRequest,
+  type SpiTransaction,
+  type StopRequest,
+  type Transfer,
+  type Verb,
+} from "@pi-controller/schema";
 import { reserve } from "./granting/granting.ts";
 import { release, renew, transfer } from "./leases/handover.ts";
 import type { OwnerParts } from "./parts.ts";
-import type { OwnedReservation, PinOwner, WriteResult } from "./pin-owner.ts";
+import type {
+  OwnedReservation,
+  OwnGpio,
+  PinOwner,
+  PinWrite,
+  ReleaseOptions,
+  WriteResult,
+} from "./pin-owner.ts";
 import { describeOwn, type Look, viewOf } from "./reporting/views.ts";
 import type { Reservation } from "./reservation.ts";
 import type { EmergencyStops } from "./stopping/emergency-stops.ts";
@@ -15,23 +35,147 @@ import type { Writes } from "./writing/writes.ts";
 interface RequestParts extends OwnerParts {
   readonly writes: Writes;
   readonly emergency: EmergencyStops;
-  /** Nothing is granted or written before the ledger was rebuilt, nor after the stop. */
+  /** False until the ledger has been rebuilt, and after the service has stopped. */
   readonly isReady: () => boolean;
 }
 
-/** What each request does is in the part that does it; here is who gets in, and when. */
-export function ownerRequests(parts: RequestParts): PinOwner {
-  const { hardware, registry, stops, limits, pins, queue, machineTime, clock } = parts;
-  const { writes: writer, emergency, isReady } = parts;
-  const idempotency = new Idempotency({ clock });
-  const buses = busAccess(parts);
+/** The entry point for requests to this node's pins. It checks readiness and rights, and handles idempotency and ordering. */
+export class OwnerRequests implements PinOwner {
+  readonly #parts: RequestParts;
+  readonly #idempotency: Idempotency;
+  readonly #buses: ReturnType<typeof busAccess>;
 
-  function demandReady(): void {
+  constructor(parts: RequestParts) {
+    this.#parts = parts;
+    this.#idempotency = new Idempotency({ clock: parts.clock });
+    this.#buses = busAccess(parts);
+  }
+
+  async describe(): Promise<OwnGpio> {
+    const { hardware, limits, registry, stops } = this.#parts;
+    this.#demandReady();
+    const { boardMilliwatts } = limits;
+    return describeOwn({ hardware, registry, stops: stops.all(), boardMilliwatts, asOf: this.#now().asOf });
+  }
+
+  async list(
+    ids: readonly ReservationId[] | undefined,
+    { requester }: CallOrigin,
+  ): Promise<readonly OwnedReservation[]> {
+    const { registry } = this.#parts;
+    this.#demandReady();
+    const asked = ids === undefined ? registry.all() : ids.flatMap((id) => registry.get(id) ?? []);
+    const shown = asked.filter(({ record: { id, namespace }, phase }) => {
+      const may = (access: { verb: Verb; name?: string }) =>
+        requester.refusal({ resource: "gpio", namespace, ...access }) === undefined;
+      // This method serves both `list` and `get` requests.
+      return phase !== "ended" && (may({ verb: "get", name: id }) || may({ verb: "list" }));
+    });
+    const reading = await this.#readLevels(shown);
+    const at = this.#now();
+    return shown
+      .map((reservation) => viewOf(registry, reservation, at, reading))
+      .sort((one, other) => (one.record.id < other.record.id ? -1 : 1));
+  }
+
+  async reserve(request: Omit<ReservationRequest, "node">, context: CallOrigin): Promise<OwnedReservation> {
+    const { queue } = this.#parts;
+    this.#demandReady();
+    demandRight(context.requester, "create", request.namespace);
+    const reservation = await this.#afterStopIsStored(
+      this.#idempotency.once(context, { operation: "reserve", request }, () =>
+        queue.run(() => reserve(this.#parts, request, context)),
+      ),
+    );
+    return this.#view(reservation);
+  }
+
+  async renew(id: ReservationId, renewal: Renewal, context: CallOrigin): Promise<Renewed> {
+    this.#demandReady();
+    return this.#idempotency.once(context, { operation: "renew", id, renewal }, () =>
+      renew(this.#parts, id, renewal, context),
+    );
+  }
+
+  async transfer(id: ReservationId, terms: Transfer, context: CallOrigin): Promise<OwnedReservation> {
+    const { queue } = this.#parts;
+    this.#demandReady();
+    const request = { operation: "transfer", id, transfer: terms };
+    const reservation = await this.#idempotency.once(context, request, () =>
+      queue.run(() => transfer(this.#parts, id, terms, context)),
+    );
+    return this.#view(reservation);
+  }
+
+  async release(id: ReservationId, options: ReleaseOptions, context: CallOrigin): Promise<void> {
+    const { queue } = this.#parts;
+    this.#demandReady();
+    await this.#idempotency.once(context, { operation: "release", id, options }, () =>
+      queue.run(() => release(this.#parts, id, options, context)),
+    );
+  }
+
+  async write(writes: readonly PinWrite[], context: CallOrigin): Promise<readonly WriteResult[]> {
+    this.#demandReady();
+    const request = { operation: "write", writes };
+    // A write that is refused now, as under an emergency stop, may pass when it is tried again.
+    const isDone = (results: readonly WriteResult[]) => results.some((result) => !("error" in result));
+    return this.#afterStopIsStored(
+      this.#idempotency.once(context, request, () => this.#parts.writes.write(writes, context), isDone),
+    );
+  }
+
+  async i2c(id: ReservationId, transaction: I2cTransaction, context: CallOrigin): Promise<BusResult> {
+    this.#demandReady();
+    const request = { operation: "i2c", id, transaction };
+    return this.#afterStopIsStored(
+      this.#idempotency.once(context, request, () => this.#buses.i2c(id, transaction, context)),
+    );
+  }
+
+  async spi(id: ReservationId, transaction: SpiTransaction, context: CallOrigin): Promise<BusResult> {
+    this.#demandReady();
+    const request = { operation: "spi", id, transaction };
+    return this.#afterStopIsStored(
+      this.#idempotency.once(context, request, () => this.#buses.spi(id, transaction, context)),
+    );
+  }
+
+  async scan(bus: number, context: CallOrigin): Promise<readonly number[]> {
+    this.#demandReady();
+    demand(context.requester, { verb: "create", resource: "gpio", namespace: { any: true } });
+    return this.#buses.scan(bus, context);
+  }
+
+  /**
+   * Bypasses the queue and the readiness check, because it has to work when nothing else does. It also ignores idempotency
+   * keys, because an earlier stop with the same key may have been cleared since.
+   */
+  async stop(
+    request: StopRequest,
+    context: CallOrigin,
+    ofMesh?: EmergencyStop,
+  ): Promise<readonly EmergencyStop[]> {
+    const { emergency, stops } = this.#parts;
+    await emergency.set(request, context, ofMesh);
+    return stops.of("node");
+  }
+
+  async clear(ids: readonly string[] | undefined, context: CallOrigin): Promise<readonly EmergencyStop[]> {
+    const { emergency, stops } = this.#parts;
+    this.#demandReady();
+    await this.#idempotency.once(context, { operation: "clear", ids }, () => emergency.clear(ids, context));
+    return stops.of("node");
+  }
+
+  #demandReady(): void {
+    const { isReady } = this.#parts;
     if (!isReady()) throw new MeshError("UNAVAILABLE", "The pins of this node are not ready yet");
   }
 
-  /** A caller who is told that outputs are stopped can rely on it, even if the power fails in the next moment. */
-  async function reliably<T>(work: Promise<T>): Promise<T> {
+  /** Delays the result until an emergency stop is on the disk, so that a caller who is told of one can rely on it after a power cut. */
+  async #afterStopIsStored<T>(work: Promise<T>): Promise<T> {
+    const { emergency, stops } = this.#parts;
     try {
       return await work;
     } finally {
@@ -39,7 +183,8 @@ export function ownerRequests(parts: RequestParts): PinOwner {
     }
   }
 
-  async function look(reservations: readonly Reservation[]): Promise<Look> {
+  async #readLevels(reservations: readonly Reservation[]): Promise<Look> {
+    const { pins } = this.#parts;
     try {
       return { levels: await pins.look(reservations), problem: undefined };
     } catch (error) {
@@ -47,110 +192,13 @@ export function ownerRequests(parts: RequestParts): PinOwner {
     }
   }
 
-  function view(reservation: Reservation): OwnedReservation {
-    return viewOf(registry, reservation, now());
+  #view(reservation: Reservation): OwnedReservation {
+    const { registry } = this.#parts;
+    return viewOf(registry, reservation, this.#now());
   }
 
-  function now(): { readonly uptimeMs: number; readonly asOf: string } {
+  #now(): { readonly uptimeMs: number; readonly asOf: string } {
+    const { clock, machineTime } = this.#parts;
     return { uptimeMs: machineTime.uptimeMs(), asOf: new Date(clock.now()).toISOString() };
   }
-
-  return {
-    async describe() {
-      demandReady();
-      const { boardMilliwatts } = limits;
-      return describeOwn({ hardware, registry, stops: stops.all(), boardMilliwatts, asOf: now().asOf });
-    },
-
-    async list(ids, { requester }) {
-      demandReady();
-      const asked = ids === undefined ? registry.all() : ids.flatMap((id) => registry.get(id) ?? []);
-      const shown = asked.filter(({ record: { id, namespace }, phase }) => {
-        const may = (access: { verb: Verb; name?: string }) =>
-          requester.refusal({ resource: "gpio", namespace, ...access }) === undefined;
-        // It answers lists and looks at single ones alike.
-        return phase !== "ended" && (may({ verb: "get", name: id }) || may({ verb: "list" }));
-      });
-      const seen = await look(shown);
-      const at = now();
-      return shown
-        .map((reservation) => viewOf(registry, reservation, at, seen))
-        .sort((one, other) => (one.record.id < other.record.id ? -1 : 1));
-    },
-
-    async reserve(request, context) {
-      demandReady();
-      demandRight(context.requester, "create", request.namespace);
-      const reservation = await reliably(
-        idempotency.once(context, { operation: "reserve", request }, () =>
-          queue.run(() => reserve(parts, request, context)),
-        ),
-      );
-      return view(reservation);
-    },
-
-    async renew(id, renewal, context) {
-      demandReady();
-      return idempotency.once(context, { operation: "renew", id, renewal }, () =>
-        renew(parts, id, renewal, context),
-      );
-    },
-
-    async transfer(id, terms, context) {
-      demandReady();
-      const request = { operation: "transfer", id, transfer: terms };
-      const reservation = await idempotency.once(context, request, () =>
-        queue.run(() => transfer(parts, id, terms, context)),
-      );
-      return view(reservation);
-    },
-
-    async release(id, options, context) {
-      demandReady();
-      await idempotency.once(context, { operation: "release", id, options }, () =>
-        queue.run(() => release(parts, id, options, context)),
-      );
-    },
-
-    async write(writes, context) {
-      demandReady();
-      const request = { operation: "write", writes };
-      // A write that is refused now, as under an emergency stop, may pass when it is tried again.
-      const isDone = (results: readonly WriteResult[]) => results.some((result) => !("error" in result));
-      return reliably(idempotency.once(context, request, () => writer.write(writes, context), isDone));
-    },
-
-    async i2c(id, transaction, context) {
-      demandReady();
-      const request = { operation: "i2c", id, transaction };
-      return reliably(idempotency.once(context, request, () => buses.i2c(id, transaction, context)));
-    },
-
-    async spi(id, transaction, context) {
-      demandReady();
-      const request = { operation: "spi", id, transaction };
-      return reliably(idempotency.once(context, request, () => buses.spi(id, transaction, context)));
-    },
-
-    async scan(bus, context) {
-      demandReady();
-      demand(context.requester, { verb: "create", resource: "gpio", namespace: { any: true } });
-      return buses.scan(bus, context);
-    },
-
-    /**
-     * Not behind the queue, nor refused before the ledger is there: it has to work when nothing else does. Nor is it ever
-     * one that was done before: a stop under the same idempotency key may have been cleared since.
-     */
-    async stop(request, context, ofMesh) {
-      await emergency.set(request, context, ofMesh);
-      return stops.of("node");
-    },
-
-    async clear(ids, context) {
-      demandReady();
-      await idempotency.once(context, { operation: "clear", ids }, () => emergency.clear(ids, context));
-      return stops.of("node");
-    },
-  };
 }

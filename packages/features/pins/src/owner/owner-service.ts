@@ -1,8 +1,9 @@
 import { within } from "@pi-controller/procedures";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
+import type { AlarmKind } from "./components.ts";
 import type { Expiry } from "./leases/expiry.ts";
 import type { LeaseFile } from "./leases/lease-file.ts";
-import { ownerRequests } from "./owner-requests.ts";
+import { OwnerRequests } from "./owner-requests.ts";
 import type { OwnerParts } from "./parts.ts";
 import type { PinOwner } from "./pin-owner.ts";
 import { recordReconciler } from "./records/record-reconciler.ts";
@@ -14,14 +15,14 @@ import { staysOverRestart } from "./stopping/safe-state.ts";
 import { desiredWatch } from "./writing/desired-watch.ts";
 import { Writes } from "./writing/writes.ts";
 
-/** Longer than that a start waits neither for a measurement nor for a disk. */
+/** The longest that a start waits for a measurement or for the disk. */
 const START_TIMEOUT_MS = 5_000;
 /**
  * How long outputs wait for other nodes to report a stop. The first dial can take three seconds to begin, and after a
  * boot the network may still be coming up.
  */
 const CATCH_UP_MS = { afterRestart: 8_000, afterBoot: 15_000 };
-/** What is under way at a stop is waited for, as long as a disk takes that works. */
+/** How long a stop waits for work in progress; enough for a healthy disk. */
 const STOP_TIMEOUT_MS = 5_000;
 
 interface OwnerServiceParts extends OwnerParts {
@@ -32,102 +33,115 @@ interface OwnerServiceParts extends OwnerParts {
   readonly repairs: Repairs;
 }
 
-/** The life of the owner of this node's pins. What an alarm does to outputs, the policy says. */
-export interface OwnerService extends Service, Pick<EmergencyStops, "onAlarm" | "stoppedFor"> {
-  /** What can be asked of it: refused as UNAVAILABLE before the start and after the stop. */
+/** Starts and stops the owner of this node's pins. */
+export class OwnerService implements Service {
+  readonly name = "pin-owner";
+  /** Handles requests. They fail as UNAVAILABLE before the start and after the stop. */
   readonly owner: PinOwner;
   readonly changes: ChangeFeed;
-  /**
-   * In place of `start` and `stop`, for a node that may not use its pins: outputs that were granted go to their safe states.
-   * After a start of the machine they would float.
-   */
-  makeSafe(signal: AbortSignal): Promise<void>;
-  /**
-   * Outputs go to their safe states, since nobody looks after them from here on; their leases go on.
-   *
-   * @param options.comesBack the peer is only being restarted: see `staysOverRestart`
-   */
-  stop(options?: { readonly comesBack?: boolean }): Promise<void>;
-}
+  readonly #parts: OwnerServiceParts;
+  readonly #emergency: EmergencyStops;
+  readonly #desired: ReturnType<typeof desiredWatch>;
+  readonly #subscriptions = new Subscriptions();
+  #isStarted = false;
+  #isRestored = false;
+  #isReady = false;
 
-export function ownerService(parts: OwnerServiceParts): OwnerService {
-  const { calls, changes, clock, expiry, hardware, leases, logger, machineTime, notes, onError } = parts;
-  const { queue, registry, repairs, safety, settings, stops, stored } = parts;
-  const subscriptions = new Subscriptions();
-  let isStarted = false;
-  let isRestored = false;
-  let isReady = false;
-  const writes = new Writes(parts);
-  // What was not read yet is not written over; the end of the start notes it.
-  const emergency = new EmergencyStops({ ...parts, note: async () => (isReady ? notes.now() : undefined) });
-  const desired = desiredWatch(parts, writes);
+  constructor(parts: OwnerServiceParts) {
+    const writes = new Writes(parts);
+    this.#parts = parts;
+    // The lease file must not be overwritten before it has been read; `start` writes it when it is done.
+    const note = async () => (this.#isReady ? parts.notes.now() : undefined);
+    this.#emergency = new EmergencyStops({ ...parts, note });
+    this.#desired = desiredWatch(parts, writes);
+    this.owner = new OwnerRequests({
+      ...parts,
+      writes,
+      emergency: this.#emergency,
+      isReady: () => this.#isReady,
+    });
+    this.changes = parts.feed;
+  }
 
-  /** Whatever stops outputs is known before one is driven, and all that stands is restored before anything is asked. */
-  async function start(signal: AbortSignal): Promise<void> {
+  /** Learns of emergency stops before it drives any output, and restores all reservations before it accepts requests. */
+  async start(signal: AbortSignal): Promise<void> {
+    const { changes, expiry, hardware, machineTime, notes, onError, queue, settings, stops } = this.#parts;
     signal.throwIfAborted();
-    const reconciler = recordReconciler(parts);
-    isStarted = true;
-    const noted = await loadLeases();
-    await inTime("Checking the settings of all nodes", settings.settled());
-    stops.open(noted?.stops ?? []);
-    if (emergency.heedsAlarms) {
-      const alarms = await inTime("Measuring this machine", parts.alarms());
-      for (const kind of alarms ?? []) emergency.onAlarm(kind, true);
+    const reconciler = recordReconciler(this.#parts);
+    this.#isStarted = true;
+    const snapshot = await this.#loadLeases();
+    await this.#withStartTimeout("Checking the settings of all nodes", settings.settled());
+    stops.open(snapshot?.stops ?? []);
+    if (this.#emergency.heedsAlarms) {
+      const alarms = await this.#withStartTimeout("Measuring this machine", this.#parts.alarms());
+      for (const kind of alarms ?? []) this.#emergency.onAlarm(kind, true);
     }
     signal.throwIfAborted();
-    subscriptions.add(hardware.gpio.observe((edges) => changes.edges(edges)));
-    const withinMs = noted?.bootId === machineTime.bootId ? CATCH_UP_MS.afterRestart : CATCH_UP_MS.afterBoot;
-    await reconciler.start(noted, () => learnOfStops(withinMs, signal));
-    isRestored = true;
+    this.#subscriptions.add(hardware.gpio.observe((edges) => changes.edges(edges)));
+    const withinMs =
+      snapshot?.bootId === machineTime.bootId ? CATCH_UP_MS.afterRestart : CATCH_UP_MS.afterBoot;
+    await reconciler.start(snapshot, () => this.#learnOfStops(withinMs, signal));
+    this.#isRestored = true;
     signal.throwIfAborted();
-    subscriptions.add(reconciler.observe());
-    isReady = true;
+    this.#subscriptions.add(reconciler.observe());
+    this.#isReady = true;
     expiry.start();
-    emergency.start(subscriptions);
-    desired.start();
+    this.#emergency.start(this.#subscriptions);
+    this.#desired.start();
     queue
-      .always(parts.onFreed)
+      .always(this.#parts.onFreed)
       .catch((error: unknown) => onError(error, "Could not grant who waits in line"));
     await notes.now();
   }
 
-  /** Finds out whether all nodes were stopped while this one was off. */
-  async function learnOfStops(withinMs: number, signal: AbortSignal): Promise<void> {
-    if (stops.current !== undefined || parts.catchUp === undefined) return;
-    if (!(await parts.catchUp(withinMs, signal))) {
-      logger.warn(
-        { withinMs },
-        "No other node answered: restoring outputs without checking for a mesh-wide stop",
-      );
-    }
-    await inTime("Checking the settings of all nodes", settings.settled());
-    stops.look();
-  }
-
-  async function makeSafe(signal: AbortSignal): Promise<void> {
+  /**
+   * Use this instead of `start` and `stop` on a node that may not use its pins. It puts granted outputs into their safe states,
+   * since they would float after a boot.
+   */
+  async makeSafe(signal: AbortSignal): Promise<void> {
+    const { stored } = this.#parts;
     signal.throwIfAborted();
-    isStarted = true;
-    const noted = await loadLeases();
+    this.#isStarted = true;
+    const snapshot = await this.#loadLeases();
     stored.read();
     const granted = [...stored.reservations.values()].map(({ record }) => record);
-    findGranted(parts, granted, noted);
-    await stop();
+    findGranted(this.#parts, granted, snapshot);
+    await this.stop();
   }
 
-  async function stop({ comesBack = false } = {}): Promise<void> {
-    if (!isStarted) return;
-    isStarted = false;
-    isReady = false;
-    subscriptions.end();
+  /**
+   * Puts outputs into their safe states, since nothing supervises them from now on. Their leases continue.
+   *
+   * @param options.comesBack the peer is only restarting; see `staysOverRestart`
+   */
+  async stop({ comesBack = false } = {}): Promise<void> {
+    const {
+      calls,
+      clock,
+      expiry,
+      leases,
+      logger,
+      machineTime,
+      notes,
+      onError,
+      queue,
+      registry,
+      repairs,
+      safety,
+    } = this.#parts;
+    if (!this.#isStarted) return;
+    this.#isStarted = false;
+    this.#isReady = false;
+    this.#subscriptions.end();
     expiry.stop();
     repairs.stop();
     try {
-      const underWay = Promise.all([desired.stop(), queue.drained()]);
-      await within(clock, STOP_TIMEOUT_MS, "What is under way at the pins", underWay);
+      const inFlight = Promise.all([this.#desired.stop(), queue.drained()]);
+      await within(clock, STOP_TIMEOUT_MS, "What is under way at the pins", inFlight);
     } catch (error) {
       onError(error, "Stopping without waiting any longer");
     }
-    // Also those whose leases are over, and that could not be made safe until now.
+    // Includes expired reservations whose pins could not be made safe so far.
     const ended = registry.all().filter(({ phase, ownsHardware }) => phase === "ended" && ownsHardware);
     const uptimeMs = machineTime.uptimeMs();
     const driven = registry.driven().filter((each) => !comesBack || !staysOverRestart(each, uptimeMs));
@@ -137,14 +151,38 @@ export function ownerService(parts: OwnerServiceParts): OwnerService {
       logger.error({ resources }, "Pins are not in their safe state");
     }
     calls.stop();
-    // What was not read in full does not take the place of what is written there.
-    if (isRestored) await notes.now();
+    // A partly restored state must not overwrite the lease file.
+    if (this.#isRestored) await notes.now();
     else notes.cancel();
     await leases.close();
   }
 
-  /** @returns undefined for what fails or takes too long: the pins do not wait for it any longer */
-  async function inTime<T>(what: string, work: Promise<T>): Promise<T | undefined> {
+  /** Reports that a hardware alarm began or ended. The policy decides what happens to outputs. */
+  onAlarm(kind: AlarmKind, on: boolean): void {
+    this.#emergency.onAlarm(kind, on);
+  }
+
+  stoppedFor(): readonly AlarmKind[] {
+    return this.#emergency.stoppedFor();
+  }
+
+  /** Finds out whether all nodes were stopped while this one was off. */
+  async #learnOfStops(withinMs: number, signal: AbortSignal): Promise<void> {
+    const { logger, settings, stops } = this.#parts;
+    if (stops.current !== undefined || this.#parts.catchUp === undefined) return;
+    if (!(await this.#parts.catchUp(withinMs, signal))) {
+      logger.warn(
+        { withinMs },
+        "No other node answered: restoring outputs without checking for a mesh-wide stop",
+      );
+    }
+    await this.#withStartTimeout("Checking the settings of all nodes", settings.settled());
+    stops.look();
+  }
+
+  /** @returns undefined if the work fails or takes too long; the start continues without it */
+  async #withStartTimeout<T>(what: string, work: Promise<T>): Promise<T | undefined> {
+    const { clock, onError } = this.#parts;
     try {
       return await within(clock, START_TIMEOUT_MS, what, work);
     } catch (error) {
@@ -153,7 +191,8 @@ export function ownerService(parts: OwnerServiceParts): OwnerService {
     }
   }
 
-  async function loadLeases(): ReturnType<LeaseFile["load"]> {
+  async #loadLeases(): ReturnType<LeaseFile["load"]> {
+    const { leases, onError } = this.#parts;
     try {
       return await leases.load();
     } catch (error) {
@@ -161,15 +200,4 @@ export function ownerService(parts: OwnerServiceParts): OwnerService {
       return undefined;
     }
   }
-
-  return {
-    name: "pin-owner",
-    owner: ownerRequests({ ...parts, writes, emergency, isReady: () => isReady }),
-    changes: parts.feed,
-    start,
-    makeSafe,
-    stop,
-    onAlarm: (kind, on) => emergency.onAlarm(kind, on),
-    stoppedFor: () => emergency.stoppedFor(),
-  };
 }

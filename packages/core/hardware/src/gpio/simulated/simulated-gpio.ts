@@ -1,4 +1,4 @@
-import type { Clock } from "@pi-controller/runtime";
+import type { Clock, Unsubscribe } from "@pi-controller/runtime";
 import { type Level, MeshError } from "@pi-controller/schema";
 import type { PowerUpPulls } from "../../header/header.ts";
 import { setOrDelete, useUp } from "../../simulated/faults.ts";
@@ -6,9 +6,11 @@ import {
   allFeatures,
   type Edge,
   type GpioDriver,
+  type GpioFeatures,
   idleInput,
   isAskedFor,
   type LineConfig,
+  type LineLevel,
   noOutput,
   noSuchLine,
   notStarted,
@@ -20,26 +22,26 @@ import { Debounce, EdgeQueue } from "./edges.ts";
 import { Stimuli } from "./stimuli.ts";
 import { type Pad, Wires } from "./wires.ts";
 
-/** What a test, a script or a demonstration does at the far ends of a simulated header's wires. Levels are electrical. */
+/** Controls the circuit outside a simulated header, for tests, scripts and demonstrations. Levels are electrical. */
 export interface SimulatedPins {
   /** How many lines there are. */
   readonly lines: number;
-  /** Moves a wire from outside, as through a resistor: outputs win over it. Null lets go of it. */
+  /** Drives a wire from outside, as through a resistor, so an output overrides it. Null releases it. */
   set(line: number, level: Level | null): void;
   level(line: number): Level;
   connect(line: number, other: number): void;
   disconnect(line: number, other: number): void;
-  /** From now on each move of this wire from outside bounces for so long; 0: no more. */
+  /** Makes each external change of this wire bounce for the duration; 0 turns that off. */
   bounce(line: number, durationMs: number): void;
-  /** Moves the wire up and down; 0 ends that. */
+  /** Drives the wire with a square wave; 0 stops it. */
   square(line: number, frequencyHz: number): void;
-  /** Lets the next writes of the line fail; 0: none any more. */
+  /** Makes the line's next writes fail; 0 clears the fault. */
   failWrites(line: number, times: number): void;
-  /** Shorts the wire to ground or 3.3 V, whatever else drives it; null: no more. */
+  /** Shorts the wire to ground or 3.3 V, whatever else drives it; null removes the short. */
   stick(line: number, level: Level | null): void;
-  /** Lets the next edges of the line get lost; 0: none any more. */
+  /** Drops the line's next edges; 0 clears the fault. */
   loseEdges(line: number, times: number): void;
-  /** Lets another program have the line; null: no more. */
+  /** Marks the line as held by another program; null frees it. */
   take(line: number, consumer: string | null): void;
 }
 
@@ -54,160 +56,182 @@ interface Line {
   readonly debounce: Debounce | null;
 }
 
-/** GPIO that is not there. It moves with the clock and by its control, and does nothing by chance. */
+/** Creates a deterministic GPIO simulation. Its levels change only through the driver, `control` and the clock. */
 export function simulatedGpio(
   { clock }: { readonly clock: Clock },
   options: SimulatedGpioOptions,
 ): GpioDriver & { readonly control: SimulatedPins } {
-  const { lines: lineCount, powerUpPulls } = options;
-  const configured = new Map<number, Line>();
-  const consumers = new Map<number, string>();
-  const failing = new Map<number, number>();
-  const losing = new Map<number, number>();
-  const edges = new EdgeQueue();
-  const listeners = new Set<(edges: readonly Edge[]) => void>();
-  const pads = Array.from({ length: lineCount }, (_, line) => padOf(line, idleInput));
-  const wires = new Wires(pads, moved);
-  const stimuli = new Stimuli(clock, move);
-  let flushing = false;
-  let started = false;
-  /** While a stimulus moves wires: when that fell due, which may be a moment ago. */
-  let movedAtMs: number | undefined;
+  return new SimulatedGpio(clock, options);
+}
 
-  function setUp(line: number, config: LineConfig): void {
-    // Before the pad changes: what that moves is no edge of the line as it was before.
-    letGo(line);
-    wires.setPad(line, padOf(line, config));
-    const onLevel = (level: Level) => addEdge(line, level, clock.monotonic());
+class SimulatedGpio implements GpioDriver {
+  readonly name = "simulated-gpio";
+  readonly features: GpioFeatures = allFeatures;
+  readonly control: SimulatedPins;
+  readonly #clock: Clock;
+  readonly #lineCount: number;
+  readonly #powerUpPulls: PowerUpPulls;
+  readonly #wires: Wires;
+  readonly #stimuli: Stimuli;
+  readonly #configured = new Map<number, Line>();
+  /** The other programs that hold lines. */
+  readonly #consumers = new Map<number, string>();
+  /** How many more writes fail, by line. */
+  readonly #failing = new Map<number, number>();
+  /** How many more edges get lost, by line. */
+  readonly #losing = new Map<number, number>();
+  readonly #edges = new EdgeQueue();
+  readonly #listeners = new Set<(edges: readonly Edge[]) => void>();
+  #isFlushQueued = false;
+  #isStarted = false;
+  /** Set while a stimulus changes a wire: the time at which that was due, which may be slightly in the past. */
+  #movedAtMs: number | undefined;
+
+  constructor(clock: Clock, { lines, powerUpPulls }: SimulatedGpioOptions) {
+    this.#clock = clock;
+    this.#lineCount = lines;
+    this.#powerUpPulls = powerUpPulls;
+    const pads = Array.from({ length: lines }, (_, line) => this.#padOf(line, idleInput));
+    this.#wires = new Wires(pads, (line, level) => this.#onWireChanged(line, level));
+    this.#stimuli = new Stimuli(clock, (line, level, atMs) => this.#driveExternally(line, level, atMs));
+    this.control = this.#createControl();
+  }
+
+  async start(): Promise<void> {
+    if (this.#isStarted) return;
+    this.#isStarted = true;
+    this.#stimuli.start();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStarted = false;
+    this.#stimuli.stop();
+    for (const line of [...this.#configured.keys()]) this.#unconfigure(line);
+  }
+
+  async configure(lines: ReadonlyMap<number, LineConfig>): Promise<void> {
+    if (!this.#isStarted) throw notStarted();
+    for (const line of lines.keys()) {
+      if (!(line >= 0 && line < this.#lineCount)) throw noSuchLine(line, this.#lineCount);
+      const consumer = this.#consumers.get(line);
+      if (consumer !== undefined && !this.#configured.has(line)) throw takenElsewhere(line, consumer);
+    }
+    for (const [line, config] of lines) this.#setUp(line, config);
+  }
+
+  async release(line: number, leave: "input" | "as-is"): Promise<void> {
+    if (!this.#configured.has(line)) return;
+    this.#unconfigure(line);
+    if (leave === "input") this.#wires.setPad(line, this.#padOf(line, idleInput));
+  }
+
+  async read(lines: readonly number[]): Promise<readonly Level[]> {
+    return lines.map((line) => {
+      const { config, debounce } = this.#configuredLine(line);
+      return swappedWhen(config.activeLow, debounce?.level ?? this.#wires.level(line));
+    });
+  }
+
+  async write(levels: readonly LineLevel[]): Promise<void> {
+    for (const { line } of levels) {
+      if (this.#configuredLine(line).config.direction !== "output") throw noOutput(line);
+      if (this.#failing.size > 0 && useUp(this.#failing, line)) {
+        throw new MeshError("UNAVAILABLE", `GPIO${line} cannot be written: its simulated hardware fails`);
+      }
+    }
+    for (const { line, level } of levels)
+      this.#wires.setPad(line, this.#padOf(line, this.#configuredLine(line).config, level));
+  }
+
+  observe(listener: (edges: readonly Edge[]) => void): Unsubscribe {
+    const entry = (batch: readonly Edge[]) => listener(batch);
+    this.#listeners.add(entry);
+    return () => void this.#listeners.delete(entry);
+  }
+
+  #setUp(line: number, config: LineConfig): void {
+    // Before the pad changes: the resulting change must not count as an edge of the old configuration.
+    this.#unconfigure(line);
+    this.#wires.setPad(line, this.#padOf(line, config));
+    const onLevel = (level: Level) => this.#addEdge(line, level, this.#clock.monotonic());
     const isDebounced = config.direction === "input" && config.debounceMs > 0;
-    const debounce = isDebounced ? new Debounce(clock, config.debounceMs, wires.level(line), onLevel) : null;
-    configured.set(line, { config, debounce });
+    const debounce = isDebounced
+      ? new Debounce(this.#clock, config.debounceMs, this.#wires.level(line), onLevel)
+      : null;
+    this.#configured.set(line, { config, debounce });
   }
 
-  function letGo(line: number): void {
-    configured.get(line)?.debounce?.stop();
-    configured.delete(line);
-    edges.forget(line);
+  #unconfigure(line: number): void {
+    this.#configured.get(line)?.debounce?.stop();
+    this.#configured.delete(line);
+    this.#edges.forget(line);
   }
 
-  function padOf(line: number, config: LineConfig, level?: Level): Pad {
+  #padOf(line: number, config: LineConfig, level?: Level): Pad {
     if (config.direction === "input") {
-      const pull = config.pull === "power-up" ? (powerUpPulls.get(line) ?? "none") : config.pull;
+      const pull = config.pull === "power-up" ? (this.#powerUpPulls.get(line) ?? "none") : config.pull;
       return { direction: "input", pull };
     }
     const { drive, activeLow } = config;
     return { direction: "output", drive, level: swappedWhen(activeLow, level ?? config.level) };
   }
 
-  function taken(line: number): Line {
-    const found = configured.get(line);
-    if (found === undefined) throw started ? notTaken(line) : notStarted();
+  #configuredLine(line: number): Line {
+    const found = this.#configured.get(line);
+    if (found === undefined) throw this.#isStarted ? notTaken(line) : notStarted();
     return found;
   }
 
-  /** Moves a wire from outside. */
-  function move(line: number, level: Level | null, atMs: number): void {
-    movedAtMs = atMs;
-    wires.setOutside(line, level);
-    movedAtMs = undefined;
+  #driveExternally(line: number, level: Level | null, atMs: number): void {
+    this.#movedAtMs = atMs;
+    this.#wires.setOutside(line, level);
+    this.#movedAtMs = undefined;
   }
 
-  function moved(line: number, level: Level): void {
-    const found = configured.get(line);
+  #onWireChanged(line: number, level: Level): void {
+    const found = this.#configured.get(line);
     if (found === undefined || found.config.direction === "output") return;
     if (found.debounce !== null) found.debounce.change(level);
-    else if (found.config.edges !== "none") addEdge(line, level, movedAtMs ?? clock.monotonic());
+    else if (found.config.edges !== "none")
+      this.#addEdge(line, level, this.#movedAtMs ?? this.#clock.monotonic());
   }
 
-  function addEdge(line: number, electrical: Level, atMs: number): void {
-    const config = configured.get(line)?.config;
+  #addEdge(line: number, electrical: Level, atMs: number): void {
+    const config = this.#configured.get(line)?.config;
     if (config?.direction !== "input") return;
     const level = swappedWhen(config.activeLow, electrical);
     if (!isAskedFor(config.edges, level)) return;
-    if (useUp(losing, line)) {
-      edges.lose(line);
+    if (useUp(this.#losing, line)) {
+      this.#edges.lose(line);
       return;
     }
-    edges.add(line, level, atMs);
-    if (flushing) return;
-    flushing = true;
-    queueMicrotask(flush);
+    this.#edges.add(line, level, atMs);
+    if (this.#isFlushQueued) return;
+    this.#isFlushQueued = true;
+    queueMicrotask(() => this.#flush());
   }
 
-  /** Apart from what caused the edges, as edges of a real chip come. */
-  function flush(): void {
-    flushing = false;
-    const waiting = edges.take();
+  /** Runs asynchronously, because a real chip reports edges after whatever caused them. */
+  #flush(): void {
+    this.#isFlushQueued = false;
+    const waiting = this.#edges.take();
     if (waiting.length === 0) return;
-    for (const listener of [...listeners]) listener(waiting);
+    for (const listener of [...this.#listeners]) listener(waiting);
   }
 
-  return {
-    name: "simulated-gpio",
-    features: allFeatures,
-    control: {
-      lines: lineCount,
-      set: (line, level) => stimuli.move(line, wires.outside(line), level),
-      level: (line) => wires.level(line),
-      connect: (line, other) => wires.connect(line, other),
-      disconnect: (line, other) => wires.disconnect(line, other),
-      bounce: (line, durationMs) => stimuli.setBounce(line, durationMs),
-      square: (line, frequencyHz) => stimuli.setSquare(line, frequencyHz),
-      failWrites: (line, times) => setOrDelete(failing, line, times || null),
-      stick: (line, level) => wires.setStuck(line, level),
-      loseEdges: (line, times) => setOrDelete(losing, line, times || null),
-      take: (line, consumer) => setOrDelete(consumers, line, consumer),
-    },
-
-    async start() {
-      if (started) return;
-      started = true;
-      stimuli.start();
-    },
-
-    async stop() {
-      started = false;
-      stimuli.stop();
-      for (const line of [...configured.keys()]) letGo(line);
-    },
-
-    async configure(lines) {
-      if (!started) throw notStarted();
-      for (const line of lines.keys()) {
-        if (!(line >= 0 && line < lineCount)) throw noSuchLine(line, lineCount);
-        const consumer = consumers.get(line);
-        if (consumer !== undefined && !configured.has(line)) throw takenElsewhere(line, consumer);
-      }
-      for (const [line, config] of lines) setUp(line, config);
-    },
-
-    async release(line, leave) {
-      if (!configured.has(line)) return;
-      letGo(line);
-      if (leave === "input") wires.setPad(line, padOf(line, idleInput));
-    },
-
-    async read(lines) {
-      return lines.map((line) => {
-        const { config, debounce } = taken(line);
-        return swappedWhen(config.activeLow, debounce?.level ?? wires.level(line));
-      });
-    },
-
-    async write(levels) {
-      for (const { line } of levels) {
-        if (taken(line).config.direction !== "output") throw noOutput(line);
-        if (failing.size > 0 && useUp(failing, line)) {
-          throw new MeshError("UNAVAILABLE", `GPIO${line} cannot be written: its simulated hardware fails`);
-        }
-      }
-      for (const { line, level } of levels) wires.setPad(line, padOf(line, taken(line).config, level));
-    },
-
-    observe(listener) {
-      const entry = (told: readonly Edge[]) => listener(told);
-      listeners.add(entry);
-      return () => void listeners.delete(entry);
-    },
-  };
+  #createControl(): SimulatedPins {
+    return {
+      lines: this.#lineCount,
+      set: (line, level) => this.#stimuli.move(line, this.#wires.outside(line), level),
+      level: (line) => this.#wires.level(line),
+      connect: (line, other) => this.#wires.connect(line, other),
+      disconnect: (line, other) => this.#wires.disconnect(line, other),
+      bounce: (line, durationMs) => this.#stimuli.setBounce(line, durationMs),
+      square: (line, frequencyHz) => this.#stimuli.setSquare(line, frequencyHz),
+      failWrites: (line, times) => setOrDelete(this.#failing, line, times || null),
+      stick: (line, level) => this.#wires.setStuck(line, level),
+      loseEdges: (line, times) => setOrDelete(this.#losing, line, times || null),
+      take: (line, consumer) => setOrDelete(this.#consumers, line, consumer),
+    };
+  }
 }

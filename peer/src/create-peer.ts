@@ -13,20 +13,20 @@ import { removeLeftCopies } from "./storage/memory-directory.ts";
 import { mendDataDirectory } from "./storage/mend-data-directory.ts";
 
 export interface Peer {
-  /** @throws what the service that failed threw; those that had started are stopped again */
+  /** @throws the error of the service that failed, after stopping those that had started */
   start(signal: AbortSignal): Promise<void>;
-  /** Tells the mesh that this peer is off, then stops everything. */
+  /** Tells the mesh that this peer is stopping, then stops everything. */
   stop(): Promise<void>;
-  /** Of the API and the web UI, once started. */
+  /** The URL of the API and the web UI. Available after `start`. */
   url(): string;
 }
 
 /**
- * A peer through its life: while it belongs to no mesh it waits to be claimed, then it is a member, and when it has
- * left or was revoked it forgets everything and waits again. All in one process and at the same ports.
+ * Creates a peer that moves through its stages: unclaimed until it is enrolled, then a member, and unclaimed again
+ * after it leaves or is revoked. All stages run in one process and on the same ports.
  *
- * @param onFailure told when a later part of that life could not begin: the process has to end
- * @throws MeshError when the data directory or what is in it cannot be used
+ * @param onFailure called when a later stage fails to start; the process must exit then
+ * @throws MeshError when the data directory or its contents cannot be used
  */
 export async function createPeer(
   config: Config,
@@ -36,18 +36,18 @@ export async function createPeer(
   const context = contextOf(environment);
   await makeDataDirectory(config.dataDir);
   let stage = await nextStage(config, context);
-  // Not a part of the stages: systemd kills what said that it stops, and goes on as another stage.
+  // Outside the stages, because systemd kills a process that reports that it is stopping and then keeps running.
   const systemd = systemdNotifier(context.component("systemd"), environment.env);
   let stopping = false;
   const starting = new AbortController();
-  /** What is under way between two stages: a stop waits for it. */
+  /** The transition between two stages, if one is in progress. `stop` waits for it. */
   let change: Promise<void> = Promise.resolve();
 
   const follow = (current: Stage) => {
     void current.ended.then((end) => {
       if (stopping) return;
       change = enterNext(current, end).catch((error: unknown) => {
-        // A start that was given up because the peer stops is no failure.
+        // A start that was aborted because the peer is stopping is not a failure.
         if (!stopping) onFailure(error);
       });
     });
@@ -80,9 +80,9 @@ export async function createPeer(
 }
 
 /**
- * Makes a peer leave its mesh while it does not run otherwise: starts it, has it tell the others, and forgets all.
+ * Makes a stopped peer leave its mesh: starts it, lets it tell the other members, and wipes its data.
  *
- * @throws MeshError FAILED_PRECONDITION when it belongs to no mesh, or runs
+ * @throws MeshError FAILED_PRECONDITION when the peer belongs to no mesh, or is running
  */
 export async function leaveMesh(config: Config, environment: PeerEnvironment): Promise<void> {
   const context = contextOf(environment);

@@ -6,20 +6,20 @@ import { type DestinationStream, type Level, pino } from "pino";
 import type { Config } from "./config/config.ts";
 import type { LogComponent } from "./config/options.ts";
 
-/** Loggers of one root, each with the name of a component and the level asked for that component. */
+/** The process's log. Each component gets a child logger with its name and its configured level. */
 export interface Log {
-  /** What was written lately, as lines of JSON; nothing of what was shown to a person. */
+  /** Recent log entries as JSON lines, without those from `showPerson`. */
   readonly recent: RecentLines;
   component(name: LogComponent): Logger;
-  /** Tells something to the person at the console: as text there, as an entry with these fields in a log. */
+  /** Shows `text` on a terminal, or writes a log entry with `fields` otherwise. */
   showPerson(fields: object, text: string): void;
 }
 
 /**
- * The one log of the process, on standard output: a line of JSON an entry, or pretty on a terminal.
+ * Creates the process's log on standard output: one JSON line per entry, or pretty-printed on a terminal.
  *
- * @param bindings stand in every entry, as the node's name
- * @param lines where lines of JSON go; standard output unless a test says otherwise
+ * @param bindings fields for every entry, such as the node's name
+ * @param lines the destination of JSON lines, for tests
  */
 export async function createLog(
   options: Pick<Config, "logLevel" | "logFormat">,
@@ -28,7 +28,7 @@ export async function createLog(
 ): Promise<Log> {
   const levels = parseLevels(options.logLevel);
   const pretty = options.logFormat === "pretty" || (options.logFormat === "auto" && isatty(1));
-  // Synchronous: the last words before a crash are the ones that matter, and a peer writes few.
+  // Synchronous, because the last lines before a crash matter most, and a peer logs little.
   const destination: DestinationStream = pretty
     ? await prettyDestination()
     : (lines ?? pino.destination({ dest: 1, sync: true }));
@@ -46,7 +46,7 @@ export async function createLog(
         level: "debug",
         timestamp: pino.stdTimeFunctions.isoTime,
         formatters: { level: (level) => ({ level }) },
-        // By itself pino knows `err` alone: of an error in any other field neither message nor stack would be written.
+        // By default pino serialises only `err`, and would drop the message and stack of an error in any other field.
         serializers: { error: pino.stdSerializers.err },
       },
       stream,
@@ -57,7 +57,7 @@ export async function createLog(
     component: (name) =>
       root.child({ component: name }, { level: levels.components.get(name) ?? levels.base }),
     showPerson(fields, text) {
-      // Synchronous, as the log is: otherwise it would stand in the middle of what comes later.
+      // Synchronous like the log, so that later entries do not interleave with the text.
       if (pretty) writeSync(1, text);
       else rootOf(destination).child({ component: "peer" }).info(fields, "This node is ready to be set up");
     },
@@ -65,7 +65,7 @@ export async function createLog(
 }
 
 async function prettyDestination(): Promise<DestinationStream> {
-  // Loaded only for people: a service never needs it.
+  // Loaded only on a terminal; a service never needs it.
   const { default: prettyPrint } = await import("pino-pretty");
   return prettyPrint({
     sync: true,
@@ -83,7 +83,7 @@ interface Levels {
   readonly components: ReadonlyMap<string, Level>;
 }
 
-/** @param text as `info,mesh=debug`; its form has been checked */
+/** @param text such as `info,mesh=debug`, already validated */
 export function parseLevels(text: string): Levels {
   let base: Level = "info";
   const components = new Map<string, Level>();

@@ -1,4 +1,4 @@
-// The program: settings in, a running peer out, signals handled.
+// The entry point: reads the settings, runs a peer and handles signals.
 
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -9,7 +9,7 @@ import { helpText } from "./config/help.ts";
 import { becomeOwnerOf } from "./storage/become-owner.ts";
 import { productVersion } from "./version.ts";
 
-/** A graceful stop that takes longer is given up: what had to be kept is on disk long before. */
+/** The limit for a graceful stop. Everything that must be kept is on the disk long before. */
 const STOP_WITHIN_MS = 15_000;
 const EXIT_USAGE = 2;
 
@@ -26,7 +26,7 @@ async function main(argv: readonly string[]): Promise<void> {
   if (command === "doctor") return doctor(argv.slice(1));
   const isStatus = command === "status";
   const isBoardPlugin = command === "board-plugin";
-  // A backup is tried in this one: see wiring/backups/throw-away-peer.ts.
+  // This process test-restores a backup; see wiring/backups/throw-away-peer.ts.
   if (command === "trial") process.stdin.on("end", () => process.exit(0)).resume();
   const config = await readConfig(isStatus || isBoardPlugin || command === "trial" ? argv.slice(1) : argv);
   if (config === undefined) return;
@@ -56,7 +56,7 @@ async function doctor(args: readonly string[]): Promise<void> {
   process.exitCode = await runDoctor(config, flags);
 }
 
-/** The web UI beside the bundle, or that of the repository; whether it is there is for the API to say. */
+/** The directory of the web UI: next to the bundle, or in the repository. The API checks whether it exists. */
 function builtUi(): string {
   const beside = fileURLToPath(new URL("ui", import.meta.url));
   return existsSync(beside) ? beside : fileURLToPath(new URL("../../ui/dist", import.meta.url));
@@ -78,7 +78,7 @@ async function orUsageError<Value>(read: () => Promise<Value>): Promise<Value | 
 }
 
 async function runPeer(config: Config, { leave }: { readonly leave: boolean }): Promise<void> {
-  // Everything heavy is loaded only by a peer that really runs.
+  // Heavy modules are loaded only when a peer actually runs.
   const { createLog } = await import("./log.ts");
   const { createPeer, leaveMesh } = await import("./create-peer.ts");
   const log = await createLog(config, { name: config.name });
@@ -90,7 +90,7 @@ async function runPeer(config: Config, { leave }: { readonly leave: boolean }): 
     logger.error({ error }, "Unexpected error: the peer is stopping and needs a restart");
     process.exit(1);
   });
-  // Libraries under us reject promises nobody holds when a remote peer misbehaves; that ends no peer.
+  // Some libraries leave rejections unhandled when a remote peer misbehaves, and that must not end this process.
   process.on("unhandledRejection", (error) => logger.error({ error }, "Unexpected error in the background"));
 
   const environment = { log, version: productVersion(), env: process.env };
@@ -127,7 +127,7 @@ async function runPeer(config: Config, { leave }: { readonly leave: boolean }): 
   };
   process.on("SIGTERM", onSignal);
   process.on("SIGINT", onSignal);
-  // A terminal that is closed: the mesh is told all the same.
+  // The mesh is told even when the terminal is closed.
   process.on("SIGHUP", onSignal);
 
   try {
@@ -137,7 +137,7 @@ async function runPeer(config: Config, { leave }: { readonly leave: boolean }): 
   }
 
   function fail(error: unknown): never {
-    // What is expected to go wrong says how to mend it; where in the code it was found would only hide that.
+    // An expected error says how to fix the problem; a stack trace would only bury that.
     const fields = error instanceof MeshError ? { code: error.code } : { error };
     logger.error(fields, `The peer cannot start: ${errorMessage(error)}`);
     process.exit(1);

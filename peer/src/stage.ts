@@ -1,25 +1,25 @@
 export type StageEnd =
-  /** It belongs to a mesh now; `nodeName` is what it shall be called there, when somebody said so. */
+  /** The peer has joined a mesh. `nodeName` is the name that was chosen for it, if any. */
   | { readonly kind: "enrolled"; readonly nodeName: string | undefined }
-  /** It belongs to its mesh no more, and has to forget it. */
+  /** The peer is no longer a member, and must wipe its data. */
   | { readonly kind: "gone"; readonly reason: "left" | "revoked" | "dismissed" }
-  /** It stays what it is, and begins anew. */
+  /** The same kind of stage starts again. */
   | { readonly kind: "again" };
 
-/** Where a peer listens: for people and programs, and for other peers. */
+/** The port of the API, and the port for other peers. */
 export interface Ports {
   readonly port: number;
   readonly meshPort: number;
 }
 
-/** One part of a peer's life: while it belongs to no mesh, or to one. */
+/** A stage in a peer's life: unclaimed, or a member of a mesh. */
 export interface Stage {
-  /** @throws what the service that failed threw; those that had started are stopped again */
+  /** @throws the error of the service that failed, after stopping those that had started */
   start(signal: AbortSignal): Promise<void>;
   stop(): Promise<void>;
-  /** Of the API and the web UI, once started. */
+  /** The URL of the API and the web UI. Available after `start`. */
   url(): string;
-  /** Where it listens, once started: the next stage does so at the same ports. */
+  /** The ports in use, which the next stage reuses. Available after `start`. */
   ports(): Ports;
   /** Resolves when this stage is over. Never rejects. */
   readonly ended: Promise<StageEnd>;

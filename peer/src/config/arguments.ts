@@ -7,7 +7,7 @@ export interface ParsedArguments {
   readonly configFile: string | undefined;
 }
 
-/** Flags that are no settings: they make the program print something and end, or name the file. */
+/** Flags that are not settings: they print something and exit, or name the configuration file. */
 export const commandFlags = [
   {
     flag: "config",
@@ -20,7 +20,7 @@ export const commandFlags = [
   { flag: "help", help: "print this help and exit" },
 ] as const;
 
-/** Reads flags; what is wrong with them is added to `problems`. */
+/** Parses the flags, and appends any errors to `problems`. */
 export function parseArguments(
   argv: readonly string[],
   definitions: readonly OptionDefinition[],

@@ -8,14 +8,14 @@ export interface Setting {
   readonly value: unknown;
   /** Where it was set, for the error message. */
   readonly origin: string;
-  /** As it stands in the file, where that makes something else than text of it. */
+  /** The text in the file, if YAML parsed it as something other than a string. */
   readonly source?: string | undefined;
 }
 
 /** Read when no file is named and it exists. */
 export const DEFAULT_CONFIG_FILE = "/etc/pi-controller/config.yaml";
 
-/** The settings of a YAML file; what is wrong with it is added to `problems`. */
+/** Reads the settings in a YAML file, and appends any errors to `problems`. */
 export async function readSettings(
   named: string | undefined,
   problems: FieldProblem[],
@@ -58,8 +58,8 @@ export async function readSettings(
 }
 
 /**
- * Whether YAML dropped a part of a free text, as in `Office #2`. Other comments stay comments: a file that is refused
- * keeps the peer from starting.
+ * Whether YAML dropped part of a free-text value, as in `Office #2`. Other comments are accepted, because a rejected
+ * file keeps the peer from starting.
  */
 function isAltered(key: string, { text, comment, lostPrefix }: TypedScalar): boolean {
   const schema = optionDefinitions.find((definition) => definition.key === key)?.schema;

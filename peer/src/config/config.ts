@@ -13,7 +13,7 @@ type CamelCase<Text extends string> = Text extends `${infer Head}-${infer Tail}`
   : Text;
 type Definition = (typeof optionDefinitions)[number];
 
-/** The settings of a peer, checked and frozen. Keys are those of the options in camel case. */
+/** A peer's settings, validated and frozen. The keys are the options' names in camel case. */
 export type Config = {
   readonly [Option in Definition as CamelCase<Option["key"]>]: z.infer<Option["schema"]>;
 };
@@ -27,9 +27,9 @@ export interface ConfigSources {
 const ENVIRONMENT_PREFIX = "PI_CONTROLLER_";
 
 /**
- * Settings from file, environment and flags; later ones win.
+ * Loads the settings from the file, the environment and the flags; later sources win.
  *
- * @throws MeshError INVALID_ARGUMENT that lists everything that is wrong, in all sources
+ * @throws MeshError INVALID_ARGUMENT that lists every problem in all sources
  */
 export async function loadConfig({ argv, env }: ConfigSources): Promise<Config> {
   const problems: FieldProblem[] = [];
@@ -53,7 +53,7 @@ export async function loadConfig({ argv, env }: ConfigSources): Promise<Config> 
   return Object.freeze(config) as Config;
 }
 
-/** The configuration as a file would have it, secrets masked. */
+/** Formats the settings as a configuration file, with secrets masked. */
 export function printConfig(
   config: Readonly<Record<string, unknown>>,
   definitions: readonly OptionDefinition[] = optionDefinitions,
@@ -69,7 +69,7 @@ function toCamelCase(key: string): string {
   return key.replace(/-([a-z])/g, (_match, letter: string) => letter.toUpperCase());
 }
 
-/** The port of the API, which may stand with an address: `[::]:8443`. */
+/** The API's port, which can also be part of a listen address such as `[::]:8443`. */
 function portToListenOn(
   port: Setting | undefined,
   listen: Setting | undefined,
@@ -97,7 +97,7 @@ function check(definition: OptionDefinition, setting: Setting, problems: FieldPr
   }
   const result = definition.schema.safeParse(tidied(definition, value), { error: plainWords });
   if (result.success) return result.data;
-  // A number or a switch in the file may be a text that looks like one, as a client id of digits.
+  // A number or boolean in the file may be meant as a string, such as a client id that has only digits.
   const asText = source === undefined ? result : definition.schema.safeParse(tidied(definition, source));
   if (asText.success) return asText.data;
   const message = fieldProblems(result.error)
@@ -109,7 +109,7 @@ function check(definition: OptionDefinition, setting: Setting, problems: FieldPr
   return undefined;
 }
 
-/** A value as it was meant: without quotes that came along; a list also when its entries stand in one text. */
+/** Normalises a value: strips stray quotes, and splits a list that was given as one string. */
 function tidied(definition: OptionDefinition, value: unknown): unknown {
   if (Array.isArray(value)) return value.flatMap((entry) => tidied(definition, entry));
   if (typeof value !== "string") return definition.list ? [value] : value;
@@ -117,17 +117,17 @@ function tidied(definition: OptionDefinition, value: unknown): unknown {
     const texts = value.split(",").map(withoutQuotes);
     const entries = definition.key === "listen" ? texts.map((text) => splitListen(text).address) : texts;
     const given = entries.filter((entry) => entry !== "");
-    // An empty entry is for the schema to refuse: without it, a list of networks would allow all.
+    // Keep an empty entry for the schema to reject, because an empty list of networks would allow everybody.
     return given.length === 0 ? [""] : given;
   }
   const text = withoutQuotes(value);
   const isPath = definition.placeholder === "FILE" || definition.placeholder === "DIRECTORY";
-  // Only shells know `~`, and not in `--data-dir=~/pi`.
+  // Only shells expand `~`, and not in `--data-dir=~/pi`.
   const path = isPath && /^~(\/|$)/.test(text) ? join(homedir(), text.slice(1)) : text;
   return definition.key === "data-dir" ? placeOfData(path, value) : path;
 }
 
-/** Rules that concern more than one setting; those that are wrong by themselves are left out. */
+/** Checks rules that involve several settings, skipping settings that are invalid on their own. */
 function checkTogether(config: Partial<Config>, problems: FieldProblem[]): void {
   if (config.oidcIssuer !== undefined && config.oidcIssuer !== "" && config.oidcClientId === "") {
     problems.push({ field: "oidc-client-id", message: "is required with oidc-issuer" });
@@ -158,10 +158,10 @@ function variableOf(key: string): string {
   return `${ENVIRONMENT_PREFIX}${key.replaceAll("-", "_").toUpperCase()}`;
 }
 
-/** `[::]`, `[::]:8443` or `0.0.0.0:8443`; an address of IPv6 without brackets has no port. */
+/** Matches `[::]`, `[::]:8443` or `0.0.0.0:8443`. An IPv6 address without brackets has no port. */
 const WITH_PORT = /^(?:\[([0-9a-fA-F:.]+)\]|([0-9.]+))(?::(\d{1,5}))?$/;
 
-/** An entry of `listen` as address and port; what is neither stays as it is. */
+/** Splits an entry of `listen` into address and port. Anything else is returned unchanged. */
 export function splitListen(entry: string): { readonly address: string; readonly port: string | undefined } {
   const [, bracketed, plain, port] = WITH_PORT.exec(entry) ?? [];
   return { address: bracketed ?? plain ?? entry, port };

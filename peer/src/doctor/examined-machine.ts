@@ -6,7 +6,7 @@ import type { Config } from "../config/config.ts";
 import { buildDateMs, productVersion } from "../version.ts";
 import { countMulticastNeighbours } from "./multicast-probe.ts";
 
-/** What a running peer knows already, and `pi-controller doctor` has to find out. */
+/** Facts that a running peer already has, and that `pi-controller doctor` must look up itself. */
 export interface KnownFacts
   extends Pick<ExaminedMachine, "board" | "hasRootHelper" | "nowMs" | "sample">,
     Pick<ExaminedMachine["peer"], "isRunning" | "ports" | "user"> {

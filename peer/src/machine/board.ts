@@ -4,18 +4,18 @@ import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
 
 const SIMULATED_BOARD = /^simulated-(.+)$/;
-/** In the data directory of a peer with a simulated board: what that board is to suffer from. */
+/** File in the data directory that injects faults into a simulated board. */
 const FAULT_FILE = "board-faults";
 
-/** Whether this peer only plays to be on a Raspberry Pi. */
+/** Whether this peer runs on a simulated board. */
 export function isSimulated(config: Pick<Config, "board">): boolean {
   return SIMULATED_BOARD.test(config.board);
 }
 
 /**
- * The machine that this peer measures: the one it runs on, or the simulated one that was asked for.
+ * Creates the machine that this peer measures: the real one, or the configured simulation.
  *
- * @returns with it, what else has to run for it
+ * @returns the machine, and the services that it needs
  */
 export function createMachine(
   components: { readonly clock: Clock; readonly random: Random; readonly logger: Logger },

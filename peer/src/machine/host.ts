@@ -15,16 +15,16 @@ import type { Config } from "../config/config.ts";
 import { productVersion } from "../version.ts";
 import { isSimulated } from "./board.ts";
 
-/** Through what this peer changes its own machine. */
+/** This peer's access to privileged operations on its own machine. */
 export interface OwnHost {
   readonly host: Host;
   /** Where Kubernetes finds this peer. */
   readonly podDevices: PodDevices;
-  /** What has to run for it. */
+  /** The services that `host` needs. */
   readonly services: readonly Service[];
-  /** Whether it can change anything now. */
+  /** Whether privileged operations are available now. */
   hasRoot(): boolean;
-  /** In a few words, for people. */
+  /** A short description for the health check. */
   describe(): string;
 }
 
@@ -38,8 +38,8 @@ export interface HostComponents {
 type HostConfig = Pick<Config, "board" | "dataDir">;
 
 /**
- * Root's part of the machine that this peer runs on: by the root helper, or simulated with a simulated board. In a pod, what
- * Kubernetes needs of it is done by the pod's own rights.
+ * Creates the host for this machine: the root helper, or a simulation on a simulated board. In a pod, the Kubernetes
+ * operations use the pod's own permissions instead.
  */
 export async function createHost(components: HostComponents, config: HostConfig): Promise<OwnHost> {
   const own = await createOwnHost(components, config);
@@ -68,20 +68,20 @@ async function createOwnHost(components: HostComponents, config: HostConfig): Pr
   };
 }
 
-/** Where containerd and CRI-O look for devices that came after their start. */
+/** Where containerd and CRI-O look for devices that were added after they started. */
 const DEVICES_FILE = "/var/run/cdi/pi-controller.json";
 
-/** What a peer needs of its machine to give pins to pods. */
+/** The host operations that give pins to pods. */
 export interface PodHost {
   readonly host: Pick<Host, "kubeconfig" | "nodeKubeconfig" | "offerDevices">;
   readonly podDevices: PodDevices;
 }
 
 /**
- * The same for a peer that is a pod itself, as the chart in `packaging/kubernetes` makes it: it asks the API as its service account, and
- * has the folders of the node in which the kubelet looks for drivers, at the paths that they have there.
+ * Creates the `PodHost` for a peer that runs as a pod, installed by the chart in `packaging/kubernetes`. It calls the
+ * Kubernetes API as its service account, and has the kubelet's plugin directories mounted at their paths on the node.
  *
- * @returns undefined for a peer that is none
+ * @returns undefined if this peer is not a pod
  */
 export function podHost(env: Readonly<Record<string, string | undefined>>): PodHost | undefined {
   const { KUBELET_DIRECTORY: kubelet, NODE_NAME: node } = env;
@@ -104,7 +104,7 @@ export function podHost(env: Readonly<Record<string, string | undefined>>): PodH
       nodeKubeconfig: kubeconfig,
       async offerDevices(names) {
         const text = JSON.stringify(deviceSpecification(podDevices, names), undefined, 2);
-        // Whole at any time, for a runtime that reads it just now.
+        // Replaced atomically, because the container runtime may read it at any time.
         writeFileSync(`${DEVICES_FILE}.new`, text);
         renameSync(`${DEVICES_FILE}.new`, DEVICES_FILE);
       },

@@ -6,8 +6,8 @@ import { errorCode } from "@pi-controller/runtime";
 const BOOT_ID = "/proc/sys/kernel/random/boot_id";
 
 /**
- * Time that goes on over restarts of this process, for as long as the kernel runs: `hrtime` is its CLOCK_MONOTONIC
- * (clock_gettime(2)). Where there is no boot id, each start counts as one of the machine.
+ * Time that continues across restarts of this process, until the machine reboots: `hrtime` is the kernel's
+ * CLOCK_MONOTONIC (clock_gettime(2)). Without a boot id, every start of the process counts as a reboot.
  */
 export function machineTime(): MachineTime {
   return { bootId: bootId(), uptimeMs: () => Number(process.hrtime.bigint()) / 1e6 };

@@ -5,8 +5,8 @@ import type { Config } from "../config/config.ts";
 import { createLog } from "../log.ts";
 
 /**
- * Gives peers that are pods the devices of their board, from a pod beside them: see `packaging/kubernetes`. Runs until the process is
- * told to end.
+ * Runs the device plugin that gives a peer's pod access to its board, from a separate pod; see `packaging/kubernetes`.
+ * Runs until the process is signalled to stop.
  */
 export async function runBoardPlugin(
   config: Config,

@@ -28,7 +28,7 @@ export function systemdNotifier(
     }
   };
   return {
-    /** To be called once the peer serves. */
+    /** Call once the peer is serving. */
     async start(): Promise<void> {
       if (!isActive) return;
       await notify("READY=1");
@@ -38,7 +38,7 @@ export function systemdNotifier(
       if (!(intervalMs > 0)) return;
       watchdog = repeat(clock, intervalMs, tellAlive, () => {});
     },
-    /** To be called when its process is to end. */
+    /** Call when the process is about to exit. */
     async stop(): Promise<void> {
       watchdog?.cancel();
       if (isActive) await notify("STOPPING=1");
@@ -49,8 +49,8 @@ export function systemdNotifier(
 const LOOK_WITHIN_MS = 1_000;
 
 /**
- * Whether systemd stops this process to start it again, as for an upgrade or new settings. False where it cannot be told,
- * and when the machine is shut down.
+ * Whether systemd is stopping this process in order to restart it, as for an upgrade or new settings. False if that
+ * cannot be determined, and during a shutdown.
  */
 export async function isBeingRestarted(env: Readonly<Record<string, string | undefined>>): Promise<boolean> {
   if (env.INVOCATION_ID === undefined) return false;
@@ -60,7 +60,7 @@ export async function isBeingRestarted(env: Readonly<Record<string, string | und
     if (unit === undefined) return false;
     const list = ["list-jobs", "--no-legend", "--plain", unit];
     const { stdout } = await promisify(execFile)("systemctl", list, { timeout: LOOK_WITHIN_MS });
-    // Its number, unit, type and state.
+    // The columns are job id, unit, type and state.
     return stdout.split("\n").some((line) => line.trim().split(/\s+/)[2] === "restart");
   } catch {
     return false;
@@ -68,10 +68,10 @@ export async function isBeingRestarted(env: Readonly<Record<string, string | und
 }
 
 /**
- * Whether this peer is back in a moment, so that outputs may go on meanwhile. With settings that are wrong it would not be:
- * systemd leaves it at that.
+ * Whether this peer will be back in a moment, so that outputs can stay on meanwhile. With invalid settings it will not,
+ * because systemd does not retry then.
  *
- * @param sources of the settings, as the next process has them
+ * @param sources the settings' sources as the next process will see them
  */
 export async function comesBack(sources: ConfigSources, isRestarted = isBeingRestarted): Promise<boolean> {
   if (!(await isRestarted(sources.env))) return false;

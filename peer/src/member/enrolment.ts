@@ -7,7 +7,7 @@ import {
   type TrustNews,
 } from "@pi-controller/trust";
 
-/** What enrolment needs of the other parts of a member; the rest is its own. */
+/** Enrolment's components, with the member's parts in place of the callbacks that are derived from them. */
 export interface MemberEnrolmentComponents
   extends Omit<EnrolmentComponents, "aliveMembers" | "enterNode" | "nameOf" | "spread" | "tellBeforeCut"> {
   readonly addressBook: AddressBook;
@@ -17,7 +17,7 @@ export interface MemberEnrolmentComponents
   readonly news: TrustNews;
 }
 
-/** Who comes into the mesh and who goes, connected with the other parts of a member. */
+/** Creates the service that admits and revokes nodes, wired to the member's roster and membership. */
 export function createMemberEnrolment(components: MemberEnrolmentComponents): Enrolment {
   const { addressBook, membership, news, nodeKey, nodes, roster } = components;
   return createEnrolment({
@@ -28,7 +28,7 @@ export function createMemberEnrolment(components: MemberEnrolmentComponents): En
     ],
     nameOf: (id) => roster.nameOf(id) ?? id,
     async enterNode(id, wish) {
-      // Where multicast does not reach, nobody else would know where it is.
+      // Without multicast, this is the only way to learn the new member's addresses.
       const addresses = wish.addresses.map((address) => address.replace(/\/p2p\/[^/]+$/, ""));
       addressBook.add(id, addresses);
       await nodes.admit(id, wish);

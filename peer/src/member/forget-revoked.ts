@@ -11,7 +11,7 @@ export interface ForgetRevokedComponents {
   readonly logger: Logger;
 }
 
-/** Takes nodes that were revoked or have left out of the roster. Every member sees to it: the first may be gone. */
+/** Removes nodes that were revoked or have left from the roster. Every member does this, because any one may fail. */
 export function forgetRevoked(
   { documents, logger, nodes, trust }: ForgetRevokedComponents,
   self: NodeId,
@@ -19,7 +19,7 @@ export function forgetRevoked(
   const forget = () => {
     const { members, revocations } = trust.view;
     for (const { id, kind } of documents.mesh.collection(nodesCollection).all()) {
-      // Not itself: it enters itself again for as long as it runs, and the others are there to see to it.
+      // A node never removes itself, because it would register again while it runs. The others remove it.
       if (kind !== "peer" || id === self || members.has(id) || !revocations.has(id)) continue;
       nodes.forget(id, { correlationId: `revoked-${id.slice(-16)}` }).catch((error: unknown) => {
         logger.warn({ node: id, error }, "Could not remove a revoked node from the list of nodes");

@@ -12,34 +12,34 @@ export interface HealthComponents {
   readonly trust: Pick<Trust, "clockStatus">;
   readonly host: Pick<OwnHost, "describe">;
   readonly features: readonly Pick<Feature, "healthChecks">[];
-  /** Why nothing was written from the start on. */
+  /** Set if the member started on an unwritable disk. */
   readonly disk: DiskRefusal | undefined;
 }
 
-/** Why what would have to last is refused; null when it is stored. */
+/** Why changes cannot be stored; null if they can. */
 export function storageProblem({ disk, documents }: HealthComponents): StorageProblem | null {
   const { refusal, isFull } = documents.status();
   return disk?.problem ?? (refusal === null ? null : isFull ? "full" : "failing");
 }
 
-/** Whether this peer does its work: for supervisors and load balancers. */
+/** Liveness and readiness, for supervisors and load balancers. */
 export function healthOf({ disk, documents, features, host, trust }: HealthComponents, phase: Phase): Health {
   const refusal = disk?.refusal.message ?? documents.status().refusal;
   const behind = trust.clockStatus();
   return {
-    // A full disk is mended by the operator, not by a restart.
+    // Always live: a full disk needs an operator, not a restart.
     live: true,
     ready: phase === "serving" && refusal === null,
     checks: [
       { name: "services", ok: phase === "serving", detail: phase },
       { name: "storage", ok: refusal === null, detail: refusal ?? "changes are saved" },
-      // A wrong clock keeps nobody from working: what expires is judged by a better one.
+      // A wrong clock does not affect readiness, because expiry is checked against the mesh's time.
       {
         name: "clock",
         ok: behind === null,
         detail: behind === null ? "not behind" : clockDetail(behind.behindByMs),
       },
-      // A peer does all the rest without it.
+      // Always ok: a peer works without the root helper.
       { name: "machine", ok: true, detail: host.describe() },
       ...features.flatMap(({ healthChecks }) => healthChecks?.() ?? []),
     ],

@@ -12,24 +12,24 @@ import type { MemberSecurity } from "./security.ts";
 import { signedBy } from "./user-signatures.ts";
 
 const SIGN_OF_LIFE = "/api/v1/enrolment/sign-of-life";
-const NOTE_AGAIN_MS = 10_000;
+const RETRY_MS = 10_000;
 
 export interface MemberIdentityComponents {
   readonly signer: SelfReportSigner;
   readonly introduction: Introduction;
   readonly trust: Pick<Trust, "now">;
   readonly apiUrls: () => readonly string[];
-  /** Once the member is put together. */
+  /** Called only after the member is assembled. */
   readonly core: () => Pick<MemberCore, "documents" | "events" | "pins"> & {
     readonly security: Pick<MemberSecurity, "confirm" | "useCases">;
   };
-  /** How this member's stage ends once it is decided which machine is this node. */
+  /** Ends the stage, once an admin has decided which machine keeps the identity. */
   readonly onSettled: (end: StageEnd) => void;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** What a member does about another machine with its identity. */
+/** Creates the feature that detects and resolves another machine with this node's identity. */
 export function createMemberIdentity(
   components: MemberIdentityComponents,
   options: { readonly self: NodeId; readonly dataDir: string; readonly startedAtMs: number },
@@ -78,7 +78,7 @@ export function createMemberIdentity(
   );
 }
 
-/** Resolves once it is on the disk that this machine has to forget its identity; until then its pins stay suspended. */
+/** Records on the disk that this machine must wipe its identity, retrying until that works. Its pins stay suspended. */
 export async function noteDismissal(
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
   dataDir: string,
@@ -92,12 +92,12 @@ export async function noteDismissal(
         { error },
         "This machine has to forget its identity and cannot write that down: trying again",
       );
-      await sleep(clock, NOTE_AGAIN_MS);
+      await sleep(clock, RETRY_MS);
     }
   }
 }
 
-/** Why the pins of a node that runs on several machines do nothing. */
+/** The error for pin requests while several machines have this node's identity. */
 export function duplicateIdentityError(others: readonly NodeMachine[]): MeshError {
   const where = others.flatMap(({ urls }) => urls.slice(0, 1)).join(", ");
   return new MeshError(

@@ -6,26 +6,26 @@ export interface TrustUpkeepComponents {
   readonly nodeKey: NodeKey;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Told once whenever this machine's clock is found wrong. `behindByMs` is negative when it is ahead. */
+  /** Called once each time this machine's clock is found wrong. `behindByMs` is negative when it is ahead. */
   readonly onClockWrong: (behindByMs: number) => void;
 }
 
-/** How soon a clock that was set, or is wrong, is noticed. */
-const LOOK_MS = 5_000;
-/** A change of the time by more than this means that a clock was set. */
-const SET_MS = 60_000;
-/** Time is written down so seldom for the sake of the card: it only has to be roughly right after a start. */
-const WRITE_MS = 3_600_000;
+/** How often the clock is checked for jumps and errors. */
+const CHECK_INTERVAL_MS = 5_000;
+/** A larger jump means that a clock was set. */
+const MAX_JUMP_MS = 60_000;
+/** The time is saved rarely, to spare the card; it only has to be roughly right after a restart. */
+const SAVE_INTERVAL_MS = 3_600_000;
 
-/** Keeps the trust database of a peer small and its time fresh, and looks after its clock. */
+/** Creates the service that prunes the trust database, saves the time in it, and watches the machine's clock. */
 export function trustUpkeep(components: TrustUpkeepComponents): Service {
   const { clock, logger, onClockWrong, trust } = components;
   const redate = redater(components);
   let isWrong = false;
-  /** The time that counts minus the monotonic clock, at the last look. */
+  /** The trusted time minus the monotonic clock, at the last check. */
   let lastOffsetMs = Number.NaN;
 
-  const look = async () => {
+  const checkClock = async () => {
     const status = trust.clockStatus();
     if (status !== null && !isWrong) {
       logger.warn(status, "The clock of this machine is wrong; what expires is judged by a better one");
@@ -33,8 +33,8 @@ export function trustUpkeep(components: TrustUpkeepComponents): Service {
     }
     isWrong = status !== null;
     const offsetMs = trust.now() - clock.monotonic();
-    // A wrong time that was written down would be taken for right after the next start.
-    if (Math.abs(offsetMs - lastOffsetMs) > SET_MS) trust.rememberTime();
+    // Save the corrected time at once, or the next start would trust the wrong one.
+    if (Math.abs(offsetMs - lastOffsetMs) > MAX_JUMP_MS) trust.rememberTime();
     lastOffsetMs = offsetMs;
     await redate();
   };
@@ -44,10 +44,10 @@ export function trustUpkeep(components: TrustUpkeepComponents): Service {
   };
   const onError = (error: unknown) => logger.error({ error }, "The trust database could not be kept up");
   return backgroundService("trust upkeep", async (subscriptions) => {
-    // Before anything is forgotten that only seems to be over.
-    await look();
+    // Before pruning, so that nothing is removed that only seems expired.
+    await checkClock();
     write();
-    subscriptions.add(repeat(clock, LOOK_MS, look, onError));
-    subscriptions.add(repeat(clock, WRITE_MS, write, onError));
+    subscriptions.add(repeat(clock, CHECK_INTERVAL_MS, checkClock, onError));
+    subscriptions.add(repeat(clock, SAVE_INTERVAL_MS, write, onError));
   });
 }

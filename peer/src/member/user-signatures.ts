@@ -4,13 +4,13 @@ import type { SignatureCheck, UserSignatures } from "@pi-controller/feature";
 import { ifThere, type Logger, RecentMap, writePrivateFile } from "@pi-controller/runtime";
 import type { Access } from "@pi-controller/schema";
 
-/** A year of deletions, some a day. The file stays below 64 KB. */
+/** Enough for a year of several deletions a day. The file stays below 64 KB. */
 const MAX_ACCEPTED = 960;
 const DIGEST = /^[0-9a-f]{64}$/;
 
 type Security = Pick<SecurityUseCases, "authorize" | "intents">;
 
-/** Checks of what users have signed, by what security knows of them. */
+/** Creates the checks with which features verify users' signatures. */
 export function userSignatures(security: Security, accepted: AcceptedSignatures): UserSignatures {
   return {
     current: (access) => signedBy(security, access),
@@ -20,7 +20,7 @@ export function userSignatures(security: Security, accepted: AcceptedSignatures)
   };
 }
 
-/** Whether the user who has signed something has a right. */
+/** Creates a check that a signature is valid and that its signer has `access`. */
 export function signedBy(
   { authorize, intents }: Security,
   access: Access,
@@ -33,9 +33,9 @@ export function signedBy(
 }
 
 /**
- * What this node has once found signed by a user who may decide it. That goes on counting when the login or the token that it was signed with
- * is gone, as people log out and tokens expire. A signature that comes only then proves nothing: a thief
- * of the token could date it back.
+ * Remembers the decisions whose signatures this node has verified, so that they stay valid after the signer logs out or
+ * the token expires. A signature that first arrives after that is rejected, because a thief of the token could have
+ * backdated it.
  */
 export class AcceptedSignatures {
   readonly #path: string;
@@ -48,8 +48,8 @@ export class AcceptedSignatures {
   }
 
   /**
-   * @param digest SHA-256 of all that was decided, hexadecimal
-   * @param verify whether somebody stands behind it now
+   * @param digest the decision's SHA-256, in hexadecimal
+   * @param verify checks the signature against the current sessions and rights
    */
   async isGood(digest: string, verify: () => Promise<boolean>): Promise<boolean> {
     this.#accepted ??= this.#read();

@@ -4,16 +4,16 @@ import { socketUser } from "@pi-controller/hardware";
 import type { ApiOptions } from "@pi-controller/http";
 import type { Logger } from "@pi-controller/runtime";
 
-/** In the directory that systemd makes for the peer; `pictl` looks for it there. */
+/** In the peer's runtime directory, where `pictl` looks for it. */
 const SOCKET_FILE = "pictl.sock";
 const NO_GROUP = "none";
 
 /**
- * Where members of a Unix group use `pictl` without a login.
+ * The options of the socket through which members of a Unix group use `pictl` without a login.
  *
- * @param directory undefined where systemd has none for this process
- * @param groupsFile as group(5) has it
- * @returns undefined when that is off, or there is no such group
+ * @param directory the runtime directory; undefined outside systemd
+ * @param groupsFile in the format of group(5)
+ * @returns undefined if the socket is turned off, or the group does not exist
  */
 export function userSocketOf(
   { loginGroup }: { readonly loginGroup: string },
@@ -22,7 +22,7 @@ export function userSocketOf(
   groupsFile = "/etc/group",
 ): ApiOptions["userSocket"] {
   if (loginGroup === NO_GROUP || directory === undefined) return undefined;
-  // A container can be without.
+  // A container may have no such file.
   const groups = existsSync(groupsFile) ? readFileSync(groupsFile, "utf8").split("\n") : [];
   const groupId = groups.find((line) => line.startsWith(`${loginGroup}:`))?.split(":")[2];
   if (groupId !== undefined) {

@@ -7,15 +7,16 @@ export interface WitnessFacts {
   /** Peers that this one has a connection to. */
   readonly connected: readonly NodeId[];
   readonly stateOf: (node: NodeId) => MembershipState | undefined;
-  /** Where a member said that its API answers, when it was heard last. */
+  /** The API URLs that a member last announced. */
   readonly apiUrlsOf: (node: NodeId) => readonly string[];
   /** APIs of the peers that this one was told to join. */
   readonly joinOrigins: readonly string[];
 }
 
 /**
- * Pure: which members a peer asks whether it was revoked. In a large mesh it is connected to some members only: the others are in
- * reach as long as membership says that they live, unless no connection is left over which membership could know that.
+ * Selects the unreachable members that a peer asks whether it was revoked. In a large mesh it is connected to only some
+ * members. The rest count as reachable while membership reports them alive, unless the peer has no connection left
+ * through which that could be updated.
  */
 export function witnessesOf(facts: WitnessFacts): readonly Witness[] {
   const { apiUrlsOf, joinOrigins, members, self, stateOf } = facts;
@@ -25,7 +26,7 @@ export function witnessesOf(facts: WitnessFacts): readonly Witness[] {
     (node) => node !== self && !connected.has(node) && (isAlone || stateOf(node) !== "alive"),
   );
   const witnesses = lost.map((node) => ({ id: node, origins: apiUrlsOf(node) }));
-  // Their addresses may have changed while this node was off: it asks where it was told to look for them, too.
+  // Their addresses may have changed while this node was off, so it also tries the configured join addresses.
   if (!isAlone || lost.length === 0) return witnesses;
   return [...witnesses, ...joinOrigins.map((origin) => ({ id: origin, origins: [origin] }))];
 }

@@ -11,7 +11,7 @@ export function multiaddrOf(address: string, port: number): string {
   return `/ip${isIP(address) === 6 ? 6 : 4}/${address}/tcp/${port}`;
 }
 
-/** The port in a multiaddr over TCP; undefined when there is none. */
+/** The TCP port in a multiaddr; undefined if it has none. */
 export function tcpPortOf(multiaddr: string | undefined): number | undefined {
   const [, port] = /\/tcp\/(\d+)/.exec(multiaddr ?? "") ?? [];
   return port === undefined ? undefined : Number(port);
@@ -21,16 +21,14 @@ export function portOf(url: string): number {
   return Number(new URL(url).port);
 }
 
-/** Where a stage listens, once it is started. */
+/** The ports that a started stage listens on. */
 export function portsOf(api: Pick<Stage, "url">, network: Network, config: Pick<Config, "meshPort">): Ports {
   return { port: portOf(api.url()), meshPort: tcpPortOf(network.status().addresses[0]) ?? config.meshPort };
 }
 
 /**
- * Pure: where people find a peer's API, from where other peers find it. This machine itself is served plain HTTP, as
- * there is nobody in between.
- *
- * @param multiaddrs at which the peer can be reached
+ * Derives the URLs of a peer's API from its multiaddrs. Loopback URLs use plain HTTP, because that traffic never leaves
+ * the machine.
  */
 export function apiUrlsOf(multiaddrs: readonly string[], port: number): readonly string[] {
   const hosts = multiaddrs.flatMap((address) => /^\/ip[46]\/([^/]+)(?:\/|$)/.exec(address)?.[1] ?? []);
@@ -41,7 +39,7 @@ export function apiUrlsOf(multiaddrs: readonly string[], port: number): readonly
   return [...new Set(urls)];
 }
 
-/** Pure: ports of a peer that others use, and who may, as its firewall opens them. */
+/** The ports that the firewall must open for this peer, and for whom. */
 export function portsForOthers(
   { allowFrom, listen, mdns }: Pick<Config, "allowFrom" | "listen" | "mdns">,
   { meshPort, port }: Ports,
@@ -50,24 +48,25 @@ export function portsForOthers(
   return { page: listen.every(isLoopback) ? null : { port, from }, meshPort, mdns };
 }
 
-/** Pure: of the network adapters of this machine, without those that a program has made up, as for containers. */
+/**
+ * The MAC addresses of the physical network adapters, without locally administered ones such as those of containers.
+ */
 export function macAddressesOf(interfaces: NodeJS.Dict<NetworkInterfaceInfo[]>): readonly string[] {
   const infos = Object.values(interfaces).flatMap((each) => each ?? []);
-  // The second bit says so (IEEE 802).
+  // The second-lowest bit of the first byte marks a locally administered address (IEEE 802).
   const isOfAdapter = ({ internal, mac }: NetworkInterfaceInfo) =>
     !internal && mac !== "00:00:00:00:00:00" && (Number.parseInt(mac.slice(0, 2), 16) & 2) === 0;
   return [...new Set(infos.filter(isOfAdapter).map(({ mac }) => mac))];
 }
 
 /**
- * Pure: where a node that carries a join token knocks: at the APIs of the peers that it was told to connect to. They
- * listen for peers where it was told, and for people at the port that this peer is given as well, as on every Pi
- * that is set up alike.
+ * The APIs to which a node with a join token sends its join request: those of the peers in `join`. They are assumed to
+ * use the same API port as this peer, as Pis that are set up alike do.
  *
- * @param join as the option: multiaddrs, hosts, or hosts with the mesh port
- * @param port of this peer's own API; 0, which takes any, says nothing of others'
- * @returns origins, as `https://192.168.1.20:8080`
- * @throws MeshError INVALID_ARGUMENT when one of `join` is no address
+ * @param join the `join` option: multiaddrs, hosts, or hosts with the mesh port
+ * @param port this peer's API port; 0 (any free port) says nothing about the others' ports
+ * @returns origins such as `https://192.168.1.20:8080`
+ * @throws MeshError INVALID_ARGUMENT when an entry of `join` is not an address
  */
 export function knockOriginsOf(join: readonly string[], port: number): readonly string[] {
   if (port === 0) return [];
@@ -80,11 +79,11 @@ function urlHostOf(text: string): string {
 }
 
 /**
- * Where a peer could be reached at an address that a person gave.
+ * Resolves an address that a user typed to the multiaddrs at which a peer might listen.
  *
- * @param address a multiaddr, host name or IP address, with or without port
- * @returns multiaddrs; none when the name is not known
- * @throws MeshError INVALID_ARGUMENT when it is no address
+ * @param address a multiaddr, host name or IP address, with or without a port
+ * @returns an empty list if the name does not resolve
+ * @throws MeshError INVALID_ARGUMENT when it is not an address
  */
 export async function resolveAddress(address: string): Promise<readonly string[]> {
   const target = parseJoinTarget(address);
@@ -92,7 +91,7 @@ export async function resolveAddress(address: string): Promise<readonly string[]
   try {
     return addressesOf(target, await lookUpHost(target.host));
   } catch (error) {
-    // A machine can be registered before its name is known.
+    // A machine can be registered before its name resolves.
     if (errorCode(error) !== undefined) return [];
     throw error;
   }

@@ -2,7 +2,7 @@ import type { ApiOptions } from "@pi-controller/http";
 import type { Config } from "../config/config.ts";
 import { apiHosts } from "./reachable-names.ts";
 
-/** How a peer serves people and programs, in either part of its life. */
+/** The HTTP server's options, which are the same for both stages. */
 export function apiOptions(
   config: Config,
   { version, hostNames }: { readonly version: string; readonly hostNames: () => readonly string[] },

@@ -3,10 +3,10 @@ import { request as askSecurely } from "node:https";
 
 const ANSWERS_WITHIN_MS = 5_000;
 
-/** Asks an API of this machine whether it is ready, as a load balancer does. @param url of it */
+/** Probes the readiness of an API on this machine, as a load balancer would. */
 export function isReady(url: string): Promise<boolean> {
   const { hostname, port, protocol } = new URL(url);
-  // Its own certificate may be one that nothing here knows the root of.
+  // The certificate may come from a root that this process does not trust.
   const options = {
     host: hostname.replace(/^\[|\]$/g, ""),
     port,

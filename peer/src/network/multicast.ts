@@ -3,9 +3,7 @@ import { isLoopback, lastingInterfaces } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
 import type { Component } from "../context.ts";
 
-/**
- * Multicast DNS as the peer is to speak it: not at all, or only within this machine when nobody else could connect.
- */
+/** Creates the mDNS service, limited to loopback if the peer listens only there. Undefined if mDNS is turned off. */
 export function createMulticast(
   { mdns: isWanted, listen }: Pick<Config, "mdns" | "listen">,
   component: Component,

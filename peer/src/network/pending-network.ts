@@ -8,7 +8,7 @@ type Components = ReturnType<Component>;
 const MAX_CONNECTIONS = 2;
 const LOOK_TIMEOUT_MS = 3_000;
 
-/** A network that listens nowhere and speaks to peers that belong to no mesh, under an identity of its own. */
+/** Opens a dial-only network with a temporary identity, for talking to unclaimed peers. */
 export async function openPendingNetwork(components: Components): Promise<Network> {
   const { network } = libp2pRequests(
     {
@@ -23,7 +23,7 @@ export async function openPendingNetwork(components: Components): Promise<Networ
   return network;
 }
 
-/** Whether a peer answers at an address that belongs to no mesh. */
+/** Whether an unclaimed peer answers at the address. */
 export async function isPendingAt(address: string, components: Components): Promise<boolean> {
   const addresses = await resolveAddress(address);
   if (addresses.length === 0) return false;

@@ -4,12 +4,12 @@ import type { MachineNames } from "@pi-controller/hardware/names";
 import { isLoopback, urlHost } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
 
-/** Where the peer listens, and what its operator calls it. */
+/** The settings that determine a peer's addresses and host names. */
 export type ReachableConfig = Pick<Config, "listen" | "hostName" | "allowFrom">;
 
 /**
- * The addresses to listen on for peers: all of one family stands for all of the other, too, unless that is named itself.
- * Not where IPv6 is off.
+ * The addresses on which to listen for peers. A wildcard of one IP family implies that of the other, unless the other
+ * family is listed explicitly or IPv6 is disabled.
  */
 export function meshHosts({ listen }: Pick<Config, "listen">, hasIpv6 = isIpv6On()): readonly string[] {
   if (listen.includes("0.0.0.0") && !listen.some(isIPv6)) return hasIpv6 ? [...listen, "::"] : listen;
@@ -17,8 +17,8 @@ export function meshHosts({ listen }: Pick<Config, "listen">, hasIpv6 = isIpv6On
 }
 
 /**
- * Those of the API: the same, but not where only networks of IPv4 are let in: browsers try IPv6 first, and would be
- * turned away.
+ * The addresses on which the API listens. Like `meshHosts`, but IPv6 is not implied if only IPv4 networks are allowed:
+ * browsers try IPv6 first, and would be rejected.
  */
 export function apiHosts(
   { listen, allowFrom }: Pick<Config, "listen" | "allowFrom">,
@@ -32,16 +32,16 @@ function isIpv6On(): boolean {
   return Object.values(networkInterfaces()).some((infos) => infos?.some(({ address }) => isIPv6(address)));
 }
 
-/** By what other machines reach a peer, the best first. */
+/** The names and addresses under which other machines reach a peer, best first. */
 export interface ReachableNames {
   readonly dnsNames: readonly string[];
-  /** None that is loopback, link-local, or global of IPv6. */
+  /** Excludes loopback, link-local and global IPv6 addresses. */
   readonly ipAddresses: readonly string[];
 }
 
 /**
- * Pure: all names and addresses by which other machines may reach this peer: what certificates and the check of the
- * `Host` header go by. Only the configured names when it is there for its own machine alone.
+ * All names and addresses under which other machines may reach this peer, for certificates and the check of the `Host`
+ * header. Only the configured names if the peer listens on loopback alone.
  */
 export function reachableNames(config: ReachableConfig, machine: MachineNames): ReachableNames {
   const { listen, hostName } = config;
@@ -49,7 +49,7 @@ export function reachableNames(config: ReachableConfig, machine: MachineNames): 
   const ipAddresses = [...machine.addresses, ...machine.innerAddresses];
   return {
     dnsNames: [...new Set([...hostName, ...ownNames])],
-    // Those of IPv6 that are good on the internet change every day in many homes, and are certified to nobody.
+    // Global IPv6 addresses change daily in many homes, so they are left out of certificates.
     ipAddresses: ipAddresses.filter(
       (address) => listensOn(config, address) && (!isIPv6(address) || /^f[cd]/i.test(address)),
     ),
@@ -57,8 +57,8 @@ export function reachableNames(config: ReachableConfig, machine: MachineNames): 
 }
 
 /**
- * Pure: where another machine opens the page of this peer, the best first: names stay when addresses change. Those that
- * nobody may answer for are left out. Empty when the peer is there for this machine alone.
+ * The URLs at which other machines open this peer's web UI. Names come first, because they outlast addresses; names
+ * that may not resolve are left out. Empty if the peer listens on loopback alone.
  */
 export function pageUrls(
   config: ReachableConfig & Pick<Config, "port">,
@@ -72,11 +72,11 @@ export function pageUrls(
   );
 }
 
-/** Pure: whether the API answers at an address of this machine. */
+/** Whether the API listens on this address of the machine. */
 export function listensOn(config: Pick<Config, "listen" | "allowFrom">, address: string): boolean {
-  // Where there is an address of IPv6, there is IPv6. This is asked with every request: no look at the interfaces.
+  // This runs for every request, so it does not query the interfaces: an IPv6 address proves that IPv6 is enabled.
   const listen = apiHosts(config, true);
-  // The wildcard of IPv6 alone takes IPv4, too.
+  // The IPv6 wildcard accepts IPv4 connections, too.
   const takesAll = listen.includes("::") || (!isIPv6(address) && listen.includes("0.0.0.0"));
   return takesAll || listen.includes(address);
 }

@@ -16,10 +16,10 @@ import { type PeerStatus, statusText } from "./status-text.ts";
 
 const UNIT = "pi-controller.service";
 const ANSWER_WITHIN_MS = 5_000;
-/** Of systemctl(1) and of init scripts: the program does not run. */
+/** The exit code for "not running" in systemctl(1) and init scripts. */
 const EXIT_NOT_RUNNING = 3;
 
-/** Prints how the peer of this machine is. @returns the exit code */
+/** Prints the status of this machine's peer. @returns the exit code */
 export async function printStatus(config: Config): Promise<number> {
   const status = await findStatus(config);
   process.stdout.write(statusText(status));
@@ -53,7 +53,7 @@ function ownHost({ listen: [address = ""] }: Config): string {
   return address === "0.0.0.0" || address === "::" ? "127.0.0.1" : address;
 }
 
-/** What a browser shows of the certificate that it is served: SHA-256. */
+/** The SHA-256 fingerprint of the served certificate, as browsers show it. */
 function certificateFingerprint(config: Config): Promise<string | undefined> {
   return new Promise((resolve) => {
     const socket = connect({ host: ownHost(config), port: config.port, rejectUnauthorized: false }, () => {
@@ -65,7 +65,7 @@ function certificateFingerprint(config: Config): Promise<string | undefined> {
   });
 }
 
-/** Asks the peer without a login. @returns undefined when nobody answers as a peer does */
+/** Queries the peer without a login. @returns undefined if there is no valid answer */
 async function ask<Answer>(
   config: Config,
   path: string,
@@ -76,7 +76,7 @@ async function ask<Answer>(
     const answer = await fetch(url, { signal: AbortSignal.timeout(ANSWER_WITHIN_MS) });
     return schema.safeParse(await answer.json()).data;
   } catch {
-    // Nobody listens, or somebody else does: what systemd knows says more.
+    // Nothing listens, or another program does; systemd's state will say more.
     return undefined;
   }
 }
@@ -96,12 +96,12 @@ async function stateOfUnit(): Promise<string | undefined> {
   return /ActiveState=(\S+)/.exec(shown)?.[1];
 }
 
-/** What the log says last that went wrong; undefined when this user may not read it. */
+/** The last error in the peer's log; undefined if this user may not read the log. */
 async function lastError(): Promise<string | undefined> {
   const log = await output("journalctl", ["--unit", UNIT, "--output=cat", "--lines=50", "--quiet"]);
   const lines = log.trim().split("\n");
   const errorAt = lines.findLastIndex((line) => line.includes('"level":"error"'));
-  // Wrong settings are told before there is a log, a line each.
+  // Invalid settings are reported before the log exists, one per line.
   const refusalAt = lines.findLastIndex((line) => line.startsWith("The configuration is not valid"));
   if (refusalAt > errorAt) {
     const rest = lines.slice(refusalAt + 1);
@@ -112,7 +112,7 @@ async function lastError(): Promise<string | undefined> {
   return message === undefined ? undefined : (JSON.parse(message) as string);
 }
 
-/** What a program prints; nothing when it is not there or fails. */
+/** A program's output; empty if it is missing or fails. */
 function output(program: string, args: readonly string[]): Promise<string> {
   return new Promise((resolve) => {
     execFile(program, args, { timeout: ANSWER_WITHIN_MS }, (_error, stdout) => resolve(stdout));

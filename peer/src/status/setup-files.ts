@@ -2,28 +2,28 @@ import { chmod, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Logger, type Service, type Unsubscribe } from "@pi-controller/runtime";
 
-/** Below /run, where systemd has a directory for the peer. Gone when it does not run. */
+/** The peer's runtime directory, which systemd removes when the peer stops. */
 export const RUNTIME_DIRECTORY = "/run/pi-controller";
 /** For `pi-controller status`: root and members of the group may read it. */
 export const SETUP_CODE_FILE = "setup-code";
-/** The package has the console and the login message show this file as long as it is there. */
+/** While this file exists, the Debian package shows it on the console and in the login message. */
 const NOTICE_FILE = "notice";
 
 export interface SetupFilesComponents {
   readonly logger: Logger;
-  /** Called when this machine's addresses change. @returns what ends that */
+  /** Subscribes to changes of this machine's addresses. @returns a function that unsubscribes */
   readonly observeAddresses: (listener: () => void) => () => void;
 }
 
 export interface SetupFilesOptions {
   readonly directory: string;
-  /** As `XXXXX-XXXXX-XXXXX-XXXXX`. */
+  /** Formatted as `XXXXX-XXXXX-XXXXX-XXXXX`. */
   readonly setupCode: string;
-  /** Where another machine opens the set-up page, the best first. */
+  /** The set-up page's URLs for other machines, best first. */
   readonly urls: () => readonly string[];
 }
 
-/** Tells anyone at the machine, with or without a login, how to set the node up while it waits for that. */
+/** Creates the service that shows set-up instructions to anyone at an unclaimed machine, logged in or not. */
 export function setupFiles(
   { logger, observeAddresses }: SetupFilesComponents,
   { directory, setupCode, urls }: SetupFilesOptions,
@@ -33,7 +33,7 @@ export function setupFiles(
     try {
       const path = join(directory, name);
       await writeFile(path, text, { mode: 0o600 });
-      // For the group, whatever the service's umask is.
+      // Readable by the group, whatever the service's umask is.
       await chmod(path, 0o640);
     } catch (error) {
       logger.warn({ name, error }, "Cannot show the set-up instructions on the console");
@@ -54,7 +54,7 @@ export function setupFiles(
   };
 }
 
-/** A few lines for a console; nothing in them is a backslash, which agetty would interpret. */
+/** The text for the console. It must contain no backslash, which agetty would interpret. */
 function noticeOf(setupCode: string, urls: readonly string[]): string {
   const [first = "no network yet", ...others] = urls;
   const lines = [

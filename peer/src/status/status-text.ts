@@ -1,24 +1,24 @@
 import { type Health, type SessionStatus, storageAdvice } from "@pi-controller/schema";
 
-/** What could be found out about the peer of this machine. */
+/** The facts that `pi-controller status` shows. */
 export interface PeerStatus {
   readonly version: string;
-  /** Where another machine opens its page, the best first. */
+  /** The web UI's URLs for other machines, best first. */
   readonly urls: readonly string[];
-  /** What the running peer says of itself; undefined when it does not answer. */
+  /** The running peer's own status; undefined if it does not answer. */
   readonly session: SessionStatus | undefined;
   readonly health: Health | undefined;
-  /** SHA-256 of what the page is served with, as browsers show it. */
+  /** The SHA-256 fingerprint of the served certificate, as browsers show it. */
   readonly certificateFingerprint: string | undefined;
-  /** Of a peer that waits to be set up; null when this user may not know it. */
+  /** The code of an unclaimed peer; null if this user may not read it. */
   readonly setupCode: string | null | undefined;
-  /** Of systemd's unit, as `active`, `activating`, `failed`, `inactive`; undefined when there is none. */
+  /** The systemd unit's state, such as `active` or `failed`; undefined if there is no unit. */
   readonly unitState: string | undefined;
   /** The last error that the peer logged, when it does not run. */
   readonly lastError: string | undefined;
 }
 
-/** Pure: the answer of `pi-controller status`, for people. */
+/** Formats the output of `pi-controller status`. */
 export function statusText(status: PeerStatus): string {
   const { session, urls } = status;
   if (session === undefined) return `${notRunning(status).join("\n")}\n`;

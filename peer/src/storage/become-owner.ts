@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { statSync } from "node:fs";
 
 /**
- * For root, who has a peer leave or recover that runs as a user of its own: what is written meanwhile has to be that
- * user's, or the peer could not start again.
+ * Switches from root to the user who owns the data directory. When root makes a peer leave or recover, the files that
+ * it writes must belong to the peer's user, or the peer could not start again.
  */
 export function becomeOwnerOf(dataDirectory: string): void {
   const owner = statSync(dataDirectory, { throwIfNoEntry: false });
@@ -13,7 +13,10 @@ export function becomeOwnerOf(dataDirectory: string): void {
   process.setuid?.(owner.uid);
 }
 
-/** All groups of a user, by number. One without an account, as of a container or another machine's disk, has one. */
+/**
+ * The ids of a user's groups. A user without an account, as in a container or on another machine's disk, has only
+ * `gid`.
+ */
 export function groupsOf({ uid, gid }: { readonly uid: number; readonly gid: number }): readonly number[] {
   try {
     const groups = execFileSync("id", ["--groups", String(uid)], { encoding: "utf8", stdio: "pipe" });

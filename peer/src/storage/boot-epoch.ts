@@ -5,11 +5,10 @@ import { ifThere, writePrivateFile } from "@pi-controller/runtime";
 import { BOOT_EPOCH, DOCUMENTS } from "./data-directory.ts";
 
 /**
- * Counts the starts of a peer in its data directory, so that others can tell this life from the one before. Where the
- * counter was lost it goes on from the seconds since 1970, which no peer has counted to: others take no notice of one
- * that is younger than it was.
+ * Increments the counter of this peer's starts, by which others tell one run from the previous one. They ignore an
+ * epoch that goes backwards, so a lost counter restarts from the Unix time in seconds, which no peer has counted up to.
  *
- * @param nowMs since 1970
+ * @param nowMs Unix time in ms
  * @returns 1 at the first start
  */
 export async function nextBootEpoch(dataDirectory: string, nowMs: number): Promise<number> {

@@ -9,43 +9,43 @@ import { IDENTITY } from "./data-place.ts";
 /** How often this peer has started. */
 export const BOOT_EPOCH = "boot-epoch";
 export const DOCUMENTS = "documents";
-/** Which mesh this node belongs to: it belongs to none where that is not there. */
+/** The trust database. Without it, the node belongs to no mesh. */
 export const TRUST = "trust.db";
-/** Of the certificates of this node's page. */
+/** The key that signs the certificates of this node's web UI. */
 export const AUTHORITY_KEY = "node-authority.key";
-/** Of the page's certificate, with its key. */
+/** The web UI's certificate and its key. */
 const LEAF = "tls-leaf.pem";
 /** Files with private keys. */
 export const KEY_FILES = [IDENTITY, AUTHORITY_KEY, LEAF];
-/** How far this node had come as a writer of documents. */
+/** This node's write counters for the documents. */
 export const DOCUMENT_CLOCKS = "document-clocks";
-/** Until when the leases of this node's pins were renewed. */
+/** The expiry times of the leases on this node's pins. */
 export const GPIO_LEASES = "gpio-leases";
-/** That another machine has this node's identity, too. */
+/** Exists while another machine has this node's identity. */
 export const IDENTITY_CONTEST = "identity-contest";
 /** Large files, each under its hash. */
 export const FILES = "files";
-/** What is left to be taken over of the backup that this node was set up from. */
+/** What remains to be applied from the backup that this node was restored from. */
 export const RESTORED = "restored.json";
-/** What this node needs to write to the places that it copies backups to, sealed. */
+/** The credentials of this node's backup targets, encrypted. */
 export const TARGETS = "backup-targets";
-/** The backup schedule that this node has accepted, sealed. */
+/** The backup schedule that this node has accepted, encrypted. */
 export const SCHEDULE = "backup-schedule";
-/** Keys of backups of clusters that this node is restoring, sealed. */
+/** The keys of the cluster backups that this node is restoring, encrypted. */
 export const CLUSTER_KEYS = "cluster-keys";
-/** What is in such backups, while it is looked at or on its way to K3s. */
+/** The contents of a cluster backup, while it is inspected or handed to K3s. */
 export const CLUSTER_DATA = "cluster-data";
-/** What users have decided for the whole mesh, as far as this node has found it signed. */
+/** Digests of mesh-wide decisions whose signatures this node has verified. */
 export const ACCEPTED = "accepted-signatures";
-/** Data of a peer that a backup is tried in. */
+/** The data directory of the temporary peer that test-restores a backup. */
 export const TRIAL = "backup-trial";
-/** Where people put files by hand; what is in it is theirs. */
+/** Files that users put there by hand. The peer does not own them. */
 export const IMPORT = "import";
 
-/** For a package of this node's own program, while other machines are given it. */
+/** A package of this node's own program, while other machines download it. */
 export const PACKING = "packing";
 
-/** All that a peer keeps of its mesh and of itself. What is not in here stays: the directory may hold other things. */
+/** Every file that a peer owns. Other files in the data directory are never touched. */
 export const KEPT = [
   IDENTITY,
   BOOT_EPOCH,
@@ -70,12 +70,12 @@ export const KEPT = [
   TRIAL,
 ];
 /**
- * What may follow such a name: of what is being written, by number or not, when a power cut comes in between; of what
- * was damaged and set aside; and of a database's companions.
+ * Suffixes that those names can have: temporary files left by a power cut, numbered or not; damaged files that were set
+ * aside; and a database's journal files.
  */
 const APPENDED =
   /^(\.new|\.[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\.damaged-[0-9TZ-]+)?(-wal|-shm|-journal)?$/;
-/** Stands there while a peer that has left still has to forget: a power cut does not make it remember. */
+/** Exists from leaving the mesh until the data is wiped, so that a power cut cannot undo the leave. */
 const FORGETTING = "forgetting";
 
 /** @throws MeshError FAILED_PRECONDITION */
@@ -89,7 +89,7 @@ export async function makeDataDirectory(directory: string): Promise<void> {
   }
 }
 
-/** Writes down that this peer is to forget its mesh; `forgetMesh` does it when nothing is open any more. */
+/** Records that this peer's data must be wiped. `forgetMesh` does that once all files are closed. */
 export async function markForgetting(directory: string): Promise<void> {
   await using file = await open(join(directory, FORGETTING), "w", 0o600);
   await file.sync();
@@ -99,7 +99,7 @@ export function isForgetting(directory: string): boolean {
   return existsSync(join(directory, FORGETTING));
 }
 
-/** Overwrites and removes all that a peer knows of its mesh, and its identity. Nothing of it may be open. */
+/** Overwrites and removes a peer's identity and all its data about the mesh. None of the files may be open. */
 export async function forgetMesh(directory: string): Promise<void> {
   const names = (await readdir(directory)).filter(isKept);
   await wipeMoved(names.map((name) => join(directory, name)));
@@ -107,23 +107,23 @@ export async function forgetMesh(directory: string): Promise<void> {
   await rm(join(directory, FORGETTING), { force: true });
 }
 
-/** Overwrites and removes what people have moved to another disk, with a link left in its place. */
+/** Overwrites and removes files that a user moved to another disk and replaced with a symbolic link. */
 async function wipeMoved(paths: readonly string[]): Promise<void> {
   for (const path of paths) {
     const isLink = (await lstat(path)).isSymbolicLink();
-    // What was damaged may lead anywhere.
+    // A damaged link could point anywhere.
     if (!isLink || path.includes(".damaged-")) continue;
     const target = await realpath(path).catch(() => undefined);
     if (target === undefined) continue;
     await wipePaths([target]).catch((error: unknown) => {
-      // Emptied, but not removed: the folder that it is in belongs to somebody else.
+      // The contents are wiped, but the parent directory may belong to another user.
       const code = errorCode(error);
       if (code !== "EACCES" && code !== "EPERM") throw error;
     });
   }
 }
 
-/** Whether a name in the data directory is of what a peer keeps. */
+/** Whether the peer owns this entry of the data directory. */
 export function isKept(name: string): boolean {
   return KEPT.some((kept) => name.startsWith(kept) && APPENDED.test(name.slice(kept.length)));
 }

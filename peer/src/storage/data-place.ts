@@ -4,11 +4,11 @@ import { join } from "node:path";
 export const IDENTITY = "identity.key";
 
 /**
- * Which of two directories has this node's data: one setting has meant another place in the first release. A node that took
- * an empty one after an update would not belong to its mesh any more.
+ * Picks the directory that has this node's data. One setting pointed to a different directory in the first release, and
+ * a node that started from an empty one after an upgrade would lose its membership.
  *
- * @param place what the setting means now
- * @param before what it meant then
+ * @param place the directory that the setting means now
+ * @param before the directory that it meant then
  */
 export function placeOfData(place: string, before: string): string {
   const isThere = (directory: string) => existsSync(join(directory, IDENTITY));

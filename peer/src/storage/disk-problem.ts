@@ -2,24 +2,23 @@ import { readFile, realpath, statfs } from "node:fs/promises";
 import type { Store } from "@pi-controller/document";
 import { MeshError, type StorageProblem, storageAdvice } from "@pi-controller/schema";
 
-/** What a start needs: a log and a table of LevelDB, and logs of four databases. */
+/** The space that a start needs: LevelDB's log and one table, and the logs of four databases. */
 const NEEDED_BYTES = 4 * 2 ** 20;
 
 /**
- * Why nothing can be written to the disk of a directory; undefined when something can. Looks only, so that anybody may
- * ask, as often as they like.
+ * Why the disk that holds a directory cannot be written; undefined if it can. Writes nothing, so it is safe to poll.
  */
 export async function diskProblem(directory: string): Promise<"full" | "read-only" | undefined> {
   const path = await realpath(directory);
   const mounts = await readFile("/proc/self/mountinfo", "utf8").catch(() => "");
   if (isReadOnly(mounts, path)) return "read-only";
   const { bavail, bfree, bsize } = await statfs(path);
-  // Some of a disk is kept for root.
+  // Part of a file system is reserved for root.
   const freeBlocks = process.getuid?.() === 0 ? bfree : bavail;
   return freeBlocks * bsize < NEEDED_BYTES ? "full" : undefined;
 }
 
-/** The answer to each request that would have to be stored. */
+/** The error for every request that would have to be stored. */
 export function diskError(problem: StorageProblem, directory: string): MeshError {
   const { is, remedy } = storageAdvice[problem];
   const code = problem === "full" ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";
@@ -37,7 +36,7 @@ export function isReadOnly(mounts: string, path: string): boolean {
       String.fromCharCode(Number.parseInt(octal, 8)),
     );
     const holds = at === "/" || path === at || path.startsWith(`${at}/`);
-    // Of two mounts at one place the later one is seen.
+    // A later mount hides an earlier one at the same path.
     if (at === "" || !holds || at.length < longest.length) continue;
     longest = at;
     readOnly = [fields[5], ofDisk.split(" ")[2]].some((options = "") => options.split(",").includes("ro"));
@@ -45,7 +44,7 @@ export function isReadOnly(mounts: string, path: string): boolean {
   return readOnly;
 }
 
-/** The same store, except that it refuses writes where there is a reason to. */
+/** Wraps a store so that every write fails with `reason`, if one is given. */
 export function refusingWrites(store: Store, reason: MeshError | undefined): Store {
   if (reason === undefined) return store;
   return {

@@ -11,11 +11,12 @@ import { memoryDirectory } from "./memory-directory.ts";
 const LOOK_EVERY_MS = 5_000;
 
 /**
- * A member that starts although its disk cannot be written: on a copy of its data in memory. It looks after its pins, is
- * seen by others, and refuses whatever would have to last. Ends when the disk can be written again.
+ * Creates a member that runs from a copy of its data in memory, because its disk cannot be written. It controls its
+ * pins and is visible to others, but refuses changes that would have to be stored. The stage ends when the disk is
+ * writable again.
  *
- * @param problem of the disk
- * @throws MeshError that says what is wrong with the disk, for a node that belongs to no mesh: it has no pins to look after, and could not become a member
+ * @throws MeshError that describes the disk's problem, if the node is unclaimed: it has no pins to control, and could
+ *   not store an enrolment
  */
 export async function createDisklessMember(
   config: Config,

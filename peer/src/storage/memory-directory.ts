@@ -5,19 +5,19 @@ import { join, resolve } from "node:path";
 import { errorCode } from "@pi-controller/runtime";
 import { BOOT_EPOCH, FILES, isKept } from "./data-directory.ts";
 
-/** A file system in memory that each Linux has. */
+/** An in-memory file system that every Linux has. */
 const MEMORY = "/dev/shm";
 
 /** A data directory in memory, for as long as the disk cannot be written. */
 export interface MemoryDirectory {
   readonly path: string;
-  /** Removes it; what later starts must know of this one goes to the disk, if that can be written. */
+  /** Removes the copy, after saving what later starts need to the disk, if that is writable. */
   close(): Promise<void>;
 }
 
 /**
- * Copies what a peer keeps into memory, so that it can start where the disk cannot be written. Large files, and what is
- * not the peer's, are seen where they are.
+ * Copies a peer's data into memory, so that it can start on an unwritable disk. Large files, and files that the peer
+ * does not own, are linked instead.
  *
  * @param directory the data directory on the disk
  */
@@ -27,7 +27,7 @@ export async function memoryDirectory(directory: string): Promise<MemoryDirector
   await rm(path, { recursive: true, force: true });
   await mkdir(path, { mode: 0o700 });
   for (const name of await readdir(source)) {
-    // Without it the start gets a number that is above those of all starts that are on the disk.
+    // Without this file, the run gets a boot epoch above every one that is on the disk.
     if (name === BOOT_EPOCH) continue;
     const isCopied = isKept(name) && name !== FILES && !name.includes(".damaged-");
     if (isCopied) await cp(join(source, name), join(path, name), { recursive: true, dereference: true });
@@ -42,7 +42,7 @@ export async function memoryDirectory(directory: string): Promise<MemoryDirector
   };
 }
 
-/** Removes the copies of a data directory that killed peers have left: there are keys in them. */
+/** Removes the copies that killed peers left behind, because they contain private keys. */
 export async function removeLeftCopies(directory: string): Promise<void> {
   const prefix = prefixOf(resolve(directory));
   const names = existsSync(MEMORY) ? await readdir(MEMORY) : [];

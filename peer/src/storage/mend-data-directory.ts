@@ -23,7 +23,7 @@ import {
 } from "./data-directory.ts";
 import { IDENTITY } from "./data-place.ts";
 
-/** What a peer does without, and what that means for people. */
+/** Files that a peer can do without, and what their loss means for users. */
 const REPLACED: Readonly<Record<string, string>> = {
   [BOOT_EPOCH]: "starts are counted on from a higher number",
   [DOCUMENT_CLOCKS]: "what this node wrote last is compared with what other nodes have",
@@ -43,25 +43,25 @@ const REPLACED: Readonly<Record<string, string>> = {
   [ACCEPTED]: "users' signatures are checked again",
 };
 const DIRECTORIES: ReadonlySet<string> = new Set([DOCUMENTS, FILES]);
-/** Of LevelDB, among the documents. */
+/** LevelDB's subdirectory in the documents' directory. */
 const LEVEL = "level";
-/** Of a database of SQLite (sqlite.org/tempfiles.html). */
+/** The suffixes of an SQLite database's journal files (sqlite.org/tempfiles.html). */
 const COMPANIONS = ["-wal", "-shm", "-journal"];
 
 export interface MendOptions {
-  /** Whether to give up what only other nodes, or an admin, can give back. */
+  /** Whether to discard data that only other nodes or an admin can restore. */
   readonly recover: boolean;
   readonly nowMs: number;
-  /** How the private keys stand in their files. @throws MeshError DATA_LOSS for keys that do not open on this machine */
+  /** Loads the cipher of the private key files. @throws MeshError DATA_LOSS if this machine cannot decrypt them */
   readonly openKeys: () => Promise<KeyCipher>;
 }
 
 /**
- * Looks through what a peer keeps, as a power cut or a dying card may leave it. What it can do without is set aside, with
- * a warning. The rest stays until somebody says `recover`: then a node without its identity or its mesh waits to be
- * admitted again.
+ * Checks a peer's files for damage from a power cut or a failing card. Files that it can do without are set aside with
+ * a warning. Other damage stops the start unless `recover` is set; then a node that has lost its identity or its trust
+ * database becomes unclaimed.
  *
- * @returns what `openKeys` does, in the end
+ * @returns the final result of `openKeys`
  * @throws MeshError DATA_LOSS that says what is damaged and what `--recover` will do
  */
 export async function mendDataDirectory(
@@ -71,7 +71,7 @@ export async function mendDataDirectory(
 ): Promise<KeyCipher> {
   const suffix = `.damaged-${new Date(nowMs).toISOString().replaceAll(/[:.]/g, "-")}`;
   const setAside = async (name: string) => {
-    // The last one alone is kept: a failing card is not filled with them.
+    // Only the latest damaged copy is kept, so that they do not fill a failing card.
     for (const old of await readdir(directory)) {
       if (old.startsWith(`${name}.damaged-`)) await rm(join(directory, old), { recursive: true });
     }
@@ -85,7 +85,7 @@ export async function mendDataDirectory(
       const remedy = `${otherwise} start once with --recover: this node then waits to be admitted again`;
       throw new MeshError("DATA_LOSS", `${lost}. ${remedy}`);
     }
-    // It comes back as a new node: a mesh admits nobody twice, and a new identity can open nothing of this.
+    // It returns as a new node: a mesh never admits an identity twice, and a new one cannot decrypt the old data.
     for (const name of KEPT) await setAside(name);
     logger.warn(
       {},
@@ -120,7 +120,7 @@ export async function mendDataDirectory(
   return lost === undefined ? keys : beginAnew(lost);
 }
 
-/** @throws MeshError DATA_LOSS when a part of what is known of the mesh cannot be read */
+/** @throws MeshError DATA_LOSS when part of the trust database cannot be read */
 function readAll(directory: string): void {
   const store = TrustStore.open(directory);
   try {
@@ -132,7 +132,7 @@ function readAll(directory: string): void {
   }
 }
 
-/** Why a node cannot be who it was, or does not know its mesh any more: a sentence without its full stop. */
+/** Why the node's identity or membership is lost, as a sentence without a full stop. */
 async function membershipProblem(directory: string, keys: KeyCipher): Promise<string | undefined> {
   const isThere = async (name: string) => (await kindOf(join(directory, name))) !== undefined;
   const identity = await problemOf(directory, IDENTITY, keys);
@@ -156,8 +156,8 @@ async function membershipProblem(directory: string, keys: KeyCipher): Promise<st
 }
 
 /**
- * What is wrong with something kept before anybody looks at what it says: it is no file, or cannot be read. Undefined where
- * nothing is, or nothing is there. What SQLite keeps beside a database is a part of it.
+ * Checks that an entry has the right type and is readable, without validating its contents. An SQLite database is
+ * checked together with its journal files. Undefined if the entry is fine or does not exist.
  */
 async function problemOf(directory: string, name: string, keys: KeyCipher): Promise<string | undefined> {
   const names = name.endsWith(".db") ? [name, ...COMPANIONS.map((suffix) => name + suffix)] : [name];
@@ -201,7 +201,7 @@ async function problemOfPath(path: string, expected: "file" | "directory"): Prom
     await file.read(Buffer.alloc(1), 0, 1, 0);
     return undefined;
   } catch (error) {
-    // Not damaged: it belongs to somebody else, and opening it ends with an error that says what to do.
+    // A file of another user is not damaged; opening it later fails with an error that says what to do.
     const code = errorCode(error);
     if (code === "EACCES" || code === "EPERM") return undefined;
     return errorMessage(error);
@@ -210,7 +210,7 @@ async function problemOfPath(path: string, expected: "file" | "directory"): Prom
 
 type Kind = "file" | "directory" | "device" | "broken link";
 
-/** Links are followed: people move what is large, or written often, to another disk. */
+/** Follows symbolic links, because users move large or busy files to another disk. */
 async function kindOf(path: string): Promise<Kind | undefined> {
   try {
     const found = await stat(path);
@@ -234,7 +234,7 @@ async function problemOfJson(path: string): Promise<string | undefined> {
 
 async function problemOfKey(path: string, keys: KeyCipher): Promise<string | undefined> {
   const text = await readFile(path, "utf8").catch(() => undefined);
-  // Not there, or somebody else's.
+  // Missing, or owned by another user.
   if (text === undefined) return undefined;
   try {
     createPrivateKey(keys.open(text));

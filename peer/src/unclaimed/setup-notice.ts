@@ -3,17 +3,17 @@ import { renderUnicodeCompact } from "uqr";
 export interface SetupNotice {
   readonly nodeName: string;
   readonly fingerprint: string;
-  /** As `XXXXX-XXXXX-XXXXX-XXXXX`. */
+  /** Formatted as `XXXXX-XXXXX-XXXXX-XXXXX`. */
   readonly setupCode: string;
-  /** Of the set-up page, with the code in its fragment: that part is never sent anywhere. */
+  /** The set-up page's URL, with the code in the fragment, which browsers never send. */
   readonly url: string;
-  /** Where else the page can be opened, the best first. */
+  /** The page's other URLs, best first. */
   readonly otherUrls: readonly string[];
   /** SHA-256 of the certificate that the page is served with, null where it is plain HTTP. */
   readonly certificateFingerprint: string | null;
 }
 
-/** What a person at the console of a new node needs, the code as text and to be scanned. */
+/** Formats the set-up instructions for a new node's console, with the code as text and as a QR code. */
 export function setupNotice(notice: SetupNotice): string {
   const lines = [
     `${notice.nodeName} is ready to be set up.`,

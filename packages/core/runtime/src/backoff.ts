@@ -7,7 +7,7 @@ export interface BackoffOptions {
   readonly initialMs: number;
   /** The wait never grows beyond this. */
   readonly maximumMs: number;
-  /** By how much of itself the wait varies at random, 0 to 1. */
+  /** Random variation of the wait, as a fraction from 0 to 1. */
   readonly jitterFraction: number;
 }
 
@@ -24,10 +24,10 @@ export function backoffMs(failures: number, options: BackoffOptions, random: Ran
 }
 
 /**
- * How long to wait before the next look at something that comes at an unknown time: a tenth of the time waited so far.
- * Little is lost when it comes soon, and a long wait costs few looks.
+ * The pause before the next poll for something that may happen at any time: a tenth of the time waited so far.
+ * A quick result is noticed quickly, and a long wait needs few polls.
  *
- * @param waitedMs since the first look
+ * @param waitedMs since the first poll
  * @returns ms, from 100 to the maximum
  */
 export function pollPauseMs(waitedMs: number, maximumMs = 1_000): number {

@@ -6,11 +6,10 @@ export interface Timer {
 }
 
 /**
- * Port: time. Everything that waits or tells the time does it through this, so that a simulation can run
- * hours of it in a second.
+ * The port for time. All code waits and reads the time through it, so that a simulation can run hours in a second.
  */
 export interface Clock {
-  /** Wall clock, in ms since 1970. May jump: a Pi has no battery-backed clock. For what people read. */
+  /** Wall clock, in ms since 1970. May jump: a Pi has no battery-backed clock. Use it for display. */
   now(): number;
   /** Monotonic time in ms from an arbitrary start. For durations, deadlines and ages. */
   monotonic(): number;
@@ -38,9 +37,9 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
 }
 
 /**
- * As `sleep`, but ends early when it is woken.
+ * Like `sleep`, but ends early when it is woken.
  *
- * @param observe subscribes to what wakes it, for as long as it sleeps
+ * @param observe subscribes to the wake-up event; it is unsubscribed when the sleep ends
  */
 export async function sleepUntilWoken(
   clock: Clock,
@@ -59,7 +58,7 @@ export async function sleepUntilWoken(
   }
 }
 
-/** Waits for `work`, which goes on either way. After `timeoutMs` the result is that of `late` instead. */
+/** Resolves with the result of `work`, or with that of `late()` once `timeoutMs` has passed. Does not cancel `work`. */
 export async function unlessLate<T>(
   clock: Clock,
   timeoutMs: number,
@@ -76,8 +75,8 @@ export async function unlessLate<T>(
 }
 
 /**
- * Calls `callback` again and again, `intervalMs` after the previous call has ended, so that a slow call
- * never overlaps the next. `callback` must not throw; what it rejects with goes to `onError`.
+ * Calls `callback` repeatedly, `intervalMs` after the previous call has ended, so that a slow call
+ * never overlaps the next. Its errors go to `onError`.
  */
 export function repeat(
   clock: Clock,
@@ -109,7 +108,7 @@ export function repeat(
   };
 }
 
-/** Longest delay that Node's timers take; a longer one would fire at once. */
+/** The longest delay that Node's timers accept; a longer one would fire at once. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
 /** The machine's own clock. */
@@ -126,8 +125,8 @@ export function systemClock(): Clock {
 }
 
 /**
- * Waits for a promise, or rejects with the signal's reason as soon as that aborts. What the promise does then is
- * nobody's concern any more.
+ * Waits for a promise, or rejects with the signal's reason as soon as that aborts. The promise's later result is
+ * ignored.
  */
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise;

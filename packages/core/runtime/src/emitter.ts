@@ -1,9 +1,9 @@
-/** Stops the calls to a listener. Calling it twice does nothing. */
+/** Removes a listener. Calling it twice does nothing. */
 export type Unsubscribe = () => void;
 
-/** A list of listeners of one kind of thing. One that throws is reported and does not stop the others. */
+/** The listeners for one kind of event. A listener that throws is reported and does not stop the others. */
 export class Emitter<T> {
-  /** Never changed, only replaced: a listener that unsubscribes another one must not make `emit` skip a third. */
+  /** Copied on write: a listener that unsubscribes another one must not make `emit` skip a third. */
   #listeners: readonly ((value: T) => void)[] = [];
   readonly #onError: (error: unknown) => void;
 

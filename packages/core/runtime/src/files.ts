@@ -2,7 +2,7 @@ import { mkdirSync, statSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 
-/** What is read of a file, or undefined where there is none. @throws whatever else goes wrong */
+/** Resolves with the result of a file operation, or undefined if the file does not exist. @throws any other error */
 export async function ifThere<T>(reading: Promise<T>): Promise<T | undefined> {
   return reading.catch((error: unknown) => {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
@@ -10,7 +10,7 @@ export async function ifThere<T>(reading: Promise<T>): Promise<T | undefined> {
   });
 }
 
-/** @returns `bytes` of a file from `position` on, in memory of their own; fewer where it ends before */
+/** Reads `bytes` bytes at `position` into a new buffer; fewer if the file ends before that. */
 export async function readAt(file: FileHandle, position: number, bytes: number): Promise<Buffer> {
   const content = Buffer.alloc(bytes);
   let done = 0;
@@ -23,10 +23,10 @@ export async function readAt(file: FileHandle, position: number, bytes: number):
 }
 
 /**
- * Makes a directory with all above it, unless it is there. Node's own `recursive` never returns where the file system says
- * that there is no such folder however often its parent was made, as /proc does.
+ * Creates a directory and its parents, unless it exists. Node's `recursive` option loops forever on file systems such as
+ * /proc, which keep answering ENOENT although the parent exists.
  *
- * @throws errors of the file system
+ * @throws file system errors
  */
 export function makeDirectory(path: string, mode: number): void {
   if (isMade(path, mode)) return;
@@ -34,7 +34,7 @@ export function makeDirectory(path: string, mode: number): void {
   mkdirSync(path, { mode });
 }
 
-/** @returns false when there is nothing yet to make it in */
+/** @returns false if the parent directory does not exist */
 function isMade(path: string, mode: number): boolean {
   try {
     mkdirSync(path, { mode });

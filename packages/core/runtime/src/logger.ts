@@ -1,8 +1,8 @@
 import type { Clock } from "./clock.ts";
 
 /**
- * Where a component reports what happened: pino's calling convention, so that pino fits as it is. Fields
- * come first, then one sentence. Secrets are in neither.
+ * A structured logger with pino's calling convention: fields first, then a one-sentence message. Neither may contain
+ * secrets.
  */
 export interface Logger {
   debug(fields: object, message: string): void;
@@ -11,7 +11,7 @@ export interface Logger {
   error(fields: object, message: string): void;
 }
 
-/** A logger that keeps quiet, for tests. */
+/** A logger that discards everything, for tests. */
 export const silentLogger: Logger = {
   debug() {},
   info() {},
@@ -33,8 +33,8 @@ export class LogLimiter {
   /**
    * Calls `log` when a message of this kind is due.
    *
-   * @param kind one of a fixed few, never made from what was received
-   * @param log takes how many of them were left out before
+   * @param kind from a small fixed set; never derived from received data
+   * @param log receives the number of messages suppressed since the last one
    */
   limit(kind: string, log: (suppressed: number) => void): void {
     const nowMs = this.#clock.monotonic();
@@ -48,7 +48,7 @@ export class LogLimiter {
   }
 }
 
-/** A logger that lets each message through once per period, with how often it was left out before as `suppressed`. */
+/** A logger that lets each message through once per period, and counts the dropped ones in `suppressed`. */
 export function limitedLogger(
   { clock, logger }: { readonly clock: Pick<Clock, "monotonic">; readonly logger: Logger },
   periodMs: number,

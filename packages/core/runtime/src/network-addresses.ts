@@ -3,8 +3,8 @@ import { isIPv4, isIPv6 } from "node:net";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 
 /**
- * An address as it is compared: an IPv4 address inside an IPv6 one (RFC 4291 section 2.5.5.2) as the IPv4 address
- * that it is, without the zone of a link-local one.
+ * Prepares an address for comparison: unwraps an IPv4-mapped IPv6 address (RFC 4291 section 2.5.5.2), and removes the
+ * zone of a link-local address.
  */
 export function plainAddress(address: string): string {
   const [withoutZone = ""] = address.split("%");
@@ -17,7 +17,7 @@ export function plainAddress(address: string): string {
     .join(".");
 }
 
-/** An address of IPv6 as RFC 5952 writes it; all else stays as it is. @param address without a zone */
+/** Formats an IPv6 address as in RFC 5952, and returns anything else unchanged. @param address without a zone */
 export function normalIp(address: string): string {
   return isIPv6(address) ? new URL(`http://[${address}]`).hostname.slice(1, -1) : address;
 }
@@ -27,14 +27,14 @@ export function isLoopback(address: string): boolean {
   return address === "::1" || (isIPv4(address) && address.startsWith("127."));
 }
 
-/** A name or an address as it stands in a URL: one of IPv6 in brackets. */
+/** Formats a host for a URL, with an IPv6 address in brackets. */
 export function urlHost(host: string): string {
   return host.includes(":") ? `[${host}]` : host;
 }
 
 /**
- * What counts as one sender: an IPv4 address, or the /64 of an IPv6 one, since anyone with one address of it can
- * take 2^64. Not so for link-local addresses: there the /64 is the whole network.
+ * The key under which a client is rate-limited: its IPv4 address, or its IPv6 /64, since one host can use all 2^64
+ * addresses in that. Link-local addresses count individually, because their /64 is the whole network.
  */
 export function senderOf(address: string): string {
   const plain = plainAddress(address);
@@ -45,9 +45,9 @@ export function senderOf(address: string): string {
   return isLinkLocal ? hex.join(":") : `${hex.slice(0, 4).join(":")}::/64`;
 }
 
-/** @param address valid. @returns its eight groups of 16 bits */
+/** @param address a valid IPv6 address. @returns its eight groups of 16 bits */
 function ipv6Groups(address: string): number[] {
-  // URL writes it in one way only, with an IPv4 tail turned into groups (WHATWG URL, IPv6 serializer).
+  // URL normalises the address, with an IPv4 tail turned into groups (WHATWG URL, IPv6 serializer).
   const [head = "", tail] = normalIp(address).split("::");
   const parse = (part: string | undefined) =>
     part === undefined || part === "" ? [] : part.split(":").map((group) => Number.parseInt(group, 16));
@@ -65,20 +65,20 @@ const IPV6_ADDRESSES = "/proc/self/net/if_inet6";
 const PASSING_FLAGS = 0x01 | 0x08 | 0x20 | 0x40;
 
 /**
- * Addresses of this machine that others should not be told: those of IPv6 that are made up for each day, run out, or
- * may be taken; virtual ones, which another machine may have in a moment.
+ * This machine's addresses that should not be advertised: temporary, deprecated and tentative IPv6 addresses, and virtual
+ * addresses, which can move to another machine at any time.
  */
 export function passingAddresses(): ReadonlySet<string> {
   const virtual = virtualAddressesIn(networkInterfaces());
   try {
     return new Set([...virtual, ...passingAddressesIn(readFileSync(IPV6_ADDRESSES, "latin1"))]);
   } catch {
-    // No Linux, or no IPv6.
+    // Not Linux, or IPv6 is disabled.
     return new Set(virtual);
   }
 }
 
-/** Pure: addresses of IPv4 that stand for no network, beside one that does: programs such as keepalived add them so. */
+/** Finds /32 addresses on an interface that also has a subnet, which is how programs such as keepalived add virtual ones. */
 export function virtualAddressesIn(interfaces: NodeJS.Dict<NetworkInterfaceInfo[]>): readonly string[] {
   return Object.values(interfaces).flatMap((infos = []) => {
     const own = infos.filter(({ family, internal }) => family === "IPv4" && !internal);
@@ -87,7 +87,7 @@ export function virtualAddressesIn(interfaces: NodeJS.Dict<NetworkInterfaceInfo[
   });
 }
 
-/** Pure: those that Linux lists so, as RFC 5952 writes them. */
+/** Finds the short-lived IPv6 addresses in Linux's list, and formats them as in RFC 5952. */
 export function passingAddressesIn(list: string): ReadonlySet<string> {
   const addresses = list.split("\n").flatMap((line) => {
     const [digits = "", , , , flags = ""] = line.trim().split(/\s+/);
@@ -98,7 +98,7 @@ export function passingAddressesIn(list: string): ReadonlySet<string> {
   return new Set(addresses);
 }
 
-/** What `os.networkInterfaces` says, without `passingAddresses`. */
+/** The result of `os.networkInterfaces`, without `passingAddresses`. */
 export function lastingInterfaces(): NodeJS.Dict<NetworkInterfaceInfo[]> {
   const passing = passingAddresses();
   const all = Object.entries(networkInterfaces());

@@ -2,12 +2,12 @@ import type { Clock, Timer } from "./clock.ts";
 
 interface PatientChecksComponents {
   readonly clock: Pick<Clock, "monotonic" | "setTimer">;
-  /** Called when something is due again: to go through all items, and check those that `isDue`. */
+  /** Called when a retry is due. It should go through all items, and verify those for which `isDue` is true. */
   readonly look: () => void;
 }
 
 const FIRST_MS = 10_000;
-/** The last one is an hour and a half after the first. */
+/** The last check comes an hour and a half after the first. */
 const MAX_CHECKS = 10;
 
 interface Failed {
@@ -16,8 +16,9 @@ interface Failed {
 }
 
 /**
- * Which records to check, of many that others write: what proves one may come later than the record. So one that proves
- * nothing is checked again after ten seconds, twenty, forty, and so on, and then never; a changed record is another object.
+ * Exponential backoff for verifying records that other peers write. The evidence for a record can arrive after the record, so
+ * one that fails is retried after 10 s, 20 s, 40 s and so on, and finally given up. A changed record is a new object, and
+ * starts afresh.
  */
 export class PatientChecks<Item extends object> {
   readonly #components: PatientChecksComponents;
@@ -39,7 +40,7 @@ export class PatientChecks<Item extends object> {
     return false;
   }
 
-  /** It did not pass. */
+  /** Records a failed verification, and schedules the retry. */
   failed(item: Item): void {
     const checks = (this.#failed.get(item)?.checks ?? 0) + 1;
     const dueMs = this.#components.clock.monotonic() + FIRST_MS * 2 ** (checks - 1);

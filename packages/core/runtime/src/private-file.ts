@@ -5,10 +5,9 @@ import { dirname } from "node:path";
 const OWNER_ONLY = 0o600;
 
 /**
- * Writes a file that nobody else may read. It appears under its name, in the place of an older one, only when all of it is on
- * the disk: a power cut leaves the old one or the new one.
+ * Atomically writes a file that only its owner can read. A power cut leaves either the old contents or the new ones.
  *
- * @throws errors of the file system, and leaves nothing behind then
+ * @throws file system errors, after removing the temporary file
  */
 export async function writePrivateFile(path: string, content: string | Uint8Array): Promise<void> {
   const temporary = `${path}.${randomUUID()}`;
@@ -27,12 +26,12 @@ export async function writePrivateFile(path: string, content: string | Uint8Arra
   await directory.sync();
 }
 
-/** How the text of a file with a private key stands on the disk. */
+/** Encrypts and decrypts the contents of private key files. */
 export interface KeyCipher {
-  /** Whether the files open on this machine alone. */
+  /** Whether only this machine can decrypt the files. */
   readonly isBound: boolean;
   seal(text: string): string;
-  /** Of a file that was written before it was sealed, the text as it is. @throws errors for what does not open */
+  /** Returns a file that was never encrypted unchanged. @throws if it cannot be decrypted */
   open(stored: string): string;
 }
 

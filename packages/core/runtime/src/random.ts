@@ -1,4 +1,4 @@
-/** Port: chance. Seeded in tests and simulations, so that a run can be repeated. Never for secrets. */
+/** The port for randomness. Seeded in tests and simulations, so that a run can be repeated. Never for secrets. */
 export interface Random {
   /** A number in [0, 1). */
   next(): number;
@@ -12,7 +12,7 @@ export function systemRandom(): Random {
 /**
  * A repeatable generator (mulberry32): the same seed gives the same numbers on every machine.
  *
- * @param seed any integer; its low 32 bits count
+ * @param seed any integer; only its low 32 bits are used
  */
 export function seededRandom(seed: number): Random {
   let state = seed | 0;
@@ -26,7 +26,7 @@ export function seededRandom(seed: number): Random {
   };
 }
 
-/** A whole number in [0, below). */
+/** An integer in [0, below). */
 export function randomInteger(random: Random, below: number): number {
   return Math.floor(random.next() * below);
 }
@@ -48,7 +48,7 @@ export function shuffle<T>(random: Random, items: readonly T[]): T[] {
   return shuffled;
 }
 
-/** `valueMs` moved up or down at random by at most `fraction` of it, so that peers do not act in step. */
+/** `valueMs` moved up or down at random by at most `fraction` of it, so that peers do not act in lockstep. */
 export function jitter(random: Random, valueMs: number, fraction: number): number {
   return valueMs * (1 + fraction * (2 * random.next() - 1));
 }

@@ -3,7 +3,7 @@ import { RecentMap } from "./recent-map.ts";
 export interface RateLimiterOptions {
   readonly perSecond: number;
   readonly burst: number;
-  /** Who was quiet for longest is forgotten when there are more. */
+  /** Beyond this number, the least recently seen sender is evicted. */
   readonly maxSenders: number;
 }
 
@@ -12,7 +12,7 @@ interface Bucket {
   readonly atMs: number;
 }
 
-/** A token bucket for each sender, whatever names one, in bounded memory. */
+/** A token bucket per sender, in bounded memory. */
 export class RateLimiter {
   readonly #options: RateLimiterOptions;
   readonly #buckets: RecentMap<string, Bucket>;
@@ -26,7 +26,7 @@ export class RateLimiter {
    * Takes one token.
    *
    * @param nowMs monotonic
-   * @returns 0 when there was one, else after how many ms there will be
+   * @returns 0 if a token was available, otherwise the ms until there is one
    */
   take(sender: string, nowMs: number): number {
     const { perSecond, burst } = this.#options;

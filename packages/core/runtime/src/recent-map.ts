@@ -1,4 +1,4 @@
-/** A map of bounded size that forgets what was written longest ago. */
+/** A map of bounded size that evicts the least recently written entry. */
 export class RecentMap<Key, Value> extends Map<Key, Value> {
   readonly #maximum: number;
 

@@ -1,10 +1,10 @@
 import { hash } from "node:crypto";
 
 /**
- * Members in an order that every peer finds by itself: another one for each key, and the same for those that are left
- * when a member goes (rendezvous hashing, Thaler and Ravishankar 1998).
+ * Sorts members into an order that every peer computes alike. It differs for each key, and the remaining members keep
+ * their order when one leaves (rendezvous hashing, Thaler and Ravishankar 1998).
  *
- * @param key what the order is for, ending in a character that no member's id has
+ * @param key selects the order; must end in a character that no member id contains
  */
 export function rendezvousOrder(key: string, members: Iterable<string>): readonly string[] {
   return Array.from(members, (member) => ({ member, weight: hash("sha256", key + member) }))

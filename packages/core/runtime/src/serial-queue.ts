@@ -1,24 +1,24 @@
 interface SerialQueueOptions {
-  /** How many may wait behind the one that runs. */
+  /** How many tasks may wait behind the running one. */
   readonly maxWaiting: number;
-  /** What `run` throws when more come. */
+  /** The error that `run` throws when the queue is full. */
   readonly refusal: () => Error;
 }
 
-/** One task after the other, in the order in which they came; one that fails does not stop the next. */
+/** Runs tasks one at a time, in order. A task that fails does not stop the next. */
 export class SerialQueue {
   readonly #options: SerialQueueOptions | undefined;
   #waiting = 0;
   #last: Promise<unknown> = Promise.resolve();
 
-  /** @param options without them, any number may wait */
+  /** @param options without them, the queue is unbounded */
   constructor(options?: SerialQueueOptions) {
     this.#options = options;
   }
 
   /**
    * @returns what `task` returns
-   * @throws what `task` throws, or the refusal when too many wait already
+   * @throws what `task` throws, or the refusal if the queue is full
    */
   async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#options !== undefined && this.#waiting > this.#options.maxWaiting)
@@ -26,7 +26,7 @@ export class SerialQueue {
     return this.always(task);
   }
 
-  /** As `run`, for what must not be refused. */
+  /** Like `run`, but ignores the limit. */
   always<T>(task: () => Promise<T>): Promise<T> {
     this.#waiting++;
     const result = this.#last.then(task).finally(() => {
@@ -36,7 +36,7 @@ export class SerialQueue {
     return result;
   }
 
-  /** Resolves when everything that was asked for until now is done. */
+  /** Resolves when all tasks queued so far have finished. */
   async drained(): Promise<void> {
     await this.#last;
   }

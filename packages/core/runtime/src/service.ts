@@ -1,14 +1,14 @@
 /**
- * Something with a life: it does nothing when constructed, holds timers, sockets or files between `start`
+ * A component with a life cycle. It does nothing when constructed, holds timers, sockets or files between `start`
  * and `stop`, and nothing after `stop`.
  */
 export interface Service {
   /** Shown in logs and in errors of `startAll` and `stopAll`. */
   readonly name: string;
   /**
-   * Resolves when the service does its work.
+   * Resolves when the service is ready.
    *
-   * @param signal aborts a start that is under way
+   * @param signal aborts a start in progress
    */
   start(signal: AbortSignal): Promise<void>;
   /** Releases everything. Safe to call when `start` failed or was never called. */
@@ -42,7 +42,7 @@ export async function startAll(services: readonly Service[], signal: AbortSignal
 }
 
 /**
- * Stops services in reverse order. Each one gets its chance, whatever the others do.
+ * Stops services in reverse order. A failure does not keep the remaining ones from stopping.
  *
  * @throws AggregateError with the error of every service that did not stop
  */

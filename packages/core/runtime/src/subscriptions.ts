@@ -2,7 +2,7 @@ import type { Clock, Timer } from "./clock.ts";
 import type { Unsubscribe } from "./emitter.ts";
 import type { Service } from "./service.ts";
 
-/** Subscriptions and timers that end together. It can be filled again after it has ended. */
+/** Subscriptions and timers that end together. It can be reused after `end`. */
 export class Subscriptions {
   readonly #open: (Unsubscribe | Timer)[] = [];
 
@@ -22,7 +22,7 @@ export class Subscriptions {
 /**
  * A service that holds nothing but subscriptions and timers.
  *
- * @param start adds what it begins; that ends at the stop, also after a start that has failed
+ * @param start adds its subscriptions and timers, which end at the stop, even after a failed start
  */
 export function backgroundService(
   name: string,
@@ -32,7 +32,7 @@ export function backgroundService(
   return { name, start: async () => start(subscriptions), stop: async () => subscriptions.end() };
 }
 
-/** A call that is due at most once at a time, such as the next look or a delayed write. */
+/** A timer with at most one pending call, such as the next poll or a delayed write. */
 export class SingleTimer implements Timer {
   readonly #clock: Pick<Clock, "setTimer">;
   readonly #callback: () => void;
@@ -48,13 +48,13 @@ export class SingleTimer implements Timer {
     return this.#timer !== undefined;
   }
 
-  /** Has the call come after `delayMs`, instead of when it was due. */
+  /** Schedules the call in `delayMs`, replacing a pending one. */
   set(delayMs: number): void {
     this.cancel();
     this.ensure(delayMs);
   }
 
-  /** Has the call come after `delayMs`, unless it is due already. */
+  /** Schedules the call in `delayMs`, unless one is pending. */
   ensure(delayMs: number): void {
     this.#timer ??= this.#clock.setTimer(() => {
       this.#timer = undefined;

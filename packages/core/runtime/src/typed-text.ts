@@ -1,6 +1,6 @@
 /**
- * The text of a file that somebody typed, whatever wrote it: UTF-8, UTF-16 (Notepad, PowerShell) with or without a
- * byte-order mark, or else Windows-1252, which takes any bytes.
+ * Decodes a hand-edited text file: UTF-8, UTF-16 (Notepad, PowerShell) with or without a
+ * byte-order mark, or else Windows-1252, which accepts any bytes.
  */
 export function decodeTyped(bytes: Uint8Array): string {
   const encoding = utf16Of(bytes);
@@ -13,7 +13,7 @@ export function decodeTyped(bytes: Uint8Array): string {
   }
 }
 
-/** By the mark, or by the zero in the first character: what is typed here begins with ASCII. */
+/** Detects UTF-16 by its byte-order mark, or by a zero byte in the first character, since these files begin with ASCII. */
 function utf16Of([first, second]: Uint8Array): "utf-16le" | "utf-16be" | undefined {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== undefined && second !== 0)) {
@@ -23,19 +23,19 @@ function utf16Of([first, second]: Uint8Array): "utf-16le" | "utf-16be" | undefin
 }
 
 /**
- * Straight quotes, and those that word processors make of them. Escaped, as a bundle with one character beyond Latin-1 takes
+ * Straight quotes, and the curly ones of word processors. Escaped, because a bundle with one character beyond Latin-1 takes
  * twice the memory.
  */
 const IN_QUOTES =
   /^["'`\u201c\u201d\u201e\u2018\u2019\u201a\xab\xbb](.*)["'`\u201c\u201d\u2018\u2019\xab\xbb]$/s;
 
-/** A value without the white space, the characters without width and the pair of quotes that came along around it. */
+/** Strips surrounding white space, zero-width characters and one pair of quotes from a pasted value. */
 export function withoutQuotes(text: string): string {
   const bare = text.replaceAll(/^[\s\u200B\u2060]+|[\s\u200B\u2060]+$/g, "");
   return IN_QUOTES.exec(bare)?.[1]?.trim() ?? bare;
 }
 
-/** The value of a file that has one, such as a code: without empty lines and comments. Empty when there is nothing else. */
+/** Extracts the single value of a file, such as a code, ignoring blank lines and comments. Empty if there is none. */
 export function typedValue(text: string): string {
   return text
     .split(/[\r\n]+/)

@@ -11,8 +11,8 @@ const MAX_STEP_BACK_MS = 10_000;
 
 /**
  * Makes ULIDs, each greater than the one before. Several within a millisecond, and those made while the
- * clock steps back a little, count on from the last one. After a larger step back (a Pi without a battery
- * learns the time) ids start again at the new time, as they would otherwise lie about it for ever.
+ * clock steps back a little, increment the last one. After a larger step back (a Pi without a battery
+ * learns the time) ids start again at the new time, because their timestamps would otherwise stay wrong.
  */
 export function ulidFactory(components: {
   readonly clock: Pick<Clock, "now">;
@@ -27,7 +27,7 @@ export function ulidFactory(components: {
       lastMs = nowMs;
       digits = freshDigits(components.random);
     } else if (!increment(digits)) {
-      // All 2^80 of this millisecond are used up.
+      // All 2^80 ids of this millisecond are used up.
       lastMs++;
       digits = freshDigits(components.random);
     }

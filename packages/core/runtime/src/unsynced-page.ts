@@ -3,24 +3,25 @@ import { crc32 } from "node:zlib";
 import { ifThere } from "./files.ts";
 
 /**
- * Port: a small file that is overwritten often, and synced only on request. A kill of the process loses nothing that
- * was written; a power cut may lose unsynced writes, or leave them torn. One user; a call after `close` opens it again.
+ * The port for a small file that is overwritten often, and synced only on request. A kill of the process loses nothing that
+ * was written; a power cut may lose unsynced writes, or leave them torn. Not safe for concurrent users.
+ * A call after `close` opens it again.
  */
 export interface UnsyncedPage {
-  /** All of it; empty when nothing was ever written. @throws what the file system does */
+  /** Reads the whole file; empty if it was never written. @throws file system errors */
   read(): Promise<Uint8Array>;
-  /** Over its beginning: what is beyond stays as it was. @throws what the file system does */
+  /** Overwrites the start of the file, without truncating it. @throws file system errors */
   write(bytes: Uint8Array): Promise<void>;
-  /** Resolves when all earlier writes would survive a power cut. @throws what the file system does */
+  /** Resolves when all earlier writes would survive a power cut. @throws file system errors */
   sync(): Promise<void>;
   /** Safe to call when it is not open. */
   close(): Promise<void>;
 }
 
-/** Far more than anybody keeps in one; what is longer is none of ours. */
+/** Far more than any page needs; a longer file was not written by this program. */
 const MAX_BYTES = 64 * 1024;
 
-/** A page in a file of its own. The file is made when it is not there. */
+/** A page in a file of its own. The file is created if it does not exist. */
 export function unsyncedPageFile({ path }: { readonly path: string }): UnsyncedPage {
   let file: FileHandle | undefined;
   return {
@@ -49,11 +50,11 @@ async function openOrCreate(path: string): Promise<FileHandle> {
   return (await ifThere(open(path, "r+"))) ?? open(path, "w+", 0o600);
 }
 
-/** A page of the page cache: what is written in one call is not seen in part after a kill. */
+/** The size of a page in the kernel's cache. A kill cannot tear a single write to one page. */
 const PAGE_BYTES = 4_096;
 const HEADER = /^([0-9a-f]{8}) (\d{1,6})\n/;
 
-/** What an `UnsyncedPage` is filled with: checksum and length, a value as JSON, and spaces up to whole pages. */
+/** Encodes a value for an `UnsyncedPage`: checksum, length and JSON, padded with spaces to whole pages. */
 export function encodePage(value: unknown): Buffer {
   const json = Buffer.from(JSON.stringify(value));
   const header = Buffer.from(`${checksum(json)} ${json.length}\n`);
@@ -62,7 +63,7 @@ export function encodePage(value: unknown): Buffer {
   return Buffer.concat([header, json, padding]);
 }
 
-/** @returns what `encodePage` was given, unchecked; undefined for what is torn, empty or of somebody else */
+/** @returns the value that `encodePage` was given, not validated; undefined if the page is torn, empty or in another format */
 export function decodePage(bytes: Uint8Array): unknown {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const [header, sum, length] = HEADER.exec(text.toString("latin1", 0, 20)) ?? [];

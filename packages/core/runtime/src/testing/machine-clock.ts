@@ -1,14 +1,14 @@
 import type { Clock, Timer } from "../clock.ts";
 
 export interface MachineClockComponents {
-  /** The time of the world that the machine is in. */
+  /** The simulation's true time. */
   readonly clock: Clock;
 }
 
 export interface MachineClockOptions {
-  /** Its milliseconds a millisecond of the world: 1.00005 runs 50 ppm fast. */
+  /** The clock's speed relative to true time: 1.00005 runs 50 ppm fast. */
   readonly rate?: number;
-  /** Its wall clock at the start, in ms since 1970. As the world's when not given. */
+  /** Its wall clock at the start, in ms since 1970. Defaults to true time. */
   readonly wallMs?: number;
   /** How long it has been up at the start, in ms. */
   readonly monotonicMs?: number;
@@ -19,7 +19,7 @@ class Pending implements Timer {
   /** On the machine's monotonic clock. */
   readonly dueMs: number;
   readonly callback: () => void;
-  /** Of the world. */
+  /** The underlying timer on the world's clock. */
   timer: Timer | undefined;
   readonly #waiting: Set<Pending>;
 
@@ -37,7 +37,7 @@ class Pending implements Timer {
 }
 
 /**
- * One machine's own idea of time over the time of the world that it is in: it drifts, its wall clock is wrong
+ * One simulated machine's clock, derived from the world's true time: it drifts, its wall clock is wrong
  * and jumps, and its monotonic clock starts anew with each boot. For simulations of several machines.
  */
 export class MachineClock implements Clock {
@@ -69,7 +69,7 @@ export class MachineClock implements Clock {
   monotonic(): number {
     const { worldMs, monotonicMs } = this.#anchor;
     const computedMs = monotonicMs + (this.#world.monotonic() - worldMs) * this.#rate;
-    // Rounding must not put a timer's firing before its time: who then waits for the rest would wait for ever.
+    // Rounding must not put a timer's firing before its time: code that then waits for the remainder would wait forever.
     return Math.max(computedMs, this.#reachedMs);
   }
 
@@ -110,7 +110,7 @@ export class MachineClock implements Clock {
     }
   }
 
-  /** Starts again at 0 with the wall clock at `wallMs`. Timers of the boot before never fire. */
+  /** Starts again at 0 with the wall clock at `wallMs`. Timers from the previous boot never fire. */
   reboot(options: { readonly wallMs: number }): void {
     for (const pending of this.#pending) pending.timer?.cancel();
     this.#pending.clear();

@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** A disk of a test's own, which can be full or read-only without harm to others. */
+/** A small file system for one test, which can fill it or make it read-only. */
 export interface SmallDisk {
   /** Where it is mounted. */
   readonly path: string;
   /** @param how `ro` or `rw` */
   remount(how: "ro" | "rw"): void;
-  /** Takes it away, also while something on it is open. */
+  /** Unmounts it, even while files on it are open. */
   remove(): void;
 }
 
@@ -34,7 +34,7 @@ export function mountSmallDisk(megabytes: number): SmallDisk {
   };
 }
 
-/** Whether this machine can have such disks, for which it takes root; in CI nothing is skipped, so there it has to. */
+/** Whether such disks can be mounted, which needs root. Always true in CI, where nothing may be skipped. */
 export function canMountDisks(): boolean {
   if (process.env["CI"] === "true") return true;
   try {

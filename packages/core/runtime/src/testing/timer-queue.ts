@@ -1,24 +1,24 @@
-/** Something that falls due. */
+/** An entry in the queue. */
 export interface Due {
   readonly dueMs: number;
-  /** Of those that fall due together, the lower one comes first. */
+  /** Breaks ties between entries that are due together; the lower one comes first. */
   readonly order: number;
-  /** Set when nobody waits for it any more: it is dropped when its turn comes. */
+  /** A cancelled entry is dropped when its turn comes. */
   isCancelled: boolean;
 }
 
-/** Fewer cancelled ones than this are not worth a search. */
+/** Fewer cancelled entries than this are not worth a sweep. */
 const MIN_CANCELLED = 1_024;
 
 /**
- * What falls due next, in O(log n): a binary heap. Most timers guard against something that does not happen, so
- * cancelling is only a mark, and the marked ones are swept out once they are the greater part.
+ * A binary heap of timers, ordered by due time. Most timers guard against something that does not happen, so
+ * cancelling is only a mark, and the marked ones are swept out once they are the majority.
  */
 export class TimerQueue<Item extends Due> {
   #heap: Item[] = [];
   #cancelled = 0;
 
-  /** How many wait, cancelled ones not counted. */
+  /** The number of entries that are not cancelled. */
   get size(): number {
     return this.#heap.length - this.#cancelled;
   }
@@ -28,7 +28,7 @@ export class TimerQueue<Item extends Due> {
     this.#rise(this.#heap.length - 1);
   }
 
-  /** Safe for one that was cancelled or taken before. */
+  /** Does nothing for an entry that was already cancelled or taken. */
   cancel(item: Item): void {
     if (item.isCancelled) return;
     item.isCancelled = true;
@@ -39,7 +39,7 @@ export class TimerQueue<Item extends Due> {
     for (let index = this.#heap.length >> 1; index >= 0; index--) this.#sink(index);
   }
 
-  /** Takes out the first one that falls due by `endMs`, if there is one. It counts as cancelled from then on. */
+  /** Removes the first entry that is due by `endMs`, if there is one. It counts as cancelled from then on. */
   take(endMs: number): Item | undefined {
     for (let first = this.#heap[0]; first !== undefined; first = this.#heap[0]) {
       if (!first.isCancelled && first.dueMs > endMs) return undefined;

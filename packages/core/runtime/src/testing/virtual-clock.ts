@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "../clock.ts";
 import { type Due, TimerQueue } from "./timer-queue.ts";
 
-/** One object a timer, as a simulation sets millions of them. */
+/** A single object per timer, because a simulation sets millions of them. */
 class Pending implements Due, Timer {
   readonly dueMs: number;
   readonly order: number;
@@ -25,8 +25,8 @@ export interface VirtualClockOptions {
   /** Wall clock at the start, in ms since 1970. */
   readonly startMs: number;
   /**
-   * Waits between two timers until nothing can go on by itself. When left out, until all promises have settled that
-   * wait for nothing but promises; who has others, as of files, waits for these, too.
+   * Runs between two timers, and resolves when no other work is pending. The default waits for promise chains only; code
+   * that does real I/O must wait for that here, too.
    */
   readonly settle: () => Promise<void>;
 }
@@ -41,7 +41,7 @@ export class VirtualClock implements Clock {
   #monotonicMs = 0;
   #order = 0;
 
-  /** @param options a number is `startMs` alone */
+  /** @param options a number is short for `startMs` */
   constructor(options: Partial<VirtualClockOptions> | number = {}) {
     const { startMs, settle } = {
       ...defaultOptions,
@@ -51,12 +51,12 @@ export class VirtualClock implements Clock {
     this.#settle = settle;
   }
 
-  /** How many timers have been set in all: tells any two moments of a simulation apart. */
+  /** The total number of timers set so far, which distinguishes any two moments of a simulation. */
   get timersSet(): number {
     return this.#order;
   }
 
-  /** How many timers wait. */
+  /** The number of pending timers. */
   get pendingTimers(): number {
     return this.#pending.size;
   }

@@ -1,17 +1,14 @@
 import * as z from "zod";
-import { type ErrorCode, errorCodes, MeshError } from "./mesh-error.ts";
+import { type ErrorCode, errorCodes, type FieldProblem, MeshError } from "./mesh-error.ts";
 import { NOT_VALID, plainWords } from "./plain-words.ts";
 
 export const errorCodeSchema = z.enum(errorCodes);
 
 /** One thing that is wrong with one field of an input. */
 export const fieldProblemSchema = z.object({
-  /** Path of the field, as `labels.role` or `addresses[0]`. */
   field: z.string(),
-  /** What was expected there. */
   message: z.string(),
-});
-export type FieldProblem = z.infer<typeof fieldProblemSchema>;
+}) satisfies z.ZodType<FieldProblem>;
 
 /** @param waitMs until it is allowed again; 0 for now. @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs` */
 export function requireNoWait(waitMs: number, message: string): void {

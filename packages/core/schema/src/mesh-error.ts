@@ -1,5 +1,12 @@
-// Without zod, which small programs can do without that throw errors and check no input.
-import type { FieldProblem } from "./errors.ts";
+// This file does not import zod, so that small programs can throw errors without loading it.
+
+/** What is wrong with one field of an input. */
+export type FieldProblem = {
+  /** The field's path, such as `labels.role` or `addresses[0]`. */
+  field: string;
+  /** What was expected there. */
+  message: string;
+};
 
 /** gRPC's canonical codes, the only ones in this system (google.rpc.Code). */
 export const errorCodes = [

@@ -21,7 +21,8 @@ export {
   revocationInquiry,
   type Witness,
 } from "./enrolment/inquiry/revocation-inquiry.ts";
-export { createEnrolment, type Enrolment, type EnrolmentComponents } from "./enrolment/member/enrolment.ts";
+export { createEnrolment } from "./enrolment/member/enrolment.ts";
+export type { Enrolment, EnrolmentComponents } from "./enrolment/member/types.ts";
 export {
   type EnrolmentSecretsOptions,
   loadEnrolmentSecrets,
@@ -46,11 +47,12 @@ export { type FoundedMesh, newMesh } from "./statements/building/mesh.ts";
 export { type MeshSecret, meshSecretStatements } from "./statements/building/mesh-secrets.ts";
 export { refoundMesh, savedStatements, verifySaved } from "./statements/building/refounding.ts";
 export { credentialOf, newUser, resetUser } from "./statements/building/users.ts";
-export { datedBy, redater } from "./statements/dating.ts";
+export { datedBy } from "./statements/dating.ts";
 export { trustIntroduction } from "./statements/introduction.ts";
 export { openAuthority, passwordKeyring, userByName } from "./statements/keyring.ts";
 export { memberGater } from "./statements/member-gater.ts";
 export { MeshSecrets } from "./statements/mesh-secrets.ts";
+export { redater } from "./statements/redater.ts";
 export { secretRollover } from "./statements/secret-rollover.ts";
 export { coSign, signStatement } from "./statements/signed-statement.ts";
 export * from "./statements/statements.ts";

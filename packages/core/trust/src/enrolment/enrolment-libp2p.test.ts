@@ -18,7 +18,8 @@ import { Trust } from "../statements/trust.ts";
 import { TrustStore } from "../statements/trust-store.ts";
 import { actingAs, knownSecrets, ORIGIN, TestDiscovery, withoutEffect } from "../testing/enrolment.ts";
 import { TEST_BUILD_MS, TEST_PASSWORD, temporaryDirectory, testCost } from "../testing/mesh.ts";
-import { createEnrolment, type Enrolment } from "./member/enrolment.ts";
+import { createEnrolment } from "./member/enrolment.ts";
+import type { Enrolment } from "./member/types.ts";
 import { UnclaimedNode } from "./pending/unclaimed-node.ts";
 
 const clock = systemClock();

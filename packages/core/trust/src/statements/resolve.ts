@@ -2,7 +2,13 @@ import { MeshError } from "@pi-controller/schema";
 import { whyDatesNothing } from "./dating.ts";
 import { compareStatements } from "./precedence.ts";
 import { meshIdOf, type SignedStatement } from "./signed-statement.ts";
-import { type Foundation, isKind, type Signed, whyNotSigned } from "./signer-rules.ts";
+import {
+  type Foundation,
+  isKind,
+  type Signed,
+  type VerifiedStatements,
+  whyNotSigned,
+} from "./signer-rules.ts";
 import type { StatementKind } from "./statements.ts";
 
 export interface Rejection {
@@ -11,10 +17,7 @@ export interface Rejection {
 }
 
 /** What stands of a set of statements. */
-export interface Resolution {
-  /** By key. */
-  readonly standing: ReadonlyMap<string, SignedStatement>;
-  readonly genesis: Signed<"genesis">;
+export interface Resolution extends VerifiedStatements {
   /** By node: what the authority has revoked. */
   readonly revocations: ReadonlyMap<string, Signed<"revocation">>;
   readonly rejected: readonly Rejection[];

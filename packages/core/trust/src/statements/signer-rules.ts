@@ -1,4 +1,3 @@
-import type { Resolution } from "./resolve.ts";
 import type { SignedStatement } from "./signed-statement.ts";
 import type { Statement, StatementKind, StatementOf } from "./statements.ts";
 
@@ -12,6 +11,12 @@ const TOKEN_TOLERANCE_MS = 10 * 60_000;
 export const MAX_VERSION_OF_OTHERS = 2 ** 32;
 
 export type Signed<Kind extends StatementKind> = SignedStatement<StatementOf<Kind>>;
+
+export interface VerifiedStatements {
+  /** The valid statement for each key. */
+  readonly standing: ReadonlyMap<string, SignedStatement>;
+  readonly genesis: Signed<"genesis">;
+}
 
 /** What was verified before, on which the rules for the rest stand. */
 export interface Foundation {
@@ -68,10 +73,7 @@ export function whyNotSigned(signed: SignedStatement, foundation: Foundation): s
  * Checks each signature with the key that is known now: what it says is remembered, so that what has to be verified
  * in one go with all the rest takes no time.
  */
-export function checkSignatures(
-  signed: SignedStatement,
-  { genesis, standing }: Pick<Resolution, "genesis" | "standing">,
-): void {
+export function checkSignatures(signed: SignedStatement, { genesis, standing }: VerifiedStatements): void {
   for (const { by } of signed.envelope.signatures) {
     if (by.kind === "node") signed.isSignedByNode(by.node);
     else if (by.kind === "authority") signed.isSignedByKey(by, genesis.statement.authority);

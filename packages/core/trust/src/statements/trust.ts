@@ -8,7 +8,7 @@ import {
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { JudgedClock, type JudgedClockOptions } from "./judged-clock.ts";
+import { MajorityClock, type MajorityClockOptions } from "./majority-clock.ts";
 import { readEnvelope, type SignedStatement, sameEnvelope, signStatement } from "./signed-statement.ts";
 import { checkSignatures, MAX_VERSION_OF_OTHERS } from "./signer-rules.ts";
 import {
@@ -21,7 +21,7 @@ import {
 } from "./statement-set.ts";
 import { type Envelope, keyOf, type SigningKey, type Statement, type StatementDraft } from "./statements.ts";
 import type { TrustStore } from "./trust-store.ts";
-import { type TrustView, viewOf } from "./view.ts";
+import { type RejectedStatement, type TrustView, viewOf } from "./view.ts";
 
 const LOG_PERIOD_MS = 60_000;
 /** Statements that are verified in one go: some 30 ms of a Pi. */
@@ -34,10 +34,8 @@ export interface MergeResult {
   /** Keys of statements that were new. */
   readonly accepted: readonly string[];
   /** Why each of the others was not taken, apart from those that were known. */
-  readonly rejected: readonly { readonly key: string | undefined; readonly reason: string }[];
+  readonly rejected: readonly RejectedStatement[];
 }
-
-type Rejected = MergeResult["rejected"][number];
 
 export interface TrustComponents {
   readonly store: Pick<
@@ -48,7 +46,7 @@ export interface TrustComponents {
   readonly logger: Logger;
 }
 
-export interface TrustOptions extends JudgedClockOptions {
+export interface TrustOptions extends MajorityClockOptions {
   readonly limits?: SetLimits;
 }
 
@@ -65,7 +63,7 @@ export class Trust {
   readonly #refused = new RecentMap<string, SignedStatement>(MAX_REFUSED);
   readonly #limitedLogger: Logger;
   /** What time it is, for all that is dated or judged by date. */
-  readonly clock: JudgedClock;
+  readonly clock: MajorityClock;
   /** Keys of what the disk has not taken: it counts nevertheless, and is written with the next change. */
   #unsaved: ReadonlySet<string> = new Set();
   #set: StatementSet;
@@ -79,7 +77,7 @@ export class Trust {
     this.#changed = new Emitter((error) => logger.error({ error }, "A listener of the trust failed"));
     this.#set = set;
     this.#view = viewOf(set.resolution, store.meshId);
-    this.clock = new JudgedClock({ clock, lastSeenMs: store.lastSeenMs() }, options);
+    this.clock = new MajorityClock({ clock, lastSeenMs: store.lastSeenMs() }, options);
     this.clock.noteIssued(set.resolution.standing.values());
   }
 
@@ -159,7 +157,7 @@ export class Trust {
    */
   async merge(envelopes: readonly Envelope[]): Promise<MergeResult> {
     const incoming: SignedStatement[] = [];
-    const rejected: Rejected[] = [];
+    const rejected: RejectedStatement[] = [];
     // A peer may send many thousands, genuine or not: the machine goes on with all else meanwhile.
     for (const _turn of this.#read(envelopes, incoming, rejected)) await setImmediate();
     const addition = this.#add(incoming);
@@ -182,7 +180,7 @@ export class Trust {
    */
   async publish(envelopes: readonly Envelope[]): Promise<void> {
     const incoming: SignedStatement[] = [];
-    const rejected: Rejected[] = [];
+    const rejected: RejectedStatement[] = [];
     for (const _turn of this.#read(envelopes, incoming, rejected)) await setImmediate();
     const addition = this.#add(incoming);
     // What it makes void of earlier statements, as a reset does, is no problem.
@@ -234,7 +232,7 @@ export class Trust {
   *#read(
     envelopes: readonly Envelope[],
     incoming: SignedStatement[],
-    rejected: Rejected[],
+    rejected: RejectedStatement[],
   ): Generator<undefined, void> {
     for (const [index, envelope] of envelopes.entries()) {
       if (index > 0 && index % READ_IN_ONE_TURN === 0) yield;

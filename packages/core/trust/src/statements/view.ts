@@ -5,7 +5,12 @@ import { type Resolution, resolve } from "./resolve.ts";
 import { readEnvelope, type SignedStatement } from "./signed-statement.ts";
 import { isRevoked } from "./signer-rules.ts";
 import type { Envelope, StatementKind, StatementOf, UserId } from "./statements.ts";
-import type { MergeResult } from "./trust.ts";
+
+export interface RejectedStatement {
+  /** Undefined if the statement could not be read. */
+  readonly key: string | undefined;
+  readonly reason: string;
+}
 
 /**
  * What this peer has verified, as of one moment; immutable. Only what is valid now is in it: a revoked member, an
@@ -151,7 +156,7 @@ export interface VerifiedMesh {
   readonly view: TrustView;
   /** What stands: to be kept. */
   readonly envelopes: readonly Envelope[];
-  readonly rejected: MergeResult["rejected"];
+  readonly rejected: readonly RejectedStatement[];
 }
 
 /**

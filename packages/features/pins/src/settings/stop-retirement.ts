@@ -1,7 +1,15 @@
-import { SingleTimer } from "@pi-controller/runtime";
-import type { AgreedSettingsComponents } from "./agreed-settings.ts";
+import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
+import { type Clock, type Logger, SingleTimer } from "@pi-controller/runtime";
 import type { ObeyedSettings } from "./obeyed-settings.ts";
 import { type Setting, settingsCollection } from "./setting.ts";
+
+interface StopRetirementComponents {
+  readonly mesh: WritableDocument;
+  /** The documents of all other members, which say what each of them obeys. */
+  readonly otherDocuments: () => readonly ReadonlyDocument[];
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
 
 const EVERY_MS = 3_600_000;
 /** So many stay for members that are away and may have heard of the stop; older ones go. */
@@ -17,7 +25,7 @@ export interface StopRetirement {
  * would have outputs stop again.
  */
 export function stopRetirement(
-  { mesh, otherDocuments, clock, logger }: AgreedSettingsComponents,
+  { mesh, otherDocuments, clock, logger }: StopRetirementComponents,
   obeyed: ObeyedSettings,
 ): StopRetirement {
   let running: Promise<void> = Promise.resolve();

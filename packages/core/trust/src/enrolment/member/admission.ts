@@ -15,9 +15,9 @@ import {
 import type { Application } from "../protocol/messages.ts";
 import type { Conversation } from "../protocol/transcript.ts";
 import type { Contact, Contacts } from "./contacts.ts";
-import type { EnrolmentComponents } from "./enrolment.ts";
 import { admit } from "./exchange.ts";
 import type { PendingList } from "./pending-list.ts";
+import type { EnrolmentComponents } from "./types.ts";
 
 /** What approval and joining by token both work with. */
 export interface AdmitterComponents extends EnrolmentComponents {

@@ -1,4 +1,4 @@
-import { type Approval, type Labels, MeshError, type NodeId, type PendingNode } from "@pi-controller/schema";
+import { type Approval, MeshError, type NodeId, type PendingNode } from "@pi-controller/schema";
 import { fingerprintOf, parseSetupCode } from "../../crypto/index.ts";
 import { type AuthorityKey, withAuthority } from "../../keys.ts";
 import { codeError, SETUP_CODE_FORM } from "../protocol/messages.ts";
@@ -6,15 +6,6 @@ import type { ActingUser } from "../use-cases.ts";
 import type { AdmitterComponents } from "./admission.ts";
 import type { Contact } from "./contacts.ts";
 import { greet, proveCode } from "./exchange.ts";
-
-export interface NodeWish {
-  readonly name?: string | undefined;
-  readonly labels?: Labels | undefined;
-  /** What the node calls itself. */
-  readonly ownName: string;
-  /** Where it was just reached: as a member it listens there, too. */
-  readonly addresses: readonly string[];
-}
 
 /**
  * Admits a node whose set-up code somebody has entered, and has the mesh know of it before it enters itself in the roster.

@@ -1,6 +1,6 @@
 import type { Network } from "@pi-controller/mesh";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { EnrolmentComponents } from "./enrolment.ts";
+import type { EnrolmentComponents } from "./types.ts";
 
 /** Pending nodes that one of these speaks to at once, each through a network of its own. */
 const MAX_CONTACTS = 2;

@@ -18,7 +18,7 @@ import { datedBy } from "../../statements/dating.ts";
 import type { StatementOf } from "../../statements/statements.ts";
 import type { TrustView } from "../../statements/view.ts";
 import type { ActingUser } from "../use-cases.ts";
-import type { EnrolmentComponents } from "./enrolment.ts";
+import type { EnrolmentComponents } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
 

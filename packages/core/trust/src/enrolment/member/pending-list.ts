@@ -10,10 +10,10 @@ import {
 import { fingerprintOf, fromBase64Url, verifyEncodedSignature } from "../../crypto/index.ts";
 import { requestLimit } from "../../limits/attempts.ts";
 import { knockBytes } from "../protocol/transcript.ts";
-import type { AdmitterComponents } from "./admission.ts";
-import type { EnrolmentComponents } from "./enrolment.ts";
+import type { Contacts } from "./contacts.ts";
 import { greet } from "./exchange.ts";
 import { joinTokenState } from "./join-tokens.ts";
+import type { EnrolmentComponents } from "./types.ts";
 
 /** Nodes that were looked up by address; the one looked up longest ago goes when there are more. */
 const MAX_LOOKED_UP = 64;
@@ -111,7 +111,10 @@ export class PendingList {
  * @param address multiaddr, host or host:port of its mesh port
  * @throws MeshError INVALID_ARGUMENT naming `address`, NOT_FOUND when no pending node answers there
  */
-export async function lookUpPending(components: AdmitterComponents, address: string): Promise<PendingNode> {
+export async function lookUpPending(
+  components: EnrolmentComponents & { readonly contacts: Contacts; readonly pending: PendingList },
+  address: string,
+): Promise<PendingNode> {
   const { clock, contacts, pending, trust } = components;
   const addresses = await resolve(address);
   try {
@@ -166,10 +169,13 @@ const TOO_MANY = "There are too many knocks";
  * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs`; PERMISSION_DENIED when no token that is good now has
  *   signed it (which of the reasons is not told), or when it is not newer than what was heard of the node before
  */
-type KnockJudge = (knock: EnrolmentKnock, address: string) => PendingNodeReport;
+type JoinRequestVerifier = (knock: EnrolmentKnock, address: string) => PendingNodeReport;
 
-/** Decides which knocks of nodes that carry a join token are believed, and so cost this member a dial. */
-export function knockJudge({ clock, trust }: Pick<EnrolmentComponents, "clock" | "trust">): KnockJudge {
+/** Verifies the join requests (knocks) of nodes that have a join token, before this member spends a dial on them. */
+export function joinRequestVerifier({
+  clock,
+  trust,
+}: Pick<EnrolmentComponents, "clock" | "trust">): JoinRequestVerifier {
   const limit = requestLimit({ perSecond: 0.2, burst: 5 }, { perSecond: 2, burst: 20 }, TOO_MANY);
   const lastKnocks = new RecentMap<NodeId, { readonly atMs: number; readonly heardMs: number }>(MAX_NODES);
 

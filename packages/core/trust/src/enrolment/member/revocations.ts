@@ -9,7 +9,7 @@ import { type Envelope, memberSchema } from "../../statements/statements.ts";
 import type { Trust } from "../../statements/trust.ts";
 import type { TrustView } from "../../statements/view.ts";
 import { revocationQuestionBytes } from "../protocol/transcript.ts";
-import type { Enrolment, EnrolmentComponents } from "./enrolment.ts";
+import type { Enrolment, EnrolmentComponents } from "./types.ts";
 
 /**
  * Cuts nodes off, and changes what they knew. All of it is published in one step: that the node is out, and for everybody

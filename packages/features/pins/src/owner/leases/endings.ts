@@ -1,11 +1,14 @@
 import type { ReservationRecord } from "@pi-controller/schema";
 import type { EndReason } from "../../ledger/ledger.ts";
-import type { OwnerParts } from "../parts.ts";
+import type { BaseParts } from "../base-parts.ts";
 import { eventDataOf } from "../reporting/events.ts";
 import type { Reservation } from "../reservation.ts";
+import type { Safety } from "../stopping/safety.ts";
 import { markedAsEnded } from "./lease-terms.ts";
 
-type Parts = Pick<OwnerParts, "registry" | "records" | "safety" | "events" | "logger" | "onUnfinished">;
+interface Parts extends Pick<BaseParts, "registry" | "records" | "events" | "logger" | "onUnfinished"> {
+  readonly safety: Safety;
+}
 
 export interface Ending {
   readonly reservations: readonly Reservation[];
@@ -81,7 +84,7 @@ export class Endings {
 
 /** Finishes what the owner has ended by itself, and gives away what has become free; in the queue of changes. */
 export async function finishAll(
-  { endings, onFreed }: Pick<OwnerParts, "endings" | "onFreed">,
+  { endings, onFreed }: Pick<BaseParts, "onFreed"> & { readonly endings: Endings },
   begun: readonly Ending[],
 ): Promise<void> {
   for (const ending of begun) await endings.finish(ending);

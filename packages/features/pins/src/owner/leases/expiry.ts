@@ -1,12 +1,14 @@
 import { SingleTimer } from "@pi-controller/runtime";
 import { overdue } from "../../ledger/overdue.ts";
-import type { OwnerParts } from "../parts.ts";
-import { finishAll } from "./endings.ts";
+import type { BaseParts } from "../base-parts.ts";
+import { type Endings, finishAll } from "./endings.ts";
 
 /** Looks again after this long at the latest: timers do not take the longest terms. */
 const MAX_WAIT_MS = 3_600_000;
 
-type Parts = Pick<OwnerParts, "registry" | "clock" | "machineTime" | "endings" | "enqueue" | "onFreed">;
+interface Parts extends Pick<BaseParts, "registry" | "clock" | "machineTime" | "enqueue" | "onFreed"> {
+  readonly endings: Endings;
+}
 
 export interface Expiry {
   start(): void;

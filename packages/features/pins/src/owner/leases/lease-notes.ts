@@ -1,5 +1,5 @@
 import { SingleTimer } from "@pi-controller/runtime";
-import type { OwnerParts } from "../parts.ts";
+import type { BaseParts } from "../base-parts.ts";
 import type { Expiry } from "./expiry.ts";
 import type { LeaseFile, Leases } from "./lease-file.ts";
 import { ulidOf } from "./lease-terms.ts";
@@ -7,7 +7,7 @@ import { ulidOf } from "./lease-terms.ts";
 /** How long the file may lag behind grants: under many grants and releases it is written four times a second. */
 const NOTED_WITHIN_MS = 250;
 
-interface Parts extends Pick<OwnerParts, "clock" | "onError"> {
+interface Parts extends Pick<BaseParts, "clock" | "onError"> {
   readonly leases: LeaseFile;
   readonly expiry: Expiry;
 }
@@ -43,7 +43,7 @@ export function leaseNotes({ leases, expiry, clock, onError }: Parts): LeaseNote
 }
 
 /** The ends of all leases, and the stops, as they are now: for the lease file. */
-export function leaseSnapshot({ registry, stops, machineTime, trustedNow }: OwnerParts): Leases {
+export function leaseSnapshot({ registry, stops, machineTime, trustedNow }: BaseParts): Leases {
   const leases = registry.all().flatMap(({ id, phase, endsAtMs, ttlMs }) => {
     const stands = phase === "held" || phase === "setting-up";
     return stands && endsAtMs !== null && ttlMs !== null ? [[ulidOf(id), { endsAtMs, ttlMs }] as const] : [];

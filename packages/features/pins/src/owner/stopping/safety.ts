@@ -1,13 +1,15 @@
 import { idleInput, type LineConfig, type LineLevel } from "@pi-controller/hardware";
 import type { GpioMode, PwmMode } from "@pi-controller/schema";
 import { fixedPwmAt } from "../../resources/pwm-methods.ts";
-import type { OwnerParts } from "../parts.ts";
+import type { BaseParts } from "../base-parts.ts";
 import type { Reservation } from "../reservation.ts";
 import { asHardwareError } from "../writing/hardware-calls.ts";
-import { outputConfig } from "../writing/pins.ts";
+import { outputConfig, type Pins } from "../writing/pins.ts";
 import { type SafeState, type Situation, safeStateOf } from "./safe-state.ts";
 
-type Parts = Pick<OwnerParts, "hardware" | "calls" | "pins" | "changes" | "logger" | "onFault">;
+interface Parts extends Pick<BaseParts, "hardware" | "calls" | "changes" | "logger" | "onFault"> {
+  readonly pins: Pins;
+}
 
 interface Plan {
   readonly reservation: Reservation;

@@ -1,14 +1,14 @@
 import type { LineConfig, LineLevel, PwmSetting } from "@pi-controller/hardware";
 import { within } from "@pi-controller/procedures";
 import type { GpioMode, GpioValue, InputMode, Level, MeshError, PwmMode } from "@pi-controller/schema";
-import type { OwnerParts } from "../parts.ts";
+import type { BaseParts } from "../base-parts.ts";
 import type { LineUse, Reservation } from "../reservation.ts";
 import { asHardwareError, isRequestsFault } from "./hardware-calls.ts";
 
 /** When the hardware takes longer to read a pin, the answer is what was seen last. */
 const LOOK_TIMEOUT_MS = 300;
 
-type Parts = Pick<OwnerParts, "hardware" | "calls" | "changes" | "clock" | "onFault">;
+type Parts = Pick<BaseParts, "hardware" | "calls" | "changes" | "clock" | "onFault">;
 
 export interface PinValue {
   readonly reservation: Reservation;

@@ -1,7 +1,7 @@
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import * as fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { AGREEMENT_MS, agreedTime, JudgedClock } from "./judged-clock.ts";
+import { AGREEMENT_MS, agreedTime, MajorityClock } from "./majority-clock.ts";
 
 const BUILD_MS = Date.UTC(2026, 4, 1);
 const NOW_MS = Date.UTC(2026, 5, 1);
@@ -11,11 +11,11 @@ const YEAR_MS = 365 * 86_400_000;
 let clock: VirtualClock;
 /** By how much the clocks of others are ahead of the right time. */
 let others: Record<string, number>;
-let judged: JudgedClock;
+let judged: MajorityClock;
 
 function start(machineMs: number, lastSeenMs = 0): void {
   clock = new VirtualClock(machineMs);
-  judged = new JudgedClock({ clock, lastSeenMs }, { buildDateMs: BUILD_MS });
+  judged = new MajorityClock({ clock, lastSeenMs }, { buildDateMs: BUILD_MS });
   judged.compareWith(
     () => new Map(Object.entries(others).map(([node, aheadMs]) => [node, NOW_MS + aheadMs])),
   );
@@ -68,7 +68,7 @@ describe("the time of a node", () => {
   it("is known when a time server has set the clock before the start", () => {
     clock = new VirtualClock(NOW_MS);
     const lastSeenMs = NOW_MS + 3 * YEAR_MS;
-    judged = new JudgedClock({ clock, lastSeenMs }, { buildDateMs: BUILD_MS, isSynchronised: () => true });
+    judged = new MajorityClock({ clock, lastSeenMs }, { buildDateMs: BUILD_MS, isSynchronised: () => true });
     expect(judged.now()).toBe(NOW_MS);
     expect(judged.status()).toEqual({ basis: "machine", behindByMs: 0 });
   });

@@ -12,13 +12,13 @@ const RATE_WHILE_UNKNOWN = 0.5;
 /** What others' clocks say is worked out anew after this time. */
 const LOOK_AGAIN_MS = 5_000;
 
-export interface JudgedClockComponents {
+export interface MajorityClockComponents {
   readonly clock: Clock;
   /** The last time that was written down before this start, in ms since 1970; 0 for none. */
   readonly lastSeenMs: number;
 }
 
-export interface JudgedClockOptions {
+export interface MajorityClockOptions {
   /** When this program was made, in ms since 1970: it is not earlier. */
   readonly buildDateMs: number;
   /** Whether a time server has set this machine's clock. */
@@ -52,7 +52,7 @@ interface Judgement {
  * majority, its own does, unless it is behind what this node has seen, as that of a Pi without a battery after a start:
  * then nobody knows the time, and the earliest that it can be counts.
  */
-export class JudgedClock implements NodeClock {
+export class MajorityClock implements NodeClock {
   readonly #clock: Clock;
   readonly #buildDateMs: number;
   readonly #isSynchronised: () => boolean;
@@ -66,8 +66,8 @@ export class JudgedClock implements NodeClock {
   #comparison: Comparison | undefined;
 
   constructor(
-    { clock, lastSeenMs }: JudgedClockComponents,
-    { buildDateMs, isSynchronised }: JudgedClockOptions,
+    { clock, lastSeenMs }: MajorityClockComponents,
+    { buildDateMs, isSynchronised }: MajorityClockOptions,
   ) {
     this.#clock = clock;
     this.#isSynchronised = isSynchronised ?? (() => false);

@@ -178,6 +178,9 @@ export class OwnerService implements Service {
     }
     await this.#withStartTimeout("Checking the settings of all nodes", settings.settled());
     stops.look();
+    stops.wasMissed = settings.hasMissedStop;
+    if (stops.wasMissed)
+      logger.warn({}, "All nodes were stopped while this one was off: its outputs stay safe");
   }
 
   /** @returns undefined if the work fails or takes too long; the start continues without it */

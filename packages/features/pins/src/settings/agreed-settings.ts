@@ -77,6 +77,7 @@ export class AgreedSettings implements Service {
   /** Of settings whose user may not be known here yet. */
   readonly #checks: PatientChecks<Setting>;
   readonly #lookout: Lookout;
+  #hasMissedStop = false;
 
   constructor(components: AgreedSettingsComponents, options: { readonly self: NodeId }) {
     this.#components = components;
@@ -138,6 +139,11 @@ export class AgreedSettings implements Service {
     return this.#all().flatMap((setting) =>
       setting.kind === "stop" && setting.stop.clearedBy === undefined ? [plainStop(setting.stop)] : [],
     );
+  }
+
+  /** Whether this node has learned, since it started, of a stop of all nodes that was set and cleared without it. */
+  get hasMissedStop(): boolean {
+    return this.#hasMissedStop;
   }
 
   quotas(): readonly GpioQuota[] {
@@ -256,7 +262,7 @@ export class AgreedSettings implements Service {
     for (const setting of stored.all()) {
       if (stored.get(setting.id) !== setting || !this.#obeyed.isNews(setting)) continue;
       if (!this.#checks.isDue(setting)) continue;
-      if (await this.#isGood(setting)) isChanged = this.#obeyed.take(setting) || isChanged;
+      if (await this.#isGood(setting)) isChanged = this.#take(setting) || isChanged;
       else this.#checks.failed(setting);
     }
     if (isChanged) {
@@ -264,6 +270,14 @@ export class AgreedSettings implements Service {
       await this.#obeyed.save();
     }
     await this.#restore();
+  }
+
+  /** @returns whether the setting is new to this node */
+  #take(setting: Setting): boolean {
+    const read = readSetting(setting);
+    const isClearedStop = read?.kind === "stop" && read.stop.clearedBy !== undefined;
+    if (isClearedStop && this.#obeyed.get(setting.id) === undefined) this.#hasMissedStop = true;
+    return this.#obeyed.take(setting);
   }
 
   /** Writes again what somebody took out of the mesh document, or replaced by something older. */

@@ -16,7 +16,8 @@ export async function bringUp(
   // From here to the call of the driver nothing is awaited: no stop and no end comes in between.
   if (reservation.phase !== "setting-up") return false;
   const { desired, keep, stopped = false } = reservation.record;
-  if (reservation.isDriven && (stops.current !== undefined || (stopped && desired === null))) {
+  const isStopped = stops.current !== undefined || stops.wasMissed || (stopped && desired === null);
+  if (reservation.isDriven && isStopped) {
     const unsafe = await safety.makeSafe([reservation], "stopped");
     if (unsafe.length > 0) return false;
   } else {

@@ -62,8 +62,9 @@ export class EmergencyStops {
     );
     // What has come since the pins were restored.
     this.#onDocuments();
-    if (stops.current === undefined) return;
-    // What was killed in the middle of a stop is done now.
+    if (stops.current === undefined && !stops.wasMissed) return;
+    stops.wasMissed = false;
+    // Completes a stop that this node missed, or was killed in the middle of.
     const unmarked = registry.driven().filter(({ record }) => record.desired !== null || !record.stopped);
     this.#forgetDesired(unmarked).catch((error: unknown) => onError(error, FORGETTING_FAILED));
     stops.storeLatched().catch(onUnfinished);

@@ -25,6 +25,8 @@ export interface StandingStop {
  * nothing when one is missing from its document, or when that has one that this node did not write.
  */
 export class StandingStops {
+  /** True while the owner starts after a stop that came and went while this node was off: restored outputs stay safe. */
+  wasMissed = false;
   readonly #components: StandingStopsComponents;
   /** Stand although they are not on the disk yet, or could not be written there. */
   readonly #latched = new Map<string, StandingStop>();

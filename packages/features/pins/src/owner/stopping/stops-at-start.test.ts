@@ -121,6 +121,25 @@ describe("what stops outputs, at a start", () => {
     expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
   });
 
+  it("keeps outputs safe, until they are written, after a stop that was set and cleared while it was off", async () => {
+    await cutPower();
+    const levels = watchMotor();
+    machine.catchUp = async () => {
+      await putSigned("stop/stop-of-all", { ...stopOfAll(), clearedBy: "ada" });
+      return true;
+    };
+    await machine.begin();
+    machine.catchUp = async () => true;
+    await machine.settle();
+    await machine.restart();
+    expect(new Set(levels)).toEqual(new Set(["low"]));
+
+    expect(await machine.write(motor, "high")).toBe("ok");
+    await cutPower();
+    await machine.begin();
+    expect(machine.drives(17)).toBe("high");
+  });
+
   it("restores outputs if no other node answers, and waits longer after a boot", async () => {
     const waits: number[] = [];
     machine.catchUp = async (withinMs) => {

@@ -281,6 +281,11 @@ async function putQuotaBack(peer: PeerProcess, id: string): Promise<void> {
   expect(await quota()).toMatchObject({ items: [{ pins: 9 }] });
   expect(await restore({})).toMatchObject({ body: { changes: [{ ...change, state: "done" }] } });
   expect(await quota()).toMatchObject({ items: [{ pins: 5 }] });
+  expect((await peer.request("/api/v1/audit?limit=50")).body).toMatchObject({
+    items: expect.arrayContaining([
+      expect.objectContaining({ action: "pin-quotas.set", target: "default", detail: "via restore" }),
+    ]),
+  });
   // Nobody's password is asked for what stays as it is.
   expect(await restore({ part: "users" })).toMatchObject({ status: 200, body: { changes: [] } });
   expect(await restore({ part: "nodes" })).toMatchObject({ status: 200, body: { changes: [] } });

@@ -1,3 +1,4 @@
+import type { Gateway } from "@pi-controller/access";
 import { type Api, createApi, type PeerProtocol } from "@pi-controller/http";
 import type { IdentityFeature } from "@pi-controller/identity";
 import type { EventLog } from "@pi-controller/telemetry";
@@ -15,6 +16,7 @@ import { userSocketOf } from "./user-socket.ts";
 export interface MemberApiComponents {
   readonly context: PeerContext;
   readonly core: MemberCore<MemberSecurity, MemberFeature>;
+  readonly gateway: Gateway;
   readonly identity: IdentityFeature;
   readonly eventLog: EventLog;
   readonly host: OwnHost;
@@ -25,7 +27,7 @@ export interface MemberApiComponents {
 
 /** Creates a member's HTTP edge, which serves the API and the web UI. Opens no sockets. */
 export function createMemberApi(config: Config, components: MemberApiComponents): Api {
-  const { core, disk, eventLog, host, identity, peerProtocols, phase } = components;
+  const { core, disk, eventLog, gateway, host, identity, peerProtocols, phase } = components;
   const { component, env, log, version } = components.context;
   const { documents, features, security, trust } = core;
   const [installation] = features.flatMap((feature) => feature.installation ?? []);
@@ -37,6 +39,7 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
       nodes: core.nodes,
       identity,
       installation,
+      gateway,
       procedures: core.procedures,
       events: eventLog,
       health: () => healthOf(health, phase()),

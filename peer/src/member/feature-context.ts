@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import type { Gateway } from "@pi-controller/access";
 import type { FeatureContext } from "@pi-controller/feature";
 import { meshFileStore } from "@pi-controller/files";
 import type { WearWatch } from "@pi-controller/hardware";
@@ -24,6 +25,7 @@ export interface Member extends FeatureParts<MemberSecurity> {
   readonly config: Config;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly bootEpoch: number;
+  readonly gateway: Gateway;
   readonly host: OwnHost;
   readonly wear: WearWatch;
   readonly identity: IdentityFeature;

@@ -1,3 +1,4 @@
+import { Gateway } from "@pi-controller/access";
 import type { Api } from "@pi-controller/http";
 import type { IdentityFeature } from "@pi-controller/identity";
 import { type Service, startAll, stopAll } from "@pi-controller/runtime";
@@ -64,6 +65,7 @@ export class MemberStage implements Stage {
   readonly #services: readonly Service[];
   readonly #end = Promise.withResolvers<StageEnd>();
   readonly ended: Promise<StageEnd> = this.#end.promise;
+  #gateway: Gateway | undefined;
   #phase: Phase = "starting";
   /** Another machine keeps this node's identity, so this one must not announce that the node leaves. */
   #isDismissed = false;
@@ -91,6 +93,7 @@ export class MemberStage implements Stage {
     this.#api = createMemberApi(config, {
       context,
       core: this.#core,
+      gateway: this.#gatewayOf(this.#core),
       identity: this.#identity,
       eventLog: storage.eventLog,
       host: hardware.host,
@@ -160,6 +163,7 @@ export class MemberStage implements Stage {
       // Before the pins, which check the machine's state before they drive an output.
       ...this.#hardware.machineServices,
       ...core.services,
+      this.#gatewayOf(core),
       ...this.#networking.discoveryServices,
       ...this.#hardware.host.services,
       ...core.lateServices,
@@ -240,12 +244,26 @@ export class MemberStage implements Stage {
     });
   }
 
+  /** All edges share one gateway. It is created on first use, because features need it before the core is complete. */
+  #gatewayOf({
+    procedures,
+    security,
+  }: Pick<FeatureParts<MemberSecurity>, "procedures" | "security">): Gateway {
+    this.#gateway ??= new Gateway({
+      ...this.#context.component("api"),
+      procedures,
+      security: security.useCases,
+    });
+    return this.#gateway;
+  }
+
   #createFeatures(parts: FeatureParts<MemberSecurity>): readonly MemberFeature[] {
     return createFeatures({
       ...parts,
       config: this.#config,
       env: this.#context.env,
       bootEpoch: this.#node.bootEpoch,
+      gateway: this.#gatewayOf(parts),
       host: this.#hardware.host,
       wear: this.#monitors.wear,
       identity: this.#identity,

@@ -18,7 +18,8 @@ export function kubernetesPorts(
     clusters,
     meshPins: meshPins(member),
     ownPins: ownPins(member),
-    openSocket: (path, device) => openDeviceSocket(member.component("kubernetes"), path, device),
+    openSocket: (path, device) =>
+      openDeviceSocket({ ...member.component("kubernetes"), gateway: member.gateway }, path, device),
   };
 }
 

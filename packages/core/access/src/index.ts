@@ -3,6 +3,15 @@ export { CredentialAuthenticator } from "./authentication/authenticator.ts";
 export { needsLogin, principalView, sessionStatus } from "./authentication/principal.ts";
 export { authorize } from "./authorize.ts";
 export { type CertificateUseCases, certificateUseCases } from "./certificates/certificate-use-cases.ts";
+export type { AuditedRequest } from "./gateway/audit-trail.ts";
+export type { Endpoint } from "./gateway/endpoint.ts";
+export {
+  Gateway,
+  type GatewayCaller,
+  type GatewayLimits,
+  type KnownCaller,
+  notLoggedIn,
+} from "./gateway/gateway.ts";
 export { createOidcLogins } from "./oidc/oidc.ts";
 export { type OidcOptions, parseOidcOptions } from "./oidc/provider.ts";
 export {

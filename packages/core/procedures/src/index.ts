@@ -14,5 +14,5 @@ export {
   whileThere,
 } from "./mesh/mesh-nodes.ts";
 export * from "./procedure.ts";
-export { accessOf, demand } from "./right.ts";
+export { accessOf, demand, demandRight } from "./right.ts";
 export { within } from "./within.ts";

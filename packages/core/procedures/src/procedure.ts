@@ -101,6 +101,8 @@ export interface ProcedureDefinition<
   readonly isSecret?: true;
   /** Programs do it many times a second: the audit log has it once in a while, with how often it was done. */
   readonly isFrequent?: true;
+  /** Any user may call it without limit, and it stores nothing: the audit log samples a flood of calls, as it does failures. */
+  readonly isSampled?: true;
   /** `CallFacts.revision` is told of the output, and `CallContext.ifMatch` guards a change. */
   readonly isRevised?: true;
   /** Errors of its own; those that any call can have need no mention. */
@@ -170,7 +172,10 @@ export function procedure<Input extends z.ZodObject, Output extends z.ZodType>({
   if (http !== undefined && target !== undefined && !inPath.includes(target)) {
     fail(`its right depends on ${target}, which is not in its path`);
   }
-  return Object.freeze({ ...definition, effect: effect ?? effectOf(right) });
+  return Object.freeze({
+    ...definition,
+    effect: effect ?? (http?.method === "GET" ? "read" : effectOf(right)),
+  });
 }
 
 function effectOf(right: ProcedureDefinition["right"]): ProcedureDefinition["effect"] {

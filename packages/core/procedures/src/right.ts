@@ -1,25 +1,34 @@
 import { type Access, MeshError } from "@pi-controller/schema";
-import type { CallContext } from "./call-context.ts";
+import type { Requester } from "./call-context.ts";
 import type { ProcedureDefinition, Right } from "./procedure.ts";
 
-type Guarded = Pick<ProcedureDefinition, "right" | "withForce" | "allUsersRight">;
+interface Guarded {
+  readonly right: ProcedureDefinition["right"];
+  readonly withForce?: Right | undefined;
+  readonly allUsersRight?: ProcedureDefinition["allUsersRight"] | undefined;
+}
 
-/** The one thing that a call is about; empty for none. @param input checked or not */
+/** Returns the id of the object that a call acts on, or an empty string. The input need not be checked. */
 export function targetOfCall({ right }: Guarded, input: unknown): string {
   return right === "authenticated" ? "" : (accessOf(right, fieldsOf(input)).name ?? "");
 }
 
 /** @throws MeshError PERMISSION_DENIED */
-export function demand(requester: CallContext["requester"], access: Access): void {
+export function demand(requester: Pick<Requester, "refusal">, access: Access): void {
   const refusal = requester.refusal(access);
   if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal);
 }
 
-/** @throws MeshError PERMISSION_DENIED */
+/**
+ * Checks every right that a call needs. The gateway, the dispatcher and calls from other nodes all use this function.
+ *
+ * @param input need not be checked or complete
+ * @throws MeshError PERMISSION_DENIED
+ */
 export function demandRight(
   { right, withForce, allUsersRight }: Guarded,
   input: unknown,
-  { requester }: Pick<CallContext, "requester">,
+  { requester }: { readonly requester: Pick<Requester, "refusal"> },
 ): void {
   const fields = fieldsOf(input);
   const isSet = (field: string) => String(fields[field]) === "true";
@@ -30,7 +39,7 @@ export function demandRight(
   }
 }
 
-/** Pure: what somebody wants to do, by the right that it takes and the fields of what they send. */
+/** Fills in a right's object name and namespace from the fields of a request. */
 export function accessOf({ name, ...access }: Right, fields: Readonly<Record<string, unknown>>): Access {
   const id = textIn(fields, name);
   const namespace = textIn(fields, access.namespace?.field);

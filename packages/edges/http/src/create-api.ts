@@ -1,8 +1,6 @@
 import { type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { type Inventory, MeshError, type NodeId } from "@pi-controller/schema";
-import { createAccessControl } from "./access/access-control.ts";
 import { accessed, audited } from "./access/access-middleware.ts";
-import { auditTrail } from "./access/audit-trail.ts";
 import { inventoryOf } from "./access/route-access.ts";
 import { createEdge, type EdgeBasics } from "./http/edge.ts";
 import { createRequestFilter } from "./http/request-filter.ts";
@@ -31,15 +29,13 @@ export interface Api extends Service {
 
 /** REST, WebSocket and the web UI of a member, on one port. Holds no rules of its own: they are in the use cases. */
 export function createApi(components: ApiComponents, options: ApiOptions): Api {
-  const { clock, events, logger, nodes, onTrustChange, procedures, random, security } = components;
+  const { clock, events, gateway, logger, nodes, onTrustChange, procedures, random, security } = components;
   const settings = settingsOf(options);
   let self: NodeId | undefined;
   const node = () => (self ??= security.status(undefined).node);
   const requestFilter = createRequestFilter({ clock }, settings);
-  const trail = auditTrail({ audit: security.audit, clock });
-  const accessControl = createAccessControl({ security, clock, node }, settings.limits);
   const ofEvents = eventStreams(events, node);
-  const sources = [ofEvents, ...procedureStreams(procedures, security)];
+  const sources = [ofEvents, ...procedureStreams(procedures, gateway)];
   const streams = streamSockets({ sources, clock, logger }, settings.limits);
   const requests = new RequestMetrics();
   const eventCounter = new EventCounter();
@@ -58,15 +54,18 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
       ...components,
       requestFilter,
       routes,
-      audit: audited(trail),
-      access: accessed(accessControl, node),
+      audit: audited(gateway),
+      access: accessed({ gateway, node }),
       metrics: requests,
       ui: uiFiles(options.uiDirectory, UI_NOT_BUILT),
       node,
-      recheck: accessControl.recheck,
+      recheck({ principal }) {
+        const objection = principal && gateway.objection(principal);
+        if (objection !== undefined) throw objection;
+      },
       unknownPath: (path) => new MeshError("NOT_FOUND", `${path} not found`),
       isReserved: () => false,
-      onUpgrade: handshakes({ requestFilter, accessControl, trail, streams, isStopping, random, logger }),
+      onUpgrade: handshakes({ requestFilter, gateway, node, streams, isStopping, random, logger }),
     },
     settings,
   );
@@ -84,7 +83,6 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
     async stop() {
       subscriptions.end();
       await Promise.all([streams.stop(), edge.stop()]);
-      trail.flush();
     },
     url: () => edge.url(),
     inventory: () => inventoryOf(routes, sources, components.peerProtocols?.() ?? []),

@@ -240,7 +240,7 @@ describe("the audit log of pins", () => {
       `update gpio ${reservationId(0)}: denied 403 PERMISSION_DENIED`,
     ];
     expect(told(api)).toEqual(before);
-    await api.api.stop();
+    await api.gateway.stop();
     expect(told(api).slice(before.length)).toEqual([
       `update gpio ${target}: allowed 200, 19 times more since the last record of it`,
       `renew gpio ${reservationId(0)}: allowed 200, 19 times more since the last record of it`,

@@ -3,12 +3,7 @@ import { createServer } from "node:net";
 import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { createApi } from "./create-api.ts";
-import { MemoryEvents } from "./testing/memory-events.ts";
-import { memoryIdentity } from "./testing/memory-identity.ts";
-import { memoryInstallation } from "./testing/memory-installation.ts";
-import { MemoryNodes } from "./testing/memory-nodes.ts";
-import { memoryProcedures } from "./testing/memory-procedures.ts";
-import { MemorySecurity } from "./testing/memory-security.ts";
+import { memoryComponents } from "./testing/memory-components.ts";
 import { rawSocket, sendRaw, untilClosed } from "./testing/raw-http.ts";
 import { nodeId } from "./testing/samples.ts";
 import { asUser, fetchAs, startApi } from "./testing/start-api.ts";
@@ -199,13 +194,7 @@ describe("starting and stopping", () => {
 function newApi(where: { readonly host: string; readonly port: number }) {
   return createApi(
     {
-      nodes: new MemoryNodes(0),
-      events: new MemoryEvents(),
-      health: () => ({ live: true, ready: true, checks: [] }),
-      security: new MemorySecurity(),
-      identity: memoryIdentity,
-      installation: memoryInstallation,
-      procedures: memoryProcedures(),
+      ...memoryComponents(),
       clock: systemClock(),
       random: seededRandom(1),
       logger: silentLogger,

@@ -6,12 +6,7 @@ import { cookieNames } from "./access/cookies.ts";
 import { openApiDocument } from "./openapi/document.ts";
 import { createRoutes } from "./routes/create-routes.ts";
 import type { Route } from "./routes/route.ts";
-import { MemoryEvents } from "./testing/memory-events.ts";
-import { memoryIdentity } from "./testing/memory-identity.ts";
-import { memoryInstallation } from "./testing/memory-installation.ts";
-import { MemoryNodes } from "./testing/memory-nodes.ts";
-import { memoryProcedures } from "./testing/memory-procedures.ts";
-import { MemorySecurity } from "./testing/memory-security.ts";
+import { memoryComponents } from "./testing/memory-components.ts";
 import { moreRequests, routeRequests } from "./testing/route-requests.ts";
 import { meshEvent, nodeId } from "./testing/samples.ts";
 import { asUser, startApi } from "./testing/start-api.ts";
@@ -19,19 +14,7 @@ import { asUser, startApi } from "./testing/start-api.ts";
 const options = { version: "1", sessionCookie: "session" };
 
 function routes(): readonly Route[] {
-  const health = () => ({ live: true, ready: true, checks: [] });
-  return createRoutes(
-    {
-      nodes: new MemoryNodes(1),
-      events: new MemoryEvents(),
-      health,
-      security: new MemorySecurity(),
-      identity: memoryIdentity,
-      installation: memoryInstallation,
-      procedures: memoryProcedures(),
-    },
-    { version: "1.2.3", metricsText: () => "" },
-  );
+  return createRoutes(memoryComponents(), { version: "1.2.3", metricsText: () => "" });
 }
 
 type Json = { readonly [key: string]: Json | undefined };

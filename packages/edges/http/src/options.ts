@@ -31,11 +31,6 @@ export const defaultLimits = {
   requestBurst: 400,
   /** For how many remote addresses the rate is remembered. */
   maxRateLimitedAddresses: 1_024,
-  /** Of one user, from whatever addresses, in the long run. */
-  requestsPerSecondOfUser: 100,
-  /** Of one user, at once. */
-  requestBurstOfUser: 400,
-  maxRateLimitedUsers: 1_024,
   /** Of all paths together. */
   maxStreams: 128,
   maxStreamsPerAddress: 32,

@@ -25,12 +25,12 @@ const RESERVE_WITHIN_MS = 10_000;
 
 /** Connects backups with all that they save and restore: trust, the roster, pins and clusters. */
 export function backupsPorts(member: Member, clusters: Clusters["saved"]): BackupsPorts {
-  const { component, config, documents, events, network, nodes, procedures, signer, trust } = member;
+  const { component, config, documents, events, gateway, network, nodes, signer, trust } = member;
   const verify: BackupsPorts["verify"] = (node, bytes, signature) => signer.verify(node, bytes, signature);
   return {
     source: sourceOf(member, clusters),
     clusters,
-    parts: meshParts({ calls: procedures, nodes: () => allNodes(nodes), verify }),
+    parts: meshParts({ calls: gateway.callsFor("restore"), nodes: () => allNodes(nodes), verify }),
     wasMember: (node) => trust.view.members.has(node) || trust.view.revocations.has(node),
     meshSync: documents,
     places: placesOf(member),

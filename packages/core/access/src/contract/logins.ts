@@ -42,6 +42,7 @@ export const createJwt = procedure({
   output: jwtSchema,
   returns: "The token",
   right: "authenticated",
+  isSampled: true,
   idempotency: "none",
   errors: [],
   http: { method: "POST", path: `${session}/jwt` },
@@ -134,6 +135,8 @@ export const findTerminalLogin = procedure({
   output: terminalLoginViewSchema,
   right: "authenticated",
   effect: "read",
+  // The code is a secret, so the audit log shows who tried one.
+  isSecret: true,
   http: { method: "POST", path: "/api/v1/terminal-logins/find" },
 });
 

@@ -1,29 +1,32 @@
+import type { Gateway } from "@pi-controller/access";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Context, Middleware } from "koa";
 import { isRead, mayComeFromOtherNodes, stateOf } from "../http/middleware.ts";
 import { statusOf } from "../http/problem.ts";
 import type { Route } from "../routes/route.ts";
-import { type AccessControl, strangerOf } from "./access-control.ts";
-import type { AuditTrail } from "./audit-trail.ts";
 import { refuseOtherSites } from "./caller.ts";
 import { cookieNames, setCookieHeaders } from "./cookies.ts";
-import { rightText } from "./route-access.ts";
+import { type IdentifyComponents, identify, strangerOf } from "./identify.ts";
+import { endpointOf } from "./route-access.ts";
 
 /** Authenticates and authorises, before a byte of the body is read. */
-export function accessed(accessControl: AccessControl, node: () => NodeId): Middleware {
+export function accessed(components: IdentifyComponents): Middleware {
+  const { gateway, node } = components;
   return async (ctx, next) => {
     if (!isRead(ctx) && !mayComeFromOtherNodes(ctx)) refuseOtherSites(ctx.headers);
     const state = stateOf(ctx);
     const { match, target, correlationId } = state;
     if (match.kind === "route") {
+      const endpoint = endpointOf(match.route);
       try {
-        state.caller = await accessControl.identify(ctx.req, correlationId, match.route);
+        state.caller = await identify(components, ctx.req, correlationId, endpoint);
       } catch (error) {
         if (error instanceof MeshError && error.code === "UNAUTHENTICATED") clearSession(ctx, node);
         throw error;
       }
       if (state.caller.staleSession) clearSession(ctx, node);
-      accessControl.authorise(state.caller, match.route, match.params, target.query);
+      const { all, force } = target.query;
+      gateway.authorize(state.caller.principal, endpoint, { all, force, ...match.params });
     }
     await next();
   };
@@ -47,41 +50,38 @@ export function strangersOnly(): Middleware {
   };
 }
 
-/** Records each request that was refused or was to change something, with its caller and outcome. */
-export function audited(trail: AuditTrail): Middleware {
+/** Reports the outcome of every request to the gateway, which decides what the audit log gets. */
+export function audited(gateway: Gateway): Middleware {
   return async (ctx, next) => {
     try {
       await next();
-      record(ctx, trail, ctx.status, stateOf(ctx).answer?.failure);
+      record(ctx, gateway, ctx.status, stateOf(ctx).answer?.failure);
     } catch (error) {
       const known = error instanceof MeshError ? error : new MeshError("INTERNAL", "The peer failed");
-      record(ctx, trail, statusOf(known), known);
+      record(ctx, gateway, statusOf(known), known);
       throw error;
     }
   };
 }
 
-function record(ctx: Context, trail: AuditTrail, status: number, error: MeshError | undefined): void {
+function record(ctx: Context, gateway: Gateway, status: number, error: MeshError | undefined): void {
   const state = stateOf(ctx);
   const { match, answer, caller = strangerOf(ctx.req, state.correlationId) } = state;
   const route = match.kind === "route" ? match.route : undefined;
-  trail.record({
-    method: ctx.method,
-    action: route === undefined ? `${ctx.method.slice(0, 10)} ${state.route}` : actionOf(route),
+  const unrouted = {
+    name: `${ctx.method.slice(0, 10)} ${state.route}`,
+    effect: isRead(ctx) ? "read" : "write",
+  } as const;
+  gateway.record({
+    edge: "http",
+    endpoint: route === undefined ? unrouted : endpointOf(route),
     target: state.auditTarget ?? (match.kind === "route" ? targetOf(match.route, match.params) : ""),
-    principal: answer?.session?.principal ?? caller.principal,
+    actor: answer?.session?.principal ?? caller.principal,
     origin: caller.origin,
     status,
     code: error?.code,
-    always: answer?.session !== undefined || answer?.failure !== undefined || route?.audit === "always",
-    often: route?.audit === "summed",
+    always: answer?.session !== undefined || answer?.failure !== undefined,
   });
-}
-
-/** As the audit log calls what a route does. */
-function actionOf({ action, access, method, path }: Route): string {
-  if (action !== undefined) return action;
-  return typeof access === "string" ? `${method} ${path}` : rightText(access);
 }
 
 /** Ids of the path, when they are ids: a token that somebody put there by mistake is none. */

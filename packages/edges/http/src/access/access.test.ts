@@ -54,7 +54,7 @@ describe("the table of routes", () => {
   it("lets nobody but who has the right see what is everybody's", async () => {
     const { url } = await startApi();
     for (const route of routes.filter(
-      ({ allUsersRight, method }) => allUsersRight !== undefined && method === "GET",
+      ({ policy, method }) => policy?.allUsersRight !== undefined && method === "GET",
     )) {
       const own = await fetch(url + route.path, { headers: asUser("nemo") });
       expect([route.path, own.status]).toEqual([route.path, 200]);

@@ -1,25 +1,10 @@
-import type { AuditEntry, Principal } from "@pi-controller/access";
-import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it, vi } from "vitest";
 import { ask, handshake, memberRoutes, nameOf } from "../testing/ask.ts";
 import { nodeId } from "../testing/samples.ts";
 import { PASSWORD, SECRET, SETUP_CODE } from "../testing/security-samples.ts";
 import { asUser, startApi } from "../testing/start-api.ts";
-import { type AuditedRequest, auditTrail } from "./audit-trail.ts";
 
 const routes = memberRoutes();
-
-const ada: Principal = {
-  userId: "user-ada0000000000000",
-  userName: "ada",
-  roles: ["admin"],
-  rules: [],
-  via: "session",
-  credentialId: "session",
-  idleExpiresAt: null,
-  expiresAt: null,
-  canUnseal: true,
-};
 
 describe("the audit log", () => {
   it("has every refused and every mutating request, and no secret", async () => {
@@ -41,7 +26,7 @@ describe("the audit log", () => {
       const due =
         status === 401 ||
         status === 403 ||
-        route.audit === "always" ||
+        route.policy?.isSecret === true ||
         (route.method !== "GET" && !isSummed) ||
         route.operationId === "completeOidcLogin";
       expect([nameOf(route), status, found.length]).toEqual([nameOf(route), status, due ? 1 : 0]);
@@ -129,82 +114,5 @@ describe("the audit log", () => {
       { action: "delete nodes", target: nodeId(4), outcome: "denied" },
       { action: "watch events", outcome: "denied", detail: "401 UNAUTHENTICATED" },
     ]);
-  });
-});
-
-describe("auditTrail", () => {
-  const stranger = (address: string): AuditedRequest => ({
-    method: "GET",
-    action: "get mesh",
-    target: "",
-    principal: undefined,
-    origin: { address, userAgent: "", correlationId: "id" },
-    status: 401,
-    code: "UNAUTHENTICATED",
-    always: false,
-  });
-
-  it("records a flood of refusals now and then, with how many there were in between", async () => {
-    const clock = new VirtualClock();
-    const records: AuditEntry[] = [];
-    const trail = auditTrail({ audit: { record: (entry) => void records.push(entry) }, clock });
-    for (let count = 0; count < 1_000; count++) trail.record(stranger("10.0.0.1"));
-    const recorded = records.length;
-    expect(recorded).toBeLessThanOrEqual(200);
-    trail.record(stranger("10.0.0.2"));
-    expect(records.at(-1)).toMatchObject({ address: "10.0.0.2", detail: "401 UNAUTHENTICATED" });
-    await clock.advance(60_000);
-    trail.record(stranger("10.0.0.1"));
-    const more = `401 UNAUTHENTICATED, and ${1_000 - recorded} more in vain before it`;
-    expect(records.at(-1)).toMatchObject({ address: "10.0.0.1", detail: more });
-  });
-
-  it("records what a flooded address changes all the same", () => {
-    const records: AuditEntry[] = [];
-    const trail = auditTrail({
-      audit: { record: (entry) => void records.push(entry) },
-      clock: new VirtualClock(),
-    });
-    for (let count = 0; count < 1_000; count++) trail.record(stranger("10.0.0.1"));
-    trail.record({
-      ...stranger("10.0.0.1"),
-      method: "DELETE",
-      action: "delete nodes",
-      principal: ada,
-      status: 204,
-      code: undefined,
-    });
-    expect(records.at(-1)).toMatchObject({ action: "delete nodes", outcome: "allowed" });
-  });
-
-  const inVain: readonly Partial<AuditedRequest>[] = [
-    { method: "POST", action: "login", status: 400, code: "INVALID_ARGUMENT" },
-    { method: "POST", action: "POST none", status: 404, code: "NOT_FOUND" },
-    { method: "POST", action: "knock", status: 202, code: undefined },
-    { action: "login", status: 501, code: "UNIMPLEMENTED", always: true },
-    { method: "POST", action: "create jwt", principal: ada, status: 200, code: undefined },
-    { method: "PUT", principal: ada, status: 400, code: "INVALID_ARGUMENT" },
-  ];
-  it.each(inVain.map((request) => [`${request.action} ${request.code}`, request] as const))(
-    "bounds also what is not refused, and comes to nothing: %s",
-    (_name, request) => {
-      const records: AuditEntry[] = [];
-      const audit = { record: (entry: AuditEntry) => void records.push(entry) };
-      const trail = auditTrail({ audit, clock: new VirtualClock() });
-      for (let count = 0; count < 1_000; count++) trail.record({ ...stranger("10.0.0.1"), ...request });
-      expect(records.length).toBeGreaterThan(0);
-      expect(records.length).toBeLessThanOrEqual(100);
-    },
-  );
-
-  it("keeps strangers with many addresses from filling the log within days", async () => {
-    const clock = new VirtualClock();
-    let recorded = 0;
-    const trail = auditTrail({ audit: { record: () => void recorded++ }, clock });
-    for (let hour = 0; hour < 72; hour++) {
-      for (let sender = 0; sender < 500; sender++) trail.record(stranger(`10.0.${hour}.${sender}`));
-      await clock.advance(3_600_000);
-    }
-    expect(recorded).toBeLessThan(12_000);
   });
 });

@@ -1,16 +1,11 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { PresentedCredentials, Principal } from "@pi-controller/access";
+import type { GatewayCaller, PresentedCredentials } from "@pi-controller/access";
 import { MeshError } from "@pi-controller/schema";
-import type { RequestOrigin } from "@pi-controller/trust";
 import type { ConnectionInfo } from "../http/connection-info.ts";
 import { cookieOf } from "./cookies.ts";
 
 /** Who makes a request, and how it came. */
-export interface Caller {
-  /** Undefined for a stranger, who gets this far on public routes alone. */
-  readonly principal: Principal | undefined;
-  readonly credentials: PresentedCredentials;
-  readonly origin: RequestOrigin;
+export interface Caller extends GatewayCaller {
   /** What this node was asked for by, as `https://pi.local:8080`. */
   readonly url: string;
   readonly secure: boolean;
@@ -19,8 +14,6 @@ export interface Caller {
   /** True when the session that the browser's cookie names is over. */
   readonly staleSession: boolean;
 }
-
-export const notLoggedIn = (): MeshError => new MeshError("UNAUTHENTICATED", "Log in or send an API token");
 
 /** An API token or a JWT (RFC 6750 section 2.1), with a bound above what a JWT of ours takes. */
 const BEARER = /^Bearer +([A-Za-z0-9._~+/-]{1,8192}=*)$/i;

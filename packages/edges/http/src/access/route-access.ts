@@ -1,3 +1,4 @@
+import type { Endpoint } from "@pi-controller/access";
 import type { Right } from "@pi-controller/procedures";
 import type { Inventory } from "@pi-controller/schema";
 import type { RouteSpec } from "../routes/route.ts";
@@ -25,6 +26,16 @@ export function rightText({ verb, resource }: Right): string {
   return `${verb} ${resource}`;
 }
 
+/** Describes a route to the gateway. A route that is no procedure has the effect that its method implies. */
+export function endpointOf({ access, action, method, path, policy }: RouteSpec): Endpoint {
+  return {
+    name: action ?? (typeof access === "string" ? `${method} ${path}` : rightText(access)),
+    right: access,
+    effect: method === "GET" ? "read" : "write",
+    ...policy,
+  };
+}
+
 /** A request method or gossip topic between peers, and who may use it: `member`, or what the protocol says. */
 export type PeerProtocol = Inventory["items"][number] & { readonly protocol: "request" | "gossip" };
 
@@ -34,10 +45,10 @@ export function inventoryOf(
   webSockets: readonly Pick<StreamSource, "access" | "path">[],
   peerProtocols: readonly PeerProtocol[],
 ): Inventory {
-  const rest = routes.map(({ method, path, access, withForce }) => ({
+  const rest = routes.map(({ method, path, access, policy }) => ({
     protocol: "rest" as const,
     name: `${method} ${path}`,
-    access: accessText(access, withForce),
+    access: accessText(access, policy?.withForce),
   }));
   const streams = webSockets.map(({ path, access }) => ({
     protocol: "websocket" as const,

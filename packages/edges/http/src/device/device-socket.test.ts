@@ -3,11 +3,14 @@ import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { Gateway } from "@pi-controller/access";
 import type { HeldDevice } from "@pi-controller/kubernetes";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type GpioChange, type GpioValue, MeshError, type Observed } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { memoryProcedures } from "../testing/memory-procedures.ts";
+import { MemorySecurity } from "../testing/memory-security.ts";
 import { deviceLimits, openDeviceSocket } from "./device-socket.ts";
 
 const change: GpioChange = {
@@ -29,11 +32,15 @@ describe("the socket of a device in a container", () => {
   let close: () => Promise<void>;
   let written: GpioValue[];
   let isOver: boolean;
+  let refusal: string | undefined;
+  let security: MemorySecurity;
 
   beforeEach(async () => {
     directory = mkdtempSync(join(tmpdir(), "device-socket-"));
     written = [];
     isOver = false;
+    refusal = undefined;
+    security = new MemorySecurity();
     const observed: Observed = {
       level: "high",
       dutyCycle: null,
@@ -46,6 +53,7 @@ describe("the socket of a device in a container", () => {
     };
     const device: HeldDevice = {
       name: "gpio17",
+      requester: () => ({ userName: "k8s:home", userId: null, refusal: () => refusal }),
       async show() {
         demand();
         const mode = { kind: "output", activeLow: false, drive: "push-pull", initial: "low" } as const;
@@ -65,7 +73,9 @@ describe("the socket of a device in a container", () => {
       },
     };
     // On which no time passes, so that no request is granted anew.
-    const components = { clock: new VirtualClock(), random: seededRandom(1), logger: silentLogger };
+    const clock = new VirtualClock();
+    const gateway = new Gateway({ security, procedures: memoryProcedures(), clock });
+    const components = { clock, gateway, random: seededRandom(1), logger: silentLogger };
     close = await openDeviceSocket(components, join(directory, "socket"), device);
   });
   afterEach(async () => {
@@ -82,6 +92,32 @@ describe("the socket of a device in a container", () => {
       .end(body);
     return promise;
   };
+
+  const changes = [
+    ["PUT", "/value", "high", "pins.write"],
+    ["POST", "/i2c/0x48", '{"operations":[{"op":"read","length":1}]}', "pins.i2c"],
+    ["POST", "/spi", '{"transfers":[{"bytes":[1]}]}', "pins.spi"],
+  ] as const;
+
+  it.each(changes)(
+    "audits %s %s once, naming the edge and the socket",
+    async (method, path, body, action) => {
+      expect((await ask(method, path, body)).status).toBe(200);
+      await ask("GET", "/");
+      const client = { actor: "k8s:home", address: "socket of gpio17", detail: "via pod-socket" };
+      expect(security.records).toMatchObject([{ ...client, action, target: "gpio17", outcome: "allowed" }]);
+    },
+  );
+
+  it.each([...changes, ["GET", "/", "", "pins.get"], ["GET", "/changes", "", "pins.changes"]] as const)(
+    "refuses %s %s to a cluster without the right",
+    async (method, path, body, action) => {
+      refusal = "The cluster may not use pins";
+      expect((await ask(method, path, body)).status).toBe(403);
+      expect(written).toEqual([]);
+      expect(security.records).toMatchObject([{ action, outcome: "denied" }]);
+    },
+  );
 
   it("takes what is typed, and JSON as the REST API has it", async () => {
     for (const body of ["high", "0\n", "7.5%", '{"level":"low"}', '{"value":{"dutyCycle":0.5}}']) {

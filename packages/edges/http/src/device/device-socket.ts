@@ -1,7 +1,10 @@
 import { once } from "node:events";
 import { chmod } from "node:fs/promises";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { Gateway } from "@pi-controller/access";
 import type { HeldDevice } from "@pi-controller/kubernetes";
+import { getReservation, transferI2c, transferSpi, watchPins, writePin } from "@pi-controller/pins/contract";
+import type { ProcedureDefinition } from "@pi-controller/procedures";
 import { type Clock, type Logger, type Random, RateLimiter } from "@pi-controller/runtime";
 import {
   busResultSchema,
@@ -19,7 +22,11 @@ import { parseJson, readBytes } from "../http/body.ts";
 import { clientGone, correlationIdOf, loggedProblem, methodNotAllowed } from "../http/problem.ts";
 import { parseTarget } from "../routes/router.ts";
 
+/** Has the gateway authorize and audit a pod's request, as the procedure that does the same for users. */
+type Guard = <Result>(definition: ProcedureDefinition, work: () => Promise<Result>) => Promise<Result>;
+
 interface DeviceSocketComponents {
+  readonly gateway: Pick<Gateway, "run">;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -41,7 +48,7 @@ export const deviceLimits = {
  * @throws errors of the system
  */
 export async function openDeviceSocket(
-  { clock, logger, random }: DeviceSocketComponents,
+  { clock, gateway, logger, random }: DeviceSocketComponents,
   path: string,
   device: HeldDevice,
 ): Promise<() => Promise<void>> {
@@ -51,6 +58,7 @@ export async function openDeviceSocket(
 
   async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const correlationId = correlationIdOf(request.headers["x-correlation-id"], random);
+    const guard = guardOf(gateway, device, correlationId);
     response.on("error", () => undefined);
     try {
       const message = `More than ${requestsPerSecond} requests a second for ${device.name}`;
@@ -59,10 +67,10 @@ export async function openDeviceSocket(
       const { path } = parseTarget(request.url ?? "");
       if (path === "/changes") {
         if (method !== "GET") throw methodNotAllowed(method, path, ["GET"]);
-        await stream(device, closing.signal, response);
+        await guard(watchPins, () => stream(device, closing.signal, response));
         return;
       }
-      const result = await answerDevice(device, request, path);
+      const result = await answerDevice(device, guard, request, path);
       const isText = typeof result === "string";
       response
         .writeHead(200, { "content-type": isText ? "text/plain; charset=utf-8" : "application/json" })
@@ -91,6 +99,14 @@ export async function openDeviceSocket(
   };
 }
 
+function guardOf(gateway: Pick<Gateway, "run">, device: HeldDevice, correlationId: string): Guard {
+  const origin = { address: `socket of ${device.name}`, correlationId };
+  return (definition, work) => {
+    const caller = { edge: "pod-socket", via: "socket", requester: device.requester(), origin };
+    return gateway.run(caller, { definition, target: device.name }, work);
+  };
+}
+
 /** One change a line, as JSON. A reader that is too slow is left the last change of what it has missed. */
 async function stream(device: HeldDevice, closing: AbortSignal, response: ServerResponse): Promise<void> {
   const gone = new AbortController();
@@ -116,7 +132,12 @@ const PATHS = "/, /value, /changes, /i2c and /spi";
  * @returns text, or what is to be sent as JSON
  * @throws MeshError, HttpRejection
  */
-async function answerDevice(device: HeldDevice, request: IncomingMessage, path: string): Promise<unknown> {
+async function answerDevice(
+  device: HeldDevice,
+  guard: Guard,
+  request: IncomingMessage,
+  path: string,
+): Promise<unknown> {
   const { method = "GET" } = request;
   const readBody = () => readBytes(request, deviceLimits.maxBodyBytes);
   const is = (...allowed: readonly string[]) => {
@@ -127,20 +148,24 @@ async function answerDevice(device: HeldDevice, request: IncomingMessage, path: 
     case "":
     case "value": {
       is("GET", "PUT");
-      if (method === "PUT") return device.write(valueIn(await readBody()));
-      const view = await device.show();
+      if (method === "PUT") return guard(writePin, async () => device.write(valueIn(await readBody())));
+      const view = await guard(getReservation, () => device.show());
       return resource === "" ? view : typedValue(view.observed);
     }
     case "i2c": {
       is("POST");
       const schema = i2cTransactionSchema.omit({ token: true });
-      const { operations } = parseInput(schema, parseJson(await readBody()), "transaction");
-      return busResultSchema.parse(await device.i2c(address, operations));
+      return guard(transferI2c, async () => {
+        const { operations } = parseInput(schema, parseJson(await readBody()), "transaction");
+        return busResultSchema.parse(await device.i2c(address, operations));
+      });
     }
     case "spi": {
       is("POST");
       const schema = spiTransactionSchema.omit({ token: true });
-      return device.spi(parseInput(schema, parseJson(await readBody()), "transaction"));
+      return guard(transferSpi, async () =>
+        device.spi(parseInput(schema, parseJson(await readBody()), "transaction")),
+      );
     }
     default:
       throw new MeshError("NOT_FOUND", `${path} not found: there are ${PATHS}`);

@@ -1,9 +1,10 @@
 import type { IncomingMessage } from "node:http";
+import { notLoggedIn } from "@pi-controller/access";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Context, Middleware } from "koa";
 import * as z from "zod";
-import { type Caller, notLoggedIn } from "../access/caller.ts";
+import type { Caller } from "../access/caller.ts";
 import { cookieNames, setCookieHeaders } from "../access/cookies.ts";
 import type { Route, RouteAnswer } from "../routes/route.ts";
 import { createRouter, parseTarget } from "../routes/router.ts";

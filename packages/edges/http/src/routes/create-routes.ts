@@ -1,4 +1,4 @@
-import type { SecurityUseCases } from "@pi-controller/access";
+import type { Gateway, SecurityUseCases } from "@pi-controller/access";
 import type { NodeUseCases } from "@pi-controller/nodes";
 import type { Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
@@ -28,6 +28,7 @@ export interface RouteComponents {
   readonly events: EventReader;
   readonly health: () => Health;
   readonly security: SecurityUseCases;
+  readonly gateway: Gateway;
   readonly identity: OwnIdentityPort;
   readonly installation: InstallationPort;
   /** What gives files. */
@@ -45,7 +46,7 @@ export function createRoutes(
   components: RouteComponents,
   options: { readonly version: string; readonly metricsText: () => string },
 ): readonly Route[] {
-  const { health, security, procedures } = components;
+  const { gateway, health, security, procedures } = components;
   const maySeeChecks = ({ principal }: Caller) =>
     principal !== undefined && security.authorize(principal, healthAccess) === undefined;
   let document: unknown;
@@ -55,7 +56,7 @@ export function createRoutes(
     return document;
   };
   const routes: readonly Route[] = [
-    ...procedureRoutes(procedures, security).flatMap((each) =>
+    ...procedureRoutes(procedures, gateway).flatMap((each) =>
       // It is put as well, like a single write.
       each.operationId === "writeGpioBatch"
         ? [each, { ...each, method: "PUT", operationId: "putGpioBatch" } as const]
@@ -70,8 +71,8 @@ export function createRoutes(
     ...identityRoutes(components.identity),
     ...installationRoutes(components.installation),
     ...certificateRoutes(security.certificates),
-    ...(components.downloads ?? []).map((download) => downloadRoute(download, security)),
-    ...(components.uploads ?? []).map((upload) => uploadRoute(upload, security)),
+    ...(components.downloads ?? []).map((download) => downloadRoute(download, gateway)),
+    ...(components.uploads ?? []).map((upload) => uploadRoute(upload, gateway)),
   ];
   return routes;
 }

@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { PassThrough, pipeline } from "node:stream";
+import type { Gateway } from "@pi-controller/access";
 import type { DownloadDefinition, DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadDefinition, UploadImplementation } from "@pi-controller/procedures/upload";
 import { parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import { type CallSecurity, callContextOf } from "../access/call-context.ts";
 import { clientGone } from "../http/problem.ts";
 import { type Route, route } from "./route.ts";
 import { routeNames } from "./route-names.ts";
@@ -13,18 +13,18 @@ import { routeNames } from "./route-names.ts";
 const READ_AHEAD_BYTES = 2 * 1024 * 1024;
 
 /** What it answers with comes from the disk, or from another node, as fast as the client takes it. */
-export function downloadRoute(download: DownloadImplementation, security: CallSecurity): Route {
+export function downloadRoute(download: DownloadImplementation, gateway: Gateway): Route {
   const { input, mediaType } = download.definition;
   return route({
     ...specOf(download.definition),
-    audit: "always",
+    policy: { isSecret: true },
     answers: { 200: { description: "The file", body: mediaType } },
     errors: ["NOT_FOUND", "FAILED_PRECONDITION", "UNAVAILABLE", "DATA_LOSS"],
     async handle(request) {
       const said = parseInput(input, { ...request.params, ...request.query }, "request");
       const gone = new AbortController();
       const context = {
-        ...callContextOf({ ...request, idempotencyKey: undefined }, security),
+        ...gateway.contextOf(request.caller, { arrival: request.arrival, elapsedMs: request.elapsedMs() }),
         signal: gone.signal,
       };
       const { bytes, content, fileName } = await download.run(said, context);
@@ -45,7 +45,7 @@ export function downloadRoute(download: DownloadImplementation, security: CallSe
 }
 
 /** Its body goes to the disk as it comes, after the caller's right was looked at. */
-export function uploadRoute(upload: UploadImplementation, security: CallSecurity): Route {
+export function uploadRoute(upload: UploadImplementation, gateway: Gateway): Route {
   const { http, input, maxBytes, output } = upload.definition;
   return route({
     ...specOf(upload.definition),
@@ -54,7 +54,10 @@ export function uploadRoute(upload: UploadImplementation, security: CallSecurity
     errors: ["RESOURCE_EXHAUSTED", "FAILED_PRECONDITION", "ABORTED", "UNIMPLEMENTED"],
     async handle(request) {
       const said = parseInput(input, { ...request.params, ...request.query }, "request");
-      const context = callContextOf({ ...request, idempotencyKey: undefined }, security);
+      const context = gateway.contextOf(request.caller, {
+        arrival: request.arrival,
+        elapsedMs: request.elapsedMs(),
+      });
       return { status: http.status, body: await upload.run(said, request.openUpload(), context) };
     },
   });

@@ -1,4 +1,5 @@
 import { STATUS_CODES } from "node:http";
+import type { Gateway } from "@pi-controller/access";
 import {
   type CallFacts,
   type HttpBinding,
@@ -9,18 +10,10 @@ import {
 } from "@pi-controller/procedures";
 import { type ErrorCode, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import { type CallSecurity, callContextOf } from "../access/call-context.ts";
 import { clientHas, entityTag, revisionsOfIfMatch } from "../http/entity-tag.ts";
 import { jsonSchemaOf } from "../openapi/schemas.ts";
 import { idempotencyKeyOf } from "./idempotency-key.ts";
-import {
-  type AnswerSpec,
-  actingOf,
-  type RawRequest,
-  type Route,
-  type RouteAnswer,
-  type RouteSpec,
-} from "./route.ts";
+import { type AnswerSpec, type RawRequest, type Route, type RouteAnswer, type RouteSpec } from "./route.ts";
 import { routeNames } from "./route-names.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -34,32 +27,29 @@ const NOT_MODIFIED: AnswerSpec = {
 };
 
 /** A route of each procedure that is reached over HTTP, but for WebSockets: router, OpenAPI, inventory and audit read them like any other. */
-export function procedureRoutes(procedures: Procedures, security: CallSecurity): readonly Route[] {
+export function procedureRoutes(
+  procedures: Pick<Procedures, "definitions">,
+  gateway: Gateway,
+): readonly Route[] {
   return procedures.definitions.flatMap((definition) => {
     const { http, yields } = definition;
-    return http === undefined || yields === true ? [] : [routeOf(definition, http, procedures, security)];
+    return http === undefined || yields === true ? [] : [routeOf(definition, http, gateway)];
   });
 }
 
-function routeOf(
-  definition: ProcedureDefinition,
-  http: HttpBinding,
-  procedures: Procedures,
-  security: CallSecurity,
-): Route {
+function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Gateway): Route {
   const spec = specOf(definition, http);
   const queryTypes = typesOf(spec.query);
   const success = successOf(definition.output, http);
   return {
     ...spec,
     async answer(request) {
-      const acting = actingOf(request.caller, definition.right);
       const input = await inputOf(request, spec, queryTypes);
-      const idempotencyKey = idempotencyKeyOf(definition, request, input);
-      const elapsedMs = definition.isUntimed === true ? () => 0 : request.elapsedMs;
       let facts: CallFacts = {};
-      const output = await procedures.call(definition, input, {
-        ...callContextOf({ ...request, acting, idempotencyKey, elapsedMs }, security),
+      const output = await gateway.dispatch(request.caller, definition, input, {
+        arrival: request.arrival,
+        elapsedMs: request.elapsedMs(),
+        idempotencyKey: idempotencyKeyOf(definition, request, input),
         ...(definition.isRevised === true ? { ifMatch: revisionsOfIfMatch(request.ifMatch) } : {}),
         tell(told) {
           facts = { ...facts, ...told };
@@ -105,7 +95,8 @@ function answerOf(
 }
 
 function specOf(definition: ProcedureDefinition, http: HttpBinding): RouteSpec {
-  const { input, right, effect, isSecret, isFrequent } = definition;
+  const { input, right, effect, withForce, allUsersRight, isUrgent, isSecret, isFrequent, isSampled } =
+    definition;
   const { method, path } = http;
   const inPath = pathFields(path);
   const rest = Object.keys(input.shape).filter((field) => !inPath.includes(field));
@@ -119,11 +110,8 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RouteSpec {
     summary: definition.summary,
     description: definition.description,
     access: right,
-    withForce: definition.withForce,
-    allUsersRight: definition.allUsersRight,
-    urgent: definition.isUrgent,
+    policy: { effect, withForce, allUsersRight, isUrgent, isSecret, isFrequent, isSampled },
     fromOtherNodes: http.fromOtherNodes,
-    audit: isSecret === true ? "always" : isFrequent === true ? "summed" : undefined,
     params: inPath.length === 0 ? undefined : fieldsOf(input, inPath),
     query: hasBody ? undefined : others,
     body,

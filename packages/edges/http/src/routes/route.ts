@@ -1,10 +1,9 @@
-import type { Acting, Principal } from "@pi-controller/access";
+import { type Acting, type Endpoint, notLoggedIn, type Principal } from "@pi-controller/access";
 import type { Arrival } from "@pi-controller/procedures";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
 import { type ErrorCode, type MeshError, parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
-import type { AccessDemand } from "../access/access-control.ts";
-import { type Caller, notLoggedIn } from "../access/caller.ts";
+import type { Caller } from "../access/caller.ts";
 import type { RouteAccess } from "../access/route-access.ts";
 
 export type Method = "GET" | "POST" | "PUT" | "DELETE";
@@ -17,7 +16,10 @@ export interface AnswerSpec {
 }
 
 /** What the OpenAPI document says of a route. Who may is asked before anything of the request but its head is looked at. */
-export interface RouteSpec extends AccessDemand {
+export interface RouteSpec {
+  readonly access: RouteAccess;
+  /** How the gateway limits, authorizes and audits it, beyond `access`. */
+  readonly policy?: Partial<Omit<Endpoint, "name" | "right">>;
   readonly method: Method;
   /** With parameters in braces, as `/api/v1/nodes/{id}`. */
   readonly path: string;
@@ -48,11 +50,6 @@ export interface RouteSpec extends AccessDemand {
   readonly errors?: readonly ErrorCode[];
   /** What errors mean here, where their names do not say it. */
   readonly meanings?: Readonly<Partial<Record<ErrorCode, string>>> | undefined;
-  /**
-   * `summed`: what programs do many times a second is recorded once in a while, with how often it was done. `always`: also
-   * when it only reads.
-   */
-  readonly audit?: "summed" | "always" | undefined;
 }
 
 export interface RouteAnswer {
@@ -146,7 +143,7 @@ export function route<
 }
 
 /** A second look: whatever has gone wrong before, a route that is not public is answered to nobody unknown. */
-export function actingOf<Allowed extends RouteAccess>(
+function actingOf<Allowed extends RouteAccess>(
   { principal, origin }: Caller,
   access: Allowed,
 ): Allowed extends "public" ? undefined : Acting {

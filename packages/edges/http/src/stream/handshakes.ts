@@ -1,21 +1,19 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
+import type { Endpoint, Gateway } from "@pi-controller/access";
 import { accessOf } from "@pi-controller/procedures";
 import type { Logger, Random } from "@pi-controller/runtime";
 import { MeshError, statusOfCode } from "@pi-controller/schema";
-import { type AccessControl, strangerOf } from "../access/access-control.ts";
-import type { AuditedRequest, AuditTrail } from "../access/audit-trail.ts";
 import { type Caller, refuseOtherSites } from "../access/caller.ts";
+import { type IdentifyComponents, identify, strangerOf } from "../access/identify.ts";
 import { rightText } from "../access/route-access.ts";
 import { answerOnSocket, correlationIdOf, loggedProblem } from "../http/problem.ts";
 import type { RequestFilter } from "../http/request-filter.ts";
 import { parseTarget } from "../routes/router.ts";
 import type { Handshake, StreamSockets, StreamSource } from "./stream-sockets.ts";
 
-interface Components {
+interface Components extends IdentifyComponents {
   readonly requestFilter: RequestFilter;
-  readonly accessControl: AccessControl;
-  readonly trail: AuditTrail;
   readonly streams: StreamSockets;
   readonly isStopping: () => boolean;
   readonly random: Random;
@@ -23,7 +21,7 @@ interface Components {
 }
 
 /**
- * Decides who gets a WebSocket: the same filter, access control and audit as of REST.
+ * Decides who gets a WebSocket: it passes the same filter and gateway as a REST request.
  *
  * @returns takes a handshake, and answers in its own time; throws nothing
  */
@@ -40,7 +38,7 @@ export function handshakes(components: Components) {
 
 async function admit(components: Components, handshake: Handshake, correlationId: string): Promise<void> {
   const { request } = handshake;
-  const { accessControl, isStopping, requestFilter, streams, trail } = components;
+  const { gateway, isStopping, requestFilter, streams } = components;
   const { path, query } = parseTarget(request.url ?? "");
   const source = streams.sources.find((each) => each.path === path);
   const refuseWhileStopping = () => {
@@ -55,35 +53,44 @@ async function admit(components: Components, handshake: Handshake, correlationId
     if (request.headers.origin === undefined) refuseOtherSites(request.headers);
     isOurPage = true;
     if (source === undefined) throw new MeshError("NOT_FOUND", `WebSocket ${path} not found`);
+    const endpoint = endpointOf(source);
     await requestFilter.run(async () => {
-      caller = await accessControl.identify(request, correlationId, source);
+      caller = await identify(components, request, correlationId, endpoint);
     });
-    accessControl.authorise(caller, source, {}, query);
+    gateway.authorize(caller.principal, endpoint, {});
     refuseWhileStopping();
   } catch (error) {
-    trail.record(refusalOf(source, caller, error));
+    recordRefusal(gateway, source, caller, error);
     const told = error instanceof MeshError && isOurPage && seesOnlyCloseCodes(error, request);
     if (!told) throw error;
     streams.refuse(handshake, error);
     return;
   }
   const { principal } = caller;
-  const objection = () => principal && accessControl.objection(principal, accessOf(source.access, {}));
+  const objection = () => principal && gateway.objection(principal, accessOf(source.access, {}));
   streams.accept(handshake, source, { query, caller }, objection);
 }
 
-function refusalOf(source: StreamSource | undefined, caller: Caller, error: unknown): AuditedRequest {
+function endpointOf({ access }: StreamSource): Endpoint {
+  return { name: rightText(access), right: access, effect: "read" };
+}
+
+function recordRefusal(
+  gateway: Gateway,
+  source: StreamSource | undefined,
+  caller: Caller,
+  error: unknown,
+): void {
   const code = error instanceof MeshError ? error.code : "INTERNAL";
-  return {
-    method: "GET",
-    action: source === undefined ? "GET none" : rightText(source.access),
+  gateway.record({
+    edge: "http",
+    endpoint: source === undefined ? { name: "GET none", effect: "read" } : endpointOf(source),
     target: "",
-    principal: caller.principal,
+    actor: caller.principal,
     origin: caller.origin,
     status: statusOfCode[code].http,
     code,
-    always: false,
-  };
+  });
 }
 
 /**

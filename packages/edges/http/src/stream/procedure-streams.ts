@@ -1,3 +1,4 @@
+import type { Gateway } from "@pi-controller/access";
 import {
   type Batch,
   type ProcedureDefinition,
@@ -7,8 +8,6 @@ import {
 } from "@pi-controller/procedures";
 import { parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
-import { type CallSecurity, callContextOf } from "../access/call-context.ts";
-import { actingOf } from "../routes/route.ts";
 import type { Stream, StreamLine } from "./stream-line.ts";
 import type { StreamSource } from "./stream-sockets.ts";
 
@@ -19,7 +18,7 @@ import type { StreamSource } from "./stream-sockets.ts";
 const MAX_UNSENT_BYTES = 128 * 1024;
 
 /** The WebSockets of all procedures that yield: each is at its path. */
-export function procedureStreams(procedures: Procedures, security: CallSecurity): readonly StreamSource[] {
+export function procedureStreams(procedures: Procedures, gateway: Gateway): readonly StreamSource[] {
   return procedures.definitions.flatMap((definition) => {
     const { http, right, yields } = definition;
     if (yields !== true || http === undefined || right === "authenticated") return [];
@@ -28,11 +27,8 @@ export function procedureStreams(procedures: Procedures, security: CallSecurity)
       path: http.path,
       access: right,
       open(line, { query, caller }) {
-        const acting = actingOf(caller, right);
         parseInput(subjectOf(definition), query, "query");
-        // The time is that of each poll, however long the stream goes on.
-        const request = { acting, caller, idempotencyKey: undefined, elapsedMs: () => 0 };
-        const context = callContextOf(request, security);
+        const context = gateway.contextOf(caller);
         const given = query as Readonly<Record<string, unknown>>;
         return procedureStream(line, (reader) => procedures.follow(yielding, given, context, reader));
       },

@@ -1,28 +1,12 @@
 import { WebSocket } from "ws";
 import { createRoutes } from "../routes/create-routes.ts";
 import type { Route } from "../routes/route.ts";
-import { MemoryEvents } from "./memory-events.ts";
-import { memoryIdentity } from "./memory-identity.ts";
-import { memoryInstallation } from "./memory-installation.ts";
-import { MemoryNodes } from "./memory-nodes.ts";
-import { memoryProcedures } from "./memory-procedures.ts";
-import { MemorySecurity } from "./memory-security.ts";
+import { memoryComponents } from "./memory-components.ts";
 import { routeRequests } from "./route-requests.ts";
 
 /** The very table that a member serves. */
 export function memberRoutes(): readonly Route[] {
-  return createRoutes(
-    {
-      nodes: new MemoryNodes(1),
-      events: new MemoryEvents(),
-      health: () => ({ live: true, ready: true, checks: [] }),
-      security: new MemorySecurity(),
-      identity: memoryIdentity,
-      installation: memoryInstallation,
-      procedures: memoryProcedures(),
-    },
-    { version: "1", metricsText: () => "" },
-  );
+  return createRoutes(memoryComponents(), { version: "1", metricsText: () => "" });
 }
 
 export const nameOf = ({ method, path }: Pick<Route, "method" | "path">) => `${method} ${path}`;

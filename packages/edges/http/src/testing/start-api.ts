@@ -1,5 +1,6 @@
+import { Gateway, type GatewayLimits } from "@pi-controller/access";
 import type { GpioUseCases } from "@pi-controller/pins";
-import type { Implementation } from "@pi-controller/procedures";
+import type { Implementation, Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import {
@@ -8,6 +9,7 @@ import {
   type Logger,
   seededRandom,
   silentLogger,
+  stopAll,
   systemClock,
 } from "@pi-controller/runtime";
 import type { Health } from "@pi-controller/schema";
@@ -32,6 +34,8 @@ export interface TestApi {
   readonly events: MemoryEvents;
   readonly security: MemorySecurity;
   readonly gpio: MemoryGpio;
+  readonly gateway: Gateway;
+  readonly procedures: Procedures;
   /** As an admin, unless the request says otherwise. */
   readonly fetch: typeof fetch;
   /** The mesh has learnt who may do what now. */
@@ -39,6 +43,7 @@ export interface TestApi {
 }
 
 interface Setting extends Partial<ApiOptions> {
+  readonly limits?: NonNullable<ApiOptions["limits"]> & Partial<GatewayLimits>;
   readonly nodeCount?: number;
   readonly events?: MemoryEvents;
   /** Instead of those in memory. */
@@ -76,6 +81,9 @@ export async function startApi(setting: Setting = {}): Promise<TestApi> {
   const trust = new Emitter<void>((error) => {
     throw error;
   });
+  const inventory = () => api.inventory();
+  const procedures = memoryProcedures({ nodes, events, security, gpio: pins ?? gpio, more, inventory });
+  const gateway = new Gateway({ security, procedures, clock }, options.limits);
   const api: Api = createApi(
     {
       nodes,
@@ -86,14 +94,8 @@ export async function startApi(setting: Setting = {}): Promise<TestApi> {
       installation: memoryInstallation,
       downloads,
       uploads,
-      procedures: memoryProcedures({
-        nodes,
-        events,
-        security,
-        gpio: pins ?? gpio,
-        more,
-        inventory: () => api.inventory(),
-      }),
+      gateway,
+      procedures,
       onTrustChange: (listener) => trust.on(listener),
       peerProtocols: () => [{ protocol: "request", name: "documents.sync", access: "member" }],
       ...(tls === undefined ? {} : { tls }),
@@ -104,9 +106,20 @@ export async function startApi(setting: Setting = {}): Promise<TestApi> {
     { host: "127.0.0.1", port: 0, version: "0.1.0", ...options },
   );
   await api.start(new AbortController().signal);
-  onTestFinished(() => api.stop());
+  onTestFinished(() => stopAll([gateway, api]));
   const changeTrust = () => trust.emit();
-  return { api, url: api.url(), nodes, events, security, gpio, fetch: fetchAs("ada"), changeTrust };
+  return {
+    api,
+    url: api.url(),
+    nodes,
+    events,
+    security,
+    gpio,
+    gateway,
+    procedures,
+    fetch: fetchAs("ada"),
+    changeTrust,
+  };
 }
 
 /** `fetch` that says who asks, as far as the request itself does not. */

@@ -56,6 +56,7 @@ export function heldDevice(
   };
   return {
     name,
+    requester: () => origin().requester,
     show: () =>
       asHolder(async () => {
         const { id } = first();

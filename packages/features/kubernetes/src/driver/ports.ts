@@ -72,6 +72,8 @@ export interface NodeHostPort {
 export interface HeldDevice {
   /** As `gpio17`. */
   readonly name: string;
+  /** The cluster on whose behalf the pod acts. */
+  requester(): CallOrigin["requester"];
   /** @throws MeshError ABORTED when the pod does not hold it any more, as do all others */
   show(): Promise<HeldDeviceView>;
   write(value: GpioValue): Promise<Observed>;

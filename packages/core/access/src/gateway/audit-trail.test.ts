@@ -1,0 +1,82 @@
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { describe, expect, it } from "vitest";
+import type { AuditEntry } from "../use-cases.ts";
+import { type AuditedRequest, AuditTrail } from "./audit-trail.ts";
+
+const ada = { userId: "user-ada0000000000000", userName: "ada", via: "session" };
+const change = (name: string) => ({ name, effect: "write" }) as const;
+
+describe("AuditTrail", () => {
+  const stranger = (address: string): AuditedRequest => ({
+    edge: "http",
+    endpoint: { name: "get mesh", effect: "read" },
+    target: "",
+    actor: undefined,
+    origin: { address, correlationId: "id" },
+    status: 401,
+    code: "UNAUTHENTICATED",
+  });
+
+  it("records a flood of refusals now and then, with how many there were in between", async () => {
+    const clock = new VirtualClock();
+    const records: AuditEntry[] = [];
+    const trail = new AuditTrail({ audit: { record: (entry) => void records.push(entry) }, clock });
+    for (let count = 0; count < 1_000; count++) trail.record(stranger("10.0.0.1"));
+    const recorded = records.length;
+    expect(recorded).toBeLessThanOrEqual(200);
+    trail.record(stranger("10.0.0.2"));
+    expect(records.at(-1)).toMatchObject({ address: "10.0.0.2", detail: "401 UNAUTHENTICATED" });
+    await clock.advance(60_000);
+    trail.record(stranger("10.0.0.1"));
+    const more = `401 UNAUTHENTICATED, and ${1_000 - recorded} more in vain before it`;
+    expect(records.at(-1)).toMatchObject({ address: "10.0.0.1", detail: more });
+  });
+
+  it("records what a flooded address changes all the same", () => {
+    const records: AuditEntry[] = [];
+    const trail = new AuditTrail({
+      audit: { record: (entry) => void records.push(entry) },
+      clock: new VirtualClock(),
+    });
+    for (let count = 0; count < 1_000; count++) trail.record(stranger("10.0.0.1"));
+    trail.record({
+      ...stranger("10.0.0.1"),
+      endpoint: change("delete nodes"),
+      actor: ada,
+      status: 204,
+      code: undefined,
+    });
+    expect(records.at(-1)).toMatchObject({ action: "delete nodes", outcome: "allowed" });
+  });
+
+  const inVain: readonly Partial<AuditedRequest>[] = [
+    { endpoint: change("login"), status: 400, code: "INVALID_ARGUMENT" },
+    { endpoint: change("POST none"), status: 404, code: "NOT_FOUND" },
+    { endpoint: change("knock"), status: 202, code: undefined },
+    { endpoint: { name: "login", effect: "read" }, status: 501, code: "UNIMPLEMENTED", always: true },
+    { endpoint: { ...change("create jwt"), isSampled: true }, actor: ada, status: 200, code: undefined },
+    { endpoint: change("update nodes"), actor: ada, status: 400, code: "INVALID_ARGUMENT" },
+  ];
+  it.each(inVain.map((request) => [`${request.endpoint?.name} ${request.code}`, request] as const))(
+    "bounds also what is not refused, and comes to nothing: %s",
+    (_name, request) => {
+      const records: AuditEntry[] = [];
+      const audit = { record: (entry: AuditEntry) => void records.push(entry) };
+      const trail = new AuditTrail({ audit, clock: new VirtualClock() });
+      for (let count = 0; count < 1_000; count++) trail.record({ ...stranger("10.0.0.1"), ...request });
+      expect(records.length).toBeGreaterThan(0);
+      expect(records.length).toBeLessThanOrEqual(100);
+    },
+  );
+
+  it("keeps strangers with many addresses from filling the log within days", async () => {
+    const clock = new VirtualClock();
+    let recorded = 0;
+    const trail = new AuditTrail({ audit: { record: () => void recorded++ }, clock });
+    for (let hour = 0; hour < 72; hour++) {
+      for (let sender = 0; sender < 500; sender++) trail.record(stranger(`10.0.${hour}.${sender}`));
+      await clock.advance(3_600_000);
+    }
+    expect(recorded).toBeLessThan(12_000);
+  });
+});

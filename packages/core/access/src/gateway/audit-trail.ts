@@ -1,0 +1,116 @@
+import { type Clock, RateLimiter, RecentMap, senderOf } from "@pi-controller/runtime";
+import type { ErrorCode } from "@pi-controller/schema";
+import type { RequestOrigin } from "@pi-controller/trust";
+import type { AuditEntry } from "../use-cases.ts";
+import type { Endpoint } from "./endpoint.ts";
+import { FrequentCalls } from "./frequent-calls.ts";
+
+/** A finished request. */
+export interface AuditedRequest {
+  /** How the request arrived, such as `http` or `pod-socket`. */
+  readonly edge: string;
+  readonly endpoint: Pick<Endpoint, "name" | "effect" | "isSecret" | "isFrequent" | "isSampled">;
+  /** The object that it acted on. Never unchecked input, which could be a token that was pasted by mistake. */
+  readonly target: string;
+  /** Undefined for a stranger. */
+  readonly actor:
+    | { readonly userName: string; readonly userId: string | null; readonly via: string }
+    | undefined;
+  /** `address` identifies the client. */
+  readonly origin: Pick<RequestOrigin, "address" | "correlationId">;
+  /** Undefined on success. */
+  readonly code: ErrorCode | undefined;
+  /** The HTTP status. It stands in for the edge's name, because released programs read it from the record's detail. */
+  readonly status?: number;
+  /** Record a read even though it was allowed, as for a login that a link leads to. */
+  readonly always?: boolean;
+}
+
+interface AuditTrailComponents {
+  readonly audit: { record(entry: AuditEntry): void };
+  readonly clock: Clock;
+}
+
+const REFUSALS: readonly (ErrorCode | undefined)[] = [
+  "UNAUTHENTICATED",
+  "PERMISSION_DENIED",
+  "RESOURCE_EXHAUSTED",
+];
+/** Failures of one address or user that get a record each. The rest of a flood is counted. */
+const SAMPLES_PER_SENDER = { perSecond: 1 / 60, burst: 100, maxSenders: 1_024 };
+/** Shared by all strangers, however many addresses they have: filling a log of 50,000 records takes them weeks. */
+const SAMPLES_OF_STRANGERS = { perSecond: 1 / 30, burst: 1_000, maxSenders: 1 };
+
+/**
+ * Decides which requests reach the audit log. Every change by a known caller does. A stranger must not be able to push those
+ * records out or wear out the card, so a flood of failures gets one record a minute, with a count of the rest.
+ */
+export class AuditTrail {
+  readonly #components: AuditTrailComponents;
+  readonly #samples = new RateLimiter(SAMPLES_PER_SENDER);
+  readonly #samplesOfStrangers = new RateLimiter(SAMPLES_OF_STRANGERS);
+  /** Requests without a record of their own, by sender. */
+  readonly #skipped = new RecentMap<string, number>(SAMPLES_PER_SENDER.maxSenders);
+  readonly #frequent: FrequentCalls;
+
+  constructor(components: AuditTrailComponents) {
+    const { audit, clock } = components;
+    this.#components = components;
+    this.#frequent = new FrequentCalls({ record: (entry) => audit.record(entry), clock });
+  }
+
+  record(request: AuditedRequest): void {
+    if (!needsRecord(request)) return;
+    const { actor, code, endpoint } = request;
+    const entry = entryOf(request);
+    if (code !== undefined || actor === undefined || endpoint.isSampled === true)
+      this.#sample(entry, actor === undefined);
+    else if (endpoint.isFrequent === true) this.#frequent.add(entry);
+    else this.#components.audit.record(entry);
+  }
+
+  /** Writes the counts of frequent calls now. */
+  flush(): void {
+    this.#frequent.flush();
+  }
+
+  #sample(entry: AuditEntry, isStranger: boolean): void {
+    const sender = entry.userId ?? senderOf(entry.address);
+    const skipped = this.#skipped.get(sender) ?? 0;
+    if (!this.#hasRoomFor(sender, isStranger)) {
+      this.#skipped.set(sender, skipped + 1);
+      return;
+    }
+    this.#skipped.delete(sender);
+    const detail = skipped === 0 ? entry.detail : `${entry.detail}, and ${skipped} more in vain before it`;
+    this.#components.audit.record({ ...entry, detail });
+  }
+
+  #hasRoomFor(sender: string, isStranger: boolean): boolean {
+    const nowMs = this.#components.clock.monotonic();
+    if (this.#samples.take(sender, nowMs) > 0) return false;
+    return !isStranger || this.#samplesOfStrangers.take("all", nowMs) === 0;
+  }
+}
+
+function needsRecord({ always, code, endpoint }: AuditedRequest): boolean {
+  return (
+    endpoint.effect !== "read" || endpoint.isSecret === true || always === true || REFUSALS.includes(code)
+  );
+}
+
+function entryOf({ actor, code, edge, endpoint, origin, status, target }: AuditedRequest): AuditEntry {
+  const how = status === undefined ? `via ${edge}` : String(status);
+  return {
+    actor: actor?.userName ?? "anonymous",
+    userId: actor?.userId ?? null,
+    via: actor?.via ?? "none",
+    address: origin.address,
+    action: endpoint.name,
+    target,
+    outcome: REFUSALS.includes(code) ? "denied" : code === undefined ? "allowed" : "failed",
+    // Not the error's message, which may quote what was sent.
+    detail: code === undefined ? how : `${how} ${code}`,
+    correlationId: origin.correlationId,
+  };
+}

@@ -1,0 +1,19 @@
+import type { ProcedureDefinition, Right } from "@pi-controller/procedures";
+
+/**
+ * Something that an edge offers, as the gateway sees it. Every `ProcedureDefinition` is an endpoint, and documents the fields.
+ * An edge describes what only it has, such as a login with a cookie, in the same terms.
+ */
+export interface Endpoint {
+  /** The action in the audit log. */
+  readonly name: string;
+  /** `public`: strangers may call it too. */
+  readonly right: ProcedureDefinition["right"] | "public";
+  readonly effect: ProcedureDefinition["effect"];
+  readonly withForce?: Right | undefined;
+  readonly allUsersRight?: ProcedureDefinition["allUsersRight"] | undefined;
+  readonly isUrgent?: true | undefined;
+  readonly isSecret?: true | undefined;
+  readonly isFrequent?: true | undefined;
+  readonly isSampled?: true | undefined;
+}

@@ -1,0 +1,312 @@
+import {
+  type CallContext,
+  type CallFacts,
+  demandRight,
+  type ProcedureDefinition,
+  type Procedures,
+  pathFields,
+  type Requester,
+} from "@pi-controller/procedures";
+import { type Clock, RateLimiter, type Service } from "@pi-controller/runtime";
+import { type Access, type ErrorCode, MeshError, requireNoWait } from "@pi-controller/schema";
+import type { RequestOrigin } from "@pi-controller/trust";
+import type * as z from "zod";
+import { needsLogin } from "../authentication/principal.ts";
+import { LocalRequester } from "../procedures.ts";
+import { sessionExpired } from "../sessions/session.ts";
+import type { PresentedCredentials, Principal, SecurityUseCases } from "../use-cases.ts";
+import { type AuditedRequest, AuditTrail } from "./audit-trail.ts";
+import type { Endpoint } from "./endpoint.ts";
+
+export interface GatewayComponents {
+  readonly security: Pick<SecurityUseCases, "authenticator" | "authorize"> & {
+    readonly audit: Pick<SecurityUseCases["audit"], "record">;
+    readonly evidence: Pick<SecurityUseCases["evidence"], "of">;
+    readonly intents: Pick<SecurityUseCases["intents"], "sign">;
+  };
+  readonly procedures: Pick<Procedures, "call">;
+  readonly clock: Clock;
+}
+
+/** Limits per user, over all their addresses, credentials and edges. */
+export interface GatewayLimits {
+  readonly requestsPerSecondOfUser: number;
+  readonly requestBurstOfUser: number;
+  readonly maxRateLimitedUsers: number;
+}
+
+/** Who makes a request, as far as the gateway knows. */
+export interface GatewayCaller {
+  readonly credentials: PresentedCredentials;
+  readonly origin: RequestOrigin;
+  /** Undefined for a stranger. */
+  readonly principal: Principal | undefined;
+}
+
+/** A caller that needs no credentials, because the peer itself gave it its way in. */
+export interface KnownCaller extends Pick<AuditedRequest, "edge" | "origin"> {
+  readonly requester: Requester;
+  /** How the caller is identified, for the audit log. */
+  readonly via: string;
+}
+
+export interface GatewayCallOptions
+  extends Partial<Pick<CallContext, "arrival" | "idempotencyKey" | "ifMatch" | "tell">> {
+  /** Time that the request has already taken. It counts against the deadline. */
+  readonly elapsedMs?: number;
+}
+
+const DEFAULT_LIMITS: GatewayLimits = {
+  requestsPerSecondOfUser: 100,
+  requestBurstOfUser: 400,
+  maxRateLimitedUsers: 1_024,
+};
+
+/** Deadline of a request, however many peers take part. People wait no longer, and programs retry. */
+const BUDGET_MS = 8_000;
+
+export const notLoggedIn = (): MeshError => new MeshError("UNAUTHENTICATED", "Log in or send an API token");
+
+/**
+ * The one entry for requests from outside the mesh. It authenticates, limits, authorizes, dispatches and audits, so that an
+ * edge only translates its protocol. `call` does all of that. An edge that must refuse a request before it reads the input,
+ * as HTTP does, takes the same steps one by one: `authenticate`, `authorize`, `dispatch` and `record`.
+ */
+export class Gateway implements Service {
+  readonly name = "gateway";
+  readonly #components: GatewayComponents;
+  readonly #rate: RateLimiter;
+  readonly #trail: AuditTrail;
+
+  constructor(components: GatewayComponents, limits: Partial<GatewayLimits> = {}) {
+    const { maxRateLimitedUsers, requestBurstOfUser, requestsPerSecondOfUser } = {
+      ...DEFAULT_LIMITS,
+      ...limits,
+    };
+    this.#components = components;
+    this.#rate = new RateLimiter({
+      perSecond: requestsPerSecondOfUser,
+      burst: requestBurstOfUser,
+      maxSenders: maxRateLimitedUsers,
+    });
+    this.#trail = new AuditTrail({ audit: components.security.audit, clock: components.clock });
+  }
+
+  async start(): Promise<void> {}
+
+  /** Stop it after the edges and before the audit log: it still has counts to write. */
+  async stop(): Promise<void> {
+    this.#trail.flush();
+  }
+
+  /**
+   * Answers one request of an edge, from the credentials to the audit record.
+   *
+   * @param input unchecked
+   * @throws MeshError as `authenticate`, `authorize` and `dispatch`; NOT_FOUND for a procedure that only peers may call
+   */
+  async call<Input extends z.ZodObject, Output extends z.ZodType>(
+    { credentials, edge, origin }: Omit<GatewayCaller, "principal"> & Pick<AuditedRequest, "edge">,
+    definition: ProcedureDefinition<Input, Output>,
+    input: unknown,
+    options: GatewayCallOptions = {},
+  ): Promise<z.output<Output>> {
+    let principal: Principal | undefined;
+    let facts: CallFacts = {};
+    const tell = (told: CallFacts) => {
+      facts = { ...facts, ...told };
+      options.tell?.(told);
+    };
+    const record = (code: ErrorCode | undefined) => {
+      const target = facts.target ?? targetOf(definition, input);
+      this.record({ edge, endpoint: definition, target, actor: principal, origin, code });
+    };
+    try {
+      principal = await this.authenticate(credentials, origin, definition);
+      this.authorize(principal, definition, input);
+      const caller = { credentials, origin, principal };
+      const output = await this.dispatch(caller, definition, input, { ...options, tell });
+      record(facts.refusal?.code);
+      return output;
+    } catch (error) {
+      record(codeOf(error));
+      throw error;
+    }
+  }
+
+  /**
+   * Finds out who makes a request, and charges it to that user's rate limit. Urgent requests are free, so that a user's own
+   * programs cannot lock them out of an emergency stop.
+   *
+   * @returns undefined when there are no credentials and the endpoint is public
+   * @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED
+   */
+  async authenticate(
+    credentials: PresentedCredentials,
+    origin: RequestOrigin,
+    { isUrgent, right }: Pick<Endpoint, "isUrgent" | "right">,
+  ): Promise<Principal | undefined> {
+    const { clock, security } = this.#components;
+    const principal = await security.authenticator.authenticate(credentials, origin);
+    if (principal === undefined && right !== "public") throw notLoggedIn();
+    if (principal !== undefined && isUrgent !== true) {
+      const user = principal.userId ?? `oidc ${principal.userName}`;
+      requireNoWait(this.#rate.take(user, clock.monotonic()), "Too many requests from this user");
+    }
+    return principal;
+  }
+
+  /**
+   * Checks the endpoint's right, by the same rule as the dispatcher.
+   *
+   * @param input unchecked. The fields that the right depends on are enough: the object's id, `force` and `all`
+   * @throws MeshError UNAUTHENTICATED; PERMISSION_DENIED naming the missing right
+   */
+  authorize(
+    principal: Principal | undefined,
+    endpoint: Omit<Endpoint, "effect" | "name">,
+    input: unknown,
+  ): void {
+    const { allUsersRight, right, withForce } = endpoint;
+    if (right === "public") return;
+    if (principal === undefined) throw notLoggedIn();
+    if (principal.rulesAlone === true && right === "authenticated") {
+      if (principal.via === "unix-group") throw needsLogin();
+      throw new MeshError("PERMISSION_DENIED", "This token can only be used for emergency stops");
+    }
+    const refusal = (access: Access) => this.#components.security.authorize(principal, access);
+    demandRight({ right, withForce, allUsersRight }, input, { requester: { refusal } });
+  }
+
+  /**
+   * Checks again during a slow upload or a stream, because a login can end and rights can change.
+   *
+   * @param access left out: only the login is checked
+   * @returns why the request must end, or undefined while it may go on
+   */
+  objection(principal: Principal, access?: Access): MeshError | undefined {
+    const { authenticator, authorize } = this.#components.security;
+    if (!authenticator.stillValid(principal)) return sessionExpired();
+    const reason = access && authorize(principal, access);
+    return reason === undefined ? undefined : new MeshError("PERMISSION_DENIED", reason);
+  }
+
+  /**
+   * Runs a procedure for an authorized caller.
+   *
+   * @param input unchecked
+   * @throws MeshError as `contextOf` and `Procedures.call`; NOT_FOUND for a procedure that only peers may call
+   */
+  dispatch<Input extends z.ZodObject, Output extends z.ZodType>(
+    caller: GatewayCaller,
+    definition: ProcedureDefinition<Input, Output>,
+    input: unknown,
+    options: GatewayCallOptions,
+  ): Promise<z.output<Output>> {
+    if (definition.http === undefined)
+      throw new MeshError("NOT_FOUND", `Procedure ${definition.name} not found`);
+    const context = this.contextOf(
+      caller,
+      definition.isUntimed === true ? { ...options, elapsedMs: 0 } : options,
+    );
+    return this.#components.procedures.call(definition, input as z.input<Input>, context);
+  }
+
+  /**
+   * Builds the context of a call, also for streams and files. Evidence for other nodes is signed only on demand, because
+   * most requests are for the node that receives them.
+   *
+   * @throws MeshError UNAUTHENTICATED for a stranger; DEADLINE_EXCEEDED when the request took too long to arrive
+   */
+  contextOf(
+    { credentials, origin, principal }: GatewayCaller,
+    { elapsedMs = 0, idempotencyKey, ...options }: GatewayCallOptions = {},
+  ): CallContext {
+    if (principal === undefined) throw notLoggedIn();
+    if (elapsedMs >= BUDGET_MS) {
+      throw new MeshError("DEADLINE_EXCEEDED", `The request was not complete within ${BUDGET_MS} ms`);
+    }
+    const { authorize, evidence, intents } = this.#components.security;
+    const acting = { ...origin, principal };
+    return {
+      ...options,
+      requester: new LocalRequester(acting, credentials, authorize),
+      correlationId: origin.correlationId,
+      idempotencyKey,
+      timeoutMs: BUDGET_MS - elapsedMs,
+      evidence: (node) => evidence.of(acting, credentials, node),
+      signIntent: (digest, validForMs) => intents.sign(acting, credentials, digest, validForMs),
+    };
+  }
+
+  /** Audits a finished request by its endpoint's effect. Call it once for every request. */
+  record(request: AuditedRequest): void {
+    this.#trail.record(request);
+  }
+
+  /**
+   * Authorizes and audits work for a known caller, such as a pod on its device's socket. It is not charged to a user's rate
+   * limit: the edge has its own.
+   *
+   * @param action.input the fields that the right depends on
+   * @throws MeshError PERMISSION_DENIED, and whatever `work` throws
+   */
+  async run<Result>(
+    { edge, origin, requester, via }: KnownCaller,
+    action: { readonly definition: ProcedureDefinition; readonly target: string; readonly input?: unknown },
+    work: () => Promise<Result>,
+  ): Promise<Result> {
+    const { definition: endpoint, input, target } = action;
+    const actor = { userName: requester.userName, userId: requester.userId, via };
+    let code: ErrorCode | undefined;
+    try {
+      demandRight(endpoint, input, { requester });
+      return await work();
+    } catch (error) {
+      code = codeOf(error);
+      throw error;
+    } finally {
+      this.record({ edge, endpoint, target, actor, origin, code });
+    }
+  }
+
+  /**
+   * For a procedure that makes many changes on its caller's behalf: each call gets an audit record of its own, with the
+   * correlation id of the whole.
+   *
+   * @param edge names the source of the changes in the audit log, such as `restore`
+   */
+  callsFor(edge: string): Pick<Procedures, "call"> {
+    return {
+      call: (definition, input, context) =>
+        this.run(
+          knownCallerOf(edge, context),
+          { definition, input, target: targetOf(definition, input) },
+          () => this.#components.procedures.call(definition, input, context),
+        ),
+    };
+  }
+}
+
+function knownCallerOf(edge: string, { correlationId, requester }: CallContext): KnownCaller {
+  const acting = requester instanceof LocalRequester ? requester.acting : undefined;
+  // A call that another node forwarded was proven by a JWT.
+  const via = acting?.principal.via ?? "jwt";
+  return { edge, requester, via, origin: { address: acting?.address ?? "", correlationId } };
+}
+
+/** The ids that identify a call's object, or else the name of a new one. Empty unless they are valid. */
+function targetOf({ http, input: schema }: ProcedureDefinition, input: unknown): string {
+  const ids = pathFields(http?.path ?? "");
+  const fields = new Map(typeof input === "object" && input !== null ? Object.entries(input) : []);
+  const values = (ids.length > 0 ? ids : ["name"]).map((field) => {
+    const value: unknown = fields.get(field);
+    const fieldSchema = schema.shape[field] as z.ZodType | undefined;
+    return typeof value === "string" && fieldSchema?.safeParse(value).success === true ? value : undefined;
+  });
+  return values.includes(undefined) ? "" : values.join("/");
+}
+
+function codeOf(error: unknown): ErrorCode {
+  return error instanceof MeshError ? error.code : "INTERNAL";
+}

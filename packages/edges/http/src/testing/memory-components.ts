@@ -1,0 +1,25 @@
+import { Gateway } from "@pi-controller/access";
+import { systemClock } from "@pi-controller/runtime";
+import type { RouteComponents } from "../routes/create-routes.ts";
+import { MemoryEvents } from "./memory-events.ts";
+import { memoryIdentity } from "./memory-identity.ts";
+import { memoryInstallation } from "./memory-installation.ts";
+import { MemoryNodes } from "./memory-nodes.ts";
+import { memoryProcedures } from "./memory-procedures.ts";
+import { MemorySecurity } from "./memory-security.ts";
+
+/** Everything that a member's routes need, in memory. */
+export function memoryComponents(): RouteComponents {
+  const security = new MemorySecurity();
+  const procedures = memoryProcedures({ security });
+  return {
+    nodes: new MemoryNodes(1),
+    events: new MemoryEvents(),
+    health: () => ({ live: true, ready: true, checks: [] }),
+    security,
+    gateway: new Gateway({ security, procedures, clock: systemClock() }),
+    identity: memoryIdentity,
+    installation: memoryInstallation,
+    procedures,
+  };
+}

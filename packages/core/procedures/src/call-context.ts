@@ -2,54 +2,54 @@ import type { Access, NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CallFacts, ProcedureDefinition } from "./procedure.ts";
 
-/** Somebody who has proven who they are. */
+/** An authenticated caller. */
 export interface Requester {
   readonly userName: string;
   /** Null for a user who is known only to an OpenID provider. */
   readonly userId: string | null;
-  /** The one decision on who may do what. @returns undefined when allowed, else the reason, for people */
+  /** Decides whether the caller has a right. @returns undefined if so, otherwise the reason as a sentence */
   refusal(access: Access): string | undefined;
 }
 
-/** On whose behalf something is done, whichever peer brought the request. */
+/** The caller of a request, whichever peer received it. */
 export interface CallOrigin {
   readonly requester: Requester;
   readonly correlationId: string;
-  /** Set by a caller that may ask again: the same request is then done once. */
+  /** Set by a caller that may retry, so that the request runs only once. */
   readonly idempotencyKey: string | undefined;
 }
 
-/** How a request came to the node that the user talks to. */
+/** How a request reached the node that the user is connected to. */
 export interface Arrival {
   /** When its connection was opened, by the monotonic clock. Requests may share one that was there before. */
   readonly connectedMs: number;
-  /** Whether it may never have left the machine: it came over the loopback, or by way of a proxy. */
+  /** It came over loopback or through a proxy, so it may not have crossed the network. */
   readonly isIndirect: boolean;
 }
 
-/** On whose behalf a procedure runs. */
+/** Everything that a handler knows about a call, besides its input. */
 export interface CallContext extends CallOrigin {
-  /** Left out where another node has passed the call on. */
+  /** Undefined if another node forwarded the call. */
   readonly arrival?: Arrival | undefined;
-  /** All of it ends within this time, however many peers take part. */
+  /** Deadline for the whole call, however many peers take part. */
   readonly timeoutMs: number;
-  /** Set by the dispatcher in what it hands to a procedure: what that one calls takes an idempotency key of its own. */
+  /** Set in the context that a handler receives, so that its own calls get their own idempotency keys. */
   readonly isNested?: true;
-  /** Aborts when nobody waits for the answer any more; set for what yields alone. */
+  /** Aborts when the caller stops waiting. Only set for procedures that yield, and for downloads. */
   readonly signal?: AbortSignal | undefined;
-  /** Revisions that may be changed: where there is another one it is FAILED_PRECONDITION. Left out: all. */
+  /** Revisions that the call may change; any other gives FAILED_PRECONDITION. Undefined allows all. */
   readonly ifMatch?: readonly string[] | undefined;
-  /** Tells the edge what the output does not. */
+  /** Reports facts that are not part of the output to the edge. */
   readonly tell?: (facts: CallFacts) => void;
   /**
-   * Proves to one other node who asks; made when it is needed.
+   * Signs a proof of the caller's identity for one other node.
    *
-   * @throws MeshError PERMISSION_DENIED when the credentials allow none, and always where the call was forwarded:
-   *   only the peer that the user talks to can vouch for them
+   * @throws MeshError PERMISSION_DENIED if the credentials cannot sign one, or if the call was forwarded: only the peer that
+   *   the user is connected to can vouch for them
    */
   evidence(node: NodeId): Promise<string>;
   /**
-   * Signs what is to be done later, in the user's absence, and only that.
+   * Signs one specific action that will run later, in the user's absence.
    *
    * @param digest SHA-256, hexadecimal
    * @throws MeshError as `evidence`
@@ -57,14 +57,13 @@ export interface CallContext extends CallOrigin {
   signIntent(digest: string, validForMs: number): Promise<string>;
 }
 
-/** Port: checks what another peer brings as proof of who asks. */
+/** Port: verifies another peer's proof of a caller's identity. */
 export interface UserEvidence {
   /** @throws MeshError UNAUTHENTICATED */
   verify(evidence: string, from: NodeId): Promise<Requester>;
   /**
-   * @param options.isLasting for what is to stand for years: it does not matter that the signature was meant for a shorter
-   *   time, or that the login has ended since
-   * @throws MeshError UNAUTHENTICATED when nobody who still may speak has signed it, or it is of another digest
+   * @param options.isLasting for settings that last for years: accepts a signature that has expired, or whose login has ended
+   * @throws MeshError UNAUTHENTICATED if the signer is no longer trusted, or the signature is for another digest
    */
   verifyIntent(
     signature: string,
@@ -75,17 +74,17 @@ export interface UserEvidence {
 
 export interface Implementation {
   readonly definition: ProcedureDefinition;
-  /** @param input as the definition's schema has made it */
+  /** @param input already parsed by the definition's schema */
   run(input: unknown, context: CallContext): Promise<unknown>;
-  /** Whether what another node answers can be the answer to that at all: else it is not taken. */
+  /** Checks that another node's output matches the input. Output that does not is rejected. */
   isAnswer?(output: unknown, input: unknown): boolean;
 }
 
 /**
- * Ties a definition to the function that does it. The function gets parsed input, after the right was checked. It need not
- * return the null of an output that has nothing.
+ * Binds a definition to its handler. The handler receives parsed input, after the right was checked. If there is no output, it
+ * need not return null.
  *
- * @param isAnswer looks at what another node answers, beyond its form: whether it is of what was asked for
+ * @param isAnswer checks that another node's output matches the input, beyond its schema
  */
 export function implement<Input extends z.ZodObject, Output extends z.ZodType>(
   definition: ProcedureDefinition<Input, Output>,

@@ -12,15 +12,15 @@ import { type Batch, type CallFacts, type ProcedureDefinition, takesKey } from "
 import { demandRight } from "./right.ts";
 import { within } from "./within.ts";
 
-/** What every edge calls: it knows definitions, and nothing of what is behind them. */
+/** Runs procedures by their definitions. Features call it directly; edges go through the gateway. */
 export interface Procedures {
-  /** All that this peer can do, in the order in which features have added it. */
+  /** This peer's procedures, in the order in which features added them. */
   readonly definitions: readonly ProcedureDefinition[];
   /**
-   * Does it, here or at the node that the definition names.
+   * Runs a procedure, here or on the node that its definition selects.
    *
-   * @throws MeshError PERMISSION_DENIED; INVALID_ARGUMENT naming each wrong field; DEADLINE_EXCEEDED; UNAVAILABLE when
-   *   that node is out of reach, NOT_FOUND when there is none; what the procedure itself throws
+   * @throws MeshError PERMISSION_DENIED; INVALID_ARGUMENT naming each wrong field; DEADLINE_EXCEEDED; UNAVAILABLE if that node
+   *   is unreachable, NOT_FOUND if it does not exist; whatever the handler throws
    */
   call<Input extends z.ZodObject, Output extends z.ZodType>(
     definition: ProcedureDefinition<Input, Output>,
@@ -28,10 +28,9 @@ export interface Procedures {
     context: CallContext,
   ): Promise<z.output<Output>>;
   /**
-   * Follows what a procedure yields, here or at the node that the definition names, at the reader's pace and until it is
-   * closed. Who asks is verified with each poll.
+   * Streams a procedure's changes at the reader's pace, until it is closed. Every poll verifies the caller again.
    *
-   * @throws MeshError PERMISSION_DENIED, INVALID_ARGUMENT and NOT_FOUND as `call`; a node that is away is told to the reader
+   * @throws MeshError PERMISSION_DENIED, INVALID_ARGUMENT and NOT_FOUND as `call`. An unreachable node is reported to the reader
    */
   follow<Input extends z.ZodObject, Change>(
     definition: ProcedureDefinition<Input, z.ZodType<Batch<Change>>>,
@@ -49,13 +48,10 @@ export interface DispatcherComponents extends Omit<CallAnswererComponents, "find
   readonly logger: Logger;
 }
 
-/** What a poll of another node may take beyond the time that it was to wait. */
+/** Time allowed for a poll of another node, on top of its waiting time. */
 const POLL_ANSWERED_WITHIN_MS = 3_000;
 
-/**
- * Does once, for all procedures: right, input, the node in question, repeated requests, deadline. A feature adds what
- * is its own.
- */
+/** Does the work that all procedures share: rights, validation, forwarding, idempotency and deadlines. */
 export class Dispatcher implements Procedures {
   readonly #components: DispatcherComponents;
   readonly #forward: Forward;
@@ -81,7 +77,7 @@ export class Dispatcher implements Procedures {
     }
   }
 
-  /** Answers other peers from now on. May be called before the network starts. */
+  /** Starts answering calls from other peers. May be called before the network starts. */
   serve(): Unsubscribe {
     return answerCalls({
       ...this.#components,
@@ -163,7 +159,7 @@ export class Dispatcher implements Procedures {
     return result.output;
   }
 
-  /** Lets nobody wait for longer than they said, whatever hangs: a disk, hardware, another node. */
+  /** Enforces the deadline, even if a disk, hardware or another node hangs. */
   #inTime<T>(definition: ProcedureDefinition, { timeoutMs }: CallContext, work: Promise<T>): Promise<T> {
     if (definition.isUntimed === true) return work;
     const what = "What was asked may be done later: it";
@@ -171,7 +167,7 @@ export class Dispatcher implements Procedures {
   }
 }
 
-/** Of a call that a procedure makes: it takes a key of its own, and what the edge asks or wants to know is not about it. */
+/** The context for a call that a handler makes. It gets its own idempotency key, and no preconditions or facts of the outer call. */
 function nested(
   { idempotencyKey: key, ifMatch: _ifMatch, tell: _tell, ...context }: CallContext,
   { name, isPart }: Pick<ProcedureDefinition, "name" | "isPart">,

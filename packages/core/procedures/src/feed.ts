@@ -1,25 +1,22 @@
 import { type Clock, sleep, sleepUntilWoken, type Unsubscribe } from "@pi-controller/runtime";
 import type { Batch, Poll } from "./procedure.ts";
 
-/**
- * The last changes of something, of bounded size: each reader has a cursor of their own and reads at their own pace. One
- * that is too slow is told how many they missed.
- */
+/** A bounded buffer of recent changes. Each reader has its own cursor, and a slow one learns how many changes it missed. */
 export interface Feed<Change> {
-  /** Where a new reader begins: now. */
+  /** The current position, where a new reader starts. */
   cursor(): string;
-  /** At most `limit`; at once, empty or not. A cursor of another life of this peer begins anew (coalesced 0). */
+  /** Returns up to `limit` changes without waiting. A cursor from an earlier run of this peer starts over, with `coalesced` 0. */
   read(cursor: string, limit: number): Batch<Change>;
   /** Calls back, at most once until the next `read`, when there is something new. */
   observe(listener: () => void): Unsubscribe;
 }
 
 /**
- * Answers a call of a procedure that yields. What `wanted` leaves out is neither told nor counted; what was overwritten is
- * counted for all, since nobody knows any more whose it was.
+ * Answers one poll. Changes that `wanted` rejects are neither returned nor counted. Overwritten changes are counted for every
+ * reader, because they can no longer be filtered.
  *
- * @param signal ends the waiting; its reason is thrown
- * @returns empty when nothing came in time
+ * @param signal ends the wait; its reason is thrown
+ * @returns an empty batch if nothing changed in time
  */
 export async function pollFeed<Change>(
   feed: Feed<Change>,

@@ -11,16 +11,16 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { MeshNodes } from "./mesh/mesh-nodes.ts";
 import type { Batch, Poll } from "./procedure.ts";
 
-/** What somebody who follows a node is told. */
+/** A message to the reader of a stream. */
 export type StreamMessage<Change> =
-  /** First: changes from now on are told. */
+  /** The first message. Changes follow from this point on. */
   | { readonly kind: "hello"; readonly node: NodeId }
   | ({ readonly kind: "changes" } & Omit<Batch<Change>, "cursor">)
-  /** The node does not answer (true), or does again. */
+  /** The node has stopped answering (true), or answers again (false). */
   | { readonly kind: "interrupted"; readonly interrupted: boolean; readonly reason: string };
 
 export interface StreamReader<Change> {
-  /** Takes the message in any case. @returns false while the reader is too slow for the next one. Must not throw */
+  /** Always accepts the message, and must not throw. @returns false if the reader cannot take another one yet */
   tell(message: StreamMessage<Change>): boolean;
   /** Calls back when the reader can take more. */
   ready(again: () => void): Unsubscribe;
@@ -39,17 +39,17 @@ export interface FollowingComponents<Change> {
 /** Changes in one message. */
 const LIMIT = 256;
 const WAIT_MS = 5_000;
-/** While changes come one after the other, they are told together. The first one after a pause is told at once. */
+/** Changes in quick succession are batched. The first one after a pause is sent at once. */
 const GATHER_MS = 20;
 const PAUSE_MS = 100;
-/** A node that answers faster than this is not asked any faster, least of all one that has nothing to say. */
+/** Limits the polling rate of a node that answers quickly, above all one with no changes. */
 const MIN_INTERVAL_MS = 5;
 const MIN_EMPTY_INTERVAL_MS = 100;
 const BACKOFF = { initialMs: 250, maximumMs: 5_000, jitterFraction: 0.2 };
 
 /**
- * Follows what one node yields for one reader, at the reader's pace: nothing is kept here. What a slow reader or a
- * broken link leaves behind stays in the node's feed, from where it is read later, or counted as coalesced.
+ * Polls one node for one reader, at the reader's pace. Nothing is buffered here: changes that a slow reader or a broken link
+ * leaves behind stay in the node's feed, where they are read later or counted as coalesced.
  */
 export function follow<Change>(components: FollowingComponents<Change>, node: NodeId): { close(): void } {
   const { clock, random, logger, nodes, poll, reader } = components;
@@ -83,7 +83,7 @@ export function follow<Change>(components: FollowingComponents<Change>, node: No
 
   async function nextBatch(): Promise<Batch<Change> | undefined> {
     const isBusy = clock.monotonic() - lastChangeMs < PAUSE_MS;
-    // The first answer only says where to begin: were it lost, nobody could say what was missed.
+    // The first response only sets the cursor: if it carried changes and got lost, nobody could count them.
     const waitMs = cursor === undefined ? 0 : WAIT_MS;
     const request = { cursor, limit: LIMIT, waitMs, gatherMs: isBusy ? GATHER_MS : 0 };
     try {
@@ -123,7 +123,7 @@ export function follow<Change>(components: FollowingComponents<Change>, node: No
   function whenBack(wake: () => void): Unsubscribe {
     return nodes.observe((changed) => {
       if (changed !== node || nodes.stateOf(changed) !== "alive") return;
-      // It may take a moment until it answers: it is asked as often as one that has just gone.
+      // It may not answer at once, so retry as often as for a node that has just gone.
       attempts = 0;
       wake();
     });

@@ -4,7 +4,7 @@ import type { Clock } from "@pi-controller/runtime";
 import { fieldError, type MeshError } from "@pi-controller/schema";
 import type { CallOrigin } from "./call-context.ts";
 
-/** How long a key stands for the request that it was used for first. */
+/** How long a key is bound to the first request that used it. */
 export const KEY_LIFETIME_MS = 10 * 60_000;
 const MAX_REMEMBERED = 10_000;
 
@@ -14,10 +14,10 @@ interface Run {
   readonly startedMs: number;
 }
 
-/** What was asked for with an idempotency key is done once, however often it is asked for, at the same time too. */
+/** Runs each request with an idempotency key once, even if it is repeated concurrently. */
 export class Idempotency {
   readonly #clock: Pick<Clock, "monotonic">;
-  /** In the order of their start. */
+  /** Oldest first. */
   readonly #runs = new Map<string, Run>();
 
   constructor(components: { readonly clock: Pick<Clock, "monotonic"> }) {
@@ -25,10 +25,10 @@ export class Idempotency {
   }
 
   /**
-   * @param request what is asked for, as plain JSON: the same key with another one is an error
-   * @param run called at once, within this call, unless it was done before; one that failed may be tried again
-   * @param isDone whether a result says that anything was done: with one that does not, it failed as well
-   * @throws what `run` throws, and MeshError INVALID_ARGUMENT that names `Idempotency-Key`
+   * @param request the request as plain JSON. Reusing a key for a different request is an error
+   * @param run called synchronously, unless the request has run before. A failed request may be retried
+   * @param isDone a result for which it returns false counts as a failure
+   * @throws what `run` throws, and MeshError INVALID_ARGUMENT naming `Idempotency-Key`
    */
   once<T>(
     origin: CallOrigin,
@@ -66,22 +66,19 @@ export class Idempotency {
   }
 }
 
-/** What a grant is found by again after a restart: of user and key; null without a key. */
+/** Hashes user and key, so that a handler can find a request again after a restart. Null without a key. */
 export function requestKeyOf({ requester, idempotencyKey }: CallOrigin): string | null {
   if (idempotencyKey === undefined) return null;
   const user = requester.userId ?? `name:${requester.userName}`;
   return hash("sha256", `${user}\0${idempotencyKey}`);
 }
 
-/**
- * The key of a call that a procedure makes while it is done for a request with a key. The same request makes the same
- * calls again, at whichever peer.
- */
+/** Derives the key of a nested call from the outer request's key. It is the same for every retry, on every peer. */
 export function nestedKey(key: string, call: { readonly name: string; readonly input: unknown }): string {
   return hash("sha256", `${key}\0${canonicalJson(call)}`);
 }
 
-/** The key was used for something else already. */
+/** The error for a key that was used for a different request. */
 export function otherRequest(): MeshError {
   const message = "was already used for another request: choose a new one";
   return fieldError("Invalid request: Idempotency-Key", "Idempotency-Key", message);

@@ -4,51 +4,51 @@ import * as z from "zod";
 export interface Right {
   readonly verb: Verb;
   readonly resource: Resource;
-  /** Field of the input that holds the id of the one thing that it is done to; over HTTP a field of the path. */
+  /** The input field that holds the object's id. Over HTTP it must be in the path. */
   readonly name?: string;
   /**
-   * Its thing is in a namespace that the request need not tell: the procedure checks again once it knows which. `field` of the
-   * input names it where it does.
+   * The namespace may be unknown until the object is looked up, so the handler checks again. `field` is the input field that
+   * names the namespace, if there is one.
    */
   readonly namespace?: { readonly any: true; readonly field?: string };
 }
 
-/** What an edge is told of a call beside its output. */
+/** Facts about a call that a handler reports to the edge, besides the output. */
 export interface CallFacts {
-  /** Of the record that the output shows: another one whenever somebody has changed it. */
+  /** Revision of the returned record. It changes whenever the record does. */
   readonly revision?: string;
-  /** False when nothing was made, as it was there already. */
+  /** False if nothing was created because the object already existed. */
   readonly isNew?: boolean;
-  /** The next request has to open another connection. */
+  /** The edge closes the connection after this response. */
   readonly endsConnection?: true;
-  /** For the audit log: what it was done to, where the path does not say it. */
+  /** For the audit log: the object, if the path does not name it. */
   readonly target?: string;
-  /** For the audit log: a part that was refused, though the rest was done. */
+  /** For the audit log: part of the request was refused, and the rest was done. */
   readonly refusal?: MeshError | undefined;
 }
 
 export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
   /**
-   * With fields of the input in braces, as `/api/v1/clusters/{id}`. Other fields are in the query of GET and DELETE,
-   * and in the body of POST and PUT.
+   * Input fields go in braces, as in `/api/v1/clusters/{id}`. The other fields go in the query for GET and DELETE, and in the
+   * body for POST and PUT.
    */
   readonly path: string;
-  /** Of the body, where it has a name or rules of its own. */
+  /** Schema of the body, if it has a name or rules of its own. */
   readonly body?: z.ZodObject;
-  /** Of a success; 200 when left out, 204 for an output of `z.null()`. */
+  /** Status on success. Defaults to 200, or to 204 for an output of `z.null()`. */
   readonly status?: 200 | 201 | 202 | 204;
-  /** A success with another status. */
+  /** An alternative success status, and when it applies. */
   readonly otherwise?: {
     readonly status: 200 | 202;
     readonly returns: string;
     applies(output: z.output<Output>, facts: CallFacts): boolean;
   };
-  /** `Location` is the path and the `id` of the output. */
+  /** The response has a `Location` header: the path followed by the output's `id`. */
   readonly isLocated?: true;
-  /** Of an output that is text and not JSON, as `application/yaml`. */
+  /** Media type of an output that is text instead of JSON, such as `application/yaml`. */
   readonly mediaType?: string;
-  /** Pages that another node has served may ask, with a bearer token and never with a cookie. */
+  /** Allows requests from pages that another node served, with a bearer token but never a cookie. */
   readonly fromOtherNodes?: true;
 }
 
@@ -56,27 +56,27 @@ export interface ProcedureDefinition<
   Input extends z.ZodObject = z.ZodObject,
   Output extends z.ZodType = z.ZodType,
 > {
-  /** As `clusters.create`: what is asked for, then what is done. */
+  /** Noun and verb, such as `clusters.create`. */
   readonly name: string;
   /** One line, in the imperative. */
   readonly summary: string;
   readonly description?: string;
   readonly input: Input;
-  /** `z.null()` for none. */
+  /** `z.null()` if there is no output. */
   readonly output: Output;
-  /** What the output is, in a few words. */
+  /** Describes the output in a few words. */
   readonly returns?: string;
-  /** `authenticated`: about one's own, which everybody may who is logged in. */
+  /** `authenticated`: any logged-in user may call it, because it concerns only their own data. */
   readonly right: Right | "authenticated";
-  /** The right that it takes instead when `force` of the input is true. */
+  /** The right needed instead when `force` in the input is true. */
   readonly withForce?: Right;
   /** For a procedure about the caller's own data: the right needed for all users' data, which `all` in the input asks for. */
   readonly allUsersRight?: Pick<Right, "verb" | "resource">;
-  /** The node that has to answer; any node does when left out, or where it names none. */
+  /** Selects the node that must run the call. Without one, the node that receives the call runs it. */
   at?(input: z.infer<Input>): NodeId | undefined;
   /**
-   * What other procedures ask of a node on the way. It gets the idempotency key of the whole and sees to repeated requests
-   * itself, and the audit log has it with the whole, where the user is.
+   * A step that another procedure runs on some node. It receives the outer call's idempotency key, and its handler implements
+   * idempotency. Only the outer call is audited.
    */
   readonly isPart?: true;
   /**
@@ -88,32 +88,35 @@ export interface ProcedureDefinition<
   readonly idempotency?: "handler" | "none";
   /** The call has no deadline: it waits for something slow, such as a password check, a disk or an unknown machine. */
   readonly isUntimed?: true;
-  /** Answered however much else is asked. */
+  /** Exempt from the limits on requests per user and on calls in flight, as an emergency stop must be. */
   readonly isUrgent?: true;
   /**
-   * Each call waits for what is new since the one before: its input has the fields of `pollSchema` besides, its output is a
-   * `Batch`. Over HTTP it is a WebSocket.
+   * A long poll: each call waits for changes since the previous one. The input includes the fields of `pollSchema`, and the
+   * output is a `Batch`. Over HTTP it is a WebSocket.
    */
   readonly yields?: true;
-  /** `destructive`: cannot be taken back; clients ask before they do it. What its right says, unless it is given. */
+  /**
+   * Decides whether calls are audited. `destructive` cannot be undone, so clients ask for confirmation. Defaults to `read` for
+   * a GET route, and otherwise follows the verb of the right.
+   */
   readonly effect: "read" | "write" | "destructive";
-  /** What it answers with is a secret: the audit log says who got it, though it changes nothing. */
+  /** The call involves a secret, so it is audited even though it changes nothing. */
   readonly isSecret?: true;
-  /** Programs do it many times a second: the audit log has it once in a while, with how often it was done. */
+  /** Programs call it many times a second, so the audit log gets periodic counts instead of a record per call. */
   readonly isFrequent?: true;
   /** Any user may call it without limit, and it stores nothing: the audit log samples a flood of calls, as it does failures. */
   readonly isSampled?: true;
-  /** `CallFacts.revision` is told of the output, and `CallContext.ifMatch` guards a change. */
+  /** The handler reports `CallFacts.revision`, and honours `CallContext.ifMatch`. */
   readonly isRevised?: true;
-  /** Errors of its own; those that any call can have need no mention. */
+  /** Errors specific to this procedure. Those that any call can have are left out. */
   readonly errors?: readonly ErrorCode[];
-  /** What errors mean here, where their names do not say it. */
+  /** Explanations for errors whose codes do not say enough. */
   readonly meanings?: Readonly<Partial<Record<ErrorCode, string>>>;
-  /** Left out of what only other procedures ask for, at another node: see `Procedures.call`. */
+  /** Left out if only other procedures call it; see `Procedures.call`. */
   readonly http?: HttpBinding<Output>;
 }
 
-/** What a procedure is asked for, without how it is polled: that is not up to the reader. */
+/** Returns a procedure's input without the polling fields, which clients do not control. */
 export function subjectOf({ input, yields }: Pick<ProcedureDefinition, "input" | "yields">): z.ZodObject {
   return yields === true ? input.omit({ cursor: true, limit: true, waitMs: true, gatherMs: true }) : input;
 }
@@ -126,14 +129,14 @@ export function takesKey({
   return effect !== "read" && idempotency !== "none";
 }
 
-/** What is written down of a procedure: its effect may be left to its right. */
+/** The argument of `procedure`, in which the effect is optional. */
 type Specification<Input extends z.ZodObject, Output extends z.ZodType> = Omit<
   ProcedureDefinition<Input, Output>,
   "effect"
 > &
   Partial<Pick<ProcedureDefinition, "effect">>;
 
-/** Keeps the name of a definition in its type: the SDK's methods are typed by that. */
+/** Keeps a definition's name in its type, from which the SDK derives its methods. */
 export interface Named<Name extends string> {
   readonly name: Name;
 }
@@ -168,7 +171,7 @@ export function procedure<Input extends z.ZodObject, Output extends z.ZodType>({
   for (const field of [...inPath, ...(target === undefined ? [] : [target])]) {
     if (!Object.hasOwn(input.shape, field)) fail(`its input has no field ${field}`);
   }
-  // Rights are looked at before anything but the head of a request is read.
+  // Rights are checked before the body is read.
   if (http !== undefined && target !== undefined && !inPath.includes(target)) {
     fail(`its right depends on ${target}, which is not in its path`);
   }
@@ -188,23 +191,23 @@ export function pathFields(path: string): readonly string[] {
   return [...path.matchAll(/\{([^}]+)\}/g)].map(([, name = ""]) => name);
 }
 
-/** What a procedure that yields is asked with each time, beside what it is about: part of its input. */
+/** The polling fields in the input of a procedure that yields. */
 export const pollSchema = z.strictObject({
-  /** Of the answer before; left out: from now on. */
+  /** The previous batch's cursor. Without it, the feed starts now. */
   cursor: z.string().max(128).optional(),
   limit: z.int().min(1).max(512).default(256),
   /** How long to wait for the first change. */
   waitMs: z.int().min(0).max(5_000).default(5_000),
-  /** How long to gather before it is looked at all: one answer for many changes. */
+  /** How long to wait before reading, so that one response carries many changes. */
   gatherMs: z.int().min(0).max(1_000).default(0),
 });
 export type Poll = z.infer<typeof pollSchema>;
 
-/** What it answers with. */
+/** The output of a procedure that yields. */
 export interface Batch<Change> {
-  /** Asks for what came after this batch. */
+  /** Pass it in the next poll to get the changes after this batch. */
   readonly cursor: string;
   readonly changes: readonly Change[];
-  /** How many older ones were left out, because they were overwritten before they were read, or got lost. */
+  /** Number of earlier changes that were overwritten or lost before they were read. */
   readonly coalesced: number;
 }

@@ -2,12 +2,12 @@ import type * as z from "zod";
 import type { CallContext } from "./call-context.ts";
 import type { Named, ProcedureDefinition, Right } from "./procedure.ts";
 
-/** An operation whose request is a file, too large for memory: over HTTP alone, at the node that is asked. */
+/** A procedure that takes a file too large for memory. HTTP only, and never forwarded. */
 export interface UploadDefinition<
   Input extends z.ZodObject = z.ZodObject,
   Output extends z.ZodType = z.ZodType,
 > extends Pick<ProcedureDefinition<Input, Output>, "name" | "summary" | "description" | "output"> {
-  /** What is said of the file, in path and query: texts alone. */
+  /** The fields of path and query. Strings only. */
   readonly input: Input;
   readonly right: Right;
   readonly http: { readonly method: "PUT"; readonly path: string; readonly status: 200 | 201 };
@@ -17,13 +17,13 @@ export interface UploadDefinition<
 export interface UploadedFile {
   /** Undefined when the client does not know. */
   readonly bytes: number | undefined;
-  /** To be read once. It throws when the client goes away, or may no longer do this when all of it has come. */
+  /** Read once. It throws if the client disconnects, or if its login has ended by the last byte. */
   readonly content: AsyncIterable<Uint8Array>;
 }
 
 export interface UploadImplementation {
   readonly definition: UploadDefinition;
-  /** @param input as the definition's schema has made it */
+  /** @param input already parsed by the definition's schema */
   run(input: unknown, file: UploadedFile, context: CallContext): Promise<unknown>;
 }
 
@@ -34,7 +34,7 @@ export function uploadProcedure<Name extends string, Input extends z.ZodObject, 
   return Object.freeze({ ...definition });
 }
 
-/** Ties an upload to the function that takes it. It gets parsed input, after the right was checked. */
+/** Binds an upload to its handler, which receives parsed input after the right was checked. */
 export function implementUpload<Input extends z.ZodObject, Output extends z.ZodType>(
   definition: UploadDefinition<Input, Output>,
   run: (input: z.infer<Input>, file: UploadedFile, context: CallContext) => Promise<z.input<Output>>,

@@ -2,9 +2,9 @@ import { type Clock, unlessLate } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 
 /**
- * Waits for something that may never end, as a call of a driver whose hardware hangs.
+ * Waits for work that may hang, such as a call to a hardware driver.
  *
- * @throws what `work` rejects with, or MeshError of the code, else UNAVAILABLE, after `timeoutMs`
+ * @throws what `work` rejects with, or a MeshError with `code` after `timeoutMs`
  */
 export function within<T>(
   clock: Clock,

@@ -15,13 +15,13 @@ import {
   UNKNOWN_PROCEDURE,
 } from "./call-message.ts";
 
-/** What the audit log of this node is told of a call from another one. */
+/** A call from another node, for this node's audit log. */
 export interface AuditedCall {
   readonly from: NodeId;
-  /** Undefined when the evidence proved nothing. */
+  /** Undefined if the evidence was invalid. */
   readonly requester: Requester | undefined;
   readonly procedure: string;
-  /** Id of the one thing that it was done to; empty for none. */
+  /** The object's id, or empty. */
   readonly target: string;
   readonly outcome: "allowed" | "denied" | "failed";
   readonly code: ErrorCode | undefined;
@@ -44,19 +44,19 @@ export interface CallAnswererComponents {
   readonly run: (definition: ProcedureDefinition, input: unknown, context: CallContext) => Promise<unknown>;
 }
 
-/** What one peer may ask: it asks for all of its users, who write to pins and follow them many times a second. */
+/** Per peer. A peer calls for all its users, who may write and watch pins many times a second. */
 const RATE = { perSecond: 6_000, burst: 8_000, maxSenders: 1_024 };
 const IN_FLIGHT = { perSender: 128, inAll: 512 };
-/** Of 256 requests that go over a connection at a time: those who follow something must leave room for those who act. */
+/** A connection carries 256 requests at a time. Long polls must leave room for other calls. */
 const WAITING = { perSender: 64, inAll: 512 };
-/** Refusals of one peer that are recorded: it must not be able to push everything else out of the log. */
+/** Audited failures per peer, so that one peer cannot push everything else out of the log. */
 const REFUSALS = { perSecond: 1 / 60, burst: 20, maxSenders: 256 };
 
 const fieldsSchema = z.record(z.string(), z.unknown());
 
 const DENIED: readonly (ErrorCode | undefined)[] = ["UNAUTHENTICATED", "PERMISSION_DENIED"];
 
-/** Runs what users of other nodes ask of this one: who they are is verified here, whatever their node says. */
+/** Runs calls from other nodes. The caller's identity is verified here, whatever the sending node claims. */
 export function answerCalls(components: CallAnswererComponents): Unsubscribe {
   const { network, evidence, audit, clock, earlier = [], find, run } = components;
   const rate = new RateLimiter(RATE);
@@ -75,7 +75,7 @@ export function answerCalls(components: CallAnswererComponents): Unsubscribe {
     const definition = find(message.procedure);
     if (definition === undefined) throw new MeshError("UNIMPLEMENTED", UNKNOWN_PROCEDURE);
     const work = () => audited(definition, message, request);
-    // A disk that hangs keeps what waits for it under way; nothing may keep an emergency stop out.
+    // A hung disk can fill the in-flight limit, which must never block an emergency stop.
     if (definition.isUrgent === true) return work();
     return (definition.yields === true ? waiting : inFlight).run(from, work);
   }
@@ -89,7 +89,7 @@ export function answerCalls(components: CallAnswererComponents): Unsubscribe {
     let requester: Requester | undefined;
     try {
       requester = await evidence.verify(message.evidence, from);
-      // The signal costs more than a short answer.
+      // Creating the signal costs more than a short call.
       const signal = definition.yields === true ? request.signal : undefined;
       const output = await runChecked(definition, message, { requester, signal });
       record(definition, message, { from, requester, code: undefined });
@@ -135,7 +135,7 @@ export function answerCalls(components: CallAnswererComponents): Unsubscribe {
       from,
       requester,
       procedure: definition.name,
-      // What was refused may be anything that somebody made up.
+      // The input of a failed call is not validated, and could be anything.
       target: code === undefined ? targetOfCall(definition, message.input) : "",
       outcome: isDenied ? "denied" : code === undefined ? "allowed" : "failed",
       code,

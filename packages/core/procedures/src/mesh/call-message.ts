@@ -5,19 +5,19 @@ export const CALL_METHOD = "procedures.call";
 /** Above the largest body that the API takes. */
 const MAX_CALL_BYTES = 256 * 1024;
 export const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
-/** Nothing that somebody waits for takes longer. */
+/** Upper bound for the deadline of a forwarded call. */
 export const MAX_TIMEOUT_MS = 60_000;
 
 export const callMessageSchema = z.strictObject({
   procedure: z.string().max(128),
   /** Checked by the procedure's own schema. */
   input: z.unknown(),
-  /** Proves to this node, and to no other one, who asks. */
+  /** Proves the caller's identity to the receiving node only. */
   evidence: z.string().min(1).max(8_192),
-  /** Empty for what nobody looks for in logs. */
+  /** Empty for calls that are not traced in logs. */
   correlationId: correlationIdSchema.or(z.literal("")),
   idempotencyKey: idempotencyKeySchema.nullable(),
-  /** What was left of the caller's time; earlier releases do not say it. */
+  /** The caller's remaining time. Earlier releases do not send it. */
   timeoutMs: z.number().positive().max(MAX_TIMEOUT_MS).default(MAX_TIMEOUT_MS),
 });
 export type CallMessage = z.infer<typeof callMessageSchema>;
@@ -30,23 +30,23 @@ export function checkCallSize({ byteLength }: Uint8Array): void {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** How peers of earlier releases ask for what is a procedure now, and have to be asked: they know no other way. */
+/** Translates between a procedure and the request method that earlier releases use for it. */
 export interface EarlierMethod {
-  /** Of the request, as `audit.query`. */
+  /** The request method, such as `audit.query`. */
   readonly name: string;
-  /** Whether it does what a procedure does now. */
+  /** Whether this method replaces the procedure for an earlier release. */
   standsFor(procedure: string): boolean;
-  /** What such a peer asks for. Need not be right: it is checked as any other call. */
+  /** Converts an earlier release's request. The result is validated like any other call. */
   callOf(payload: Fields, self: NodeId): Fields;
-  /** What such a peer is sent for it. */
+  /** Converts a call into the payload for an earlier release. */
   payloadOf(call: CallMessage): Fields;
-  /** What its answer is now, where that is not the same. */
+  /** Converts an earlier release's response, if the format differs. */
   outputOf?(answer: unknown, node: NodeId): unknown;
 }
 
 export const UNKNOWN_PROCEDURE = "This node does not support this request: it may run an older version";
 export const FOR_ANOTHER_NODE = "The request is for another node";
-/** What released peers answer with when they do not know a procedure, or not as one that is asked of a node. */
+/** The error messages with which released peers refuse a procedure that they do not know or cannot be forwarded. */
 export const NOT_KNOWN: readonly string[] = [
   UNKNOWN_PROCEDURE,
   FOR_ANOTHER_NODE,

@@ -21,11 +21,11 @@ import {
   whileThere,
 } from "./mesh-nodes.ts";
 
-/** How long another node may take for a procedure that has no deadline. */
-const UNTIMED_MS = 10_000;
+/** How long another node may take for a read that has no deadline. A change may take up to `MAX_TIMEOUT_MS`. */
+const UNTIMED_READ_MS = 10_000;
 
 interface ForwardedCall {
-  /** As it came: the node parses it for itself. */
+  /** Unparsed: the receiving node parses it itself. */
   readonly input: unknown;
   readonly node: NodeId;
   readonly context: CallContext;
@@ -39,23 +39,23 @@ interface CallSenderComponents {
 }
 
 /**
- * Has another node run a procedure: asked once, within the caller's time, with evidence of who asks.
+ * Sends a call to another node once, within the caller's deadline and with evidence of the caller.
  *
- * @throws MeshError NOT_FOUND when it is no member, UNAVAILABLE when it is known to be away: nobody waits for that
+ * @throws MeshError NOT_FOUND if the node is not a member; UNAVAILABLE, at once, if it is known to be away
  */
 export type Forward = <Input extends z.ZodObject, Output extends z.ZodType>(
   definition: ProcedureDefinition<Input, Output>,
   call: ForwardedCall,
 ) => Promise<z.output<Output>>;
 
-/** Sends calls to other nodes, each in the way that it knows. */
+/** Sends calls to other nodes, in the format that each one understands. */
 export function callSender({ network, nodes, earlier }: CallSenderComponents): Forward {
-  /** Nodes that were too old once. After an update they still know the earlier methods. */
+  /** Nodes that have refused the current format. They still accept the earlier methods after an upgrade. */
   const older = new Set<NodeId>();
 
   /**
-   * @returns what was answered; undefined for what is no JSON, or too long
-   * @throws MeshError as `Network.request`; INVALID_ARGUMENT for a call that is too long
+   * @returns the response; undefined if it is not JSON or too long
+   * @throws MeshError as `Network.request`; INVALID_ARGUMENT if the call is too long
    */
   async function send(node: NodeId, call: CallMessage, options: RequestOptions): Promise<unknown> {
     const method = earlier?.find((each) => each.standsFor(call.procedure));
@@ -90,7 +90,8 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
       throw new MeshError("UNAVAILABLE", `${nodes.nameOf(node)} is unreachable (${nodes.stateOf(node)})`);
     }
     const isTimed = definition.isUntimed !== true;
-    const timeoutMs = isTimed ? Math.min(context.timeoutMs, MAX_TIMEOUT_MS) : UNTIMED_MS;
+    const untimedMs = definition.effect === "read" ? UNTIMED_READ_MS : MAX_TIMEOUT_MS;
+    const timeoutMs = isTimed ? Math.min(context.timeoutMs, MAX_TIMEOUT_MS) : untimedMs;
     const call = {
       procedure: definition.name,
       input,

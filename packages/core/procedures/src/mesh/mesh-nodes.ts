@@ -1,15 +1,15 @@
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { type MembershipState, MeshError, type NodeId } from "@pi-controller/schema";
 
-/** Port: the nodes of the mesh, and what is believed of them now. */
+/** Port: the nodes of the mesh and their membership states. */
 export interface MeshNodes {
-  /** Those that were admitted, as this peer has verified it; this one among them. */
+  /** The verified members, including this node. */
   all(): readonly NodeId[];
-  /** What people call it; its id when it has no name. */
+  /** The node's name, or its id if it has none. */
   nameOf(node: NodeId): string;
-  /** Of this node itself `alive`. */
+  /** Always `alive` for this node. */
   stateOf(node: NodeId): MembershipState;
-  /** Calls back with each node of which something else is believed than before. */
+  /** Calls back with each node whose membership state changes. */
   observe(listener: (node: NodeId) => void): Unsubscribe;
 }
 
@@ -18,19 +18,19 @@ export function expectMember(nodes: Pick<MeshNodes, "all">, node: NodeId): void 
   if (!nodes.all().includes(node)) throw new MeshError("NOT_FOUND", "Node not found in the mesh");
 }
 
-/** Whether a node is believed to be away: nobody waits for it. */
+/** Whether a node is known to be away, so that calls to it fail at once. */
 export function isGone(nodes: Pick<MeshNodes, "stateOf">, node: NodeId): boolean {
   const state = nodes.stateOf(node);
   return state === "dead" || state === "left";
 }
 
 /**
- * Asks another node for as long as it is believed to be there. Where the cable is cut nothing tells that no answer will
- * come, but membership finds out within seconds: the caller need not wait until their time is over.
+ * Waits for another node only while it is believed to be alive. A cut cable causes no error, but membership notices within
+ * seconds, so the caller need not wait for its deadline.
  *
- * @param ask aborts when its signal does
+ * @param ask must abort when its signal does
  * @param signal the caller's
- * @throws MeshError UNAVAILABLE when the node went away meanwhile: it may have done what it was asked; else what `ask` throws
+ * @throws MeshError UNAVAILABLE if the node went away meanwhile, in which case it may have done the work; what `ask` throws
  */
 export async function whileThere<T>(
   nodes: MeshNodes,
@@ -57,8 +57,8 @@ export async function whileThere<T>(
 }
 
 /**
- * What a request to another node ended with, as it is told to who asked. That the other node does not believe who asks
- * says nothing of the login here; a request that was cut off had the connection break under it.
+ * Translates the error of a forwarded call for the caller. The other node's distrust of the evidence says nothing about the
+ * login here, and a cancelled request means that the connection broke.
  */
 export function answeredWith(error: unknown, node: NodeId): unknown {
   if (!(error instanceof MeshError)) return error;
@@ -70,15 +70,15 @@ export function answeredWith(error: unknown, node: NodeId): unknown {
   return error;
 }
 
-/** It came from another node: whatever it is, nothing is done with it. */
+/** The error for an invalid response from another node. */
 export function noAnswerOfIts(node: NodeId): MeshError {
   return new MeshError("UNAVAILABLE", `${node} answers with what is no answer to the request`);
 }
 
 /**
- * Whether a request as a whole failed because its owner is away, or does not serve yet or any more: then it takes what
- * was left for it at its next start. What the owner answers for one write, its hardware's UNAVAILABLE among it, is none
- * of these. One that got no answer may have been done: it counts as away only when nothing says that the owner is there.
+ * Whether a request failed because its node is away, starting or stopping, and so will pick up pending work at its next start.
+ * An error for a single write does not count, not even the hardware's UNAVAILABLE. A request without a response may have run,
+ * so it counts only if nothing shows that the node is there.
  */
 export function isAway(error: unknown, membership: MembershipState): boolean {
   if (!(error instanceof MeshError)) return false;

@@ -26,6 +26,9 @@ function nodeFamilies(views: readonly NodeView[]): MetricFamily[] {
         value: 1,
       },
     ]),
+    gauge("node_simulated", "1 if the node's board, and so its metrics, are simulated", views, ({ board }) =>
+      one(board === null ? null : Number(board.simulated)),
+    ),
     gauge("node_membership", "1 for the state that this peer believes a node to be in", views, (view) =>
       membershipStateSchema.options.map((state) => ({
         labels: { state },

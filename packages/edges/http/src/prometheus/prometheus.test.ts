@@ -51,6 +51,7 @@ describe("/metrics", () => {
     expect(of("node_temperature_celsius", 1_199)).toBeUndefined();
     expect(of("node_membership", 1_199, ',state="dead"')).toBe(1);
     expect(of("node_membership", 1_199, ',state="alive"')).toBe(0);
+    expect(of("node_simulated", 0)).toBe(1);
     expect(of("node_throttling", 0, ',flag="underVoltage"')).toBe(1);
     expect(of("node_load_average", 0, ',minutes="15"')).toBe(0.125);
     expect(of("node_disk_used_bytes", 0)).toBeUndefined();

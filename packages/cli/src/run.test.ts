@@ -123,7 +123,7 @@ describe("a login", () => {
     await stop();
     const { notes, terminal } = testTerminal();
     expect(await run(["get", "nodes"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } })).toBe(3);
-    expect(notes.join("")).toContain("cannot be reached\nIs the mesh on");
+    expect(notes.join("")).toContain("cannot be reached: the connection was refused\nIs the mesh on");
   });
 
   it("makes no token that a damaged file cannot keep", async () => {

@@ -1,4 +1,11 @@
-import { fieldProblems, MeshError, parseJson, plainWords, problemText } from "@pi-controller/schema";
+import {
+  fieldProblems,
+  MeshError,
+  networkErrorCause,
+  parseJson,
+  plainWords,
+  problemText,
+} from "@pi-controller/schema";
 import type * as z from "zod";
 import { errorOfAnswer } from "./problem.ts";
 import type { ClientClock } from "./time.ts";
@@ -277,7 +284,10 @@ function timeLimit(clock: ClientClock, timeoutMs: number, given: AbortSignal | u
     stop: () => timer.cancel(),
     errorOf(cause, problem) {
       if (given?.aborted) return new MeshError("CANCELLED", "The request was cancelled", { cause });
-      if (!deadline.signal.aborted) return new MeshError("UNAVAILABLE", problem, { cause });
+      if (!deadline.signal.aborted) {
+        const why = networkErrorCause(cause);
+        return new MeshError("UNAVAILABLE", why === undefined ? problem : `${problem}: ${why}`, { cause });
+      }
       return new MeshError("DEADLINE_EXCEEDED", `No answer from the peer in ${timeoutMs} ms`, { cause });
     },
   };

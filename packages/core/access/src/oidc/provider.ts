@@ -1,6 +1,6 @@
 import { isIPv4 } from "node:net";
 import type { Clock, Logger } from "@pi-controller/runtime";
-import { MeshError, parseInput } from "@pi-controller/schema";
+import { describeNetworkError, MeshError, parseInput } from "@pi-controller/schema";
 import type * as OpenIdClient from "openid-client";
 import type { ClientAuth, Configuration, ServerMetadata } from "openid-client";
 import * as z from "zod";
@@ -201,7 +201,7 @@ export function createOidcProvider({ clock, logger, trust }: ProviderComponents,
 /** For the log: an error of the client holds what was sent and received, codes among it. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const cause = error.cause instanceof Error ? `: ${error.cause.message}` : "";
+  const cause = error.cause instanceof Error ? `: ${describeNetworkError(error.cause)}` : "";
   return `${error.name}: ${error.message}${cause}`;
 }
 

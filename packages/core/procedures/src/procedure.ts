@@ -96,8 +96,8 @@ export interface ProcedureDefinition<
    */
   readonly yields?: true;
   /**
-   * Decides whether calls are audited. `destructive` cannot be undone, so clients ask for confirmation. Defaults to `read` for
-   * a GET route, and otherwise follows the verb of the right.
+   * Decides whether calls are audited. `destructive` cannot be undone, so clients ask for confirmation. The default follows
+   * the verb of the right.
    */
   readonly effect: "read" | "write" | "destructive";
   /** The call involves a secret, so it is audited even though it changes nothing. */
@@ -177,7 +177,7 @@ export function procedure<Input extends z.ZodObject, Output extends z.ZodType>({
   }
   return Object.freeze({
     ...definition,
-    effect: effect ?? (http?.method === "GET" ? "read" : effectOf(right)),
+    effect: effect ?? effectOf(right),
   });
 }
 

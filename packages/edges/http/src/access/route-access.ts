@@ -26,13 +26,13 @@ export function rightText({ verb, resource }: Right): string {
   return `${verb} ${resource}`;
 }
 
-/** Describes a route to the gateway. A route that is no procedure has the effect that its method implies. */
+/** Describes a route to the gateway. A GET only reads, whatever right it needs; other routes without an effect are writes. */
 export function endpointOf({ access, action, method, path, policy }: RouteSpec): Endpoint {
   return {
     name: action ?? (typeof access === "string" ? `${method} ${path}` : rightText(access)),
     right: access,
-    effect: method === "GET" ? "read" : "write",
     ...policy,
+    effect: method === "GET" ? "read" : (policy?.effect ?? "write"),
   };
 }
 

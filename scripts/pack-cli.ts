@@ -23,7 +23,7 @@ export async function buildCliPackage(
     name,
     version,
     license,
-    description: "Drives a mesh of Pi-Controller from a terminal",
+    description: "Controls a Pi-Controller mesh from a terminal",
     type: "module",
     bin: { pictl: "./dist/pictl.mjs" },
     files: ["dist"],

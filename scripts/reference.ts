@@ -3,7 +3,8 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { type Command, commands, nouns, proceduresOf, verbOf } from "../packages/cli/src/commands.ts";
+import { builtInNames } from "../packages/cli/src/built-in.ts";
+import { type Command, commands, nouns, verbsOf } from "../packages/cli/src/commands.ts";
 import { pathFields, subjectOf } from "../packages/core/procedures/src/procedure.ts";
 import { setupRoutes } from "../packages/edges/http/src/routes/setup-routes.ts";
 import { memberRoutes } from "../packages/edges/http/src/testing/ask.ts";
@@ -94,7 +95,7 @@ function routeTables(): string {
 
 function commandTable(): string {
   const lines = nouns().map((noun) => {
-    const verbs = proceduresOf(noun).map(({ name }) => `\`${verbOf(name)}\``);
+    const verbs = verbsOf(noun, builtInNames()).map((verb) => `\`${verb}\``);
     return `| \`${noun}\` | ${verbs.join(", ")} |`;
   });
   return `| noun | verbs |\n|---|---|\n${lines.join("\n")}`;

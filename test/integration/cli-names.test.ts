@@ -21,8 +21,11 @@ let env: NodeJS.ProcessEnv;
 let names: Names;
 let dataDirectory: string;
 
-async function pictl(line: string) {
-  const { notes, printed, terminal } = testTerminal({ askSecret: async () => "a long new password" });
+async function pictl(line: string, stdin = "") {
+  const { notes, printed, terminal } = testTerminal({
+    askSecret: async () => "a long new password",
+    readInput: async () => Buffer.from(stdin),
+  });
   const code = await run(line.split(" "), { terminal, env });
   return { code, stdout: printed.join(""), stderr: notes.join("") };
 }
@@ -128,7 +131,7 @@ describe("every command", () => {
       const printed = (await succeed(`${line} -o name`)).split("\n").filter((name) => name !== "");
       const siblings = commands.filter(({ name }) => nounOf(name) === nounOf(list.name));
       for (const command of siblings.filter(({ name }) =>
-        /^(get|update|delete|remove|revoke)$/.test(verbOf(name)),
+        /^(get|update|delete|revoke)$/.test(verbOf(name)),
       )) {
         const [subject] = fieldsOf(command).positional;
         if (subject === undefined || command.name === "upgrades.delete") continue;
@@ -160,6 +163,38 @@ describe("pictl", () => {
     expect(await succeed("pins write pi-a GPIO27 50%,1Hz")).toContain("50%,1Hz");
   });
 
+  it("reads and toggles pins, and leaves a pin that it only read free", async () => {
+    expect(await succeed("pins toggle pi-a GPIO24")).toBe("high\n");
+    expect(await succeed("pins read pi-a GPIO24")).toBe("high\n");
+    expect(await succeed("pins toggle pi-a/GPIO24")).toBe("low\n");
+    expect(await succeed("pins read pi-a GPIO25")).toMatch(/^(low|high)\n$/);
+    expect(await succeed("pins list")).not.toContain("GPIO25");
+  });
+
+  it("keeps the file's other fields of a mode, and shows when a lease ends", async () => {
+    const file = "mode:\n  kind: output\n  active-low: yes\nttl: 1h\n";
+    expect(await pictl("pins reserve pi-a GPIO5 input -f -", file)).toMatchObject({ code: 2 });
+    const { stdout } = await pictl("pins reserve pi-a GPIO5 output -f - -o json", file);
+    expect(JSON.parse(stdout)).toMatchObject({ mode: { activeLow: true }, ttlMs: 3_600_000 });
+    expect(await succeed("pins set pi-a GPIO5 low")).toMatch(/ \d+s$/m);
+  });
+
+  it("gives an overview", async () => {
+    expect(await succeed("status")).toMatch(/^Nodes: +1 of 1 alive \(1 simulated\)$/m);
+    expect(await succeed("whoami")).toBe("admin\n");
+    expect(await succeed("version")).toMatch(/^pictl .+\nPi-Controller .+ on pi-a\n$/);
+    expect(await succeed("top")).toMatch(/^pi-a +alive \(simulated\)/m);
+  });
+
+  it("selects nodes by label, and never takes no match for all nodes", async () => {
+    await succeed("nodes update pi-a -l room=garden");
+    expect(await succeed("nodes ls -l room=garden -o name")).toBe("pi-a\n");
+    expect(await pictl("firewall try -l room=cellar")).toMatchObject({
+      code: 5,
+      stderr: "No node matches -l room=cellar\n",
+    });
+  });
+
   it("revokes tokens by their names", async () => {
     await succeed("api-tokens revoke deploy --yes");
     await succeed("join-tokens revoke shed --yes");
@@ -174,7 +209,7 @@ describe("pictl", () => {
   });
 
   it("fails when a pin that it waits for does not become free", async () => {
-    expect(await pictl("pins reserve pi-a GPIO23 input --wait-ms 500")).toMatchObject({
+    expect(await pictl("pins reserve pi-a GPIO23 input --wait 500ms")).toMatchObject({
       code: 6,
       stderr: expect.stringContaining("did not become free in time"),
     });

@@ -57,7 +57,7 @@ it("commands of pictl that are named in the text are there", () => {
     const text = readFileSync(join(repositoryRoot, file), "utf8");
     return [...text.matchAll(/`pictl ([a-z][a-z-]+) ([a-z][a-z-]+)[^`]*`/g)].map(([, ...words]) => words);
   });
-  const others = named.filter(([first]) => builtIn(first) === undefined);
+  const others = named.filter(([first, second]) => first !== "help" && builtIn(first, second) === undefined);
   expect(others.length).toBeGreaterThan(2);
   for (const words of others) expect(findCommand(words).procedure.name).not.toBe("");
 });

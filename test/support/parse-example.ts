@@ -29,7 +29,8 @@ export function problemsOf({ language, text }: Example): readonly string[] {
     .split(/\n|&&|\|/);
   return commands.flatMap((command) => {
     const words = /^\s*pictl ([a-z-]+) ([a-z-]+)/.exec(command)?.slice(1);
-    if (words !== undefined && builtIn(words[0]) === undefined) return problemOf(() => findCommand(words));
+    if (words !== undefined && builtIn(words[0], words[1]) === undefined)
+      return problemOf(() => findCommand(words));
     const known = flagsTextOf(command);
     if (known === undefined) return [];
     if (known === null) return [`there is no ${command.trim()}`];

@@ -1,7 +1,10 @@
 import { type BuiltIn, readArguments } from "./built-in/definition.ts";
 import { doctorCommand } from "./built-in/doctor.ts";
 import { contextsCommand, discoverCommand, loginCommand, logoutCommand } from "./built-in/logins.ts";
+import { statusCommand, topCommand, versionCommand, whoamiCommand } from "./built-in/overview.ts";
+import { readPinCommand, togglePinCommand } from "./built-in/pins.ts";
 import { restoreCommand } from "./built-in/restore.ts";
+import { findNoun } from "./commands.ts";
 import { completionScript, shells } from "./completion/scripts.ts";
 import { logsCommand } from "./logs/logs-command.ts";
 
@@ -22,14 +25,22 @@ const builtIns: ReadonlyMap<string, BuiltIn> = new Map([
   ["login", loginCommand],
   ["logout", logoutCommand],
   ["logs", logsCommand],
+  ["pins read", readPinCommand],
+  ["pins toggle", togglePinCommand],
   ["restore", restoreCommand],
+  ["status", statusCommand],
+  ["top", topCommand],
+  ["version", versionCommand],
+  ["whoami", whoamiCommand],
 ]);
 
 export function builtInNames(): readonly string[] {
   return [...builtIns.keys()];
 }
 
-/** @returns undefined when there is no built-in command of that name */
-export function builtIn(name = ""): BuiltIn | undefined {
-  return builtIns.get(name);
+/** Finds a built-in command by the first words of a command line. Its `name` has one word, or two as in `pins read`. */
+export function builtIn(first = "", second = ""): (BuiltIn & { readonly name: string }) | undefined {
+  const name = builtIns.has(first) ? first : `${findNoun(first)} ${second}`;
+  const command = builtIns.get(name);
+  return command && { ...command, name };
 }

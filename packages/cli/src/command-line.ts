@@ -1,5 +1,7 @@
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
-import type { Field } from "./input/fields.ts";
+import { requireUnit } from "./input/durations.ts";
+import { type Field, shownFlag } from "./input/fields.ts";
+import { didYouMean } from "./suggest.ts";
 import { plainSwitches } from "./switches.ts";
 import { ArgumentsError, UsageError } from "./usage-error.ts";
 
@@ -9,6 +11,7 @@ export const commonOptions = {
   context: { type: "string" },
   output: { type: "string", short: "o" },
   file: { type: "string", short: "f" },
+  selector: { type: "string", short: "l", multiple: true },
   watch: { type: "boolean", short: "w" },
   yes: { type: "boolean", short: "y" },
   "no-wait": { type: "boolean" },
@@ -37,51 +40,65 @@ export function parseWords<const Options extends ParseArgsOptionsConfig>(
   try {
     return parseArgs({ args: plain, options, allowPositionals: true, allowNegative: true });
   } catch (error) {
-    throw new UsageError(firstSentence(error as Error), { cause: error });
+    throw new UsageError(messageOf(error as Error, Object.keys(options)), { cause: error });
   }
 }
 
 /** @throws ArgumentsError for a flag that the command does not take, or that lacks its value */
 export function parseCommandLine(argv: readonly string[], fields: readonly Field[]): CommandLine {
-  const own = fields.map(({ flag, type, secret }) => {
-    const isSwitch = type.kind === "switch" || secret === "asked";
-    return [flag, { type: isSwitch ? "boolean" : "string", multiple: true }] as const;
+  const own = fields.flatMap((field) => {
+    const isSwitch = field.type.kind === "switch" || field.secret === "asked";
+    return [field.flag, shownFlag(field)].map(
+      (flag) => [flag, { type: isSwitch ? "boolean" : "string", multiple: true }] as const,
+    );
   });
   const options: ParseArgsOptionsConfig = { ...Object.fromEntries(own), ...commonOptions };
   // What is secret is never typed behind its flag.
   const switches = fields.filter(({ type, secret }) => type.kind === "switch" && secret === null);
-  const args = plainSwitches(argv, [...switches.map(({ flag }) => flag), ...switchesOf(commonOptions)]);
+  const plain = plainSwitches(argv, [...switches.map(({ flag }) => flag), ...switchesOf(commonOptions)]);
+  // parseArgs would take `--no-wait` for the negation of `--wait`, even though an option has that name.
+  const args = plain.filter((word) => word !== "--no-wait");
   try {
-    const { positionals, values } = parseArgs({
-      args,
-      options,
-      allowPositionals: true,
-      allowNegative: true,
-    });
-    const given = values as Readonly<Record<string, unknown>>;
-    // With `allowNegative`, parseArgs stores `--no-wait` as `wait: false`, even though the option has that name.
-    const common = Object.keys(commonOptions).map((name) => [
-      name,
-      name === "no-wait" ? given["wait"] === false : given[name],
-    ]);
+    const { positionals, values } = parseArgs({ args, options, allowPositionals: true, allowNegative: true });
+    const common = Object.fromEntries(Object.keys(commonOptions).map((name) => [name, values[name]]));
     return {
       words: positionals,
-      common: Object.fromEntries(common) as CommonFlags,
-      flags: Object.fromEntries(own.map(([flag]) => [flag, given[flag] as (string | boolean)[] | undefined])),
+      common: { ...common, "no-wait": args.length < plain.length },
+      flags: Object.fromEntries(
+        fields.map((field) => [field.flag, typedFor(field, values as CommandLine["flags"])]),
+      ),
     };
   } catch (error) {
     if (error instanceof TypeError && "code" in error && String(error.code).startsWith("ERR_PARSE_ARGS")) {
-      throw new ArgumentsError(firstSentence(error), { cause: error });
+      throw new ArgumentsError(messageOf(error, [...fields.map(shownFlag), ...Object.keys(commonOptions)]), {
+        cause: error,
+      });
     }
     throw error;
   }
+}
+
+function typedFor(field: Field, given: CommandLine["flags"]): CommandLine["flags"][string] {
+  const shown = shownFlag(field);
+  if (shown === field.flag) return given[shown];
+  for (const text of given[shown] ?? []) requireUnit(`--${shown}`, String(text));
+  return given[shown] ?? given[field.flag];
 }
 
 function switchesOf(options: ParseArgsOptionsConfig): string[] {
   return Object.keys(options).filter((name) => options[name]?.type === "boolean");
 }
 
-/** Node adds a hint for programs after it. */
-function firstSentence({ message }: Error): string {
-  return message.split(". ")[0] ?? message;
+/** The first sentence of an error from parseArgs, whose further hints are for programmers, and the closest known flag. */
+function messageOf({ message }: Error, flags: readonly string[]): string {
+  const sentence = message.split(". ")[0] ?? message;
+  const unknown = /^Unknown option '(--[^']+)'/.exec(message)?.[1];
+  const hint =
+    unknown === undefined
+      ? ""
+      : didYouMean(
+          unknown,
+          flags.map((flag) => `--${flag}`),
+        );
+  return hint === "" ? sentence : `${sentence}.${hint}`;
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { commonOptions } from "./command-line.ts";
-import { commands, findCommand } from "./commands.ts";
+import { commands, findCommand, nounOf, verbOf } from "./commands.ts";
 import { fieldsOf } from "./input/fields.ts";
 
 describe("a command", () => {
@@ -9,14 +9,26 @@ describe("a command", () => {
     ["get clusters", "clusters.list"],
     ["get cluster home", "clusters.get"],
     ["clusters remove home", "clusters.delete"],
+    ["nodes ls", "nodes.list"],
+    ["nodes reboot kitchen", "nodes.restart"],
+    ["nodes rm kitchen", "nodes.remove"],
+    ["pins set kitchen GPIO17 high", "pins.write"],
+    ["pins write kitchen GPIO17 high", "pins.write"],
+    ["pins show kitchen", "pins.show"],
     ["describe cluster home", "clusters.get"],
   ])("%s is %s", (typed, name) => {
     expect(findCommand(typed.split(" ")).procedure.name).toBe(name);
   });
 
   it("that does not exist is answered with those that do", () => {
-    expect(() => findCommand(["klusters", "list"])).toThrow(/Commands are: .*clusters/);
+    expect(() => findCommand(["klusters", "list"])).toThrow("Did you mean “clusters”?");
     expect(() => findCommand(["clusters", "paint"])).toThrow(/Choose one of: .*create/);
+  });
+
+  it("has a verb of its own, and none that duplicates a standard verb", () => {
+    const shown = commands.map(({ name }) => `${nounOf(name)} ${verbOf(name)}`);
+    expect(new Set(shown).size).toBe(commands.length);
+    expect(shown.filter((name) => / (add|end|issue|put|register|remove|show|write)$/.test(name))).toEqual([]);
   });
 
   it("has no flag that means something else everywhere", () => {

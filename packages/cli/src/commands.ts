@@ -3,7 +3,9 @@ import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import * as z from "zod";
+import { didYouMean } from "./suggest.ts";
 import { UsageError } from "./usage-error.ts";
+import { preferredVerbs, synonyms } from "./verbs.ts";
 
 /** A procedure; or an upload, which has `maxBytes`, or a download, which has `mediaType`. */
 export type Command = ProcedureDefinition &
@@ -14,14 +16,6 @@ export const commands: readonly Command[] = definitions.map((definition) => {
   if ("maxBytes" in definition) return { ...definition, effect: "write" };
   return "mediaType" in definition ? { ...definition, output: z.null(), effect: "read" } : definition;
 });
-
-/** Verbs that other programs of this kind have, and what they are here. */
-const sameVerbs: Readonly<Record<string, readonly string[]>> = {
-  get: ["list"],
-  describe: ["get"],
-  remove: ["delete"],
-  delete: ["remove"],
-};
 
 export interface FoundCommand {
   readonly procedure: Command;
@@ -47,55 +41,79 @@ export function findNoun(word: string | undefined): string | undefined {
 /**
  * Finds what `NOUN VERB` stands for; `VERB NOUN`, as kubectl has it, is the same.
  *
- * @throws UsageError naming what there is
+ * @param builtIns names of the other commands, to suggest after a typo
+ * @throws UsageError with a suggestion, or with the choices
  */
-export function findCommand([first = "", second, ...rest]: readonly string[]): FoundCommand {
+export function findCommand(
+  [first = "", second, ...rest]: readonly string[],
+  builtIns: readonly string[] = [],
+): FoundCommand {
   const noun = findNoun(first);
-  if (noun !== undefined) return found(noun, second, rest);
-  const other = findNoun(second);
-  if (other !== undefined) return found(other, first, rest);
-  const isVerb = commands.some(({ name }) => verbOf(name) === first) || sameVerbs[first] !== undefined;
-  if (!isVerb) {
-    throw new UsageError(
-      `There is no command “${first}”. Commands are: ${nouns().join(", ")}, login, logout, contexts, restore`,
-    );
+  if (noun !== undefined) return found(noun, second, rest, builtIns);
+  const having = nouns().filter((known) => hasVerb(known, first));
+  if (having.length === 0) {
+    const hint = didYouMean(first, [
+      ...nouns(),
+      ...builtIns,
+      "get",
+      "list",
+      "create",
+      "delete",
+      "describe",
+      "help",
+    ]);
+    throw new UsageError(`There is no command “${first}”.${hint}\nTo list all commands: pictl help all`);
   }
-  const having = nouns().filter((known) =>
-    proceduresOf(known).some(({ name }) => isSame(first, verbOf(name))),
-  );
+  const other = findNoun(second);
+  if (other !== undefined) return found(other, first, rest, builtIns);
   const problem =
-    second === undefined ? `What do you want to ${first}?` : `There is nothing called “${second}”.`;
+    second === undefined
+      ? `What do you want to ${first}?`
+      : `There is nothing called “${second}”.${didYouMean(second, having)}`;
   throw new UsageError(`${problem} Choose one of: ${having.join(", ")}`);
 }
 
 /** Whether a word is a verb of that noun, or stands for one. */
 export function hasVerb(noun: string, word = ""): boolean {
-  return proceduresOf(noun).some(({ name }) => isSame(word, verbOf(name)));
+  return withVerb(noun, word) !== undefined;
 }
 
-function found(noun: string, verb: string | undefined, words: readonly string[]): FoundCommand {
+/** The noun's verbs, including those of built-in commands such as `pins read`. */
+export function verbsOf(noun: string, builtIns: readonly string[]): readonly string[] {
+  const own = builtIns
+    .filter((name) => name.startsWith(`${noun} `))
+    .map((name) => name.slice(noun.length + 1));
+  return [...proceduresOf(noun).map(({ name }) => verbOf(name)), ...own].toSorted();
+}
+
+function found(
+  noun: string,
+  verb: string | undefined,
+  words: readonly string[],
+  builtIns: readonly string[],
+): FoundCommand {
+  const verbs = verbsOf(noun, builtIns);
+  const choices = `Choose one of: ${verbs.join(", ")}`;
+  if (verb === undefined) throw new UsageError(`What about ${noun}? ${choices}`);
+  const list = verb === "get" && words.length === 0 ? withVerb(noun, "list") : undefined;
+  const procedure = list ?? withVerb(noun, verb);
+  if (procedure !== undefined) return { procedure, words };
+  throw new UsageError(`${noun} has no “${verb}”.${didYouMean(verb, verbs)} ${choices}`);
+}
+
+function withVerb(noun: string, verb: string): Command | undefined {
   const all = proceduresOf(noun);
-  if (verb === undefined) throw new UsageError(`What about ${noun}? ${verbsOf(all)}`);
-  const wanted = verb === "get" && words.length === 0 ? ["list", "get"] : [verb, ...(sameVerbs[verb] ?? [])];
-  const procedure = wanted
-    .map((name) => all.find((each) => verbOf(each.name) === name))
-    .find((each) => each !== undefined);
-  if (procedure === undefined) throw new UsageError(`${noun} has no “${verb}”. ${verbsOf(all)}`);
-  return { procedure, words };
-}
-
-function isSame(typed: string, verb: string): boolean {
-  return typed === verb || sameVerbs[typed]?.includes(verb) === true;
-}
-
-function verbsOf(known: readonly Command[]): string {
-  return `Choose one of: ${known.map(({ name }) => verbOf(name)).join(", ")}`;
+  return (
+    all.find(({ name }) => name === `${noun}.${verb}` || verbOf(name) === verb) ??
+    all.find(({ name }) => verbOf(name) === synonyms.get(verb))
+  );
 }
 
 export function nounOf(name: string): string {
   return name.slice(0, name.indexOf("."));
 }
 
+/** The verb that help, completion and messages show for a procedure. */
 export function verbOf(name: string): string {
-  return name.slice(name.indexOf(".") + 1);
+  return preferredVerbs.get(name) ?? name.slice(name.indexOf(".") + 1);
 }

@@ -2,7 +2,7 @@ import { clusterChangeSchema } from "@pi-controller/clusters/contract";
 import { type ProcedureDefinition, pathFields } from "@pi-controller/procedures/contract";
 import { MeshError } from "@pi-controller/schema";
 import { callWhole } from "./all-pages.ts";
-import { builtIn } from "./built-in.ts";
+import { builtIn, builtInNames } from "./built-in.ts";
 import { type CommandLine, parseCommandLine, wordsOf } from "./command-line.ts";
 import { type Command, findCommand, findNoun, hasVerb, nounOf, verbOf } from "./commands.ts";
 import { complete } from "./completion/complete.ts";
@@ -10,10 +10,11 @@ import { connectTo, isOfConnection, withAdvice } from "./connection/connect.ts";
 import { type Connection, connectionOf } from "./connection/contexts.ts";
 import { exitCodeOf, exitCodes } from "./exit-codes.ts";
 import { downloadFile, uploadFile } from "./file-transfer.ts";
-import { builtInHelp, generalHelp, nounHelp, procedureHelp, usageOf } from "./help.ts";
+import { allCommandsHelp, builtInHelp, generalHelp, nounHelp, procedureHelp, usageOf } from "./help/help.ts";
 import { fieldsOf, type InputFields } from "./input/fields.ts";
 import { readInput } from "./input/read-input.ts";
 import type { Names } from "./input/read-value.ts";
+import { withSelector } from "./input/selector.ts";
 import { MeshNames } from "./names/mesh-names.ts";
 import { Reservations } from "./names/reservations.ts";
 import { once } from "./once.ts";
@@ -29,20 +30,30 @@ export async function run(
   argv: readonly string[],
   environment: Environment = { terminal: processTerminal, env: process.env },
 ): Promise<number> {
-  const [first] = wordsOf(argv);
-  if (first === "help") return run([...argv.filter((text) => text !== first), "--help"], environment);
+  const [first, second] = wordsOf(argv);
+  if (first === "help" && second !== "all") return run([...without(argv, first), "--help"], environment);
   try {
     if (first === "__complete") return await printCompletions(argv.slice(1), environment);
-    const own = builtIn(first);
-    if (first === undefined || own === undefined) return await runProcedure(argv, environment);
-    const args = argv.toSpliced(argv.indexOf(first), 1);
-    if (!args.includes("--help") && !args.includes("-h"))
+    const own = builtIn(first, second);
+    if (first === "help") {
+      environment.terminal.print(allCommandsHelp());
+    } else if (own === undefined) {
+      return await runProcedure(argv, environment);
+    } else if (argv.includes("--help") || argv.includes("-h")) {
+      environment.terminal.print(builtInHelp(own));
+    } else {
+      const args = without(without(argv, first), own.name.includes(" ") ? second : undefined);
       return (await own.run(args, environment)) ?? exitCodes.done;
-    environment.terminal.print(builtInHelp(first, own));
+    }
     return exitCodes.done;
   } catch (error) {
     return tellError(error, environment.terminal);
   }
+}
+
+/** Removes the first occurrence of a word. */
+function without(argv: readonly string[], word: string | undefined): readonly string[] {
+  return word === undefined ? argv : argv.toSpliced(argv.indexOf(word), 1);
 }
 
 /** Called by the shells' completion scripts with the words up to the cursor. */
@@ -69,6 +80,9 @@ async function runProcedure(argv: readonly string[], { env, terminal }: Environm
     return exitCodes.done;
   }
   const next = argv[argv.indexOf(first) + 1] ?? "-";
+  if (first === "ls" && next.startsWith("-") && findNoun(second) === undefined) {
+    return runProcedure(argv.toSpliced(argv.indexOf(first), 0, "nodes"), { env, terminal });
+  }
   // A noun with flags and no verb is read: pictl events --watch.
   if (noun !== undefined && next.startsWith("-") && !hasVerb(noun, second)) {
     return runProcedure(argv.toSpliced(argv.indexOf(first) + 1, 0, "get"), { env, terminal });
@@ -85,7 +99,7 @@ async function runProcedure(argv: readonly string[], { env, terminal }: Environm
 /** `get` shows one thing when a name follows, and else lists: only the list's flags tell their values from a name. */
 function commandOf(argv: readonly string[]): Command {
   const words = wordsOf(argv);
-  const { procedure } = findCommand(words);
+  const { procedure } = findCommand(words, builtInNames());
   const { procedure: list } = findCommand(words.slice(0, 2));
   if (list === procedure) return procedure;
   const { flags, positional } = fieldsOf(list);
@@ -139,7 +153,8 @@ async function ask(
       userName: chosen.userName,
     };
   });
-  const typed = { words: findCommand(line.words).words, flags: line.flags, file: line.common.file };
+  const flags = await withSelector(line, fields, async () => (await connected()).client);
+  const typed = { words: findCommand(line.words).words, flags, file: line.common.file };
   const names = new MeshNames(async () => (await connected()).client);
   const reservations = new Reservations({ connected, names, terminal });
   const ids: Names = {

@@ -1,6 +1,7 @@
 import { parseWords } from "../command-line.ts";
 import type { ValueSource } from "../completion/values.ts";
-import type { Environment } from "../terminal.ts";
+import { formatOf } from "../output/show.ts";
+import type { Environment, Terminal } from "../terminal.ts";
 import { UsageError } from "../usage-error.ts";
 
 export interface Flag {
@@ -8,6 +9,8 @@ export interface Flag {
   readonly value?: string;
   readonly choices?: readonly string[];
   readonly short?: string;
+  /** It may be given several times. */
+  readonly multiple?: true;
   readonly help: string;
 }
 
@@ -23,7 +26,7 @@ export interface BuiltIn {
   /** Arguments and flags of a typical call. */
   readonly example: string;
   /** Candidates for its arguments. */
-  complete?(values: ValueSource): Promise<readonly string[]>;
+  complete?(values: ValueSource, words: readonly string[]): Promise<readonly string[]>;
   /** @param args the words after the command's name @returns the exit code, unless it is 0 */
   run(args: readonly string[], environment: Environment): Promise<number | void>;
 }
@@ -33,10 +36,41 @@ export const contextFlag = {
   help: "Use another mesh than the current one",
 } as const satisfies Flag;
 
+export const outputFlag = {
+  value: "json|yaml",
+  short: "o",
+  choices: ["json", "yaml"],
+  help: "Output format for programs",
+} as const satisfies Flag;
+
+export const selectorFlag = {
+  value: "KEY=VALUE",
+  short: "l",
+  multiple: true,
+  help: "Only nodes with this label",
+} as const satisfies Flag;
+
+/** Prints `data` if `-o` asks for JSON or YAML, and `text` otherwise. @throws UsageError for an unknown format */
+export async function printAs(
+  output: string | undefined,
+  { data, text }: { readonly data: object; readonly text: string },
+  terminal: Terminal,
+): Promise<void> {
+  const format = formatOf(output);
+  if (format === "yaml") return terminal.print((await import("yaml")).default.stringify(data));
+  return terminal.print(format === "json" ? `${JSON.stringify(data, null, 2)}\n` : text);
+}
+
+type ValueOf<Given extends Flag> = Given extends { multiple: true }
+  ? readonly string[]
+  : Given extends { value: string }
+    ? string
+    : boolean;
+
 interface Arguments<Given extends Flags> {
   readonly words: readonly string[];
   readonly values: {
-    readonly [Name in keyof Given]?: Given[Name] extends { value: string } ? string : boolean;
+    -readonly [Name in keyof Given]?: ValueOf<Given[Name]>;
   };
 }
 
@@ -46,9 +80,9 @@ export function readArguments<const Given extends Flags>(
   flags: Given,
   maxWords = 1,
 ): Arguments<Given> {
-  const options = Object.entries(flags).map(([name, { short, value }]) => {
+  const options = Object.entries(flags).map(([name, { multiple = false, short, value }]) => {
     const type = value === undefined ? "boolean" : "string";
-    return [name, { type, ...(short === undefined ? {} : { short }) }] as const;
+    return [name, { type, multiple, ...(short === undefined ? {} : { short }) }] as const;
   });
   const { positionals, values } = parseWords(args, Object.fromEntries(options));
   const extra = positionals[maxWords];

@@ -2,6 +2,7 @@ import { MeshError } from "@pi-controller/schema";
 import { type Context, readSettings, settingsFile, writeSettings } from "../connection/contexts.ts";
 import { findPages, pageTable } from "../connection/discover.ts";
 import { login } from "../connection/login.ts";
+import { readDuration } from "../input/durations.ts";
 import { plainText } from "../output/plain-text.ts";
 import { type Column, tableText } from "../output/table.ts";
 import { UsageError } from "../usage-error.ts";
@@ -26,7 +27,11 @@ you choose one on your network. Scripts pass the password in the environment var
   example: "pi-a.local --user admin",
   async run(args, environment) {
     const { values, words } = readArguments(args, loginFlags);
-    const tokenDays = Number(values.days ?? TOKEN_DAYS);
+    const tokenDays = readDuration(values.days ?? String(TOKEN_DAYS), {
+      flag: "days",
+      unit: "days",
+      unitMs: 86_400_000,
+    });
     if (!Number.isInteger(tokenDays) || tokenDays < 1)
       throw new UsageError("--days must be a whole number from 1 on");
     const { browser: byBrowser = false, fingerprint, name, user: userName } = values;

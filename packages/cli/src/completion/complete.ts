@@ -1,7 +1,8 @@
 import { builtIn, builtInNames } from "../built-in.ts";
-import { commonOptions, parseCommandLine } from "../command-line.ts";
-import { type Command, findCommand, findNoun, hasVerb, nouns, proceduresOf, verbOf } from "../commands.ts";
-import { fieldsOf, type ValueType } from "../input/fields.ts";
+import { parseCommandLine } from "../command-line.ts";
+import { type Command, findCommand, findNoun, hasVerb, nouns, verbsOf } from "../commands.ts";
+import { commonFlagsOf } from "../help/help.ts";
+import { fieldsOf, shownFlag, type ValueType } from "../input/fields.ts";
 import { isPinOfNode } from "../names/reservations.ts";
 import { formats } from "../output/show.ts";
 import type { Environment } from "../terminal.ts";
@@ -32,21 +33,22 @@ async function candidatesAfter(
 ): Promise<readonly string[]> {
   const [first, second] = before;
   const last = before.at(-1);
-  if (first === undefined) return [...nouns(), "get", ...builtInNames()];
+  if (first === undefined)
+    return [...nouns(), "get", ...builtInNames().filter((name) => !name.includes(" "))];
   if (last === "--context") return values.contexts();
   if (last === "--output" || last === "-o") return formats;
-  const own = builtIn(first);
+  const own = builtIn(first, second);
   if (own !== undefined) {
     if (isFlag) return [...Object.keys(own.flags), "help"].map((flag) => `--${flag}`);
     const flag = own.flags[last?.replace(/^--/, "") ?? ""];
     if (flag?.value !== undefined) return flag.choices ?? [];
-    return own.complete?.(values) ?? [];
+    return own.complete?.(values, before.slice(own.name.split(" ").length)) ?? [];
   }
   if (second !== undefined)
     return argumentsOf(findCommand([...before, "…"]).procedure, before, isFlag, values);
   const noun = findNoun(first);
   if (noun === undefined) return nouns().filter((each) => hasVerb(each, first));
-  return proceduresOf(noun).map(({ name }) => verbOf(name));
+  return verbsOf(noun, builtInNames());
 }
 
 async function argumentsOf(
@@ -57,11 +59,10 @@ async function argumentsOf(
 ): Promise<readonly string[]> {
   const { flags, positional } = fieldsOf(command);
   const all = [...positional, ...flags];
-  if (isFlag) {
-    const common = Object.keys(commonOptions).filter((flag) => flag !== "watch" || command.effect === "read");
-    return [...all.map(({ flag }) => flag), ...common].map((flag) => `--${flag}`);
-  }
-  const pending = all.find(({ flag }) => `--${flag}` === before.at(-1));
+  if (isFlag) return [...all.map(shownFlag), ...commonFlagsOf(command), "help"].map((flag) => `--${flag}`);
+  const pending = all.find((field) =>
+    [`--${field.flag}`, `--${shownFlag(field)}`].includes(before.at(-1) ?? ""),
+  );
   if (pending !== undefined && pending.type.kind !== "switch" && pending.secret !== "asked") {
     return values.of(pending.type);
   }

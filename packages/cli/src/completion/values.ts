@@ -39,6 +39,7 @@ export class ValueSource {
         return this.names(type.to);
       case "reservation":
         return this.#reservations();
+      case "duration":
       case "entries":
       case "number":
       case "text":
@@ -57,6 +58,12 @@ export class ValueSource {
 
   async contexts(): Promise<readonly string[]> {
     return Object.keys((await readSettings(settingsFile(this.#env))).contexts);
+  }
+
+  /** Nodes, or after a node its reserved pins. @param words the arguments so far */
+  async pins([node, pin]: readonly string[]): Promise<readonly string[]> {
+    if (node === undefined) return this.names("node");
+    return pin === undefined ? ((await this.reservedPins(node)) ?? []) : [];
   }
 
   /** @returns undefined if `node` is not a node */

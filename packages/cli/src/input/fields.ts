@@ -9,11 +9,14 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 import type { CatalogName } from "../names/catalogs.ts";
+import { type DurationField, durationField } from "./durations.ts";
 import { referenceOf } from "./references.ts";
 
 /** How what is typed becomes a value. */
 export type ValueType =
   | { readonly kind: "text" | "number" | "switch" }
+  /** A number in the API; people type `30s`. */
+  | ({ readonly kind: "duration" } & DurationField)
   | { readonly kind: "choice"; readonly choices: readonly string[] }
   /** The id of a node, user or other object; people type its name. */
   | { readonly kind: "reference"; readonly to: CatalogName }
@@ -80,6 +83,11 @@ function withReference(field: Field, procedure: string): Field {
   return to === undefined ? field : { ...field, type: { kind: "reference", to } };
 }
 
+/** The flag that help and completion show: `ttl` for `ttl-ms`, which stays valid. */
+export function shownFlag({ flag, type }: Field): string {
+  return type.kind === "duration" ? type.flag : flag;
+}
+
 /** Whether somebody has to type it: what is secret is asked for, and a token is found out. */
 export function isNeeded({ isRequired, secret, type }: Field): boolean {
   return isRequired && secret === null && type.kind !== "token";
@@ -94,11 +102,13 @@ function fieldsIn(
     const { schema, isNullable, isOptional, help } = unwrapped(given as z.ZodType);
     const path = [...above, name];
     if (schema instanceof z.ZodObject && !isInside) return fieldsIn(schema.shape, path);
+    const flag = path.map(kebab).join(".");
+    const duration = schema instanceof z.ZodNumber ? durationField(flag) : undefined;
     return [
       {
         path,
-        flag: path.map(kebab).join("."),
-        type: typeOf(schema),
+        flag,
+        type: duration === undefined ? typeOf(schema) : { kind: "duration", ...duration },
         schema: given as z.ZodType,
         isRequired: !isOptional && above.length === 0,
         isNullable,

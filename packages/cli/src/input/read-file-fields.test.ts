@@ -21,6 +21,10 @@ const { positional, flags } = fieldsOf({
 const read = (text: string) => readFileFields("in.yaml", text, [...positional, ...flags]);
 
 describe("readFileFields", () => {
+  it.each(["displayName:", "displayName: # later"])("does not take %j for null", (text) => {
+    expect(() => read(text)).toThrow(/line 1: display-name has no value/);
+  });
+
   it.each([
     ["newPassword: 004915512345678901", { newPassword: "004915512345678901" }],
     ["newPassword: 'a #1' # mine", { newPassword: "a #1" }],

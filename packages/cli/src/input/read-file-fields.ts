@@ -12,6 +12,7 @@ import {
 } from "@pi-controller/runtime/yaml";
 import { yesOrNo } from "../switches.ts";
 import { UsageError } from "../usage-error.ts";
+import { requireUnit } from "./durations.ts";
 import type { Field, ValueType } from "./fields.ts";
 
 type Values = Record<string, unknown>;
@@ -57,7 +58,7 @@ class FileReader {
     const names = fields.flatMap(({ path }) => path[depth] ?? []);
     const byName = new Map<string, TypedEntry[]>();
     for (const entry of entries.map((typed) => withoutDots(typed, names))) {
-      const name = matchKey(entry.key, names) ?? entry.key;
+      const name = matchKey(entry.key, names) ?? durationKey(entry, fields) ?? entry.key;
       byName.set(name, [...(byName.get(name) ?? []), entry]);
     }
     const values = [...byName].map(([name, given]): [string, unknown] => {
@@ -105,12 +106,16 @@ class FileReader {
   #scalar(node: TypedScalar, type: ValueType, field: Field): unknown {
     if (isAmbiguous(node, field)) throw this.#ambiguous(node, field.flag);
     const { value } = node;
+    // Null clears a field or lifts a limit, which a forgotten or commented-out value must not do.
+    if (value === null && node.text === "" && field.isNullable) {
+      throw this.#problem(node.line, `${field.flag} has no value: give one, write null, or remove the line`);
+    }
     if (value === null) return null;
     if (type.kind === "switch") return yesOrNo(textOf(node)) ?? value;
     if (typeof value === "string") return textOf(node);
     // A list's schema judges its items only as a list.
     const isMeant = accepts(field, type === field.type ? value : [value]);
-    return isMeant || type.kind === "number" ? value : node.text;
+    return isMeant || type.kind === "number" || type.kind === "duration" ? value : node.text;
   }
 
   #ambiguous({ line }: TypedScalar, name: string): UsageError {
@@ -129,6 +134,15 @@ function withoutDots(entry: TypedEntry, names: readonly string[]): TypedEntry {
   if (key === undefined || matchKey(outer, names) === undefined) return entry;
   const { line } = entry;
   return { key: outer, line, value: { kind: "map", line, entries: [{ ...entry, key }] } };
+}
+
+/** The field of a key that is spelled like a duration's flag, as in `ttl: 30s`. @throws UsageError for a value without a unit */
+function durationKey({ key, value }: TypedEntry, fields: readonly Field[]): string | undefined {
+  const field = fields.find(
+    ({ type }) => type.kind === "duration" && matchKey(key, [type.flag]) !== undefined,
+  );
+  if (field !== undefined && value.kind === "scalar") requireUnit(key, value.text);
+  return field?.path.at(-1);
 }
 
 function isAmbiguous(node: TypedScalar, field: Field): boolean {

@@ -74,6 +74,15 @@ describe("the input of a procedure", () => {
     expect(await read("home", "pi-a", ...flags)).toMatchObject({ id: "home", dryRun });
   });
 
+  it.each([
+    [["--drain-timeout", "1m30s"], 90_000],
+    [["--drain-timeout", "1.5s"], 1_500],
+    [["--drain-timeout-ms", "2s"], 2_000],
+    [["--drain-timeout", "0"], 0],
+  ])("takes a duration as %j", async (flags, drainTimeoutMs) => {
+    expect(await read("home", "pi-a", ...flags)).toMatchObject({ drainTimeoutMs });
+  });
+
   it("may have flags for what is needed, and words for the rest", async () => {
     const fromFlags = await read("--nodes", "pi-a", "--nodes=pi-b,role=agent", "--id", "home");
     expect(fromFlags).toMatchObject({

@@ -4,7 +4,7 @@ import { isPinOfNode } from "../names/reservations.ts";
 import type { Terminal } from "../terminal.ts";
 import { ArgumentsError, UsageError } from "../usage-error.ts";
 import { type Field, type InputFields, isNeeded } from "./fields.ts";
-import { meansNull, type Names, readFields, readList, readValue } from "./read-value.ts";
+import { type Names, readField, readFields, readGiven, readList, readValue } from "./read-value.ts";
 
 export interface TypedInput {
   readonly words: readonly string[];
@@ -56,7 +56,8 @@ export async function readInput(
     if (field.secret === "asked") {
       if (given !== undefined || isMissing(field)) put(input, field.path, await askFor(field, helpers));
     } else if (given !== undefined) {
-      put(input, field.path, await valueOf(given, field, helpers));
+      const value = await valueOf(given, field, helpers);
+      put(input, field.path, await overFile(value, inFile[field.path[0] ?? ""], field, helpers.names));
     }
   }
   if (reservation === undefined) return input;
@@ -66,6 +67,20 @@ export async function readInput(
     all.filter((field) => field === reservation || field.type.kind === "token"),
     helpers.names,
   );
+}
+
+/** An object from the command line keeps the other fields that the file gives it. @throws UsageError if they are of different kinds */
+async function overFile(
+  typed: unknown,
+  inFile: unknown,
+  { flag, type }: Field,
+  names: Names,
+): Promise<unknown> {
+  if (type.kind !== "object" || inFile === undefined || inFile === null) return typed;
+  const base = (await readGiven(inFile, type, names)) as Fields;
+  const merged = { ...base, ...(typed as Fields) };
+  if (base["kind"] === undefined || base["kind"] === merged["kind"]) return merged;
+  throw new UsageError(`The file gives another kind of ${flag} than the command line`);
 }
 
 type Texts = readonly (string | boolean)[];
@@ -96,6 +111,7 @@ export function referenceName(kind: string): string {
 export function argumentName({ flag, type }: Field): string {
   if (type.kind === "reference" && ["id", "user-id"].includes(flag)) return referenceName(type.to);
   if (type.kind === "reservation") return "NODE PIN";
+  if (type.kind === "duration") return type.flag.toUpperCase();
   return type.kind === "list" ? `${flag.replace(/s$/, "").toUpperCase()}...` : flag.toUpperCase();
 }
 
@@ -103,11 +119,10 @@ function valueOf(given: Texts, field: Field, { names, terminal }: InputHelpers) 
   const { secret, type } = field;
   const texts = given.map(String);
   if (secret === "file") return readText(texts[0] ?? "", terminal);
-  if (meansNull(texts.at(-1) ?? "", field)) return null;
   if (type.kind === "reservation") return texts.join("/");
   if (type.kind === "list") return readList(texts, type, names);
   if (type.kind === "entries") return readEntries(texts, names);
-  return readValue(texts.at(-1) ?? "", type, names);
+  return readField(texts.at(-1) ?? "", field, names);
 }
 
 async function readEntries(texts: readonly string[], names: Names): Promise<Fields> {

@@ -3,7 +3,8 @@ import type { CatalogName } from "../names/catalogs.ts";
 import type { Reservation } from "../names/reservations.ts";
 import { yesOrNo } from "../switches.ts";
 import { UsageError } from "../usage-error.ts";
-import type { Field, ValueType } from "./fields.ts";
+import { readDuration, readTime, requireUnit } from "./durations.ts";
+import { type Field, shownFlag, type ValueType } from "./fields.ts";
 
 /** Port: finds the ids of the objects that people name. */
 export interface Names {
@@ -16,9 +17,16 @@ export interface Names {
 const NULL_WORDS = /^(?:never|none|null|off)$/i;
 
 /** Whether `text` clears a field: `never` for a number, or an empty text where the field cannot be empty. */
-export function meansNull(text: string, { isNullable, schema, type }: Field): boolean {
+function meansNull(text: string, { isNullable, schema, type }: Field): boolean {
   if (!isNullable) return false;
   return type.kind === "text" ? text === "" && !schema.safeParse("").success : NULL_WORDS.test(text);
+}
+
+/** Like `readValue`, but also reads what depends on the field: no value, and a point in time. */
+export async function readField(text: string, field: Field, names: Names): Promise<unknown> {
+  if (meansNull(text, field)) return null;
+  const isTime = ["since", "until"].includes(field.flag) && !field.schema.safeParse(text).success;
+  return isTime ? readTime(text) : readGiven(text, field.type, names);
 }
 
 /**
@@ -34,6 +42,8 @@ export async function readValue(text: string, type: ValueType, names: Names): Pr
       return text;
     case "number":
       return /^(?:-?\d+(?:\.\d+)?|0x[\da-f]+)$/i.test(text) ? Number(text) : text;
+    case "duration":
+      return readDuration(text, type);
     case "switch":
       return yesOrNo(text) ?? text;
     case "reference":
@@ -62,8 +72,9 @@ function splitObject(text: string, fields: readonly Field[]): Record<string, str
       continue;
     }
     const [name, value] = split(part);
-    field = fields.find(({ flag, path }) => flag === name || path.at(-1) === name);
+    field = fields.find((each) => [each.flag, shownFlag(each), each.path.at(-1)].includes(name));
     if (field === undefined) throw new UsageError(`“${text}”: there is no “${name}”`);
+    if (field.type.kind === "duration" && name === field.type.flag) requireUnit(name, value);
     texts.set(field, value);
   }
   return Object.fromEntries([...texts].map(([{ path }, value]) => [path.at(-1) ?? "", value]));
@@ -90,8 +101,9 @@ export async function readFields(
   const keyOf = ({ path }: Field): string => path[0] ?? "";
   for (const field of present.filter(({ type }) => type.kind !== "reservation")) {
     const value = given[keyOf(field)];
-    const isNull = typeof value === "string" && meansNull(value, field);
-    values[keyOf(field)] = isNull ? null : await readGiven(value, field.type, names);
+    values[keyOf(field)] = await (typeof value === "string"
+      ? readField(value, field, names)
+      : readGiven(value, field.type, names));
   }
   const reservation = present.find(({ type }) => type.kind === "reservation");
   const text = reservation && given[keyOf(reservation)];

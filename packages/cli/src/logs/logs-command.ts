@@ -1,7 +1,9 @@
-import { logLevels, logSources } from "@pi-controller/logs/contract";
+import { logLevels, logSources, showLog } from "@pi-controller/logs/contract";
 import { allPages } from "../all-pages.ts";
-import { type BuiltIn, contextFlag, readArguments } from "../built-in/definition.ts";
+import { type BuiltIn, contextFlag, readArguments, selectorFlag } from "../built-in/definition.ts";
 import { withMesh } from "../connection/connect.ts";
+import { readTime } from "../input/durations.ts";
+import { selectNodes } from "../input/selector.ts";
 import { MeshNames } from "../names/mesh-names.ts";
 import { formatOf } from "../output/show.ts";
 import type { Environment } from "../terminal.ts";
@@ -21,6 +23,7 @@ const flags = {
   search: { value: "TEXT", help: "Only lines with this text, ignoring case" },
   limit: { value: "N", help: "The number of most recent lines (default 200)" },
   output: { value: "json", short: "o", help: "Print one line of JSON for each entry" },
+  selector: selectorFlag,
   context: contextFlag,
 } as const;
 
@@ -36,15 +39,20 @@ export const logsCommand: BuiltIn = {
 
 function logs(args: readonly string[], { env, terminal }: Environment): Promise<number> {
   const { values, words: names } = readArguments(args, flags, Number.POSITIVE_INFINITY);
-  const { context, follow = false, limit, output, watch = false, ...filter } = values;
+  const { context, follow = false, limit, output, selector, watch = false, ...filter } = values;
+  // The node reads simple ages itself, by its own clock.
+  if (filter.since !== undefined && !showLog.input.shape.since.safeParse(filter.since).success) {
+    filter.since = readTime(filter.since);
+  }
   const format = formatOf(output);
   if (limit !== undefined && !/^\d+$/.test(limit)) throw new UsageError("--limit must be a whole number");
   return withMesh(env, context, async (client) => {
     const { items } = await allPages((page) => client.nodes.list(page));
     const known = new MeshNames(async () => client);
-    const ids = await Promise.all(names.map((name) => known.id("node", name)));
+    const named = await Promise.all(names.map((name) => known.id("node", name)));
+    const ids = [...named, ...(selector === undefined ? [] : await selectNodes(client, selector))];
     const nodes = items.filter(({ id, kind, membership }) =>
-      names.length > 0 ? ids.includes(id) : kind === "peer" && membership.state === "alive",
+      ids.length > 0 ? ids.includes(id) : kind === "peer" && membership.state === "alive",
     );
     // What is wrong with the values is told by the node, which names them.
     const query = { ...filter, ...(limit === undefined ? {} : { limit: Number(limit) }) } as object;

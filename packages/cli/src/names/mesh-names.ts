@@ -1,5 +1,6 @@
 import type { Client } from "@pi-controller/client";
 import { MeshError } from "@pi-controller/schema";
+import { didYouMean } from "../suggest.ts";
 import { type CatalogName, type CatalogQuery, catalogs, type Entry, labelOf, matching } from "./catalogs.ts";
 
 /** Translates between the names that people use and the ids that the API takes. Each list is fetched once. */
@@ -27,7 +28,8 @@ export class MeshNames {
     const [entry, another] = found;
     if (entry === undefined) {
       if (mayBeId) return text;
-      throw new MeshError("NOT_FOUND", `There is no ${kind} called ${text}`);
+      const hint = didYouMean(text, [...(await this.labels(kind)).values()]);
+      throw new MeshError("NOT_FOUND", `There is no ${kind} called ${text}${hint === "" ? "" : `.${hint}`}`);
     }
     this.#found.set(entry.id, entry);
     if (another === undefined) return entry.id;

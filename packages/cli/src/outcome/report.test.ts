@@ -27,7 +27,10 @@ const plan = { cluster: "home", version: "v1.37.2+k3s1", datastore: "sqlite", no
 /** @param later the mesh's answer to any further request */
 async function reported(line: string, output: unknown, later?: unknown, options: Partial<Reporting> = {}) {
   const { notes, printed, terminal } = testTerminal();
-  const client = { call: async () => later, operations: { get: async () => later } } as Reporting["client"];
+  const client = {
+    call: async () => later,
+    operations: { get: async () => later },
+  } as unknown as Reporting["client"];
   const names = { labels: async () => new Map([[NODE, "porch"]]), simulated: async () => [] };
   const reporting = { client, names, terminal, format: undefined, waits: true, skippedQuestion: false };
   const code = await report(findCommand(line.split(" ")).procedure, output, { ...reporting, ...options });

@@ -55,6 +55,20 @@ describe("an output", () => {
     expect(await show({ items, clusters }, "name")).toBe("1\n");
   });
 
+  it("points out a node that runs on several machines", async () => {
+    const node = {
+      name: "pi-a",
+      kind: "peer",
+      self: true,
+      membership: { state: "alive" },
+      metrics: { value: null },
+    };
+    const items = [{ ...node, machines: [{}, {}] }];
+    expect(
+      await outputText({ name: "nodes.list" }, { items }, { format: undefined, columns: undefined }),
+    ).toContain("pi-a  alive (copied card)");
+  });
+
   it("says of a cluster's pins which ones wait, and why", async () => {
     const place = { namespace: "default", kind: "GPIOPin", since: new Date().toISOString(), pods: [] };
     const items = [

@@ -79,13 +79,22 @@ const reservationColumns: readonly Column<GpioView>[] = [
   },
   { title: "Held by", of: (view) => shownHolder(view).who },
   { title: "Name", of: (view) => shownHolder(view).name },
-  {
-    title: "Ends in",
-    of: ({ remainingMs, ttlMs }) =>
-      ttlMs === null ? "never" : remainingMs === null ? "unknown" : `${Math.ceil(remainingMs / 1_000)}s`,
-  },
+  { title: "Ends in", of: leaseText },
   { title: "Id", isWide: true, of: ({ id }) => id },
   { title: "Token", isWide: true, of: ({ token }) => token },
+];
+
+type Node = z.infer<typeof listNodes.output>["items"][number];
+
+/** For `pictl top`. */
+export const usageColumns: readonly Column<Node>[] = [
+  { title: "Name", of: ({ name }) => name },
+  { title: "State", of: ({ board, membership }) => marked(membership.state, board?.simulated) },
+  { title: "CPU", of: ({ metrics }) => share(metrics.value?.cpuUsage) },
+  { title: "Load", of: ({ metrics }) => metrics.value?.load[0]?.toFixed(2) },
+  { title: "Memory", of: ({ metrics: { value } }) => ratio(value?.memoryUsedBytes, value?.memoryTotalBytes) },
+  { title: "Disk", of: ({ metrics: { value } }) => ratio(value?.diskUsedBytes, value?.diskTotalBytes) },
+  { title: "Temperature", of: ({ metrics }) => measured(metrics.value?.temperatureCelsius, "°C") },
 ];
 
 const transferColumns: readonly Column<ReleaseTransfer>[] = [
@@ -114,7 +123,7 @@ function interfacesNote({
 }: z.infer<typeof showInterfaces.output>): string | null {
   if (items.length === 0) return "This machine has no config.txt, so it has no interfaces to turn on or off";
   const notes = [
-    ...(simulated ? ["This board is simulated."] : []),
+    ...(simulated ? ["Simulated: these switches do not change the board's buses."] : []),
     ...(restartNeeded ? ["Restart the node to apply the change: pictl nodes restart NODE"] : []),
   ];
   return notes.join(" ") || null;
@@ -126,26 +135,31 @@ const NO_ADDRESS =
 
 /** Tables made by hand, by the names of procedures. */
 export const tables: ReadonlyMap<string, Table> = new Map([
-  table(listNodes, ({ items }) => items, [
-    { title: "Name", of: ({ name }) => name },
-    { title: "State", of: ({ kind, membership }) => (kind === "manual" ? "no peer" : membership.state) },
-    { title: "Model", of: ({ board }) => board && marked(board.family, board.simulated) },
-    { title: "Temperature", of: ({ metrics }) => measured(metrics.value?.temperatureCelsius, "°C") },
-    { title: "CPU", of: ({ metrics }) => share(metrics.value?.cpuUsage) },
-    {
-      title: "Memory",
-      of: ({ metrics: { value } }) => share(value && value.memoryUsedBytes / value.memoryTotalBytes),
-    },
-    { title: "Seen", of: ({ lastSeen, self }) => (self ? "now" : ageText(lastSeen)) },
-    { title: "Version", isWide: true, of: ({ version }) => version },
-    {
-      title: "Keys",
-      isWide: true,
-      of: ({ keysInTpm, kind }) => (kind === "manual" ? null : keysInTpm === true ? "TPM" : "disk"),
-    },
-    { title: "Address", isWide: true, of: ({ address, apiUrls }) => apiUrls[0] ?? address },
-    { title: "Id", isWide: true, of: ({ id }) => id },
-  ]),
+  table(
+    listNodes,
+    ({ items }) => items,
+    [
+      { title: "Name", of: ({ name }) => name },
+      { title: "State", of: nodeState },
+      { title: "Model", of: ({ board }) => board && marked(board.family, board.simulated) },
+      { title: "Temperature", of: ({ metrics }) => measured(metrics.value?.temperatureCelsius, "°C") },
+      { title: "CPU", of: ({ metrics }) => share(metrics.value?.cpuUsage) },
+      {
+        title: "Memory",
+        of: ({ metrics: { value } }) => share(value && value.memoryUsedBytes / value.memoryTotalBytes),
+      },
+      { title: "Seen", of: ({ lastSeen, self }) => (self ? "now" : ageText(lastSeen)) },
+      { title: "Version", isWide: true, of: ({ version }) => version },
+      {
+        title: "Keys",
+        isWide: true,
+        of: ({ keysInTpm, kind }) => (kind === "manual" ? null : keysInTpm === true ? "TPM" : "disk"),
+      },
+      { title: "Address", isWide: true, of: ({ address, apiUrls }) => apiUrls[0] ?? address },
+      { title: "Id", isWide: true, of: ({ id }) => id },
+    ],
+    { note: copiedCardsNote },
+  ),
   table(listEvents, ({ items }) => items.toReversed(), [
     { title: "Time", of: ({ timestamp }) => timestamp },
     { title: "Event", of: ({ type }) => type },
@@ -460,7 +474,25 @@ export const tables: ReadonlyMap<string, Table> = new Map([
   ]),
 ]);
 
-function marked(text: string, simulated: boolean | undefined): string {
+/** Only the owner knows the exact time that is left; other nodes know when the lease ends at the earliest. */
+function leaseText({ expiresAt, remainingMs, ttlMs }: GpioView): string {
+  if (ttlMs === null) return "never";
+  const leftMs = remainingMs ?? Math.min(ttlMs, Date.parse(expiresAt ?? "") - Date.now());
+  return leftMs >= 0 ? `${Math.ceil(leftMs / 1_000)}s` : "unknown";
+}
+
+function nodeState({ kind, machines = [], membership }: Node): string {
+  if (kind === "manual") return "no peer";
+  return machines.length > 1 ? `${membership.state} (copied card)` : membership.state;
+}
+
+function copiedCardsNote({ items }: z.infer<typeof listNodes.output>): string | null {
+  const names = items.filter(({ machines = [] }) => machines.length > 1).map(({ name }) => name);
+  if (names.length === 0) return null;
+  return `Several machines run as ${names.join(", ")}, and drive no pins until you choose one: pictl nodes keep-machine --help`;
+}
+
+export function marked(text: string, simulated: boolean | undefined): string {
   return simulated === true ? `${text} (simulated)` : text;
 }
 
@@ -480,7 +512,7 @@ function upgradeNote({ heldPackages = [], isAlive, obstacle, simulated }: Upgrad
   return notes.filter((note) => note !== null).join("; ");
 }
 
-function valueText(observed: Observed | null): string | null {
+export function valueText(observed: Observed | null): string | null {
   if (observed === null) return "unknown";
   const { dutyCycle, fault, frequencyHz, level, stopped } = observed;
   if (fault !== null) return `fault: ${fault}`;
@@ -493,8 +525,12 @@ function measured(value: number | null | undefined, unit: string): string | null
   return typeof value === "number" ? `${Math.round(value)} ${unit}` : null;
 }
 
-function share(ratio: number | null | undefined): string | null {
-  return typeof ratio === "number" ? measured(ratio * 100, "%") : null;
+function ratio(used: number | null | undefined, total: number | null | undefined): string | null {
+  return typeof used === "number" && total ? share(used / total) : null;
+}
+
+function share(fraction: number | null | undefined): string | null {
+  return typeof fraction === "number" ? measured(fraction * 100, "%") : null;
 }
 
 /** @param rows undefined for an answer that is shown as YAML */

@@ -1,0 +1,164 @@
+import type { Client } from "@pi-controller/client";
+import { listClusters } from "@pi-controller/clusters/contract";
+import { getMesh, listNodes } from "@pi-controller/nodes/contract";
+import { listOperations } from "@pi-controller/operations/contract";
+import { listStops } from "@pi-controller/pins/contract";
+import { MeshError } from "@pi-controller/schema";
+import { allPages } from "../all-pages.ts";
+import { withMesh } from "../connection/connect.ts";
+import { plainText } from "../output/plain-text.ts";
+import { tableText } from "../output/table.ts";
+import { marked, usageColumns } from "../output/tables.ts";
+import { UsageError } from "../usage-error.ts";
+import { VERSION } from "../version.ts";
+import { type BuiltIn, contextFlag, outputFlag, printAs, readArguments, selectorFlag } from "./definition.ts";
+
+const flags = { output: outputFlag, context: contextFlag } as const;
+const topFlags = { selector: selectorFlag, ...flags } as const;
+
+export const statusCommand: BuiltIn = {
+  summary: "Show the state of the mesh at a glance",
+  flags,
+  example: "",
+  run(args, { env, terminal }) {
+    const { values } = readArguments(args, flags, 0);
+    return withMesh(env, values.context, async (client) => {
+      const status = await readStatus(client);
+      await printAs(values.output, { data: status, text: statusText(status) }, terminal);
+    });
+  },
+};
+
+export const whoamiCommand: BuiltIn = {
+  summary: "Show who you are logged in as",
+  flags,
+  example: "",
+  run(args, { env, terminal }) {
+    const { values } = readArguments(args, flags, 0);
+    return withMesh(env, values.context, async (client) => {
+      const { meshName, principal } = await client.session.status();
+      if (principal === null) throw new MeshError("UNAUTHENTICATED", "Your login has ended");
+      const { roles, userName } = principal;
+      await printAs(
+        values.output,
+        { data: { userName, roles, meshName }, text: `${plainText(userName)}\n` },
+        terminal,
+      );
+      if (values.output === undefined)
+        terminal.note(`${plainText(`Roles in ${meshName}: ${listText(roles)}`)}\n`);
+    });
+  },
+};
+
+export const versionCommand: BuiltIn = {
+  summary: "Show the versions of pictl and of the node that it talks to",
+  flags,
+  example: "",
+  async run(args, { env, terminal }) {
+    const { values } = readArguments(args, flags, 0);
+    const mesh = await withMesh(env, values.context, (client) => client.call(getMesh, {})).catch(
+      (error: unknown) => {
+        // The version of pictl is worth knowing without a mesh too.
+        if (!(error instanceof MeshError || error instanceof UsageError)) throw error;
+        terminal.note(`The node's version is unknown: ${plainText(error.message)}\n`);
+        return undefined;
+      },
+    );
+    const node = mesh === undefined ? null : { name: mesh.name, version: mesh.version };
+    const text = `pictl ${VERSION}\n${node === null ? "" : `${plainText(`Pi-Controller ${node.version} on ${node.name}`)}\n`}`;
+    await printAs(values.output, { data: { pictl: VERSION, node }, text }, terminal);
+  },
+};
+
+export const topCommand: BuiltIn = {
+  summary: "Show the load of all nodes, busiest first",
+  usage: "[nodes]",
+  flags: topFlags,
+  example: "-l room=garden",
+  run(args, { env, terminal }) {
+    const { values, words } = readArguments(args, topFlags);
+    if (!/^(nodes?)?$/.test(words[0] ?? ""))
+      throw new UsageError("pictl top shows nodes. For one of them: pictl nodes metrics NODE");
+    const filter = values.selector === undefined ? {} : { label: values.selector.join(",") };
+    return withMesh(env, values.context, async (client) => {
+      const { items } = await allPages((page) =>
+        client.call(listNodes, { ...page, ...filter, kind: "peer" }),
+      );
+      const cpu = ({ metrics }: (typeof items)[number]): number => metrics.value?.cpuUsage ?? -1;
+      const nodes = items.toSorted((one, other) => cpu(other) - cpu(one));
+      const data = { items: nodes.map(({ id, metrics, name }) => ({ id, name, metrics })) };
+      await printAs(
+        values.output,
+        { data, text: await tableText(nodes, usageColumns, terminal.columns) },
+        terminal,
+      );
+    });
+  },
+};
+
+/** A part that the user has no right to see is null. */
+async function readStatus(client: Client) {
+  const [session, nodes, clusters, stops, operations] = await Promise.all([
+    client.session.status(),
+    ifAllowed(allPages((page) => client.call(listNodes, { ...page, kind: "peer" }))),
+    ifAllowed(client.call(listClusters, {})),
+    ifAllowed(client.call(listStops, {})),
+    ifAllowed(client.call(listOperations, { state: "running" })),
+  ]);
+  return {
+    mesh: session.meshName,
+    userName: session.principal?.userName ?? null,
+    answeredBy: session.nodeName,
+    nodes:
+      nodes?.items.map(({ board, membership, name }) => ({
+        name,
+        state: membership.state,
+        simulated: board?.simulated === true,
+      })) ?? null,
+    clusters:
+      clusters?.items.map(({ id, nodes: members, state }) => ({
+        name: id,
+        state,
+        simulated: members.some(({ simulated }) => simulated),
+      })) ?? null,
+    emergencyStops: stops && [
+      ...(stops.mesh.length === 0 ? [] : ["all nodes"]),
+      ...stops.nodes.filter((node) => node.stops.length > 0).map(({ nodeName }) => nodeName),
+    ],
+    operations: operations?.items.map(({ title }) => title) ?? null,
+  };
+}
+
+function statusText(status: Awaited<ReturnType<typeof readStatus>>): string {
+  const { answeredBy, clusters, emergencyStops, mesh, nodes, operations, userName } = status;
+  const away = nodes?.filter(({ state }) => state !== "alive") ?? [];
+  const simulated = nodes?.filter((node) => node.simulated).length ?? 0;
+  const lines = {
+    Mesh: `${mesh}, as ${userName} through ${answeredBy}`,
+    Nodes:
+      nodes &&
+      [
+        `${nodes.length - away.length} of ${nodes.length} alive${simulated === 0 ? "" : ` (${simulated} simulated)`}`,
+        ...away.map(({ name, state }) => `${name}: ${state}`),
+      ].join("; "),
+    Clusters:
+      clusters &&
+      listText(clusters.map((cluster) => marked(`${cluster.name}: ${cluster.state}`, cluster.simulated))),
+    "Emergency stops": emergencyStops && listText(emergencyStops),
+    Operations: operations && listText(operations),
+  };
+  return Object.entries(lines)
+    .flatMap(([label, text]) => (text === null ? [] : [`${`${label}:`.padEnd(18)}${plainText(text)}\n`]))
+    .join("");
+}
+
+function listText(items: readonly string[]): string {
+  return items.join(", ") || "none";
+}
+
+function ifAllowed<T>(answer: Promise<T>): Promise<T | null> {
+  return answer.catch((error: unknown) => {
+    if (error instanceof MeshError && error.code === "PERMISSION_DENIED") return null;
+    throw error;
+  });
+}

@@ -1,0 +1,99 @@
+import { createJoinToken } from "@pi-controller/access/contract";
+import { tryFirewall } from "@pi-controller/firewall/contract";
+import { protectNode } from "@pi-controller/machine/contract";
+import { releasePin, reservePin } from "@pi-controller/pins/contract";
+import { describe, expect, it } from "vitest";
+import { builtIn } from "../built-in.ts";
+import { parseCommandLine } from "../command-line.ts";
+import { commands, findCommand } from "../commands.ts";
+import { fieldsOf } from "../input/fields.ts";
+import { readInput } from "../input/read-input.ts";
+import type { Names } from "../input/read-value.ts";
+import { run } from "../run.ts";
+import { testTerminal } from "../testing/test-terminal.ts";
+import { exampleOf } from "./examples.ts";
+import { descriptionOf } from "./flag-descriptions.ts";
+import { generalHelp, procedureHelp, usageOf } from "./help.ts";
+
+describe("the usage of a command", () => {
+  it("shows what is needed, and how to type it as a flag", () => {
+    expect(usageOf(createJoinToken)).toBe(
+      "Usage: pictl join-tokens create EXPIRES-IN USES [--FLAG VALUE ...]",
+    );
+    expect(procedureHelp(createJoinToken)).toMatch(/^ {2}USES, --uses N +How many/m);
+  });
+
+  it("names the modes of a pin, and asks no value for what is said by a flag alone", () => {
+    expect(procedureHelp(reservePin)).toMatch(/MODE, --mode input\|output\|[a-z0-9|]+\[,/);
+    expect(procedureHelp(releasePin)).toMatch(/--force {2}/);
+  });
+
+  it("speaks of flags where the definition speaks of fields", () => {
+    expect(procedureHelp(tryFirewall)).toContain("unless the firewall is confirmed within --within,");
+  });
+
+  it("is shown when an argument is missing", async () => {
+    const { notes, terminal } = testTerminal();
+    expect(await run(["join-tokens", "create", "--uses", "1"], { terminal, env: {} })).toBe(2);
+    expect(notes.join("")).toBe(`EXPIRES-IN is missing\n${usageOf(createJoinToken)}\n`);
+  });
+
+  it("says how to answer yes or no", async () => {
+    expect(procedureHelp(protectNode)).toContain("\n  PROTECTED, --protected yes|no ");
+    const { notes, terminal } = testTerminal();
+    expect(await run(["nodes", "protect", "kitchen"], { terminal, env: {} })).toBe(2);
+    expect(notes.join("")).toContain("PROTECTED is missing: yes or no\n");
+  });
+});
+
+describe("the help of every command", () => {
+  it("describes every flag", () => {
+    const missing = commands.flatMap((command) => {
+      const { flags, positional } = fieldsOf(command);
+      const undescribed = [...positional, ...flags].filter(
+        (field) => descriptionOf(command.name, field) === "",
+      );
+      return undescribed.map(({ flag }) => `${command.name} ${flag}`);
+    });
+    expect(missing).toEqual([]);
+  });
+
+  it("has an example that pictl can read", async () => {
+    const names: Names = {
+      id: async (_kind, text) => text,
+      reservation: async (id) => ({ id, token: "1.1" }),
+    };
+    const { terminal } = testTerminal({ readInput: async () => Buffer.from("request: PEM") });
+    for (const command of commands) {
+      const example = exampleOf(command);
+      expect(procedureHelp(command)).toContain(example);
+      const argv =
+        example
+          .replace(/ > .*/, "")
+          .replace("request.yaml", "-")
+          .match(/'[^']*'|"[^"]*"|\S+/g) ?? [];
+      const fields = fieldsOf(command);
+      const { common, flags, words } = parseCommandLine(argv.slice(1), [
+        ...fields.positional,
+        ...fields.flags,
+      ]);
+      const found = findCommand(words);
+      expect(found.procedure.name, example).toBe(command.name);
+      const input = readInput(
+        fields,
+        { words: found.words, flags, file: common.file },
+        { terminal, names, env: {} },
+      );
+      await expect(input, example).resolves.toBeDefined();
+    }
+  });
+});
+
+it("the first help screen names commands that exist", () => {
+  const [topics = ""] = generalHelp().split("More help:");
+  const named = [...topics.matchAll(/^ {2}([a-z]+)(?: ([a-z][a-z-]+))?/gm)];
+  expect(named.length).toBeGreaterThan(10);
+  for (const [, first = "", second] of named) {
+    expect(builtIn(first, second) ?? findCommand([first, second ?? "get"])).toBeDefined();
+  }
+});

@@ -1,0 +1,220 @@
+import type { BuiltIn } from "../built-in/definition.ts";
+import { builtIn, builtInNames } from "../built-in.ts";
+import type { commonOptions } from "../command-line.ts";
+import { type Command, nounOf, nouns, proceduresOf, verbOf, verbsOf } from "../commands.ts";
+import { type Field, fieldsOf, isNeeded, shownFlag, type ValueType } from "../input/fields.ts";
+import { argumentName, referenceName } from "../input/read-input.ts";
+import { selectorField } from "../input/selector.ts";
+import { exampleOf } from "./examples.ts";
+import { descriptionOf } from "./flag-descriptions.ts";
+
+/** The first help screen: the commands that most people need, by topic. */
+const TOPICS: Readonly<Record<string, readonly Row[]>> = {
+  "Getting started": [
+    ["login [ADDRESS]", "Log in to a mesh"],
+    ["status", "Show the state of the mesh at a glance"],
+  ],
+  Nodes: [
+    ["nodes list", "List the nodes"],
+    ["top", "Show their load, busiest first"],
+    ["nodes restart NODE", "Restart a node"],
+  ],
+  Pins: [
+    ["pins read NODE PIN", "Print the level of a pin"],
+    ["pins set NODE PIN VALUE", "Set a pin high or low, or its PWM"],
+    ["pins stop-all", "Emergency stop: turn off all outputs"],
+  ],
+  "Clusters and backups": [
+    ["clusters create NAME NODE...", "Create a Kubernetes cluster"],
+    ["backups create", "Back up the mesh now"],
+  ],
+  Troubleshooting: [
+    ["logs [NODE...]", "Show logs; -f follows them"],
+    ["events --watch", "Follow what happens in the mesh"],
+    ["doctor NODE", "Check a node, and show how to fix each problem"],
+  ],
+};
+
+const COMMON_FLAGS: Readonly<Record<Exclude<keyof typeof commonOptions, "help">, Row>> = {
+  output: ["-o, --output FORMAT", "table, wide, json, yaml or name"],
+  selector: ["-l, --selector KEY=VALUE", "Select nodes by label, or set a label on a node"],
+  file: ["-f, --file FILE", "Read the input from YAML or JSON; - for standard input"],
+  watch: ["-w, --watch", "Watch for changes"],
+  yes: ["-y, --yes", "Do not ask for confirmation"],
+  "no-wait": ["--no-wait", "Do not wait for the work that the command starts"],
+  context: ["--context NAME", "Use another mesh than the current one"],
+};
+
+type Row = readonly [string, string];
+
+export function generalHelp(): string {
+  const width = Math.max(...Object.values(TOPICS).flatMap((rows) => rows.map(([left]) => left.length)));
+  return sections([
+    "pictl controls a Pi-Controller mesh.",
+    "Usage: pictl NOUN VERB [ARGUMENT ...] [--FLAG VALUE ...]",
+    ...Object.entries(TOPICS).map(([topic, rows]) => `${topic}:\n${columns(rows, width)}`),
+    `More help:\n${columns(
+      [
+        ["help all", "List all commands"],
+        ["NOUN --help", "List the verbs of a noun, such as users or upgrades"],
+        ["NOUN VERB --help", "Explain a command, with an example"],
+      ],
+      width,
+    )}`,
+  ]);
+}
+
+export function allCommandsHelp(): string {
+  const single = builtInNames().filter((name) => !name.includes(" "));
+  return sections([
+    `Commands:\n${columns(single.map((name) => [name, builtIn(name)?.summary ?? ""]))}`,
+    `Nouns and their verbs:\n${columns(nouns().map((noun) => [noun, verbsOf(noun, builtInNames()).join(", ")]))}`,
+    "pictl get NOUN [NAME] works too, as in kubectl. Turn a switch off with --FLAG no or --no-FLAG.",
+  ]);
+}
+
+export function nounHelp(noun: string): string {
+  const rows = verbsOf(noun, builtInNames()).map((verb): Row => {
+    const command = builtIn(noun, verb) ?? proceduresOf(noun).find(({ name }) => verbOf(name) === verb);
+    return [verb, command?.summary ?? ""];
+  });
+  return sections([
+    `Usage: pictl ${noun} VERB [ARGUMENT ...]`,
+    columns(rows),
+    `For details and an example: pictl ${noun} VERB --help`,
+  ]);
+}
+
+/** The common flags that have an effect on this command. */
+export function commonFlagsOf(command: Command): readonly (keyof typeof COMMON_FLAGS)[] {
+  const { effect } = command;
+  return [
+    "output",
+    ...(selectorField(fieldsOf(command)) === undefined ? [] : (["selector"] as const)),
+    "file",
+    effect === "read" ? "watch" : "no-wait",
+    ...(effect === "destructive" ? (["yes"] as const) : []),
+    "context",
+  ];
+}
+
+/** One line: what a command takes, in brackets what may be left out. */
+export function usageOf(definition: Command): string {
+  const { flags, positional } = fieldsOf(definition);
+  const words = [
+    ...positional.map((field) => (field.isRequired ? argumentName(field) : `[${argumentName(field)}]`)),
+    ...flags.filter(isNeeded).map(flagText),
+    ...(flags.every(isNeeded) ? [] : ["[--FLAG VALUE ...]"]),
+  ];
+  const target = definition.mediaType === undefined ? [] : ["> FILE"];
+  return ["Usage: pictl", nounOf(definition.name), verbOf(definition.name), ...words, ...target].join(" ");
+}
+
+export function procedureHelp(definition: Command): string {
+  const { description, summary } = definition;
+  const { flags, positional } = fieldsOf(definition);
+  const lines = [
+    ...positional.map((field) => [`${argumentName(field)}, ${flagText(field)}`, field] as const),
+    ...flags.map((field) => [flagText(field), field] as const),
+  ];
+  // Definitions speak of fields as programs know them.
+  const flagOf = new Map([...positional, ...flags].map((field) => [field.path.join("."), shownFlag(field)]));
+  const withFlags = (text: string) =>
+    text.replaceAll(/`([\w.]+)`/g, (whole, name: string) =>
+      flagOf.has(name) ? `--${flagOf.get(name)}` : whole,
+    );
+  return sections([
+    `${summary}.`,
+    description && withFlags(description),
+    usageOf(definition),
+    columns(lines.map(([left, field]) => [left, withFlags(helpOf(definition, field))])),
+    columns(commonFlagsOf(definition).map((flag) => COMMON_FLAGS[flag])),
+    `Example:\n  ${exampleOf(definition)}`,
+  ]);
+}
+
+export function builtInHelp({
+  description,
+  example,
+  flags,
+  name,
+  summary,
+  usage,
+}: BuiltIn & { readonly name: string }): string {
+  const rows = Object.entries(flags).map(([flag, { help, short, value }]) => {
+    const spelling = `${short === undefined ? "" : `-${short}, `}--${flag} ${value ?? ""}`;
+    return [spelling.trimEnd(), help] as const;
+  });
+  const words = ["Usage: pictl", name, usage, rows.length === 0 ? undefined : "[--FLAG VALUE ...]"];
+  return sections([
+    `${summary}.`,
+    description,
+    words.filter((word) => word !== undefined).join(" "),
+    columns(rows),
+    `Example:\n  pictl ${name} ${example}`.trimEnd(),
+  ]);
+}
+
+function sections(parts: readonly (string | undefined)[]): string {
+  return `${parts.filter((part) => part !== undefined && part !== "").join("\n\n")}\n`;
+}
+
+function columns(rows: readonly Row[], minWidth = 0): string {
+  const width = Math.min(36, Math.max(minWidth, ...rows.map(([left]) => left.length)));
+  return rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right}`.trimEnd()).join("\n");
+}
+
+function flagText(field: Field): string {
+  return `--${shownFlag(field)}${placeholder(field)}`;
+}
+
+const NO_VALUE: Partial<Record<ValueType["kind"], string>> = { number: "|none", duration: "|never" };
+
+function placeholder({ isNullable, isRequired, secret, type }: Field): string {
+  if (secret === "asked") return "";
+  if (type.kind === "switch") return isRequired ? " yes|no" : "";
+  if (secret === "file") return " FILE";
+  return ` ${typeText(type)}${isNullable ? (NO_VALUE[type.kind] ?? "") : ""}`;
+}
+
+function typeText(type: ValueType): string {
+  switch (type.kind) {
+    case "number":
+      return "N";
+    case "duration":
+      return "DURATION";
+    case "reference":
+      return referenceName(type.to);
+    case "reservation":
+      return "NODE/PIN";
+    case "pin value":
+      return "high|low|N%,NHz";
+    case "choice":
+      return type.choices.length <= 4 ? type.choices.join("|") : "NAME";
+    case "entries":
+      return "NAME=VALUE";
+    case "list":
+      return `${typeText(type.of)},...`;
+    case "object":
+      return type.fields
+        .map((field, index) => {
+          const flag = shownFlag(field);
+          const of = field.type;
+          if (index > 0) return `[,${flag}=...]`;
+          return of.kind === "choice" ? of.choices.join("|") : flag.toUpperCase();
+        })
+        .join("");
+    case "switch":
+    case "token":
+    case "text":
+      return "TEXT";
+  }
+}
+
+function helpOf({ name }: Command, field: Field): string {
+  const { secret, type } = field;
+  const isLong = type.kind === "choice" && type.choices.length > 4;
+  const choices = isLong ? `one of ${type.choices.join(", ")}` : "";
+  const asked = secret === "asked" ? "asked for on the terminal" : "";
+  return [descriptionOf(name, field), choices, asked].filter((part) => part !== "").join("; ");
+}

@@ -57,8 +57,12 @@ export async function printAs(
   terminal: Terminal,
 ): Promise<void> {
   const format = formatOf(output);
-  if (format === "yaml") return terminal.print((await import("yaml")).default.stringify(data));
-  return terminal.print(format === "json" ? `${JSON.stringify(data, null, 2)}\n` : text);
+  if (format === "yaml") {
+    const { default: yaml } = await import("yaml");
+    terminal.print(yaml.stringify(data));
+  } else {
+    terminal.print(format === "json" ? `${JSON.stringify(data, null, 2)}\n` : text);
+  }
 }
 
 type ValueOf<Given extends Flag> = Given extends { multiple: true }

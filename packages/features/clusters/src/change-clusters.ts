@@ -58,190 +58,225 @@ interface Surveyed {
   readonly withLeftovers: readonly NodeId[];
 }
 
-/** Plans changes of clusters, from how the machines are now, and has them carried out. */
+/** The procedures that change clusters. Each plans an operation from the machines' current state, and starts it. */
 export function changeProcedures(components: ChangeComponents): readonly Implementation[] {
-  const { boardOf, clock, directory, documents, host, newId, nodes, operations, releases, view } = components;
   return [
-    implement(readVolumes, async () => [...(await host.k3sVolumes())]),
-
-    implement(createCluster, async ({ dryRun, nodes: requests, version: wanted, ...asked }, context) => {
-      const leftOver = directory.find(asked.id);
-      if (leftOver !== undefined && !directory.isLeftOver(leftOver)) {
-        throw new MeshError("ALREADY_EXISTS", `The name ${asked.id} is already taken`);
-      }
-      const survey = await surveyMachines(components, requests, context);
-      const version = wanted ?? (await releases.newest([...survey.architectures]));
-      checkNewClusterVersion(version);
-      if (wanted !== undefined) await releases.check(wanted, [...survey.architectures]);
-      const { roles, datastore } = chooseRoles(survey.candidates);
-      if (![...roles.values()].some(({ role }) => role === "server")) {
-        throw invalidNodes("must include a server, or a node without a role");
-      }
-      const ranges = chooseRanges(
-        asked.network,
-        survey.candidates.map(({ facts }) => facts),
-      );
-      const record: ClusterRecord = {
-        ...asked,
-        network: { ...asked.network, ...ranges },
-        uid: newId(),
-        version,
-        datastore,
-        createdAt: new Date(clock.now()).toISOString(),
-        createdBy: context.requester.userName,
-      };
-      const planned = planNodes(survey.candidates, roles, { ...survey, ...record, use: "create" });
-      const creation = planCreation({ ...survey, record, leftOver, nodes: planned });
-      const plan = withRemarks(creation, remarksOnRanges(asked.network, ranges));
-      const volumes = await volumesOn(survey.withLeftovers, { id: record.id }, context);
-      return carryOut({ record, nodes: planned, plan, volumes }, dryRun, context);
-    }),
-
-    // As a creation, with what a backup has, and in the place of what is left of the cluster.
-    implement(restoreCluster, async ({ backup, dryRun, id, kitKey, nodes: requests }, context) => {
-      const backups = components.backups();
-      const saved = backups.find(id, backup);
-      const key = await backups.unlock(saved.id, kitKey);
-      const former = directory.find(id);
-      const described = clusterRecordSchema.safeParse(saved.record).data ?? former;
-      if (described === undefined) {
-        const message = `This mesh does not know what cluster ${id} was like: restore a backup that this mesh has made`;
-        throw new MeshError("FAILED_PRECONDITION", message);
-      }
-      const members = former === undefined ? [] : directory.membersOf(former);
-      if (members.length > 0) demand(context.requester, { verb: "delete", resource: "clusters", name: id });
-      const survey = await surveyMachines(components, requests, context, former);
-      const { version } = described;
-      await releases.check(version, [...survey.architectures]);
-      const { datastore: chosen, roles } = chooseRoles(survey.candidates);
-      // K3s knows no way from etcd back to SQLite.
-      const datastore = (saved.datastore ?? described.datastore) === "etcd" ? "etcd" : chosen;
-      const record: ClusterRecord = { ...described, id, uid: newId(), datastore };
-      const planned = planNodes(survey.candidates, roles, { ...survey, ...record, use: "restore" });
-      const first = planned.find(({ role }) => role === "server");
-      if (first === undefined) throw invalidNodes("must include a server, or a node without a role");
-      const plan = planRestore({ ...survey, record, former, members, nodes: planned, first, saved });
-      const volumes = await volumesOn([...onlineNodes(members), ...survey.withLeftovers], { id }, context);
-      if (!dryRun) await backups.give(saved.id, key, first.node, context);
-      return carryOut({ record, nodes: planned, plan, volumes }, dryRun, context);
-    }),
-
-    implement(updateCluster, async ({ id, description }, context) => {
-      directory.get(id);
-      const changed = await documents.mesh.transact((transaction) => {
-        const record = transaction.get(clustersCollection, id);
-        if (record === undefined) return undefined;
-        transaction.put(clustersCollection, id, { ...record, description });
-        return { ...record, description };
-      });
-      if (changed !== undefined) return view(changed, context);
-      throw new MeshError("ABORTED", `Cluster ${id} is still being created: try again in a moment`);
-    }),
-
-    implement(deleteCluster, async ({ id, deleteVolumes = false, dryRun }, context) => {
-      const record = directory.get(id);
-      const { self } = nodes;
-      const selfName = nodes.nameOf(self);
-      const members = directory.membersOf(record);
-      const plan = planDeletion({ record, members, self, selfName, deleteVolumes });
-      const volumes = await volumesOn(onlineNodes(members), { id, deleteVolumes }, context);
-      return carryOut({ record, nodes: [], plan, volumes }, dryRun, context);
-    }),
-
-    implement(upgradeCluster, async ({ id, version, dryRun }, context) => {
-      const record = directory.get(id);
-      const members = directory.membersOf(record);
-      const snapshot = snapshotName(`before-${version.replaceAll(/[^a-z0-9]+/g, "-")}`);
-      const plan = planUpgrade({ record, members, to: version, snapshot });
-      const known = new Set(members.map(({ node }) => boardOf(node)?.architecture));
-      const architectures = releaseArchitectures.filter((it) => known.has(it));
-      await releases.check(version, architectures);
-      return carryOut({ record: { ...record, version }, nodes: [], plan }, dryRun, context);
-    }),
-
-    implement(addClusterNodes, async ({ id, nodes: requests, dryRun }, context) => {
-      const record = directory.get(id);
-      const members = directory.membersOf(record);
-      const survey = await surveyMachines(components, requests, context);
-      await releases.check(record.version, [...survey.architectures]);
-      const roles = new Map(
-        survey.candidates.map(({ node, role }): [NodeId, ChosenRole] => [
-          node,
-          role === undefined
-            ? { role: "agent", reason: "Runs pods: the cluster has enough servers" }
-            : { role, reason: "Chosen by you" },
-        ]),
-      );
-      const planned = planNodes(survey.candidates, roles, {
-        ...survey,
-        ...record,
-        use: "join",
-        // Another server makes them share their data.
-        datastore: "etcd",
-        takenKubeNames: new Set(members.map(({ kubeName }) => kubeName)),
-      });
-      const snapshot = snapshotName("before-etcd");
-      const plan = planAddition({ ...survey, record, members, nodes: planned, snapshot });
-      const volumes = await volumesOn(survey.withLeftovers, { id }, context);
-      return carryOut({ record, nodes: planned, plan, volumes }, dryRun, context);
-    }),
-
-    implement(removeClusterNode, async (input, context) => {
-      const { id, node, deleteVolumes = false, dryRun, drainTimeoutMs } = input;
-      const record = directory.get(id);
-      const members = directory.membersOf(record);
-      const leaving = members.find((member) => member.node === node);
-      if (leaving === undefined) {
-        throw new MeshError("NOT_FOUND", `Node ${node} is not in cluster ${id}`);
-      }
-      const needsNotice = !leaving.isAlive && !dryRun;
-      const notice = needsNotice ? await signRemovalNotice(directory.recordOf(node), context) : undefined;
-      const plan = planRemoval({ record, members, leaving, drainTimeoutMs, deleteVolumes, notice });
-      const volumes = await volumesOn(onlineNodes([leaving]), { id, deleteVolumes }, context);
-      return carryOut({ record, nodes: [], plan, volumes }, dryRun, context);
-    }),
+    implement(readVolumes, async () => [...(await components.host.k3sVolumes())]),
+    createClusterProcedure(components),
+    restoreClusterProcedure(components),
+    updateClusterProcedure(components),
+    deleteClusterProcedure(components),
+    upgradeClusterProcedure(components),
+    addClusterNodesProcedure(components),
+    removeClusterNodeProcedure(components),
   ];
-
-  function volumesOn(
-    nodes: readonly NodeId[],
-    { id, deleteVolumes = false }: { readonly id: string; readonly deleteVolumes?: boolean },
-    context: CallContext,
-  ): Promise<readonly PlannedVolume[]> {
-    return findVolumes(components, { id, nodes, action: deleteVolumes ? "delete" : "keep" }, context);
-  }
-
-  async function carryOut(
-    { record, nodes, volumes = [], ...planned }: Planned,
-    dryRun: boolean,
-    context: CallContext,
-  ): Promise<ClusterChange> {
-    const plan = withRemarks(planned.plan, remarksOnVolumes(volumes));
-    const problems = nodes.flatMap(({ name, findings }) =>
-      findings
-        .filter(({ kind }) => kind === "problem")
-        .map(({ message, advice }) => `${name}: ${message}.${advice === null ? "" : ` ${advice}`}`),
-    );
-    const { id: cluster, version, datastore } = record;
-    const shown = {
-      cluster,
-      version,
-      datastore,
-      nodes: [...nodes],
-      volumes: [...volumes],
-      canStart: problems.length === 0,
-    };
-    if (dryRun) return { ...shown, operation: operations.preview(plan, context) };
-    if (problems.length > 0) throw new MeshError("FAILED_PRECONDITION", problems.join("\n"));
-    return { ...shown, operation: await operations.start(plan, context) };
-  }
-
-  function snapshotName(why: string): string {
-    const time = new Date(clock.now()).toISOString().slice(0, 19);
-    return `${why}-${time.replaceAll(/[^0-9]/g, "")}`;
-  }
 }
 
-/** Looks at all machines at once. @param former whose nodes are free again. @throws MeshError for nodes that cannot be had */
+function createClusterProcedure(components: ChangeComponents): Implementation {
+  const { clock, directory, newId, releases } = components;
+  return implement(createCluster, async ({ dryRun, nodes: requests, version: wanted, ...asked }, context) => {
+    const leftOver = directory.find(asked.id);
+    if (leftOver !== undefined && !directory.isLeftOver(leftOver)) {
+      throw new MeshError("ALREADY_EXISTS", `The name ${asked.id} is already taken`);
+    }
+    const survey = await surveyMachines(components, requests, context);
+    const version = wanted ?? (await releases.newest([...survey.architectures]));
+    checkNewClusterVersion(version);
+    if (wanted !== undefined) await releases.check(wanted, [...survey.architectures]);
+    const { roles, datastore } = chooseRoles(survey.candidates);
+    if (![...roles.values()].some(({ role }) => role === "server")) {
+      throw invalidNodes("must include a server, or a node without a role");
+    }
+    const ranges = chooseRanges(
+      asked.network,
+      survey.candidates.map(({ facts }) => facts),
+    );
+    const record: ClusterRecord = {
+      ...asked,
+      network: { ...asked.network, ...ranges },
+      uid: newId(),
+      version,
+      datastore,
+      createdAt: new Date(clock.now()).toISOString(),
+      createdBy: context.requester.userName,
+    };
+    const planned = planNodes(survey.candidates, roles, { ...survey, ...record, use: "create" });
+    const creation = planCreation({ ...survey, record, leftOver, nodes: planned });
+    const plan = withRemarks(creation, remarksOnRanges(asked.network, ranges));
+    const volumes = await volumesOn(components, survey.withLeftovers, { id: record.id }, context);
+    return carryOut(components, { record, nodes: planned, plan, volumes }, dryRun, context);
+  });
+}
+
+/** Creates the cluster again from a backup, replacing whatever is left of it. */
+function restoreClusterProcedure(components: ChangeComponents): Implementation {
+  const { directory, newId, releases } = components;
+  return implement(restoreCluster, async ({ backup, dryRun, id, kitKey, nodes: requests }, context) => {
+    const backups = components.backups();
+    const saved = backups.find(id, backup);
+    const key = await backups.unlock(saved.id, kitKey);
+    const former = directory.find(id);
+    const described = clusterRecordSchema.safeParse(saved.record).data ?? former;
+    if (described === undefined) {
+      const message = `This mesh does not know what cluster ${id} was like: restore a backup that this mesh has made`;
+      throw new MeshError("FAILED_PRECONDITION", message);
+    }
+    const members = former === undefined ? [] : directory.membersOf(former);
+    if (members.length > 0) demand(context.requester, { verb: "delete", resource: "clusters", name: id });
+    const survey = await surveyMachines(components, requests, context, former);
+    const { version } = described;
+    await releases.check(version, [...survey.architectures]);
+    const { datastore: chosen, roles } = chooseRoles(survey.candidates);
+    // K3s cannot migrate from etcd back to SQLite.
+    const datastore = (saved.datastore ?? described.datastore) === "etcd" ? "etcd" : chosen;
+    const record: ClusterRecord = { ...described, id, uid: newId(), datastore };
+    const planned = planNodes(survey.candidates, roles, { ...survey, ...record, use: "restore" });
+    const first = planned.find(({ role }) => role === "server");
+    if (first === undefined) throw invalidNodes("must include a server, or a node without a role");
+    const plan = planRestore({ ...survey, record, former, members, nodes: planned, first, saved });
+    const volumes = await volumesOn(
+      components,
+      [...onlineNodes(members), ...survey.withLeftovers],
+      { id },
+      context,
+    );
+    if (!dryRun) await backups.give(saved.id, key, first.node, context);
+    return carryOut(components, { record, nodes: planned, plan, volumes }, dryRun, context);
+  });
+}
+
+function updateClusterProcedure(components: ChangeComponents): Implementation {
+  const { directory, documents, view } = components;
+  return implement(updateCluster, async ({ id, description }, context) => {
+    directory.get(id);
+    const changed = await documents.mesh.transact((transaction) => {
+      const record = transaction.get(clustersCollection, id);
+      if (record === undefined) return undefined;
+      transaction.put(clustersCollection, id, { ...record, description });
+      return { ...record, description };
+    });
+    if (changed !== undefined) return view(changed, context);
+    throw new MeshError("ABORTED", `Cluster ${id} is still being created: try again in a moment`);
+  });
+}
+
+function deleteClusterProcedure(components: ChangeComponents): Implementation {
+  const { directory, nodes } = components;
+  return implement(deleteCluster, async ({ id, deleteVolumes = false, dryRun }, context) => {
+    const record = directory.get(id);
+    const { self } = nodes;
+    const selfName = nodes.nameOf(self);
+    const members = directory.membersOf(record);
+    const plan = planDeletion({ record, members, self, selfName, deleteVolumes });
+    const volumes = await volumesOn(components, onlineNodes(members), { id, deleteVolumes }, context);
+    return carryOut(components, { record, nodes: [], plan, volumes }, dryRun, context);
+  });
+}
+
+function upgradeClusterProcedure(components: ChangeComponents): Implementation {
+  const { boardOf, clock, directory, releases } = components;
+  return implement(upgradeCluster, async ({ id, version, dryRun }, context) => {
+    const record = directory.get(id);
+    const members = directory.membersOf(record);
+    const snapshot = snapshotName(clock, `before-${version.replaceAll(/[^a-z0-9]+/g, "-")}`);
+    const plan = planUpgrade({ record, members, to: version, snapshot });
+    const known = new Set(members.map(({ node }) => boardOf(node)?.architecture));
+    const architectures = releaseArchitectures.filter((it) => known.has(it));
+    await releases.check(version, architectures);
+    return carryOut(components, { record: { ...record, version }, nodes: [], plan }, dryRun, context);
+  });
+}
+
+function addClusterNodesProcedure(components: ChangeComponents): Implementation {
+  const { clock, directory, releases } = components;
+  return implement(addClusterNodes, async ({ id, nodes: requests, dryRun }, context) => {
+    const record = directory.get(id);
+    const members = directory.membersOf(record);
+    const survey = await surveyMachines(components, requests, context);
+    await releases.check(record.version, [...survey.architectures]);
+    const roles = new Map(
+      survey.candidates.map(({ node, role }): [NodeId, ChosenRole] => [
+        node,
+        role === undefined
+          ? { role: "agent", reason: "Runs pods: the cluster has enough servers" }
+          : { role, reason: "Chosen by you" },
+      ]),
+    );
+    const planned = planNodes(survey.candidates, roles, {
+      ...survey,
+      ...record,
+      use: "join",
+      // A second server needs a shared datastore.
+      datastore: "etcd",
+      takenKubeNames: new Set(members.map(({ kubeName }) => kubeName)),
+    });
+    const snapshot = snapshotName(clock, "before-etcd");
+    const plan = planAddition({ ...survey, record, members, nodes: planned, snapshot });
+    const volumes = await volumesOn(components, survey.withLeftovers, { id }, context);
+    return carryOut(components, { record, nodes: planned, plan, volumes }, dryRun, context);
+  });
+}
+
+function removeClusterNodeProcedure(components: ChangeComponents): Implementation {
+  const { directory } = components;
+  return implement(removeClusterNode, async (input, context) => {
+    const { id, node, deleteVolumes = false, dryRun, drainTimeoutMs } = input;
+    const record = directory.get(id);
+    const members = directory.membersOf(record);
+    const leaving = members.find((member) => member.node === node);
+    if (leaving === undefined) {
+      throw new MeshError("NOT_FOUND", `Node ${node} is not in cluster ${id}`);
+    }
+    const needsNotice = !leaving.isAlive && !dryRun;
+    const notice = needsNotice ? await signRemovalNotice(directory.recordOf(node), context) : undefined;
+    const plan = planRemoval({ record, members, leaving, drainTimeoutMs, deleteVolumes, notice });
+    const volumes = await volumesOn(components, onlineNodes([leaving]), { id, deleteVolumes }, context);
+    return carryOut(components, { record, nodes: [], plan, volumes }, dryRun, context);
+  });
+}
+
+function volumesOn(
+  components: ChangeComponents,
+  nodes: readonly NodeId[],
+  { id, deleteVolumes = false }: { readonly id: string; readonly deleteVolumes?: boolean },
+  context: CallContext,
+): Promise<readonly PlannedVolume[]> {
+  return findVolumes(components, { id, nodes, action: deleteVolumes ? "delete" : "keep" }, context);
+}
+
+/** Starts the planned operation, or only previews it in a dry run. */
+async function carryOut(
+  { operations }: ChangeComponents,
+  { record, nodes, volumes = [], ...planned }: Planned,
+  dryRun: boolean,
+  context: CallContext,
+): Promise<ClusterChange> {
+  const plan = withRemarks(planned.plan, remarksOnVolumes(volumes));
+  const problems = nodes.flatMap(({ name, findings }) =>
+    findings
+      .filter(({ kind }) => kind === "problem")
+      .map(({ message, advice }) => `${name}: ${message}.${advice === null ? "" : ` ${advice}`}`),
+  );
+  const { id: cluster, version, datastore } = record;
+  const shown = {
+    cluster,
+    version,
+    datastore,
+    nodes: [...nodes],
+    volumes: [...volumes],
+    canStart: problems.length === 0,
+  };
+  if (dryRun) return { ...shown, operation: operations.preview(plan, context) };
+  if (problems.length > 0) throw new MeshError("FAILED_PRECONDITION", problems.join("\n"));
+  return { ...shown, operation: await operations.start(plan, context) };
+}
+
+function snapshotName(clock: ChangeComponents["clock"], prefix: string): string {
+  const time = new Date(clock.now()).toISOString().slice(0, 19);
+  return `${prefix}-${time.replaceAll(/[^0-9]/g, "")}`;
+}
+
+/** Inspects all machines in parallel. @param former a cluster whose nodes count as free. @throws MeshError for unusable nodes */
 async function surveyMachines(
   { buildDateMs, calls, clock, directory, nodes }: ChangeComponents,
   requests: readonly ClusterNodeRequest[],

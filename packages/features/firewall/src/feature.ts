@@ -36,10 +36,10 @@ const AWAY = "This node is off or out of reach: change its firewall when it is b
 
 /** The firewalls of the nodes: each node has the say over its own. */
 export function firewallFeature(components: FeatureContext, ports: FirewallPorts): Feature {
-  const { apiUrlsOf, boardOf, calls, documents, isReady, isSimulated, nodes } = components;
+  const { boardOf, calls, documents, isSimulated, nodes } = components;
   const network = () => ({
     ...ports.ownPorts(),
-    cluster: clusterPlace(),
+    cluster: clusterPlace(components, ports),
     addressPeers: ports.addressPeers(),
   });
   const own = new OwnFirewall({ ...components, network }, nodes.self);
@@ -78,7 +78,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
   };
 
   const confirm = async (id: NodeId, context: CallContext) => {
-    if (id !== nodes.self) await connectTo(id);
+    if (id !== nodes.self) await connectTo(components, id);
     else if (!isSimulated && (await own.isTrying())) demandNewConnection(context.arrival, own.triedMs);
     return calls.call(keepHere, { id }, context);
   };
@@ -107,30 +107,6 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
     services: [own],
   };
 
-  /** Opens a new connection to the page of another node. @throws MeshError UNAVAILABLE when it does not answer */
-  async function connectTo(node: NodeId): Promise<void> {
-    for (const url of apiUrlsOf(node)) if (await isReady(url)) return;
-    throw new MeshError("UNAVAILABLE", "A new connection to the page of this node does not get through");
-  }
-
-  function clusterPlace(): ClusterPlace | null {
-    const place = ports.clusterPlace();
-    if (place === undefined) return null;
-    const { flannelBackend, podCidr } = place.cluster.network;
-    const hostOf = (url: string) => new URL(url).hostname.replace(/^\[|\]$/g, "");
-    return {
-      isServer: place.nodes.some(({ node, role }) => node === nodes.self && role === "server"),
-      podCidr,
-      flannelBackend,
-      others: place.nodes
-        .filter(({ node }) => node !== nodes.self)
-        .map(({ address, node, role }) => ({
-          isServer: role === "server",
-          addresses: [...(address === null ? [] : [address]), ...apiUrlsOf(node).map(hostOf)],
-        })),
-    };
-  }
-
   function viewOf(id: NodeId): NodeFirewall {
     const record = documents.node(id).collection(firewallsCollection).get(id);
     const settings = record?.settings ?? null;
@@ -141,4 +117,28 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
       obstacle: nodes.isAlive(id) ? (record?.obstacle ?? null) : AWAY,
     };
   }
+}
+
+/** Opens a new connection to the page of another node. @throws MeshError UNAVAILABLE when it does not answer */
+async function connectTo({ apiUrlsOf, isReady }: FeatureContext, node: NodeId): Promise<void> {
+  for (const url of apiUrlsOf(node)) if (await isReady(url)) return;
+  throw new MeshError("UNAVAILABLE", "A new connection to the page of this node does not get through");
+}
+
+function clusterPlace({ apiUrlsOf, nodes }: FeatureContext, ports: FirewallPorts): ClusterPlace | null {
+  const place = ports.clusterPlace();
+  if (place === undefined) return null;
+  const { flannelBackend, podCidr } = place.cluster.network;
+  const hostOf = (url: string) => new URL(url).hostname.replace(/^\[|\]$/g, "");
+  return {
+    isServer: place.nodes.some(({ node, role }) => node === nodes.self && role === "server"),
+    podCidr,
+    flannelBackend,
+    others: place.nodes
+      .filter(({ node }) => node !== nodes.self)
+      .map(({ address, node, role }) => ({
+        isServer: role === "server",
+        addresses: [...(address === null ? [] : [address]), ...apiUrlsOf(node).map(hostOf)],
+      })),
+  };
 }

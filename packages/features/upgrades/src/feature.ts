@@ -1,7 +1,8 @@
-import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { Feature } from "@pi-controller/feature";
 import { implement } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
 import { backgroundService } from "@pi-controller/runtime";
+import type { UpgradesContext } from "./context.ts";
 import {
   deletePackages,
   listUpgrades,
@@ -11,40 +12,15 @@ import {
   startUpgrade,
   uploadPackage,
 } from "./contract/index.ts";
-import { type HoldWatchComponents, holdWatch } from "./hold-watch.ts";
+import { holdWatch } from "./hold-watch.ts";
 import { NewVersionWatch } from "./new-version-watch.ts";
 import { NodeVersions } from "./node-versions.ts";
 import { AddPackages } from "./packages/add-packages.ts";
 import { PackageCatalogue } from "./packages/package-catalogue.ts";
 import { planOfUpgrade } from "./plan-upgrade.ts";
-import type { OwnPackages, PeerHealthPort } from "./ports.ts";
+import type { PeerHealthPort } from "./ports.ts";
 import { upgradeSteps } from "./steps.ts";
 import { createSystemUpgrades } from "./systems/create-system-upgrades.ts";
-
-export interface UpgradesContext
-  extends Pick<
-      FeatureContext,
-      | "apiUrl"
-      | "boardOf"
-      | "calls"
-      | "clock"
-      | "confirm"
-      | "documents"
-      | "files"
-      | "hasRoot"
-      | "host"
-      | "isReady"
-      | "isSimulated"
-      | "logger"
-      | "nodes"
-      | "operations"
-    >,
-    Pick<HoldWatchComponents, "watchPackages"> {
-  /** The version of this process. */
-  readonly runningVersion: string;
-  readonly packages: OwnPackages;
-  readonly signatures: Pick<FeatureContext["signatures"], "current">;
-}
 
 /** Other versions of Pi-Controller for all nodes of the mesh. */
 export function upgradesFeature(context: UpgradesContext): Feature {

@@ -41,7 +41,6 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
   if (behind.length === 0) {
     throw new MeshError("FAILED_PRECONDITION", `All online nodes of cluster ${id} already run ${to}`);
   }
-  const away = members.filter(({ isAlive }) => !isAlive).map(({ name }) => name);
   const saved = { name: snapshot, node: first.node };
   const fetches = behind.map((member) => fetchStep(member, to, []));
   const fetched = fetches.map((step) => step.id);
@@ -76,20 +75,7 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
     title: `Upgrade cluster ${id} to ${to}`,
     subject: { type: "cluster", id },
     steps,
-    remarks: [
-      `The data of the cluster is backed up first, as ${snapshot} on ${first.name}.`,
-      ...(isSameMinor(version, to)
-        ? []
-        : [`A server that fails with ${to} cannot go back by itself: that needs a restore of the data.`]),
-      ...(servers.length === 1
-        ? ["Its API is unavailable for about a minute while its only server restarts."]
-        : []),
-      ...(away.length === 0
-        ? []
-        : [
-            `Offline: ${away.join(", ")}. Run the upgrade again when they are back: it only changes those nodes.`,
-          ]),
-    ],
+    remarks: upgradeRemarks({ record, members, to, snapshot }, first),
     access: { verb: "update", resource: "clusters", name: id },
     // Takes back what was cordoned; nodes that have the new version keep it.
     onFailure: "undo",
@@ -127,4 +113,26 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
       },
     ];
   }
+}
+
+/** What a user should know before confirming the plan. @param first the server that takes the snapshot */
+function upgradeRemarks(
+  { record: { version }, members, to, snapshot }: UpgradePlanOptions,
+  first: ClusterMember,
+): string[] {
+  const away = members.filter(({ isAlive }) => !isAlive).map(({ name }) => name);
+  return [
+    `The data of the cluster is backed up first, as ${snapshot} on ${first.name}.`,
+    ...(isSameMinor(version, to)
+      ? []
+      : [`A server that fails with ${to} cannot go back by itself: that needs a restore of the data.`]),
+    ...(serversOf(members).length === 1
+      ? ["Its API is unavailable for about a minute while its only server restarts."]
+      : []),
+    ...(away.length === 0
+      ? []
+      : [
+          `Offline: ${away.join(", ")}. Run the upgrade again when they are back: it only changes those nodes.`,
+        ]),
+  ];
 }

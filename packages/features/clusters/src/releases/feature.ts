@@ -12,8 +12,8 @@ import {
   uploadReleaseFile,
 } from "../contract/k3s-release.ts";
 import { type AddReleasesComponents, beginDownload, beginImport, takeUpload } from "./add-releases.ts";
-import { type OfficialFilesComponents, officialFiles } from "./official-files.ts";
-import { type ProvideReleases, provideReleases } from "./provide-releases.ts";
+import { OfficialFiles, type OfficialFilesComponents } from "./official-files.ts";
+import { ReleaseProvider } from "./provide-releases.ts";
 import {
   type DropOldFilesComponents,
   dropOldFiles,
@@ -31,7 +31,7 @@ type ReleasesComponents = Omit<OfficialFilesComponents, "website"> &
   Pick<FeatureContext, "logger">;
 
 export interface Releases extends Required<Pick<Feature, "procedures" | "uploads" | "services">> {
-  readonly provide: ProvideReleases;
+  readonly provide: ReleaseProvider;
 }
 
 const TIDY_INTERVAL_MS = 3_600_000;
@@ -47,8 +47,8 @@ export function releasesFeature(
   const catalogue = new ReleaseCatalogue(components);
   const transfers = new ReleaseTransfers(components);
   const adding = { files, catalogue, transfers, website, importDirectory: options.importDirectory };
-  const official = officialFiles({ ...components, website });
-  const provide = provideReleases({ clock, files, catalogue, official, website });
+  const official = new OfficialFiles({ ...components, website });
+  const provide = new ReleaseProvider({ clock, files, catalogue, official, website });
 
   async function list(): Promise<ReleaseList> {
     const items = catalogue.all().map(async (record) => {

@@ -16,13 +16,6 @@ export interface OfficialFilesComponents extends Pick<FeatureContext, "clock" | 
   readonly website: Pick<ReleaseWebsite, "checksums" | "file">;
 }
 
-export interface OfficialFiles {
-  /** May be called before the network starts. */
-  serve(): Unsubscribe;
-  /** @returns the path. @throws MeshError as `FileStore.fetch` */
-  fetch(file: HashedFile, options: TransferOptions): Promise<string>;
-}
-
 /** Asks a node to download a file, and how far it is. */
 const OBTAIN_METHOD = "k3s-releases.obtain";
 const questionSchema = z.strictObject({ version: k3sVersionSchema, fileName: releaseFileNameSchema });
@@ -48,56 +41,64 @@ interface Download {
 }
 
 /**
- * Files that nobody has put into the mesh, from the internet: all nodes that want one ask the same node for it, so that
- * it is downloaded once, and take it from there.
+ * Downloads release files that nobody has uploaded to the mesh. All nodes that need a file ask the same node for it, so that
+ * it comes from the internet only once.
  */
-export function officialFiles(components: OfficialFilesComponents): OfficialFiles {
-  const { clock, files, network, nodes, website } = components;
-  const downloads = new Map<string, Download>();
-  /** When downloads have failed, by the monotonic clock. */
-  const failures = new RecentMap<string, number>(MAX_FAILURES);
-  const stopping = new AbortController();
-  return {
-    serve() {
-      const unsubscribe = network.handle(OBTAIN_METHOD, async ({ payload }) => {
-        const question = readPayload(questionSchema, payload, 1_024);
-        if (question === undefined)
-          throw new MeshError("INVALID_ARGUMENT", "This is not a file of a K3s release");
-        return encodeJson(await obtain(question));
-      });
-      return () => {
-        unsubscribe();
-        stopping.abort(new MeshError("CANCELLED", "The peer stops"));
-      };
-    },
+export class OfficialFiles {
+  readonly #components: OfficialFilesComponents;
+  readonly #downloads = new Map<string, Download>();
+  /** When each download last failed, by the monotonic clock. */
+  readonly #failures = new RecentMap<string, number>(MAX_FAILURES);
+  readonly #stopping = new AbortController();
 
-    async fetch(file, options) {
-      const here = files.list().find(({ sha256 }) => sha256 === file.sha256);
-      if (here !== undefined) return files.fetch(here, options);
-      const alive = nodes.all().filter((node) => nodes.isAlive(node));
-      // The same order at every node, so that different files are different nodes' work.
-      const inTurn = rendezvousOrder(`${file.sha256} `, alive);
-      for (const node of inTurn.slice(0, MAX_ASKED)) {
-        if (node === network.self) break;
-        const stored = await askNode(node, file, options);
-        if (stored !== undefined) return files.fetch(stored, options);
-      }
-      // It goes on without this one: other nodes may wait for it, and the next try finds it here.
-      const { done } = beginDownload(file, options.onProgress);
-      const { sha256 } = await abortable(done, options.signal).catch((error: unknown) => {
-        throwIfCancelled(options.signal);
-        throw error;
-      });
-      return files.pathOf(sha256);
-    },
-  };
+  constructor(components: OfficialFilesComponents) {
+    this.#components = components;
+  }
+
+  /** Answers other nodes' requests. May be called before the network starts. */
+  serve(): Unsubscribe {
+    const { network } = this.#components;
+    const unsubscribe = network.handle(OBTAIN_METHOD, async ({ payload }) => {
+      const question = readPayload(questionSchema, payload, 1_024);
+      if (question === undefined)
+        throw new MeshError("INVALID_ARGUMENT", "This is not a file of a K3s release");
+      return encodeJson(await this.#obtain(question));
+    });
+    return () => {
+      unsubscribe();
+      this.#stopping.abort(new MeshError("CANCELLED", "The peer stops"));
+    };
+  }
+
+  /** @returns the file's path. @throws MeshError as `FileStore.fetch` */
+  async fetch(file: HashedFile, options: TransferOptions): Promise<string> {
+    const { files, network, nodes } = this.#components;
+    const here = files.list().find(({ sha256 }) => sha256 === file.sha256);
+    if (here !== undefined) return files.fetch(here, options);
+    const alive = nodes.all().filter((node) => nodes.isAlive(node));
+    // The same order at every node, so that different files are different nodes' work.
+    const inTurn = rendezvousOrder(`${file.sha256} `, alive);
+    for (const node of inTurn.slice(0, MAX_ASKED)) {
+      if (node === network.self) break;
+      const stored = await this.#askNode(node, file, options);
+      if (stored !== undefined) return files.fetch(stored, options);
+    }
+    // The download outlives this call, because other nodes may be waiting for it.
+    const { done } = this.#beginDownload(file, options.onProgress);
+    const { sha256 } = await abortable(done, options.signal).catch((error: unknown) => {
+      throwIfCancelled(options.signal);
+      throw error;
+    });
+    return files.pathOf(sha256);
+  }
 
   /** @returns undefined when that node cannot get it */
-  async function askNode(
+  async #askNode(
     node: NodeId,
     { version, fileName, sha256 }: HashedFile,
     { onProgress, signal }: TransferOptions,
   ): Promise<StoredFile | undefined> {
+    const { clock, network } = this.#components;
     const question = encodeJson({ version, fileName });
     const options = { timeoutMs: TIMEOUT_MS, signal };
     try {
@@ -117,12 +118,14 @@ export function officialFiles(components: OfficialFilesComponents): OfficialFile
     }
   }
 
-  /** For another node, which decides nothing but the name: the hash is what K3s publishes. */
-  async function obtain({ version, fileName }: Omit<HashedFile, "sha256">): Promise<Progress> {
+  /** Handles another node's request. That node chooses only the name; the hash comes from K3s. */
+  async #obtain({ version, fileName }: Omit<HashedFile, "sha256">): Promise<Progress> {
+    const { clock, files, website } = this.#components;
     const key = releaseKey({ version, fileName });
-    const running = downloads.get(key);
+    const running = this.#downloads.get(key);
     if (running !== undefined) return { ...running.progress, isHere: false };
-    const hasFailed = clock.monotonic() - (failures.get(key) ?? Number.NEGATIVE_INFINITY) < TELL_FAILURE_MS;
+    const hasFailed =
+      clock.monotonic() - (this.#failures.get(key) ?? Number.NEGATIVE_INFINITY) < TELL_FAILURE_MS;
     const within = AbortSignal.timeout(CHECKSUMS_WITHIN_MS);
     const hashes = await website.checksums(version, describeFileName(fileName).architecture, within);
     const sha256 = hashes.get(fileName);
@@ -130,17 +133,18 @@ export function officialFiles(components: OfficialFilesComponents): OfficialFile
     const here = files.list().find((file) => file.sha256 === sha256);
     if (here !== undefined) return { bytes: here.bytes, doneBytes: here.bytes, isHere: true };
     if (hasFailed) throw new MeshError("UNAVAILABLE", `This node could not download ${fileName}`);
-    const { progress } = beginDownload({ version, fileName, sha256 });
+    const { progress } = this.#beginDownload({ version, fileName, sha256 });
     return { ...progress, isHere: false };
   }
 
-  function beginDownload(file: HashedFile, onProgress?: TransferOptions["onProgress"]): Download {
+  #beginDownload(file: HashedFile, onProgress?: TransferOptions["onProgress"]): Download {
+    const { clock } = this.#components;
     const key = releaseKey(file);
-    const running = downloads.get(key);
+    const running = this.#downloads.get(key);
     if (running !== undefined) return running;
     const progress: Download["progress"] = { bytes: null, doneBytes: 0 };
-    const done = storeDownload(components, file, {
-      signal: stopping.signal,
+    const done = storeDownload(this.#components, file, {
+      signal: this.#stopping.signal,
       onSize(bytes) {
         progress.bytes = bytes;
       },
@@ -148,10 +152,10 @@ export function officialFiles(components: OfficialFilesComponents): OfficialFile
         progress.doneBytes = doneBytes;
         onProgress?.(doneBytes);
       },
-    }).finally(() => downloads.delete(key));
+    }).finally(() => this.#downloads.delete(key));
     // Callers that wait for it get the error; other nodes hear of it when they ask again.
-    done.catch(() => failures.set(key, clock.monotonic()));
-    downloads.set(key, { done, progress });
+    done.catch(() => this.#failures.set(key, clock.monotonic()));
+    this.#downloads.set(key, { done, progress });
     return { done, progress };
   }
 }

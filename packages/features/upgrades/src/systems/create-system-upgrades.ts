@@ -1,8 +1,8 @@
 import type { Feature } from "@pi-controller/feature";
 import { type Implementation, implement } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
+import type { UpgradesContext } from "../context.ts";
 import { listSystems, planSystemUpgrade, startSystemUpgrade } from "../contract/index.ts";
-import type { UpgradesContext } from "../feature.ts";
 import { NewVersionWatch } from "../new-version-watch.ts";
 import type { PeerHealthPort } from "../ports.ts";
 import { NodeSystems } from "./node-systems.ts";

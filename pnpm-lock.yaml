@@ -1127,6 +1127,9 @@ importers:
       '@pi-controller/operations':
         specifier: workspace:*
         version: link:../packages/core/operations
+      '@pi-controller/pins':
+        specifier: workspace:*
+        version: link:../packages/features/pins
       '@pi-controller/provisioning':
         specifier: workspace:*
         version: link:../packages/features/provisioning

@@ -1,13 +1,13 @@
 import * as contract from "@pi-controller/access/contract";
 import {
   type ApiTokenRequest,
-  type ApiTokenView,
   type Approval,
   type AuditQuery,
   type ClientCertificateRequest,
   type Confirmation,
   type JoinTokenRequest,
   joinRules,
+  joinScope,
   type LoginRequest,
   type NodeId,
   newTerminalLoginSchema,
@@ -80,10 +80,10 @@ export function sessionClient(http: HttpConnection, { act, call }: ProcedureCall
     },
     apiTokens: {
       list: async (query?: OwnOrAll, options?: CallOptions) =>
-        (await call(contract.listApiTokens, queryOf(query), options)).items.map(withWholeScope),
+        (await call(contract.listApiTokens, queryOf(query), options)).items.map(joinScope),
       /** The answer is the one time that the token is shown. */
       create: async (request: ApiTokenRequest, options?: CallOptions) =>
-        withWholeScope(await call(contract.createApiToken, request, options)),
+        joinScope(await call(contract.createApiToken, request, options)),
       /** @throws MeshError NOT_FOUND */
       revoke: (id: string, confirmation: Confirmation, options?: CallOptions) =>
         act(contract.revokeApiToken, { ...confirmation, id }, options),
@@ -104,10 +104,6 @@ export function sessionClient(http: HttpConnection, { act, call }: ProcedureCall
 
 function withAllRules(status: SessionStatus): SessionStatus {
   return { ...status, principal: status.principal && joinRules(status.principal) };
-}
-
-function withWholeScope<View extends ApiTokenView>({ laterScope = [], ...view }: View) {
-  return { ...view, scope: view.scope && [...view.scope, ...laterScope] };
 }
 
 /** The query of a list that has one's own, or everybody's. */

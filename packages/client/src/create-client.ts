@@ -1,4 +1,5 @@
 import * as contract from "@pi-controller/nodes/contract";
+import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import {
   type EventQuery,
   healthSchema,
@@ -20,7 +21,7 @@ import {
   type HttpAnswer,
   httpConnection,
 } from "./http.ts";
-import { operationsClient, procedureCalls } from "./procedure-client.ts";
+import { operationsClient, type ProcedureOptions, procedureCalls } from "./procedure-client.ts";
 import type { SocketComponents, SocketLink } from "./reconnecting-socket.ts";
 import { type ClientClock, type ClientRandom, hostClock, hostRandom } from "./time.ts";
 
@@ -101,6 +102,11 @@ export function createClient(options: ClientOptions) {
   );
   const procedures = procedureCalls(http);
   const { act, ask, call, download, upload } = procedures;
+  const callWithRevision = async <Input extends z.ZodObject, Output extends z.ZodType>(
+    definition: ProcedureDefinition<Input, Output>,
+    input: z.input<Input>,
+    options?: ProcedureOptions,
+  ): Promise<Revised<z.output<Output>>> => revised(await ask(definition, input, options));
   const sockets = (): SocketComponents => ({
     WebSocket: options.WebSocket ?? WebSocket,
     clock,
@@ -121,6 +127,8 @@ export function createClient(options: ClientOptions) {
     ...peopleClient(procedures),
     ...enrolmentClient(http, procedures),
     call,
+    /** Like `call`, and also returns the revision, which a later change takes as `ifMatch`. */
+    callWithRevision,
     download,
     upload,
     ...operationsClient(procedures),
@@ -131,15 +139,15 @@ export function createClient(options: ClientOptions) {
     nodes: {
       list: (query: NodeListQuery = {}, options?: CallOptions) => call(contract.listNodes, query, options),
       /** @throws MeshError NOT_FOUND */
-      get: async (id: NodeId, options?: CallOptions) => revised(await ask(contract.getNode, { id }, options)),
+      get: (id: NodeId, options?: CallOptions) => callWithRevision(contract.getNode, { id }, options),
       /** `created` is false when the machine was known already. */
       async create(registration: NodeRegistration, options?: CallOptions) {
         const answer = await ask(contract.registerNode, registration, options);
         return { ...revised(answer), created: answer.status === 201 };
       },
       /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION, ALREADY_EXISTS when another node has the name */
-      update: async (id: NodeId, update: NodeUpdate, options?: WriteOptions) =>
-        revised(await ask(contract.updateNode, { ...update, id }, options)),
+      update: (id: NodeId, update: NodeUpdate, options?: WriteOptions) =>
+        callWithRevision(contract.updateNode, { ...update, id }, options),
       /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION when the node is alive */
       remove: (id: NodeId, options?: WriteOptions) => act(contract.removeNode, { id }, options),
       /** @throws MeshError NOT_FOUND */

@@ -29,6 +29,6 @@ export type {
 } from "./http.ts";
 export type { HeldReservation } from "./lease.ts";
 export { errorOfAnswer } from "./problem.ts";
-export type { OperationsClient, ProcedureClient } from "./procedure-client.ts";
+export type { OperationsClient, ProcedureClient, ProcedureOptions } from "./procedure-client.ts";
 export type { StreamGap, StreamPosition, StreamStatus } from "./stream-status.ts";
 export type { ClientClock, ClientRandom } from "./time.ts";

@@ -23,7 +23,7 @@ export interface ProcedureClient {
   readonly call: <Input extends z.ZodObject, Output extends z.ZodType>(
     definition: ProcedureDefinition<Input, Output>,
     input: z.input<Input>,
-    options?: ChangeOptions,
+    options?: ProcedureOptions,
   ) => Promise<z.output<Output>>;
   /**
    * Gets a file as it comes, as `(await client.download(downloadClusterBackup, { id })).content`. Its `timeoutMs` is the longest
@@ -50,7 +50,8 @@ export interface ProcedureClient {
   ) => Promise<z.output<Output>>;
 }
 
-interface AskOptions extends ChangeOptions {
+export interface ProcedureOptions extends ChangeOptions {
+  /** The revision that a change is based on. It fails with FAILED_PRECONDITION if the revision has changed. */
   readonly ifMatch?: string;
 }
 
@@ -60,13 +61,13 @@ export interface ProcedureCalls extends ProcedureClient {
   readonly ask: <Input extends z.ZodObject, Output extends z.ZodType>(
     definition: ProcedureDefinition<Input, Output>,
     input: z.input<Input>,
-    options?: AskOptions,
+    options?: ProcedureOptions,
   ) => Promise<HttpAnswer<z.output<Output>>>;
   /** Of a procedure without an output. */
   readonly act: <Input extends z.ZodObject>(
     definition: ProcedureDefinition<Input, z.ZodNull>,
     input: z.input<Input>,
-    options?: AskOptions,
+    options?: ProcedureOptions,
   ) => Promise<void>;
 }
 

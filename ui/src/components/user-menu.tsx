@@ -1,3 +1,4 @@
+import { changePassword } from "@pi-controller/access/contract";
 import { parseInput, passwordChangeSchema } from "@pi-controller/schema";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useClient, useIdentity, usePrincipal } from "../context.ts";
@@ -95,7 +96,7 @@ function ChangePasswordDialog({ onClose }: { readonly onClose: () => void }) {
   const [done, setDone] = useState(false);
   const change = async () => {
     const request = parseInput(passwordChangeSchema, { password, newPassword: entry.password }, "password");
-    await client.session.changePassword(request, CONFIRMED);
+    await client.call(changePassword, request, CONFIRMED);
     setDone(true);
     await identity.ask();
   };

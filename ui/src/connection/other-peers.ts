@@ -81,7 +81,7 @@ const silences: readonly string[] = ["UNAVAILABLE", "DEADLINE_EXCEEDED"];
  *
  * @throws MeshError as the act does; of a silence it says where to look
  */
-export async function actOnOneself(nodeName: string, act: () => Promise<void>): Promise<void> {
+export async function actOnOneself(nodeName: string, act: () => Promise<unknown>): Promise<void> {
   try {
     await act();
   } catch (error) {

@@ -1,3 +1,4 @@
+import { listEvents } from "@pi-controller/nodes/contract";
 import type { MeshEvent } from "@pi-controller/schema";
 import { useMemo } from "preact/hooks";
 import { Icon, type IconLook } from "../components/icon.tsx";
@@ -34,7 +35,7 @@ export function useEventLog(filter: EventFilter, pageSize: number): EventLog {
 
   const asked = { limit: pageSize, ...filledIn({ type, node, correlationId: correlation }) };
   const log = usePages(
-    (client, cursor, call) => client.events.list({ ...asked, ...filledIn({ cursor }) }, call),
+    (client, cursor, call) => client.call(listEvents, { ...asked, ...filledIn({ cursor }) }, call),
     { dropOn: [type, node, correlation], readOn: [pageSize, gaps, reconnects, phase === "connected"] },
   );
 

@@ -1,3 +1,4 @@
+import { leaveMesh } from "@pi-controller/access/contract";
 import { confirmationSchema, parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -37,7 +38,7 @@ function LeaveDialog({ onClose }: { readonly onClose: () => void }) {
   const others = nodes.filter((node) => !node.self && node.kind === "peer");
   const leave = async (password: string) => {
     const confirmation = parseInput(confirmationSchema, { password }, "confirmation");
-    await actOnOneself(name, () => client.leaveMesh(confirmation, CONFIRMED_AT_OTHER_NODE));
+    await actOnOneself(name, () => client.call(leaveMesh, confirmation, CONFIRMED_AT_OTHER_NODE));
     identity.bidFarewell(farewellOf("left", name, nodes));
   };
   return (

@@ -1,3 +1,4 @@
+import { getNodeMetrics } from "@pi-controller/nodes/contract";
 import {
   MeshError,
   type MetricsSample,
@@ -186,7 +187,7 @@ function useMetricsHistory(id: NodeId): MetricsHistory {
     const since = known.at(-1)?.time;
     try {
       const query = { limit: MAX_SAMPLES, ...filledIn({ since }) };
-      const answer = await session.client.nodes.metrics(id, query, { signal: leaving.signal });
+      const answer = await session.client.call(getNodeMetrics, { ...query, id }, { signal: leaving.signal });
       fetchedAfter.current = reconnects;
       latest.current = {
         samples: mergeSamples(known, answer.history, MAX_SAMPLES),

@@ -1,3 +1,4 @@
+import { getNode, updateNode } from "@pi-controller/nodes/contract";
 import { MeshError, type NodeView, nodeUpdateSchema, parseInput } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -32,7 +33,7 @@ export function EditDialog({ id, onClose }: Properties) {
   const [overtaken, setOvertaken] = useState<Draft | null>(null);
 
   const fill = async () => {
-    const { value, revision: current } = await session.client.nodes.get(id);
+    const { value, revision: current } = await session.client.callWithRevision(getNode, { id });
     setDraft(draftOf(value));
     setRevision(current);
   };
@@ -43,7 +44,7 @@ export function EditDialog({ id, onClose }: Properties) {
     const names = { name: draft.name.trim(), displayName: draft.displayName.trim() || null };
     const update = parseInput(nodeUpdateSchema, { ...names, labels: labelsOf(draft.rows) }, "change");
     try {
-      const { value } = await session.client.nodes.update(id, update, { ifMatch: revision });
+      const value = await session.client.call(updateNode, { ...update, id }, { ifMatch: revision });
       session.noteNode(value);
       onClose();
     } catch (error) {

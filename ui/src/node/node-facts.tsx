@@ -1,4 +1,5 @@
 import { getNodeWear } from "@pi-controller/nodes/contract";
+import { listReservations } from "@pi-controller/pins/contract";
 import { type Board, formatDiskBytes, type NodeView, type NodeWear } from "@pi-controller/schema";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { CodeList, type Fact, Facts, Panel } from "../components/panel.tsx";
@@ -112,10 +113,10 @@ export function PinsPanel({ node }: { readonly node: NodeView }) {
     ({ type, node: about }) => about === node.id && type.startsWith("gpio."),
   );
   const loaded = useLoaded(
-    async ({ gpio }, call) => {
+    async (client, call) => {
       const [granted, waiting] = await Promise.all([
-        gpio.list({ node: node.id, state: "granted", limit: 1 }, call),
-        gpio.list({ node: node.id, state: "waiting", limit: 1 }, call),
+        client.call(listReservations, { node: node.id, state: "granted", limit: 1 }, call),
+        client.call(listReservations, { node: node.id, state: "waiting", limit: 1 }, call),
       ]);
       return { held: granted.total, waiting: waiting.total };
     },

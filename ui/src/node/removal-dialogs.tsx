@@ -1,3 +1,5 @@
+import { revokeNode } from "@pi-controller/access/contract";
+import { removeNode } from "@pi-controller/nodes/contract";
 import { type NodeView, parseInput, revocationRequestSchema } from "@pi-controller/schema";
 import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
@@ -21,7 +23,7 @@ export function RemoveDialog({ node, onClose }: Properties) {
   const submission = useSubmission();
   const remove = () =>
     submission.run(async () => {
-      await session.client.nodes.remove(node.id);
+      await session.client.call(removeNode, { id: node.id });
       session.refreshNow();
       onClose();
       navigate("./");
@@ -56,7 +58,7 @@ export function RevokeDialog({ node, onClose }: Properties) {
   const revoke = async (password: string) => {
     const request = { ...filledIn({ reason: reason.trim() }), password };
     const parsed = parseInput(revocationRequestSchema, request, "revocation");
-    const act = () => client.revokeNode(node.id, parsed, CONFIRMED_AT_OTHER_NODE);
+    const act = () => client.call(revokeNode, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
     if (node.self) {
       await actOnOneself(node.name, act);
       identity.bidFarewell(farewellOf("revoked", node.name, session.nodes.value?.value ?? []));

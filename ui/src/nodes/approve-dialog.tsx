@@ -1,3 +1,4 @@
+import { approveNode } from "@pi-controller/access/contract";
 import { approvalSchema, type PendingNode, parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Fingerprint } from "../components/badges.tsx";
@@ -37,7 +38,7 @@ export function ApproveDialog({ node, onClose }: Properties) {
       password,
     };
     const parsed = parseInput(approvalSchema, approval, "approval");
-    await client.pendingNodes.approve(node.id, parsed, CONFIRMED_AT_OTHER_NODE);
+    await client.call(approveNode, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
     session.refreshNow();
     setAdmitted(true);
   };

@@ -1,3 +1,4 @@
+import { registerNode } from "@pi-controller/nodes/contract";
 import { type FoundMachine, findMachines } from "@pi-controller/provisioning/contract";
 import { nodeRegistrationSchema, parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
@@ -28,7 +29,8 @@ export function RegisterDialog({ onClose }: { readonly onClose: () => void }) {
       ...filledIn({ name: draft.name.trim(), macAddress }),
       ...(Object.keys(labels).length === 0 ? {} : { labels }),
     };
-    const { value } = await session.client.nodes.create(
+    const value = await session.client.call(
+      registerNode,
       parseInput(nodeRegistrationSchema, registration, "registration"),
       // The peer dials the address first, and waits for the node that answers to join.
       { timeoutMs: 30_000 },
@@ -85,7 +87,7 @@ export function FindMachinesDialog({ onClose }: { readonly onClose: () => void }
     setProblem(null);
     try {
       const registration = { address, macAddress, ...(name === null ? {} : { name }) };
-      const { value } = await client.nodes.create(registration, { timeoutMs: REGISTER_TIMEOUT_MS });
+      const value = await client.call(registerNode, registration, { timeoutMs: REGISTER_TIMEOUT_MS });
       session.noteNode(value);
       onClose();
       navigate(`${nodePath(value.id)}?install`);

@@ -1,3 +1,4 @@
+import { listPendingNodes, lookUpPendingNode } from "@pi-controller/access/contract";
 import { type PendingNode, parseInput, pendingNodeLookupSchema } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Fingerprint } from "../components/badges.tsx";
@@ -54,7 +55,7 @@ export function AddNodeDialog({ onClose }: { readonly onClose: () => void }) {
   const [chosen, setChosen] = useState<PendingNode | null>(null);
   const lookUp = async () => {
     const lookup = parseInput(pendingNodeLookupSchema, { address: address.trim() }, "look-up");
-    setChosen(await client.pendingNodes.lookUp(lookup, { timeoutMs: LOOK_UP_TIMEOUT_MS }));
+    setChosen(await client.call(lookUpPendingNode, lookup, { timeoutMs: LOOK_UP_TIMEOUT_MS }));
   };
   if (chosen !== null) return <ApproveDialog node={chosen} onClose={onClose} />;
   const nodes = pending.value ?? [];
@@ -145,7 +146,7 @@ function usePendingNodes(): Loaded<PendingNode[]> {
   const may = useMay()("list", "pending-nodes");
   const round = Math.floor(useSession().refreshes.value / EVERY_REFRESHES);
   return useLoaded(
-    async (client, call) => (may ? client.pendingNodes.list(call) : []),
+    async (client, call) => (may ? (await client.call(listPendingNodes, {}, call)).items : []),
     [may, may ? round : 0],
   );
 }

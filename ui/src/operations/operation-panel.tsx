@@ -1,3 +1,4 @@
+import { cancelOperation } from "@pi-controller/operations/contract";
 import "../style/operations.css";
 import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
@@ -78,7 +79,7 @@ function OperationPanel({ operation, onChange }: Properties) {
           cancel="Keep running"
           busyText="Cancelling…"
           danger
-          onSubmit={() => client.operations.cancel(operation.id)}
+          onSubmit={() => client.call(cancelOperation, { id: operation.id })}
           onDone={onChange}
           onClose={() => setCancelling(false)}
         >

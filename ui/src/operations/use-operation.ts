@@ -1,4 +1,5 @@
 import type { OperationView } from "@pi-controller/operations/contract";
+import { listOperations } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
 import { useMay } from "../context.ts";
 import { type Loaded, useChanges, useLoaded } from "../session/session-context.ts";
@@ -20,9 +21,9 @@ export function useLatestOperation(subject: string): Loaded<OperationView | null
   const [isRunning, setIsRunning] = useState(false);
   const round = isRunning ? Math.floor(second / ASK_EVERY_MS) : 0;
   return useLoaded<OperationView | null>(
-    async ({ operations }, call) => {
+    async (client, call) => {
       if (!maySee) return null;
-      const [latest = null] = (await operations.list({ subject, limit: 1 }, call)).items;
+      const [latest = null] = (await client.call(listOperations, { subject, limit: 1 }, call)).items;
       setIsRunning(latest !== null && latest.endedAt === null);
       return latest;
     },

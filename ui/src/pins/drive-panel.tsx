@@ -1,3 +1,4 @@
+import { writePin } from "@pi-controller/pins/contract";
 import { type GpioValue, type GpioView, MeshError, type PwmMode } from "@pi-controller/schema";
 import { useRef, useState } from "preact/hooks";
 import { Problem } from "../components/loaded-content.tsx";
@@ -151,7 +152,12 @@ function usePinWriter(view: GpioView, applyWithinMs: number | null): PinWriter {
   const [error, setError] = useState<MeshError | null>(null);
   const send = async (value: GpioValue) => {
     try {
-      await client.gpio.write(view.id, { token: view.token ?? "", value, ...filledIn({ applyWithinMs }) });
+      await client.call(writePin, {
+        id: view.id,
+        token: view.token ?? "",
+        value,
+        ...filledIn({ applyWithinMs }),
+      });
       setError(null);
       reload();
     } catch (caught) {

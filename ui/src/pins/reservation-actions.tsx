@@ -1,4 +1,5 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
+import { releasePin, transferPin } from "@pi-controller/pins/contract";
 import { type GpioView, isDriven, MeshError, parseInput, transferSchema } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
@@ -26,7 +27,7 @@ export function ReservationActions({ view, mine }: { readonly view: GpioView; re
     submission.run(async () => {
       // First, or a renewal in between would take it for lost.
       held.letGo(view.id);
-      await client.gpio.release(view.id, view.token === null ? {} : { token: view.token });
+      await client.call(releasePin, { id: view.id, token: view.token ?? undefined });
       reload();
     });
   const close = () => setOpen(null);
@@ -67,7 +68,7 @@ function TransferDialog({ view, ...dialog }: DialogProperties) {
     const { id, token } = view;
     if (token === null) throw new MeshError("FAILED_PRECONDITION", "This reservation has ended");
     const change = { token, to: draft.to.trim(), ...filledIn({ purpose: draft.purpose.trim() }) };
-    await client.gpio.transfer(id, parseInput(transferSchema, change, "transfer"));
+    await client.call(transferPin, { ...parseInput(transferSchema, change, "transfer"), id });
     // Its new token is not ours: what is renewed here would be told that it is lost.
     held.letGo(id);
   };
@@ -101,7 +102,7 @@ function ForceReleaseDialog({ view, ...dialog }: DialogProperties) {
       action="Force release"
       busyText="Releasing…"
       danger
-      onSubmit={() => client.gpio.release(view.id, { force: true })}
+      onSubmit={() => client.call(releasePin, { id: view.id, force: "true" })}
       {...dialog}
     >
       {state === "waiting" ? (

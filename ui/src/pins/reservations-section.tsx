@@ -1,4 +1,5 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
+import { listReservations } from "@pi-controller/pins/contract";
 import type { GpioView } from "@pi-controller/schema";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
@@ -38,7 +39,11 @@ export function ReservationsSection() {
   const changes = useChanges(({ type }) => type.startsWith("gpio."), REFRESHES_PER_LOOK);
   const loaded = useLoaded(
     async (client, call) => {
-      const page = await client.gpio.list({ ...reservationQuery(filter), limit: MOST_SHOWN }, call);
+      const page = await client.call(
+        listReservations,
+        { ...reservationQuery(filter), limit: MOST_SHOWN },
+        call,
+      );
       return { ...page, heardAt: session.monotonic() };
     },
     [filter.node, filter.namespace, filter.state, changes],

@@ -1,3 +1,4 @@
+import { reservePin } from "@pi-controller/pins/contract";
 import type { HeaderPin, NodeGpio } from "@pi-controller/schema";
 import { asChoices, Checkbox, Field, type fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
@@ -36,7 +37,7 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
   const kind = kindOf(resource) === "pin" ? draft.kind : null;
   const reserve = async () => {
     const request = requestOf(draft, { node: node.node, resource });
-    if (request.ttlMs === null) await client.gpio.reserve(request);
+    if (request.ttlMs === null) await client.call(reservePin, request);
     else await held.reserve(request);
   };
   const isDriven = kind === "output" || kind === "pwm";

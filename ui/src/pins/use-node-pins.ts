@@ -1,3 +1,4 @@
+import { listReservations, showPins } from "@pi-controller/pins/contract";
 import type { GpioView, NodeGpio, NodeId } from "@pi-controller/schema";
 import { createContext } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -51,9 +52,9 @@ export function useNodePins(node: NodeId): Omit<Loaded<NodePins>, "replace"> {
     REFRESHES_PER_LOOK,
   );
   const dependencies = [node, changes, live.gaps, live.interrupted];
-  const described = useLoaded((client, call) => client.gpio.node(node, call), dependencies);
+  const described = useLoaded((client, call) => client.call(showPins, { id: node }, call), dependencies);
   const views = useLoaded(async (client, call) => {
-    const { items } = await client.gpio.list({ node, limit: MOST_VIEWS }, call);
+    const { items } = await client.call(listReservations, { node, limit: MOST_VIEWS }, call);
     return { items, heardAt: session.monotonic() };
   }, dependencies);
   const value: NodePins | null = described.value && {

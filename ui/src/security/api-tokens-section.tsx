@@ -1,7 +1,14 @@
-import { approveTerminalLogin, findTerminalLogin } from "@pi-controller/access/contract";
+import {
+  approveTerminalLogin,
+  createApiToken,
+  findTerminalLogin,
+  listApiTokens,
+  revokeApiToken,
+} from "@pi-controller/access/contract";
 import {
   type ApiTokenView,
   apiTokenRequestSchema,
+  joinScope,
   type NewApiToken,
   parseInput,
   type TerminalLoginView,
@@ -35,7 +42,11 @@ export function ApiTokensSection() {
   const mayAll = useMay()("list", "api-tokens");
   const mayRevokeAll = useMayWithAuthority()("revoke", "api-tokens");
   const [all, setAll] = useState(false);
-  const loaded = useLoaded((peer, call) => peer.apiTokens.list({ all }, call), [all]);
+  const loaded = useLoaded(
+    async (peer, call) =>
+      (await peer.call(listApiTokens, all ? { all: "true" } : {}, call)).items.map(joinScope),
+    [all],
+  );
   const [creating, setCreating] = useState(false);
   const [revoking, setRevoking] = useState<ApiTokenView | null>(null);
   const nameOf = useNameOf();
@@ -91,7 +102,7 @@ export function ApiTokensSection() {
           action="Revoke token"
           busyText="Revoking…"
           onClose={() => setRevoking(null)}
-          onSubmit={(password) => client.apiTokens.revoke(revoking.id, { password }, CONFIRMED)}
+          onSubmit={(password) => client.call(revokeApiToken, { id: revoking.id, password }, CONFIRMED)}
           onDone={loaded.reload}
         >
           <p>Programs that use it lose access to all nodes within seconds.</p>
@@ -129,7 +140,7 @@ function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
       password,
     };
     const parsed = parseInput(apiTokenRequestSchema, request, "API token");
-    setCreated(await client.apiTokens.create(parsed, CONFIRMED));
+    setCreated(joinScope(await client.call(createApiToken, parsed, CONFIRMED)));
     onDone();
   };
   if (created !== null) return <CreatedDialog token={created} onClose={onClose} />;

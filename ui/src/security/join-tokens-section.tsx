@@ -1,3 +1,4 @@
+import { createJoinToken, listJoinTokens, revokeJoinToken } from "@pi-controller/access/contract";
 import { getInstallation, installCommand } from "@pi-controller/provisioning/contract";
 import {
   type JoinTokenView,
@@ -22,7 +23,7 @@ import { useLoaded } from "../session/session-context.ts";
 /** Tokens with which nodes join by themselves. */
 export function JoinTokensSection() {
   const client = useClient();
-  const loaded = useLoaded((peer, call) => peer.joinTokens.list(call));
+  const loaded = useLoaded(async (peer, call) => (await peer.call(listJoinTokens, {}, call)).items);
   const [creating, setCreating] = useState(false);
   const [revoking, setRevoking] = useState<JoinTokenView | null>(null);
   const may = useMayWithAuthority();
@@ -73,7 +74,7 @@ export function JoinTokensSection() {
           action="Revoke token"
           busyText="Revoking…"
           onClose={() => setRevoking(null)}
-          onSubmit={(password) => client.joinTokens.revoke(revoking.id, { password }, CONFIRMED)}
+          onSubmit={(password) => client.call(revokeJoinToken, { id: revoking.id, password }, CONFIRMED)}
           onDone={loaded.reload}
         >
           <p>No more nodes can join with it. Nodes that have already joined stay in the mesh.</p>
@@ -113,7 +114,11 @@ function CreateJoinTokenDialog({ onDone, onClose }: DialogCallbacks) {
       password,
     };
     setCreated(
-      await client.joinTokens.create(parseInput(joinTokenRequestSchema, request, "join token"), CONFIRMED),
+      await client.call(
+        createJoinToken,
+        parseInput(joinTokenRequestSchema, request, "join token"),
+        CONFIRMED,
+      ),
     );
     onDone();
   };

@@ -1,3 +1,4 @@
+import { endSession, listSessions } from "@pi-controller/access/contract";
 import type { SessionView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -18,12 +19,15 @@ export function SessionsSection() {
   const may = useMay();
   const submission = useSubmission();
   const [all, setAll] = useState(false);
-  const loaded = useLoaded((peer, call) => peer.sessions.list({ all }, call), [all]);
+  const loaded = useLoaded(
+    async (peer, call) => (await peer.call(listSessions, all ? { all: "true" } : {}, call)).items,
+    [all],
+  );
   const nodeName = usePeerDisplayName();
   const end = ({ id, current }: SessionView) =>
     submission.run(async () => {
       if (current) return identity.logout();
-      await client.sessions.end(id);
+      await client.call(endSession, { id });
       loaded.reload();
     });
   return (

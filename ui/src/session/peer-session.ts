@@ -1,5 +1,12 @@
 import type { Client, EventStream, StreamStatus } from "@pi-controller/client";
-import { MeshError, type MeshEvent, type MeshView, type NodeView } from "@pi-controller/schema";
+import { getMesh, listNodes } from "@pi-controller/nodes/contract";
+import {
+  MeshError,
+  type MeshEvent,
+  type MeshView,
+  type NodePage,
+  type NodeView,
+} from "@pi-controller/schema";
 import { computed, signal } from "@preact/signals";
 import {
   type ConnectionChange,
@@ -211,7 +218,7 @@ export class PeerSession {
       const call = { timeoutMs: REQUEST_TIMEOUT_MS };
       const { mesh: seesMesh, nodes: seesNodes } = this.#sight;
       const [mesh, nodes] = await Promise.all([
-        seesMesh ? this.client.mesh.get(call) : null,
+        seesMesh ? this.client.call(getMesh, {}, call) : null,
         seesNodes ? fetchNodes(this.client, REQUEST_TIMEOUT_MS) : null,
         // Whether the peer is there at all, anybody may ask.
         seesMesh || seesNodes ? null : this.client.session.status(call),
@@ -277,7 +284,7 @@ async function fetchNodes(client: Client, timeoutMs: number): Promise<readonly N
   let cursor: string | null = null;
   for (let page = 0; page < MAX_PAGES; page++) {
     const query = { limit: PAGE_SIZE, ...(cursor === null ? {} : { cursor }) };
-    const answer = await client.nodes.list(query, { timeoutMs });
+    const answer: NodePage = await client.call(listNodes, query, { timeoutMs });
     for (const node of answer.items) nodes.set(node.id, node);
     cursor = answer.nextCursor;
     if (cursor === null) break;

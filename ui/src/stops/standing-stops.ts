@@ -1,3 +1,4 @@
+import { listStops } from "@pi-controller/pins/contract";
 import type { EmergencyStop, NodeId, StopList } from "@pi-controller/schema";
 import { createContext } from "preact";
 import { useRef } from "preact/hooks";
@@ -63,7 +64,7 @@ export function useLoadedStops(): Loaded<StopList> {
   const changes = useChanges(({ type }) => type.startsWith("gpio.stop."), REFRESHES_PER_LOOK);
   const unconfirmed = useRef<readonly NodeId[]>([]);
   const loaded = useLoaded(
-    async (client, call) => (maySee ? client.gpio.stops(call) : NO_STOPS),
+    async (client, call) => (maySee ? client.call(listStops, {}, call) : NO_STOPS),
     [changes, maySee],
   );
   const list = loaded.value;

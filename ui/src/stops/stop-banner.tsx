@@ -1,3 +1,4 @@
+import { clearStop, clearStopOfAll } from "@pi-controller/pins/contract";
 import type { NodeView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -94,7 +95,9 @@ function ClearStopDialog({ stop, onClose }: ClearStopProperties) {
       action="Clear stop"
       busyText="Clearing…"
       danger
-      onSubmit={() => client.gpio.clear(stop.node)}
+      onSubmit={() =>
+        stop.node === null ? client.call(clearStopOfAll, {}) : client.call(clearStop, { id: stop.node })
+      }
       onDone={stops.replace}
       onClose={onClose}
     >

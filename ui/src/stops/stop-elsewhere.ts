@@ -1,4 +1,6 @@
-import { type Client, createClient } from "@pi-controller/client";
+import { createStopPass } from "@pi-controller/access/contract";
+import { type ChangeOptions, type Client, createClient } from "@pi-controller/client";
+import { stopAllPins, stopPins } from "@pi-controller/pins/contract";
 import { MeshError, type NodeId, type StopList } from "@pi-controller/schema";
 import { createContext } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -18,6 +20,17 @@ export const STOP_PATH = "/emergency-stop";
 /** A peer that is running has answered by then; an emergency stop must not wait for one that is not. */
 const OWN_PEER_MS = 600;
 
+/** Sends an emergency stop to one peer. */
+export function stopOutputs(
+  client: Pick<Client, "call">,
+  { node, reason }: WantedStop,
+  options?: ChangeOptions,
+): Promise<StopList> {
+  return node === null
+    ? client.call(stopAllPins, { reason }, options)
+    : client.call(stopPins, { id: node, reason }, options);
+}
+
 /**
  * Stops outputs by way of this page's own peer, and where that is silent by all others at once: the first answer is
  * enough, and by its key it is one stop.
@@ -26,13 +39,13 @@ const OWN_PEER_MS = 600;
  * @throws MeshError what a peer said that refuses it; UNAVAILABLE when none answers
  */
 export async function stopAnywhere(
-  own: Pick<Client, "gpio">,
+  own: Pick<Client, "call">,
   others: readonly OtherPeer[],
   pass: string | null,
-  { node, reason }: WantedStop,
+  wanted: WantedStop,
 ): Promise<StopList> {
   const idempotencyKey = `stop-${crypto.randomUUID()}`;
-  const stop = (client: Pick<Client, "gpio">) => client.gpio.stop(node, reason, { idempotencyKey });
+  const stop = (client: Pick<Client, "call">) => stopOutputs(client, wanted, { idempotencyKey });
   const ofOwn = stop(own);
   const isSettled = ofOwn.then(
     () => "answered" as const,
@@ -99,7 +112,7 @@ export function useRenewedStopPass(isWanted: boolean): string | null {
     const renew = async () => {
       let waitMs = RENEW_MS;
       try {
-        setPass((await client.session.stopPass()).token);
+        setPass((await client.call(createStopPass, {})).token);
       } catch {
         // The page says itself that its peer is silent.
         waitMs = RETRY_MS;

@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { Problem } from "../components/loaded-content.tsx";
 import { StartPage } from "../components/pages.tsx";
 import { ownUrl } from "../route/location.ts";
-import { clientWith, readStopLink } from "./stop-elsewhere.ts";
+import { clientWith, readStopLink, stopOutputs } from "./stop-elsewhere.ts";
 
 type Outcome = { readonly stopped: StopList } | { readonly problem: string };
 
@@ -51,7 +51,7 @@ async function stopAs(fragment: string): Promise<Outcome> {
   if (told === undefined)
     return { problem: "This page only works when opened from the page of another node." };
   try {
-    return { stopped: await clientWith(ownUrl, told.pass).gpio.stop(told.node, "") };
+    return { stopped: await stopOutputs(clientWith(ownUrl, told.pass), { node: told.node, reason: "" }) };
   } catch (error) {
     return { problem: error instanceof MeshError ? error.message : String(error) };
   }

@@ -184,3 +184,8 @@ export const apiTokenListSchema = z.object({ items: z.array(apiTokenViewSchema) 
 /** The one time that the token itself is shown. */
 export const newApiTokenSchema = apiTokenViewSchema.extend({ token: z.string() });
 export type NewApiToken = z.infer<typeof newApiTokenSchema>;
+
+/** Returns an API token with its whole scope in `scope`. On the wire, rules that older clients do not know are in `laterScope`. */
+export function joinScope<View extends ApiTokenView>({ laterScope = [], ...view }: View) {
+  return { ...view, scope: view.scope && [...view.scope, ...laterScope] };
+}

@@ -1,3 +1,4 @@
+import { transferI2c, transferSpi } from "@pi-controller/pins/contract";
 import { type GpioView, parseInput, spiTransactionSchema } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { usePinRights } from "../../context.ts";
@@ -76,7 +77,7 @@ function I2cForm({ view, token, onExchanged }: ExchangeProperties) {
   const [draft, field] = useDraft<I2cDraft>({ op: "read-register", register: "00", length: "1", bytes: "" });
   const exchange = async () => {
     const operation = operationOf(draft);
-    const { results } = await client.gpio.i2c(view.id, { token, operations: [operation] });
+    const { results } = await client.call(transferI2c, { id: view.id, token, operations: [operation] });
     onExchanged({ what: operationText(operation), bytes: results[0] ?? null });
   };
   return (
@@ -107,7 +108,7 @@ function SpiForm({ view, token, onExchanged }: ExchangeProperties) {
       transfers: [{ bytes: sent }],
     };
     const transaction = parseInput(spiTransactionSchema, body, "transaction");
-    const { results } = await client.gpio.spi(view.id, transaction);
+    const { results } = await client.call(transferSpi, { ...transaction, id: view.id });
     onExchanged({ what: `exchanged ${sent.length}`, bytes: results[0] ?? null });
   };
   return (

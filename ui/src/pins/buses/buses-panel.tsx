@@ -1,4 +1,5 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
+import { scanI2c } from "@pi-controller/pins/contract";
 import type { I2cScan } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
@@ -48,7 +49,11 @@ function I2cBus({ bus }: { readonly bus: number }) {
           <Button
             text={submission.busy ? "Scanning…" : `Scan bus ${bus}`}
             disabled={lost.value || submission.busy || node.status === "unknown"}
-            onClick={() => void submission.run(async () => setScan(await client.gpio.scan(node.node, bus)))}
+            onClick={() =>
+              void submission.run(async () =>
+                setScan(await client.call(scanI2c, { id: node.node, bus: String(bus) })),
+              )
+            }
           />
         )}
       </div>

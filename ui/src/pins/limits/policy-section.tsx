@@ -1,3 +1,4 @@
+import { getPinPolicy, setPinPolicy } from "@pi-controller/pins/contract";
 import { type GpioPolicy, gpioPolicySchema, parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { LoadedContent } from "../../components/loaded-content.tsx";
@@ -17,7 +18,7 @@ const clearTexts = {
 /** What every node does with its outputs by itself. */
 export function PolicySection() {
   const mayChange = useMay()("update", "gpio-policy");
-  const loaded = useLoaded((client, call) => client.gpio.policy(call));
+  const loaded = useLoaded((client, call) => client.call(getPinPolicy, {}, call));
   return (
     <Section title="Safety policy" lead="What each node does on its own, even without a connection.">
       <LoadedContent loaded={loaded}>
@@ -66,7 +67,7 @@ function PolicyForm({ policy, onSaved }: Properties) {
   const save = async () => {
     const text = draft.boardMilliwatts.trim();
     const body = { ...draft, boardMilliwatts: text === "" ? null : numberIn(text) };
-    onSaved(await client.gpio.setPolicy(parseInput(gpioPolicySchema, body, "policy")));
+    onSaved(await client.call(setPinPolicy, parseInput(gpioPolicySchema, body, "policy")));
     setSaved(true);
   };
   const acts = choicesOf(actTexts);

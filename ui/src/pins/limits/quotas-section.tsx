@@ -1,3 +1,4 @@
+import { listPinQuotas, removePinQuota, setPinQuota } from "@pi-controller/pins/contract";
 import type { GpioQuotaView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
@@ -14,7 +15,7 @@ import { emptyQuota, quotaDraft, quotaFields, quotaOf, quotaUse } from "./quota-
 export function QuotasSection() {
   const client = useClient();
   const may = useMay();
-  const loaded = useLoaded((peer, call) => peer.gpio.quotas(call));
+  const loaded = useLoaded(async (peer, call) => (await peer.call(listPinQuotas, {}, call)).items);
   const [editing, setEditing] = useState<GpioQuotaView | "new" | null>(null);
   const [removing, setRemoving] = useState<GpioQuotaView | null>(null);
   return (
@@ -72,7 +73,7 @@ export function QuotasSection() {
           action="Remove quota"
           busyText="Removing…"
           danger
-          onSubmit={() => client.gpio.removeQuota(removing.namespace)}
+          onSubmit={() => client.call(removePinQuota, { namespace: removing.namespace })}
           onDone={loaded.reload}
           onClose={() => setRemoving(null)}
         >
@@ -91,7 +92,7 @@ function QuotaDialog({ quota, ...dialog }: DialogCallbacks & { readonly quota: G
       title={quota === "new" ? "New quota" : `Change quota of ${quota.namespace}`}
       action="Save"
       busyText="Saving…"
-      onSubmit={() => client.gpio.setQuota(quotaOf(draft))}
+      onSubmit={() => client.call(setPinQuota, quotaOf(draft))}
       {...dialog}
     >
       {quota === "new" && (

@@ -1,3 +1,4 @@
+import { listAuditRecords } from "@pi-controller/access/contract";
 import type { AuditPage, AuditRecord } from "@pi-controller/schema";
 import { Button } from "../../components/button.tsx";
 import { Icon } from "../../components/icon.tsx";
@@ -20,7 +21,7 @@ export function AuditSection() {
   const filter = auditFilterOf(query.value);
   const { node, actor, outcome, correlation } = filter;
   const log = usePages(
-    (client, cursor, call) => client.audit.list(queryOfFilter(filter, cursor, PAGE_SIZE), call),
+    (client, cursor, call) => client.call(listAuditRecords, queryOfFilter(filter, cursor, PAGE_SIZE), call),
     { dropOn: [node], readOn: [actor, outcome, correlation], settleMs: SETTLE_MS },
   );
   return (

@@ -1,3 +1,4 @@
+import { listCertificates, renewCertificate } from "@pi-controller/access/contract";
 import type { CertificateList, CertificateView } from "@pi-controller/schema";
 import { Button } from "../../components/button.tsx";
 import { ListTable } from "../../components/list-table.tsx";
@@ -17,7 +18,7 @@ export function CertificatesSection() {
 }
 
 function WithList() {
-  const loaded = useLoaded((peer, call) => peer.certificates.list(call));
+  const loaded = useLoaded((peer, call) => peer.call(listCertificates, {}, call));
   const root = loaded.value?.items.find(({ kind }) => kind === "root") ?? null;
   return (
     <>
@@ -33,7 +34,7 @@ function Certificates({ loaded }: { readonly loaded: Loaded<CertificateList> }) 
   const mayRenew = useMay()("update", "certificates");
   const nameOf = useNameOf();
   const peerName = usePeerName();
-  const renew = () => submission.run(async () => loaded.replace(await client.certificates.renew()));
+  const renew = () => submission.run(async () => loaded.replace(await client.call(renewCertificate, {})));
   return (
     <Section
       title="Certificates"

@@ -1,4 +1,10 @@
 import {
+  issueClientCertificate,
+  listClientCertificates,
+  listUsers,
+  revokeClientCertificate,
+} from "@pi-controller/access/contract";
+import {
   type ClientCertificateView,
   clientCertificateRequestSchema,
   type NewClientCertificate,
@@ -25,7 +31,10 @@ export function ClientCertificatesSection() {
   const mayAll = useMay()("list", "client-certificates");
   const may = useMayWithAuthority();
   const [all, setAll] = useState(false);
-  const loaded = useLoaded((peer, call) => peer.clientCertificates.list({ all }, call), [all]);
+  const loaded = useLoaded(
+    async (peer, call) => (await peer.call(listClientCertificates, all ? { all: "true" } : {}, call)).items,
+    [all],
+  );
   const [issuing, setIssuing] = useState(false);
   const [revoking, setRevoking] = useState<ClientCertificateView | null>(null);
   return (
@@ -74,7 +83,7 @@ export function ClientCertificatesSection() {
           busyText="Revoking…"
           onClose={() => setRevoking(null)}
           onSubmit={(password) =>
-            client.clientCertificates.revoke(revoking.fingerprint, { password }, CONFIRMED)
+            client.call(revokeClientCertificate, { fingerprint: revoking.fingerprint, password }, CONFIRMED)
           }
           onDone={loaded.reload}
         >
@@ -111,7 +120,7 @@ function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
       password,
     };
     const request = parseInput(clientCertificateRequestSchema, body, "request");
-    setIssued(await client.clientCertificates.issue(request, CONFIRMED));
+    setIssued(await client.call(issueClientCertificate, request, CONFIRMED));
     onDone();
   };
   if (issued !== null) return <IssuedDialog certificate={issued} onClose={onClose} />;
@@ -143,7 +152,10 @@ function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
 function useUserChoices(): readonly (readonly [string, string])[] {
   const { userId, userName } = usePrincipal();
   const mayList = useMay()("list", "users");
-  const users = useLoaded(async (peer, call) => (mayList ? peer.users.list(call) : []), [mayList]).value;
+  const users = useLoaded(
+    async (peer, call) => (mayList ? (await peer.call(listUsers, {}, call)).items : []),
+    [mayList],
+  ).value;
   const own = userId === null ? [] : [[userId, userName] as const];
   const others = (users ?? []).filter(({ id }) => id !== userId).map(({ id, name }) => [id, name] as const);
   return [...own, ...others];

@@ -1,4 +1,11 @@
-import { parseInput, type RoleView, roleChangeSchema, roleNameSchema } from "@pi-controller/schema";
+import { listRoles, putRole, removeRole } from "@pi-controller/access/contract";
+import {
+  joinRules,
+  parseInput,
+  type RoleView,
+  roleChangeSchema,
+  roleNameSchema,
+} from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import * as z from "zod";
 import { Button } from "../../components/button.tsx";
@@ -14,7 +21,7 @@ import { addDraft, draftsOf, rulesOf, ruleText } from "./rules.ts";
 /** The roles: those that every mesh has, and one's own. */
 export function RolesSection() {
   const client = useClient();
-  const loaded = useLoaded((peer, call) => peer.roles.list(call));
+  const loaded = useLoaded(async (peer, call) => (await peer.call(listRoles, {}, call)).items.map(joinRules));
   const [editing, setEditing] = useState<RoleView | "new" | null>(null);
   const [removing, setRemoving] = useState<RoleView | null>(null);
   const may = useMayWithAuthority();
@@ -75,7 +82,7 @@ export function RolesSection() {
           action="Remove role"
           busyText="Removing…"
           onClose={() => setRemoving(null)}
-          onSubmit={(password) => client.roles.remove(removing.name, { password }, CONFIRMED)}
+          onSubmit={(password) => client.call(removeRole, { name: removing.name, password }, CONFIRMED)}
           onDone={loaded.reload}
         >
           <p>You can only remove a role that no user has.</p>
@@ -108,7 +115,7 @@ function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
     );
     const { name } = parseInput(z.object({ name: nameRule }), { name: draft.name.trim() }, "role");
     const change = { description: draft.description.trim(), rules: rulesOf(drafts), password };
-    await client.roles.put(name, parseInput(roleChangeSchema, change, "role"), CONFIRMED);
+    await client.call(putRole, { ...parseInput(roleChangeSchema, change, "role"), name }, CONFIRMED);
   };
   return (
     <PasswordDialog

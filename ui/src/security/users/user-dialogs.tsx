@@ -1,4 +1,6 @@
+import { createUser, listRoles, updateUser } from "@pi-controller/access/contract";
 import {
+  joinRules,
   parseInput,
   type UserChange,
   type UserView,
@@ -30,7 +32,7 @@ export function CreateUserDialog(dialog: DialogCallbacks) {
       ...filledIn({ oidcSubject: draft.subject.trim() }),
       password,
     };
-    await client.users.create(parseInput(userCreationSchema, creation, "user"), CONFIRMED);
+    await client.call(createUser, parseInput(userCreationSchema, creation, "user"), CONFIRMED);
   };
   return (
     <PasswordDialog
@@ -77,7 +79,7 @@ export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
   const changes = changesOf(user, { ...draft, newPassword: resetting ? entry.password : "" });
   const save = async (password: string) => {
     const change = parseInput(userChangeSchema, { ...changes, password }, "change");
-    await client.users.update(user.id, change, CONFIRMED);
+    await client.call(updateUser, { ...change, id: user.id }, CONFIRMED);
   };
   return (
     <PasswordDialog
@@ -146,7 +148,7 @@ interface RoleChoiceProperties {
 }
 
 function RoleChoice({ chosen, onChange }: RoleChoiceProperties) {
-  const loaded = useLoaded((peer, call) => peer.roles.list(call));
+  const loaded = useLoaded(async (peer, call) => (await peer.call(listRoles, {}, call)).items.map(joinRules));
   const problem = useProblems("roles").problemUnder("roles");
   const known = loaded.value ?? [];
   // A role that was removed meanwhile can still be taken away.

@@ -1,3 +1,4 @@
+import { listUsers, removeUser } from "@pi-controller/access/contract";
 import type { UserView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
@@ -13,7 +14,7 @@ import { ChangeUserDialog, CreateUserDialog } from "./user-dialogs.tsx";
 export function UsersSection() {
   const client = useClient();
   const identity = useIdentity();
-  const loaded = useLoaded((peer, call) => peer.users.list(call));
+  const loaded = useLoaded(async (peer, call) => (await peer.call(listUsers, {}, call)).items);
   const [creating, setCreating] = useState(false);
   const [changing, setChanging] = useState<UserView | null>(null);
   const [removing, setRemoving] = useState<UserView | null>(null);
@@ -78,7 +79,7 @@ export function UsersSection() {
           action="Remove user"
           busyText="Removing…"
           onClose={() => setRemoving(null)}
-          onSubmit={(password) => client.users.remove(removing.id, { password }, CONFIRMED)}
+          onSubmit={(password) => client.call(removeUser, { id: removing.id, password }, CONFIRMED)}
           onDone={loaded.reload}
         >
           <p>

@@ -1,5 +1,6 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
+import { latestRelease } from "./compatibility/releases.ts";
 import { fakeTimeLibrary } from "./support/fake-time.ts";
 import { findProgram } from "./support/find-program.ts";
 import { kernelMissing } from "./support/kernel-build.ts";
@@ -87,6 +88,12 @@ function usbFileSystemsMissing(): string | undefined {
   );
 }
 
+function historyMissing(): string | undefined {
+  const { commit } = latestRelease;
+  const { status } = spawnSync("git", ["cat-file", "-e", commit], { cwd: import.meta.dirname });
+  return status === 0 ? undefined : `needs git, and a clone that has commit ${commit}`;
+}
+
 function mountsMissing(): string | undefined {
   if (process.getuid?.() !== 0) return "needs root, to mount a small file system that can be filled";
   return programMissing("mount", "mount");
@@ -129,6 +136,7 @@ export const capabilities = {
   namespaces: { name: "namespaces", missing: namespacesMissing() },
   machines: { name: "machines", missing: machinesMissing() },
   otherProcessor: { name: "the other processor", missing: emulatorMissing() },
+  history: { name: "the repository's history", missing: historyMissing() },
   mounts: { name: "mounts", missing: mountsMissing() },
   loopDisks: { name: "disks of its own", missing: loopDisksMissing() },
   sshServer: { name: "an SSH server", missing: sshServerMissing() },

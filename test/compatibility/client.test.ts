@@ -3,13 +3,13 @@ import { Cleanup } from "../support/peer-process.ts";
 import { certificateRequest, pisOf } from "./client-inputs.ts";
 import { work } from "./client-program.ts";
 import { recordings } from "./releases.ts";
-import { startPeers } from "./session.ts";
+import { startPeers } from "./start-peers.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 it("a program that was written for the released client does what it did", async () => {
-  const [first, second] = pisOf((await startPeers(cleanup, { count: 2 })).names);
+  const [first, second] = pisOf((await startPeers(cleanup, [{}, {}])).names);
   const results = await work(first, second, certificateRequest);
   for (const { commit, recorded } of recordings("client.json")) expect(results, commit).toEqual(recorded);
 }, 120_000);

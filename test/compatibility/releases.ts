@@ -1,7 +1,5 @@
-import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Cleanup } from "../support/peer-process.ts";
 import type { ApiShape } from "./api-shape.ts";
 import type { RecordedCommand } from "./pictl.ts";
 import type { RecordedSdk } from "./sdk.ts";
@@ -15,13 +13,16 @@ export interface Release {
   readonly unknownVariables?: readonly string[];
 }
 
+/** The release that runs beside today's peer in a mixed mesh. */
+export const latestRelease: Release = { commit: "e8588053" };
+
 /** Every release that today's code stays compatible with, oldest first. */
 export const releases: readonly Release[] = [
   {
     commit: "5d809ce",
     unknownVariables: ["PI_CONTROLLER_K3S_CHANNELS_URL", "PI_CONTROLLER_K3S_DOWNLOAD_URL"],
   },
-  { commit: "e8588053" },
+  latestRelease,
 ];
 
 export interface RecordedData {
@@ -33,6 +34,8 @@ export interface RecordedData {
   readonly made: readonly Request[];
   /** The release's answers after a start on the directory. */
   readonly found: readonly Request[];
+  /** Restoring the backup in `drive/` on a new node, and the release's answers afterwards. */
+  readonly restored?: readonly Request[];
 }
 export interface RecordedSettings {
   readonly settings: readonly (Written & { readonly prints: unknown })[];
@@ -66,12 +69,4 @@ export function recordings<File extends keyof Recordings>(
       commit,
       recorded: JSON.parse(readFileSync(recordedPath(commit, file), "utf8")) as Recordings[File],
     }));
-}
-
-/** Unpacks a release's data directory. @returns the path of the copy */
-export function unpackData(cleanup: Cleanup, commit: string): string {
-  const directory = cleanup.temporaryDirectory();
-  const archive = recordedPath(commit, "data.tar.gz");
-  execFileSync("tar", ["--extract", "--no-same-owner", "--file", archive, "--directory", directory]);
-  return directory;
 }

@@ -2,13 +2,18 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
 import { uncorrected } from "./corrected.ts";
 import { recordings } from "./releases.ts";
-import { Player, startPeers } from "./session.ts";
+import { Player } from "./session.ts";
+import { serveK3s, startPeers } from "./start-peers.ts";
 
-describe.each(recordings("session.json"))("a program written for the API of $commit", ({ recorded }) => {
+// mixed-mesh.test.ts plays the latest release's session.
+const earlier = recordings("session.json").slice(0, -1);
+
+describe.each(earlier)("a program written for the API of $commit", ({ recorded }) => {
   const cleanup = new Cleanup();
   let player: Player;
   beforeAll(async () => {
-    player = new Player(cleanup, await startPeers(cleanup, { count: 2 }));
+    const flags = await serveK3s(cleanup);
+    player = new Player(cleanup, await startPeers(cleanup, [{ flags }, { flags }]));
   });
   afterAll(() => cleanup.run());
 

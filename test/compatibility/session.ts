@@ -1,12 +1,11 @@
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { WebSocket } from "ws";
-import { machineTime } from "../../peer/src/machine/machine-time.ts";
-import { setupCodeIn } from "../../scripts/mesh-setup.ts";
-import { type Cleanup, PeerProcess } from "../support/peer-process.ts";
+import type { Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 import { differences, fill, type Names } from "./match.ts";
 
-/** Names that values of the answer, or of the messages, have from here on, with the path of each. */
+/** Names for values of the answer or the messages, with the path of each. The path `text` is the whole body. */
 type Kept = Readonly<Record<string, string>>;
 
 /** A request that a program made of a peer of the released version, and its answer. */
@@ -19,7 +18,9 @@ export interface Request {
   readonly as?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: unknown;
-  /** What takes a moment: asked again until this much of the answer is there. */
+  /** Path of a file to upload instead of a body. */
+  readonly file?: string;
+  /** The request is repeated until the answer matches this. */
   readonly until?: unknown;
   readonly keep?: Kept;
   /** Which fields of the body, or of its items, are put down, by their paths; all when it is left out. */
@@ -47,7 +48,8 @@ export interface Answer {
   readonly body?: unknown;
 }
 
-const WITHIN_MS = 20_000;
+/** Long enough for a cluster to start on a busy machine. */
+const WITHIN_MS = 150_000;
 /** What programs look at. */
 const HEADERS = ["allow", "content-type", "etag", "location", "retry-after", "set-cookie"];
 const NOBODY = "nobody";
@@ -59,6 +61,8 @@ export class Player {
   readonly #cleanup: Cleanup;
   readonly #peers: ReadonlyMap<string, PeerProcess>;
   readonly #streams = new Map<string, unknown[]>();
+  /** The latest answer's body, unparsed. */
+  #text = "";
 
   constructor(
     cleanup: Cleanup,
@@ -74,8 +78,10 @@ export class Player {
     if ("open" in step) return this.#listen(step);
     const answer = "hear" in step ? await this.#hear(step) : await this.#askUntil(step);
     for (const [name, path] of Object.entries(step.keep ?? {})) {
-      const value = path.split(".").reduce<unknown>(fieldOf, answer);
-      if (typeof value !== "string") throw new Error(`There is no ${path} to be kept as ${name}`);
+      const value = path === "text" ? this.#text : path.split(".").reduce<unknown>(fieldOf, answer);
+      if (typeof value !== "string") {
+        throw new Error(`Cannot keep ${name}: there is no ${path} in ${JSON.stringify(answer)}`);
+      }
       this.names.set(name, value);
     }
     return answer;
@@ -118,27 +124,28 @@ export class Player {
     const isThere = async () => {
       const answer = await this.#ask(step);
       const missing = differences(fill(step.until, this.names), answer);
-      if (missing.length > 0) throw new Error(missing.join("\n"));
+      if (missing.length > 0) throw new Error([...missing, JSON.stringify(answer.body)].join("\n"));
       return answer;
     };
-    return waitFor(step.ask, isThere, { withinMs: WITHIN_MS });
+    return waitFor(step.ask, isThere, { withinMs: WITHIN_MS, everyMs: 250 });
   }
 
   async #ask(step: Omit<Request, "answer">): Promise<Answer> {
     const [method = "", path = ""] = fill(step.ask, this.names).split(" ");
-    const body = step.body === undefined ? undefined : JSON.stringify(fill(step.body, this.names));
+    const content = contentOf(fill(step, this.names));
     const answer = await fetch(this.#peer(step.at).url + path, {
       method,
       redirect: "manual",
       headers: {
         ...this.#credential(step.as),
-        ...(body === undefined ? {} : { "content-type": "application/json" }),
+        ...(content && { "content-type": content.type }),
         ...fill(step.headers ?? {}, this.names),
       },
-      ...(body === undefined ? {} : { body }),
+      ...(content && { body: content.body }),
       signal: AbortSignal.timeout(WITHIN_MS),
     });
     const text = await answer.text();
+    this.#text = text;
     const headers = HEADERS.flatMap((name) => {
       const value = answer.headers.get(name)?.split(";")[0];
       return value === undefined ? [] : [[name, value]];
@@ -173,30 +180,9 @@ export class Player {
   }
 }
 
-/**
- * Starts peers that belong to no mesh.
- *
- * @param program runs a peer; that of this repository when it is left out
- * @returns them with their names: `pi-a-url`, `pi-a-address` (of its mesh port), `pi-a-code` (to set it up)
- */
-export async function startPeers(
-  cleanup: Cleanup,
-  { count, program }: { readonly count: 1 | 2; readonly program?: readonly string[] | undefined },
-): Promise<{ readonly peers: readonly PeerProcess[]; readonly names: Names }> {
-  const directory = cleanup.temporaryDirectory();
-  // The same for both peers of a recording, and another one after each start of the machine.
-  const names: Names = new Map([["boot-id", machineTime().bootId]]);
-  const peers: PeerProcess[] = [];
-  for (const name of ["pi-a", "pi-b"].slice(0, count)) {
-    const dataDirectory = `${directory}/${name}`;
-    const options = { name, dataDirectory, flags: ["--no-mdns"], ...(program && { program }) };
-    const peer = cleanup.peer(await PeerProcess.start(options));
-    names.set(`${name}-code`, await setupCodeIn(dataDirectory));
-    names.set(`${name}-address`, peer.meshAddress);
-    names.set(`${name}-url`, peer.url);
-    peers.push(peer);
-  }
-  return { peers, names };
+function contentOf({ body, file }: Pick<Request, "body" | "file">) {
+  if (file !== undefined) return { type: "application/octet-stream", body: readFileSync(file) };
+  return body === undefined ? undefined : { type: "application/json", body: JSON.stringify(body) };
 }
 
 function fieldOf(value: unknown, key: string): unknown {

@@ -8,8 +8,9 @@ import type { work } from "../client-program.ts";
 import { loggedInPictl, type RecordedCommand } from "../pictl.ts";
 import type { RecordedSettings } from "../releases.ts";
 import { callSdk, type RecordedCall, type RecordedSdk, type Sdk, sdkFunctions } from "../sdk.ts";
-import { type Part, Player, startPeers } from "../session.ts";
+import { type Part, Player } from "../session.ts";
 import { scriptsOf, understood } from "../settings.ts";
+import { serveK3s, startPeers } from "../start-peers.ts";
 import { startWatchedPeer } from "../watched-peer.ts";
 import { type RecorderContext, scriptOf } from "./recorder.ts";
 import { recordSteps } from "./steps.ts";
@@ -21,7 +22,8 @@ export async function recordApi({ cleanup, program }: RecorderContext): Promise<
 }
 
 export async function recordSession({ cleanup, commit, program }: RecorderContext): Promise<Part[]> {
-  const start = async () => new Player(cleanup, await startPeers(cleanup, { count: 2, program }));
+  const peer = { program, flags: await serveK3s(cleanup) };
+  const start = async () => new Player(cleanup, await startPeers(cleanup, [peer, peer]));
   const players = [await start(), await start()] as const;
   const session: Part[] = [];
   for (const { about, steps } of scriptOf(commit, "session.json")) {
@@ -36,7 +38,7 @@ export async function recordClient({ cleanup, program, tree }: RecorderContext):
   mkdirSync(there, { recursive: true });
   cpSync(join(import.meta.dirname, "..", "client-program.ts"), join(there, "client-program.ts"));
   const loaded = (await import(join(there, "client-program.ts"))) as { work: typeof work };
-  const [first, second] = pisOf((await startPeers(cleanup, { count: 2, program })).names);
+  const [first, second] = pisOf((await startPeers(cleanup, [{ program }, { program }])).names);
   return loaded.work(first, second, certificateRequest);
 }
 

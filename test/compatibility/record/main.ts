@@ -15,6 +15,7 @@ import {
   recordSession,
   recordSettings,
 } from "./interfaces.ts";
+import { isolate } from "./isolate.ts";
 import type { Recorder } from "./recorder.ts";
 
 const recorders: Readonly<Record<string, Recorder<unknown>>> = {
@@ -41,6 +42,7 @@ const isNew = !existsSync(folder);
 const isWanted = (file: string) =>
   chosen.length > 0 ? chosen.includes(file) : isNew || existsSync(join(folder, file));
 const built = await buildRelease(release);
+isolate();
 mkdirSync(folder, { recursive: true });
 for (const [file, record] of Object.entries(recorders).filter(([name]) => isWanted(name))) {
   console.log(`Recording ${file}`);

@@ -11,6 +11,7 @@ const VARIES: Readonly<Record<string, string>> = {
   diskUsedBytes: "{number}",
   kernel: "{text}",
   load: "{list}",
+  localHealth: "{number}",
   memoryUsedBytes: "{number}",
   meshBytes: "{number}",
   nextCursor: "{text}",
@@ -33,8 +34,9 @@ export async function recordSteps<Recorded extends Step>(
 ): Promise<Recorded[]> {
   const done: Recorded[] = [];
   for (const step of steps) {
-    const [first, second] = [await players[0].play(step), await players[1].play(step)];
-    const common = lasting(generalise(first, second, [players[0].names, players[1].names]));
+    const [first, second] = await Promise.all(players.map((player) => player.play(step)));
+    const exact = "ask" in step ? (step.only ?? []).map((path) => path.split(".").at(-1)) : [];
+    const common = lasting(generalise(first, second, [players[0].names, players[1].names]), exact);
     if ("ask" in step) done.push({ ...step, answer: shortened(common as Answer, step) });
     else done.push("hear" in step ? { ...step, messages: common as unknown[] } : step);
   }
@@ -42,34 +44,46 @@ export async function recordSteps<Recorded extends Step>(
 }
 
 /** Error messages may be reworded at any time. Programs rely on the code and the fields. */
-function shortened({ body, ...answer }: Answer, { only }: Request): Answer {
+function shortened({ body, ...answer }: Answer, { ask, only }: Request): Answer {
+  if (answer.status === 504) throw new Error(`${ask} timed out. Record on a less busy machine.`);
   if (body === undefined) return answer;
   if (answer.status >= 400) {
     const { code, fields } = body as { code: string; fields?: readonly { field: string }[] };
     return { ...answer, body: { code, ...(fields && { fields: fields.map(({ field }) => ({ field })) }) } };
   }
   if (only === undefined) return { ...answer, body };
-  const picked = (value: unknown) =>
-    Object.assign({}, ...only.map((path) => pick(value, path.split(".")))) as object;
+  const picked = (value: unknown) => pick(value, only);
   const { items } = body as { items?: readonly unknown[] };
+  if (only.some((path) => path.startsWith("items."))) return { ...answer, body: picked(body) };
   return {
     ...answer,
     body: items === undefined ? picked(body) : { ...(body as object), items: items.map(picked) },
   };
 }
 
-function pick(value: unknown, [key = "", ...rest]: readonly string[]): object {
-  const inner = (value as Readonly<Record<string, unknown>>)[key];
-  return { [key]: rest.length === 0 ? inner : pick(inner, rest) };
+/** Keeps only the fields at the dotted paths. A path applies to every item of a list. */
+function pick(value: unknown, paths: readonly string[]): unknown {
+  if (Array.isArray(value)) return value.map((item) => pick(item, paths));
+  if (typeof value !== "object" || value === null) return value;
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([key, inner]) => {
+      if (paths.includes(key)) return [[key, inner]];
+      const below = paths
+        .filter((path) => path.startsWith(`${key}.`))
+        .map((path) => path.slice(key.length + 1));
+      return below.length === 0 ? [] : [[key, pick(inner, below)]];
+    }),
+  );
 }
 
-function lasting(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(lasting);
+/** Replaces values that vary with their kind. @param exact fields that a step asks for by name, which keep their values */
+function lasting(value: unknown, exact: readonly (string | undefined)[]): unknown {
+  if (Array.isArray(value)) return value.map((item) => lasting(item, exact));
   if (typeof value !== "object" || value === null) return value;
   return Object.fromEntries(
     Object.entries(value).map(([key, inner]) => {
-      const isEmpty = inner === null || inner === "";
-      return [key, isEmpty ? inner : (VARIES[key] ?? lasting(inner))];
+      const isKept = inner === null || inner === "" || exact.includes(key);
+      return [key, (isKept ? undefined : VARIES[key]) ?? lasting(inner, exact)];
     }),
   );
 }

@@ -1,0 +1,75 @@
+// Runs the latest release, built from the repository's history, in one mesh with today's peer.
+import { afterAll, beforeAll, describe, it } from "vitest";
+import { capabilities } from "../capabilities.ts";
+import { Cleanup, PeerProcess } from "../support/peer-process.ts";
+import { buildRelease } from "./build-release.ts";
+import { uncorrected } from "./corrected.ts";
+import { latestRelease, recordings } from "./releases.ts";
+import { Player, type Step } from "./session.ts";
+import { type PeerChoices, START_WITHIN_MS, serveK3s, startPeers } from "./start-peers.ts";
+
+const TIMEOUT_MS = 600_000;
+const session = (recordings("session.json").at(-1)?.recorded ?? []).map(({ about, steps }) => ({
+  about,
+  steps: steps.map(patient),
+}));
+
+/** A node learns of a change a moment after the other one, so each read is repeated until it matches. */
+function patient(step: Step): Step {
+  return "ask" in step && step.ask.startsWith("GET ") ? { ...step, until: step.answer } : step;
+}
+
+// A shallow clone is common in CI, so unlike a missing program it is no failure there.
+describe.skipIf(capabilities.history.missing !== undefined)(
+  `a mesh with a peer of ${latestRelease.commit}`,
+  () => {
+    const cleanup = new Cleanup();
+    let versions: Readonly<Record<"released" | "current", PeerChoices>>;
+    beforeAll(async () => {
+      const [{ program }, flags] = await Promise.all([buildRelease(latestRelease), serveK3s(cleanup)]);
+      versions = { released: { program, flags }, current: { flags } };
+    }, TIMEOUT_MS);
+    afterAll(() => cleanup.run());
+
+    /** Stops the peers, and starts each one on its own data with the given program. */
+    async function restart(
+      peers: readonly PeerProcess[],
+      choices: readonly PeerChoices[],
+    ): Promise<PeerProcess[]> {
+      await Promise.all(peers.map((peer) => peer.kill("SIGTERM")));
+      const started: PeerProcess[] = [];
+      for (const [index, { name, dataDirectory }] of peers.entries()) {
+        const flags = ["--no-mdns", ...started.flatMap(({ meshAddress }) => ["--join", meshAddress])];
+        started.push(
+          cleanup.peer(
+            await PeerProcess.start({
+              ...choices[index],
+              name,
+              dataDirectory,
+              flags,
+              startWithinMs: START_WITHIN_MS,
+            }),
+          ),
+        );
+      }
+      return started;
+    }
+
+    it.concurrent.for([{ founder: "current", joiner: "released" }] as const)(
+      "works when the $founder peer founds it, and after one node upgrades and the other goes back",
+      { timeout: TIMEOUT_MS },
+      async ({ founder, joiner }, { expect }) => {
+        const { peers, names } = await startPeers(cleanup, [versions[founder], versions[joiner]]);
+        const player = new Player(cleanup, { peers, names });
+        for (const { about, steps } of session) {
+          expect(uncorrected(await player.differences(steps)), about).toEqual([]);
+        }
+        const swapped = await restart(peers, [versions[joiner], versions[founder]]);
+        const found = await new Player(cleanup, { peers: swapped, names }).differences(
+          session.at(-1)?.steps ?? [],
+        );
+        expect(uncorrected(found), "after the restart").toEqual([]);
+      },
+    );
+  },
+);

@@ -19,6 +19,11 @@ function patient(step: Step): Step {
   return "ask" in step && step.ask.startsWith("GET ") ? { ...step, until: step.answer } : step;
 }
 
+/** Today's peer refuses to delete a cluster that has an older node, because that node would delete its volumes. */
+function deletingClustersAt(peer: string, step: Step): Step {
+  return "ask" in step && step.ask.startsWith("DELETE /api/v1/clusters/") ? { ...step, at: peer } : step;
+}
+
 // A shallow clone is common in CI, so unlike a missing program it is no failure there.
 describe.skipIf(capabilities.history.missing !== undefined)(
   `a mesh with a peer of ${latestRelease.commit}`,
@@ -55,14 +60,19 @@ describe.skipIf(capabilities.history.missing !== undefined)(
       return started;
     }
 
-    it.concurrent.for([{ founder: "current", joiner: "released" }] as const)(
+    it.concurrent.for([
+      { founder: "released", joiner: "current" },
+      { founder: "current", joiner: "released" },
+    ] as const)(
       "works when the $founder peer founds it, and after one node upgrades and the other goes back",
       { timeout: TIMEOUT_MS },
       async ({ founder, joiner }, { expect }) => {
         const { peers, names } = await startPeers(cleanup, [versions[founder], versions[joiner]]);
         const player = new Player(cleanup, { peers, names });
+        const releasedPeer = founder === "released" ? "pi-a" : "pi-b";
         for (const { about, steps } of session) {
-          expect(uncorrected(await player.differences(steps)), about).toEqual([]);
+          const routed = steps.map((step) => deletingClustersAt(releasedPeer, step));
+          expect(uncorrected(await player.differences(routed)), about).toEqual([]);
         }
         const swapped = await restart(peers, [versions[joiner], versions[founder]]);
         const found = await new Player(cleanup, { peers: swapped, names }).differences(

@@ -38,7 +38,7 @@ describe.skipIf(skipWithout(capabilities.sshServer))("a backup target on an SSH 
     writeFileSync(large.path, LARGE);
     server = await startSshServer(cleanup, {
       accounts: {
-        shell: { shell: "/usr/bin/tcsh", files: { ".tcshrc": "echo Welcome" } },
+        shell: { shell: "/usr/bin/tcsh", files: { ".tcshrc": "echo Welcome; cd /\n" } },
         sftp: { sshd: [ONLY_SFTP] },
         external: { sshd: ["ForceCommand /usr/lib/openssh/sftp-server"] },
         nologin: { shell: "/usr/sbin/nologin" },
@@ -102,6 +102,8 @@ describe.skipIf(skipWithout(capabilities.sshServer))("a backup target on an SSH 
 
   it("says why an account cannot store anything", async () => {
     await expect((await open("readonly", "/~")).write("a", LARGE)).rejects.toThrow("Permission denied");
+    writeFileSync(join(server.home("sftp"), "file"), "");
+    await expect((await open("sftp", "/~/file/a")).write("a", LARGE)).rejects.toThrow("./file is a file");
     await expect(open("neither", "/a")).rejects.toThrow(/Go away.*SFTP did not start/);
     await expect(open("expired", "/a")).rejects.toThrow("SFTP account may have expired");
   });

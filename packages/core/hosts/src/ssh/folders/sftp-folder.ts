@@ -75,7 +75,9 @@ export class SftpFolder implements RemoteFolder {
   }
 
   async #makeFolder(path: string): Promise<void> {
-    if ((await this.#stat(path)) !== undefined) return;
+    const found = await this.#stat(path);
+    if (found?.isFile() === true) throw new Error(`${path} is a file, not a folder`);
+    if (found !== undefined) return;
     const parent = posix.dirname(path);
     if (parent !== path) await this.#makeFolder(parent);
     await this.#request((done) => this.#sftp.mkdir(path, { mode: 0o700 }, done));

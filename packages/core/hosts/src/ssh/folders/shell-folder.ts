@@ -5,6 +5,8 @@ import { fileNotFound, folderError, type RemoteFolder } from "./remote-folder.ts
 
 // Each script gets the folder as `$1`, the file's name as `$2` and its size as `$3`.
 const NOT_THERE = 44;
+/** The shell's start-up files may have left the home directory. */
+const GO_HOME = "case $1 in /*) ;; *) cd || exit ;; esac";
 const MUST_EXIST = `[ -e "$1/$2" ] || exit ${NOT_THERE}`;
 /** A broken connection looks like the end of the input, hence the size check. */
 const WRITE = `set -e
@@ -48,7 +50,7 @@ export function shellFolder(connection: SshConnection, folder: string): RemoteFo
     bytes = 0,
     input: Input = [],
   ): Promise<string | undefined> => {
-    const words = ["env", "LC_ALL=C", "sh", "-c", script, "sh", folder, name, String(bytes)];
+    const words = ["env", "LC_ALL=C", "sh", "-c", `${GO_HOME}\n${script}`, "sh", folder, name, String(bytes)];
     const timeoutMs = TIMEOUT_MS + bytes / MIN_BYTES_PER_MS;
     const running = connection.run(words, { input, timeoutMs, name: `Accessing ${name}` });
     const { exitCode, stdout, stderr } = await running.catch((error: unknown) => {

@@ -29,3 +29,7 @@ export function dataText(data: MeshEvent["data"]): string {
     .map(([name, value]) => `${name}=${typeof value === "string" ? value : JSON.stringify(value)}`)
     .join(" ");
 }
+
+export function marked(text: string, simulated: boolean | undefined): string {
+  return simulated === true ? `${text} (simulated)` : text;
+}

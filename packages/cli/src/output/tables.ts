@@ -1,14 +1,3 @@
-import {
-  listApiTokens,
-  listAuditRecords,
-  listCertificates,
-  listClientCertificates,
-  listJoinTokens,
-  listPendingNodes,
-  listSessions,
-  listUsers,
-  renewCertificate,
-} from "@pi-controller/access/contract";
 import { listBackups } from "@pi-controller/backups/contract";
 import {
   downloadRelease,
@@ -24,7 +13,7 @@ import {
   removeFirewall,
   tryFirewall,
 } from "@pi-controller/firewall/contract";
-import { listClusterPins, shownHolder } from "@pi-controller/kubernetes/contract";
+import { listClusterPins } from "@pi-controller/kubernetes/contract";
 import { logFieldsText, showLog } from "@pi-controller/logs/contract";
 import {
   type Check,
@@ -35,54 +24,15 @@ import {
   testPins,
 } from "@pi-controller/machine/contract";
 import { getMeshAddress, setMeshAddress } from "@pi-controller/mesh-address/contract";
-import { getNodeMetrics, getNodeWear, listEvents, listNodes } from "@pi-controller/nodes/contract";
+import { listEvents, listNodes } from "@pi-controller/nodes/contract";
 import { listOperations } from "@pi-controller/operations/contract";
-import {
-  clearStop,
-  clearStopOfAll,
-  getReservation,
-  listReservations,
-  listStops,
-  reservePin,
-  scanI2c,
-  showPins,
-  stopAllPins,
-  stopPins,
-  transferPin,
-  writePin,
-} from "@pi-controller/pins/contract";
-import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
-import type { GpioView, Observed } from "@pi-controller/schema";
 import { listSystems, listUpgrades } from "@pi-controller/upgrades/contract";
 import type * as z from "zod";
-import { ageText, dataText } from "./cells.ts";
+import { accessTables } from "./access-tables.ts";
+import { ageText, dataText, marked } from "./cells.ts";
+import { pinTables } from "./pin-tables.ts";
 import type { Column } from "./table.ts";
-
-export interface Table {
-  readonly rows: (output: unknown) => readonly unknown[] | undefined;
-  readonly columns: readonly Column<never>[];
-  /** The ids of the nodes whose hardware is shown, so that a simulated board can be pointed out. */
-  readonly boards: (output: unknown) => readonly string[];
-  /** What people should know beside the rows. */
-  readonly note: (output: unknown) => string | null;
-  /** Other things that the output has; each kind follows as a table of its own. */
-  readonly more: readonly Pick<Table, "rows" | "columns">[];
-}
-
-const reservationColumns: readonly Column<GpioView>[] = [
-  { title: "Node", of: ({ nodeName }) => nodeName },
-  { title: "Pin", of: ({ resource }) => resource },
-  { title: "Mode", of: ({ mode }) => mode.kind },
-  {
-    title: "Value",
-    of: ({ observed, state }) => (state === "waiting" ? "waiting" : valueText(observed.value)),
-  },
-  { title: "Held by", of: (view) => shownHolder(view).who },
-  { title: "Name", of: (view) => shownHolder(view).name },
-  { title: "Ends in", of: leaseText },
-  { title: "Id", isWide: true, of: ({ id }) => id },
-  { title: "Token", isWide: true, of: ({ token }) => token },
-];
+import { type Table, table } from "./table-definition.ts";
 
 type Node = z.infer<typeof listNodes.output>["items"][number];
 
@@ -135,6 +85,8 @@ const NO_ADDRESS =
 
 /** Tables made by hand, by the names of procedures. */
 export const tables: ReadonlyMap<string, Table> = new Map([
+  ...accessTables,
+  ...pinTables,
   table(
     listNodes,
     ({ items }) => items,
@@ -194,125 +146,6 @@ export const tables: ReadonlyMap<string, Table> = new Map([
   table(testPins, ({ checks }) => checks, checkColumns, {
     note: checksNote,
   }),
-  table(listReservations, ({ items }) => items, reservationColumns, {
-    boards: ({ items }) => items.map(({ node }) => node),
-  }),
-  ...[reservePin, writePin, transferPin].map((command) =>
-    table(command, (reservation) => [reservation], reservationColumns, { boards: ({ node }) => [node] }),
-  ),
-  ...[getNodeMetrics, getNodeWear, getReservation].map(
-    (command: ProcedureDefinition<z.ZodObject, z.ZodType<{ node: string }>>) =>
-      table(command, undefined, [], { boards: ({ node }) => [node] }),
-  ),
-  table(
-    scanI2c,
-    ({ addresses, bus }) =>
-      addresses.map((address) => `i2c-${bus}:0x${address.toString(16).padStart(2, "0")}`),
-    [{ title: "Device", of: (device) => device }],
-    {
-      boards: ({ node }) => [node],
-      note: ({ addresses }) => (addresses.length === 0 ? "No device answered" : null),
-    },
-  ),
-  ...[listStops, stopPins, stopAllPins, clearStop, clearStopOfAll].map((command) =>
-    table(
-      command,
-      ({ mesh, nodes }) => [
-        ...mesh.map((stop) => ({ ...stop, where: "(all)" })),
-        ...nodes.flatMap(({ nodeName, stops }) => stops.map((stop) => ({ ...stop, where: nodeName }))),
-      ],
-      [
-        { title: "Node", of: ({ where }) => where },
-        { title: "Cause", of: ({ cause }) => cause },
-        { title: "By", of: ({ by }) => by },
-        { title: "Age", of: ({ since }) => ageText(since) },
-        { title: "Reason", of: ({ reason }) => reason },
-      ],
-    ),
-  ),
-  table(
-    showPins,
-    ({ header }) => header,
-    [
-      { title: "Place", of: ({ position }) => position },
-      { title: "Pin", of: ({ gpio, kind }) => (gpio === null ? kind : `GPIO${gpio}`) },
-      { title: "Functions", of: ({ functions }) => functions.map(({ name }) => name).join(" ") },
-      { title: "At power-up", isWide: true, of: ({ powerUpPull }) => powerUpPull },
-      {
-        title: "In use",
-        of: ({ bus, reservation, reservedFor }) => bus ?? reservedFor ?? (reservation && "reserved"),
-      },
-    ],
-    { boards: ({ node }) => [node] },
-  ),
-  table(listApiTokens, ({ items }) => items, [
-    { title: "Name", of: ({ name }) => name },
-    { title: "User", of: ({ userName }) => userName },
-    { title: "State", of: ({ state }) => state },
-    { title: "Expires", of: ({ expiresAt }) => expiresAt },
-    { title: "Id", of: ({ id }) => id },
-  ]),
-  table(listJoinTokens, ({ items }) => items, [
-    { title: "Label", of: ({ label }) => label },
-    { title: "By", of: ({ createdBy }) => createdBy },
-    { title: "State", of: ({ state }) => state },
-    { title: "Used", of: ({ used, uses }) => `${used} of ${uses}` },
-    { title: "Expires", of: ({ expiresAt }) => expiresAt },
-    { title: "Id", of: ({ id }) => id },
-  ]),
-  table(listClientCertificates, ({ items }) => items, [
-    { title: "Name", of: ({ name }) => name },
-    { title: "User", of: ({ userName }) => userName },
-    { title: "State", of: ({ state }) => state },
-    { title: "Expires", of: ({ expiresAt }) => expiresAt },
-    { title: "Fingerprint", of: ({ fingerprint }) => fingerprint },
-  ]),
-  table(listSessions, ({ items }) => items, [
-    { title: "Id", of: ({ id }) => id },
-    { title: "User", of: ({ userName }) => userName },
-    { title: "Node", of: ({ node }) => node },
-    { title: "Address", of: ({ address }) => address },
-    { title: "Last used", of: ({ lastUsedAt }) => ageText(lastUsedAt) },
-    { title: "Browser", of: ({ userAgent }) => userAgent },
-  ]),
-  ...[listCertificates, renewCertificate].map((command) =>
-    table(
-      command,
-      ({ items }) => items,
-      [
-        { title: "Kind", of: ({ kind }) => kind },
-        { title: "Node", of: ({ node }) => node },
-        { title: "Expires", of: ({ notAfter }) => notAfter },
-        { title: "Fingerprint", of: ({ fingerprint }) => fingerprint },
-      ],
-      {
-        note: ({ waiting }) =>
-          waiting.length === 0 ? null : `Waiting for an admin's password: ${waiting.join(", ")}`,
-      },
-    ),
-  ),
-  table(listUsers, ({ items }) => items, [
-    { title: "Name", of: ({ name }) => name },
-    { title: "Called", of: ({ displayName }) => displayName },
-    { title: "Roles", of: ({ roles }) => roles.join(", ") },
-    { title: "State", of: ({ disabled }) => (disabled ? "disabled" : "active") },
-    { title: "Id", isWide: true, of: ({ id }) => id },
-  ]),
-  table(listPendingNodes, ({ items }) => items, [
-    { title: "Name", of: ({ name }) => name },
-    { title: "Fingerprint", of: ({ fingerprint }) => fingerprint },
-    { title: "Found", of: ({ foundAt }) => ageText(foundAt) },
-    { title: "Id", of: ({ id }) => id },
-    { title: "Problem", of: ({ problem }) => problem },
-  ]),
-  table(listAuditRecords, ({ items }) => items.toReversed(), [
-    { title: "Time", of: ({ at }) => at },
-    { title: "Who", of: ({ actor }) => actor },
-    { title: "Action", of: ({ action }) => action },
-    { title: "Target", of: ({ target }) => target },
-    { title: "Outcome", of: ({ outcome }) => outcome },
-    { title: "Detail", isWide: true, of: ({ detail }) => detail },
-  ]),
   table(listClusters, ({ items }) => items, [
     { title: "Name", of: ({ id }) => id },
     {
@@ -474,13 +307,6 @@ export const tables: ReadonlyMap<string, Table> = new Map([
   ]),
 ]);
 
-/** Only the owner knows the exact time that is left; other nodes know when the lease ends at the earliest. */
-function leaseText({ expiresAt, remainingMs, ttlMs }: GpioView): string {
-  if (ttlMs === null) return "never";
-  const leftMs = remainingMs ?? Math.min(ttlMs, Date.parse(expiresAt ?? "") - Date.now());
-  return leftMs >= 0 ? `${Math.ceil(leftMs / 1_000)}s` : "unknown";
-}
-
 function nodeState({ kind, machines = [], membership }: Node): string {
   if (kind === "manual") return "no peer";
   return machines.length > 1 ? `${membership.state} (copied card)` : membership.state;
@@ -490,10 +316,6 @@ function copiedCardsNote({ items }: z.infer<typeof listNodes.output>): string | 
   const names = items.filter(({ machines = [] }) => machines.length > 1).map(({ name }) => name);
   if (names.length === 0) return null;
   return `Several machines run as ${names.join(", ")}, and drive no pins until you choose one: pictl nodes keep-machine --help`;
-}
-
-export function marked(text: string, simulated: boolean | undefined): string {
-  return simulated === true ? `${text} (simulated)` : text;
 }
 
 interface UpgradedNode {
@@ -512,15 +334,6 @@ function upgradeNote({ heldPackages = [], isAlive, obstacle, simulated }: Upgrad
   return notes.filter((note) => note !== null).join("; ");
 }
 
-export function valueText(observed: Observed | null): string | null {
-  if (observed === null) return "unknown";
-  const { dutyCycle, fault, frequencyHz, level, stopped } = observed;
-  if (fault !== null) return `fault: ${fault}`;
-  if (stopped) return "stopped";
-  if (dutyCycle === null) return level;
-  return `${Math.round(dutyCycle * 1_000) / 10}%${frequencyHz === null ? "" : `,${frequencyHz}Hz`}`;
-}
-
 function measured(value: number | null | undefined, unit: string): string | null {
   return typeof value === "number" ? `${Math.round(value)} ${unit}` : null;
 }
@@ -531,27 +344,4 @@ function ratio(used: number | null | undefined, total: number | null | undefined
 
 function share(fraction: number | null | undefined): string | null {
   return typeof fraction === "number" ? measured(fraction * 100, "%") : null;
-}
-
-/** @param rows undefined for an answer that is shown as YAML */
-function table<Output extends z.ZodType, Row>(
-  { name }: ProcedureDefinition<z.ZodObject, Output>,
-  rows: ((output: z.infer<Output>) => readonly Row[]) | undefined,
-  columns: readonly Column<Row>[],
-  options: {
-    readonly boards?: (output: z.infer<Output>) => readonly string[];
-    readonly note?: (output: z.infer<Output>) => string | null;
-    readonly more?: readonly (readonly [string, Table])[];
-  } = {},
-): readonly [string, Table] {
-  return [
-    name,
-    {
-      rows: (output) => rows?.(output as z.infer<Output>),
-      columns,
-      boards: (output) => options.boards?.(output as z.infer<Output>) ?? [],
-      note: (output) => options.note?.(output as z.infer<Output>) ?? null,
-      more: options.more?.map(([, each]) => each) ?? [],
-    },
-  ];
 }

@@ -52,7 +52,7 @@ export async function startWatchedPeer(cleanup: Cleanup, program?: readonly stri
 }
 
 async function reserveLamp(peer: PeerProcess): Promise<Names> {
-  const { node, principal } = (await peer.session()) as SessionStatus;
+  const { node, principal } = await peer.session();
   const terms = { node, resource: "GPIO17", mode: { kind: "output" }, ttlMs: null };
   const lamp = (await peer.send("POST", "/api/v1/gpio", terms)).body as GpioView;
   return new Map([

@@ -60,7 +60,11 @@ async function sizeOf(client: S3Client, name: string): Promise<number | undefine
 /** Reads a file that is known to exist. @throws S3Refusal */
 async function requireReadAccess(client: S3Client): Promise<void> {
   await putObject(client, PROBE, await bodyOf(Buffer.from("Pi-Controller is checking its access.\n")));
-  await client.call({ method: "GET", name: PROBE }).finally(() => remove(client, PROBE));
+  try {
+    await client.call({ method: "GET", name: PROBE });
+  } finally {
+    await remove(client, PROBE);
+  }
 }
 
 /** A server that ignores the range sends the whole file. */

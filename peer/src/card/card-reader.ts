@@ -48,6 +48,8 @@ interface ListRule {
   readonly parse: (text: string) => readonly string[] | undefined;
 }
 
+/** Omitting these selects a default, such as an open network, so a forgotten value must not count as omitted. */
+const NEED_VALUE = ["password", "hidden"];
 const YES = ["yes", "true", "on"];
 const YES_OR_NO = /^(?:yes|no|true|false|on|off)$/i;
 
@@ -151,9 +153,8 @@ function itemsOf(node: TypedNode): readonly TypedNode[] {
   return node.kind === "list" ? node.items : [node];
 }
 
-/** Whether there is no value, and nothing that may have been meant as one: `#abc` may be a password, and so may `null`. */
+/** Whether the setting counts as omitted: it has no value, and nothing that may have been meant as one, such as `#abc`. */
 function isLeftOut(node: TypedNode, key?: string): boolean {
   if (node.kind !== "scalar" || !isEmpty(node)) return false;
-  if (key === "password") return node.text === "" && !mayBeAltered(node);
-  return uncutText(node) === undefined;
+  return !NEED_VALUE.includes(key ?? "") && uncutText(node) === undefined;
 }

@@ -159,10 +159,31 @@ describe("readCardSettings", () => {
   });
 
   it("sets up an open network when the password is left out", () => {
-    for (const line of ["", "  password:", "  password:   # none"]) {
-      const reading = valuesOf(read(`wifi:\n  name: Cafe\n  country: DE\n${line}\n`));
-      expect(reading).toMatchObject({ problems: [], wifi: { name: "Cafe", password: undefined } });
-    }
+    const reading = valuesOf(read("wifi:\n  name: Cafe\n  country: DE\n"));
+    expect(reading).toMatchObject({ problems: [], wifi: { name: "Cafe", password: undefined } });
+  });
+
+  it.each(["password:", "password:   # none", "password: ''", "hidden:"])(
+    "sets up no network when %j has no value",
+    (line) => {
+      const { settings, problems } = read(`wifi:\n  name: Cafe\n  country: DE\n  ${line}\n`);
+      expect(settings.wifi).toBeUndefined();
+      expect(problems).toEqual([{ line: 4, message: expect.stringMatching(/^wifi \w+: expected/) }]);
+    },
+  );
+
+  it.each(["UK", "uk", "XX", "EN", "EU", "DD", "ZZ"])("refuses %s as a country", (code) => {
+    const { settings, problems } = read(`wifi:\n  name: Cafe\n  country: ${code}\n`);
+    expect(settings.wifi).toBeUndefined();
+    expect(problems).toEqual([{ line: 3, message: expect.stringContaining("GB for the UK") }]);
+  });
+
+  it.each(["GB", "US", "NO", "TW"])("accepts %s as a country", (code) => {
+    expect(read(`wifi:\n  name: Cafe\n  country: ${code}\n`).settings.wifi?.value.country).toBe(code);
+  });
+
+  it("composes the accents of a network's name", () => {
+    expect(read("wifi:\n  name: Cafe\u0301\n  country: FR\n").settings.wifi?.value.name).toBe("Caf\u00E9");
   });
 
   it("takes what is right beside what is wrong", () => {

@@ -6,6 +6,7 @@ import { decodeTyped, withoutQuotes } from "@pi-controller/runtime";
 import { matchKey, parseTypedYaml, type TypedNode } from "@pi-controller/runtime/yaml";
 import { type CardProblem, CardReader, type SecretSetting, type Setting } from "./card-reader.ts";
 import { secretRules } from "./card-secrets.ts";
+import { parseCountryCode } from "./country-code.ts";
 import { publicKeysIn } from "./ssh-keys.ts";
 
 export interface Wifi {
@@ -152,18 +153,20 @@ function wifiOf(node: TypedNode, reader: CardReader): Setting<Wifi> | undefined 
   const found = reader.map(node, WIFI_KEYS, "wifi: ");
   const name = reader.text(found.get("name"), {
     expected: "wifi name: expected at most 32 characters",
-    parse: (text) => (Buffer.byteLength(text) <= 32 ? text : undefined),
+    // Routers store accents composed, while text that was copied on a Mac may have them decomposed.
+    parse: (text) => (Buffer.byteLength(text.normalize()) <= 32 ? text.normalize() : undefined),
     exact: true,
   });
   const password = reader.secret(found.get("password"), {
-    expected: "wifi password: expected 8 to 63 letters, digits and signs",
+    expected:
+      "wifi password: expected 8 to 63 letters, digits and signs. For an open network, remove this line",
     parse: (text) => (WIFI_PASSWORD.test(text) ? text : undefined),
     exact: true,
     keepsTaken: true,
   });
   const country = reader.text(found.get("country"), {
-    expected: "wifi country: expected two letters, as in DE",
-    parse: (text) => (/^[a-z]{2}$/i.test(text) ? text.toUpperCase() : undefined),
+    expected: "wifi country: expected two letters (an ISO 3166 code), as in DE, or GB for the UK",
+    parse: parseCountryCode,
   });
   const hidden = reader.yesOrNo(found.get("hidden"), "wifi hidden");
   const { line } = node;

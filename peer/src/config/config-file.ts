@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { decodeTyped, errorMessage } from "@pi-controller/runtime";
 import type { TypedScalar } from "@pi-controller/runtime/yaml";
 import type { FieldProblem } from "@pi-controller/schema";
-import { optionDefinitions } from "./options.ts";
+import { flag, optionDefinitions } from "./options.ts";
 
 export interface Setting {
   readonly value: unknown;
@@ -14,6 +14,11 @@ export interface Setting {
 
 /** Read when no file is named and it exists. */
 export const DEFAULT_CONFIG_FILE = "/etc/pi-controller/config.yaml";
+
+/** The key of each switch by its negated form, which the file accepts like the flag `--no-mdns`. */
+const NEGATED_SWITCHES: ReadonlyMap<string, string> = new Map(
+  optionDefinitions.filter(({ schema }) => schema === flag).map(({ key }) => [`no-${key}`, key]),
+);
 
 /** Reads the settings in a YAML file, and appends any errors to `problems`. */
 export async function readSettings(
@@ -33,7 +38,7 @@ export async function readSettings(
   }
   // Loaded only when there is a file: most peers have none.
   const yaml = await import("@pi-controller/runtime/yaml");
-  const keys = optionDefinitions.map(({ key }) => key);
+  const keys = [...optionDefinitions.map(({ key }) => key), ...NEGATED_SWITCHES.keys()];
   const { root, problems: syntaxErrors } = yaml.parseTypedYaml(text, keys);
   for (const { line, message } of syntaxErrors) add(`line ${line}: ${message}`);
   if (root === undefined) return settings;
@@ -42,11 +47,14 @@ export async function readSettings(
     return settings;
   }
   for (const { key: name, value } of root.entries) {
-    const key = yaml.matchKey(name, keys);
+    const matched = yaml.matchKey(name, keys);
+    const negated = NEGATED_SWITCHES.get(matched ?? "");
+    const key = negated ?? matched;
     const origin = `${name} (in ${path})`;
     const scalar = value.kind === "scalar" ? value : undefined;
     if (key === undefined) problems.push({ field: origin, message: "unknown setting" });
     else if (settings.has(key)) problems.push({ field: origin, message: "is set twice" });
+    else if (negated !== undefined) settings.set(key, { value: oppositeOf(scalar?.text ?? ""), origin });
     else if (scalar !== undefined && isAltered(key, scalar)) {
       problems.push({ field: origin, message: `has special characters, ${yaml.USE_QUOTES}` });
     } else {
@@ -65,4 +73,10 @@ function isAltered(key: string, { text, comment, lostPrefix }: TypedScalar): boo
   const schema = optionDefinitions.find((definition) => definition.key === key)?.schema;
   const accepts = (whole: string): boolean => schema?.safeParse(whole).success === true;
   return (lostPrefix && accepts(`&${text}`)) || (/^ #\d/.test(comment) && accepts(text + comment));
+}
+
+/** Text that is neither yes nor no is returned as it is, for the switch's schema to refuse. */
+function oppositeOf(text: string): boolean | string {
+  const parsed = flag.safeParse(text);
+  return parsed.success ? !parsed.data : text;
 }

@@ -53,6 +53,7 @@ describe("loadConfig", () => {
   it.each([
     ["mdns: yes\nhsts: Off\nrecover: 1\n", { mdns: true, hsts: false, recover: true }],
     ["mdns: no\n", { mdns: false }],
+    ["no-mdns: true\nno-hsts: no\n", { mdns: false, hsts: true }],
     ["join: pi-a, pi-b:4101\nlisten: 127.0.0.1\n", { join: ["pi-a", "pi-b:4101"], listen: ["127.0.0.1"] }],
     ["join:\n\t- pi-a\n\t- pi-b\nport:\t81\n", { join: ["pi-a", "pi-b"], port: 81 }],
     ["\uFEFF# mine\r\nport: “81” # the page\r\n", { port: 81 }],
@@ -87,6 +88,9 @@ describe("loadConfig", () => {
     ["oidc-label: Office #2\n", "single quotes"],
     ["oidc-client-id: !abc def\n", "single quotes"],
     ["mdns: maybe\n", "must be true or false"],
+    ["no-mdns: maybe\n", "must be true or false"],
+    ["no-mdns:\n", "must be true or false"],
+    ["mdns: yes\nno-mdns: yes\n", "is set twice"],
   ])("refuses what nobody can understand, with the cause: %j", async (content, message) => {
     await expect(loadConfig({ argv: ["--config", file(content)], env: {} })).rejects.toThrow(message);
   });

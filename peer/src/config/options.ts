@@ -92,7 +92,7 @@ function number(expected: string, least: number, most: number) {
 const port = number("must be a port from 1 to 65535, or 0 for any free port", 0, 65_535);
 
 /** YAML 1.1 and people know more words for it than YAML 1.2. */
-const flag = z.union(
+export const flag = z.union(
   [z.boolean(), z.stringbool({ truthy: ["true", "yes", "on", "1"], falsy: ["false", "no", "off", "0"] })],
   "must be true or false",
 );

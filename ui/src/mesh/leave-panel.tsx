@@ -7,12 +7,12 @@ import { actOnOneself, farewellOf } from "../connection/other-peers.ts";
 import { useClient, useIdentity, useMayWithAuthority } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
-import { useNodes, usePeerName, useSession } from "../session/session-context.ts";
+import { useNodes, usePeerDisplayName, usePeerName, useSession } from "../session/session-context.ts";
 
 /** The way out of the mesh for the node that answers; nothing for somebody who may not send it there. */
 export function LeavePanel() {
   const { mesh, lost } = useSession();
-  const name = usePeerName();
+  const name = usePeerDisplayName();
   const [leaving, setLeaving] = useState(false);
   const id = mesh.value?.value.node;
   const mayLeave = useMayWithAuthority()("revoke", "nodes");

@@ -112,6 +112,25 @@ it.each(["pins write kitchen high", "pins release kitchen"])(
   },
 );
 
+it.each([
+  ["UNAVAILABLE", 503, "porch is off\n"],
+  ["DEADLINE_EXCEEDED", 504, "pictl operations list\n"],
+])("exits with 1 when a node answers %s", async (code, status, end) => {
+  const { url } = await node(status, {
+    type: "about:blank",
+    title: "x",
+    status,
+    code,
+    detail: "porch is off",
+    correlationId: "1",
+  });
+  const { notes, terminal } = testTerminal();
+  expect(
+    await run(["clusters", "delete", "home", "--yes"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } }),
+  ).toBe(1);
+  expect(notes.at(-1)).toContain(end);
+});
+
 describe("a login", () => {
   it("that is over is to be made anew where it was made", async () => {
     const problem = {

@@ -1,6 +1,8 @@
 import { clusterChangeSchema } from "@pi-controller/clusters/contract";
+import { operationViewSchema } from "@pi-controller/operations/contract";
 import { type ProcedureDefinition, pathFields } from "@pi-controller/procedures/contract";
 import { MeshError } from "@pi-controller/schema";
+import * as z from "zod";
 import { callWhole } from "./all-pages.ts";
 import { builtIn, builtInNames } from "./built-in.ts";
 import { type CommandLine, parseCommandLine, wordsOf } from "./command-line.ts";
@@ -127,8 +129,18 @@ async function runCommand(
   try {
     return await ask(procedure, { context, env, fields, format, line, terminal });
   } catch (error) {
+    if (error instanceof MeshError && error.code === "DEADLINE_EXCEEDED" && startsOperation(procedure)) {
+      const message = `${error.message}\nIt may have started. Before you try again, see: pictl operations list`;
+      throw new MeshError(error.code, message, { ...error.details, cause: error });
+    }
     throw isOfConnection(error) ? withAdvice(error, await context()) : error;
   }
+}
+
+function startsOperation({ effect, output }: Command): boolean {
+  const isOperation =
+    output === operationViewSchema || (output instanceof z.ZodObject && "operation" in output.shape);
+  return effect !== "read" && isOperation;
 }
 
 interface Invocation extends Environment {
@@ -158,7 +170,7 @@ async function ask(
   const names = new MeshNames(async () => (await connected()).client);
   const reservations = new Reservations({ connected, names, terminal });
   const ids: Names = {
-    id: (kind, text) => names.id(kind, text),
+    id: (kind, text, node) => names.id(kind, text, node),
     reservation: (text, value) => reservations.find(text, value),
   };
   const input = await readInput(fields, typed, { terminal, env, names: ids });
@@ -211,5 +223,9 @@ function tellError(error: unknown, terminal: Terminal): number {
     return exitCodes.failed;
   }
   for (const line of error.message.split("\n")) note(`${plainText(line)}\n`);
-  return exitCodeOf(error.code);
+  const code = exitCodeOf(error.code);
+  // Only an error from a node has a correlation id: that node did answer, and something behind it failed.
+  return code === exitCodes.unreachable && error.details.correlationId !== undefined
+    ? exitCodes.failed
+    : code;
 }

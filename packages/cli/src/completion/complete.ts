@@ -68,6 +68,11 @@ async function argumentsOf(
   }
   const line = parseCommandLine(before, all);
   const words = line.words.slice(2);
+  // The second argument of these belongs to the first.
+  const [owner] = words.length === 1 ? words : [];
+  if (owner !== undefined && command.name === "backups.remove-target")
+    return values.names("backup target", owner);
+  if (owner !== undefined && command.name === "clusters.remove-node") return values.clusterNodes(owner);
   for (const { type } of positional.filter(({ flag }) => line.flags[flag] === undefined)) {
     const candidates = await consume(type, words, values);
     if (candidates !== undefined) return candidates;

@@ -1,3 +1,4 @@
+import { listClusterNodes } from "@pi-controller/clusters/contract";
 import type { GpioView } from "@pi-controller/schema";
 import { allPages } from "../all-pages.ts";
 import { connectTo } from "../connection/connect.ts";
@@ -8,7 +9,7 @@ import { MeshNames } from "../names/mesh-names.ts";
 import { once } from "../once.ts";
 
 /** Bash inserts a candidate unquoted, so any other name is replaced with its id. */
-const SHELL_SAFE = /^\w[\w.+@/-]*$/;
+const SHELL_SAFE = /^[\w/][\w.+@/-]*$/;
 
 /** The values that completion offers for an argument. */
 export class ValueSource {
@@ -48,12 +49,27 @@ export class ValueSource {
     }
   }
 
-  async names(kind: CatalogName): Promise<readonly string[]> {
-    const entries = await this.#names.entries(kind);
-    return entries.map((entry) => {
+  /** @param node the name of the node whose objects are wanted */
+  async names(kind: CatalogName, node?: string): Promise<readonly string[]> {
+    const entries = await this.#names.entries(
+      kind,
+      node === undefined ? {} : { node: await this.#names.id("node", node) },
+    );
+    return entries.flatMap((entry) => {
       const label = labelOf(entry, entries);
-      return SHELL_SAFE.test(label) ? label : entry.id;
+      const alias = kind === "node" ? (entry.alias ?? "") : "";
+      const isOffered = SHELL_SAFE.test(alias) && matching(entries, alias).length === 1;
+      return [SHELL_SAFE.test(label) ? label : entry.id, ...(isOffered ? [alias] : [])];
     });
+  }
+
+  async clusterNodes(id: string): Promise<readonly string[]> {
+    const client = await this.#client();
+    const [{ items }, labels] = await Promise.all([
+      client.call(listClusterNodes, { id }),
+      this.#names.labels("node"),
+    ]);
+    return items.map(({ node }) => labels.get(node) ?? node);
   }
 
   async contexts(): Promise<readonly string[]> {

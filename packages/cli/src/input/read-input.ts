@@ -56,7 +56,7 @@ export async function readInput(
     if (field.secret === "asked") {
       if (given !== undefined || isMissing(field)) put(input, field.path, await askFor(field, helpers));
     } else if (given !== undefined) {
-      const value = await valueOf(given, field, helpers);
+      const value = await valueOf(given, field, { ...helpers, names: atNode(helpers.names, input["node"]) });
       put(input, field.path, await overFile(value, inFile[field.path[0] ?? ""], field, helpers.names));
     }
   }
@@ -81,6 +81,15 @@ async function overFile(
   const merged = { ...base, ...(typed as Fields) };
   if (base["kind"] === undefined || base["kind"] === merged["kind"]) return merged;
   throw new UsageError(`The file gives another kind of ${flag} than the command line`);
+}
+
+/** Looks up names among the objects of the node that an earlier argument has named. */
+function atNode(names: Names, node: unknown): Names {
+  if (typeof node !== "string") return names;
+  return {
+    id: (kind, text) => names.id(kind, text, node),
+    reservation: (...args) => names.reservation(...args),
+  };
 }
 
 type Texts = readonly (string | boolean)[];

@@ -9,7 +9,7 @@ import { type Field, shownFlag, type ValueType } from "./fields.ts";
 /** Port: finds the ids of the objects that people name. */
 export interface Names {
   /** @throws MeshError */
-  id(kind: CatalogName, text: string): Promise<string>;
+  id(kind: CatalogName, text: string, node?: string): Promise<string>;
   /** @param value about to be written; the pin is reserved first if the user does not hold it. @throws MeshError */
   reservation(text: string, value?: GpioValue): Promise<Reservation>;
 }

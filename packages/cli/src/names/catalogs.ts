@@ -31,6 +31,8 @@ export interface CatalogQuery {
   readonly all?: boolean;
   /** A name that is looked for. A long list may leave out the entries that cannot match. */
   readonly search?: string;
+  /** The id of the node that the command is for, where objects belong to a node. */
+  readonly node?: string | undefined;
 }
 
 /** One kind of object that commands refer to. Completion, name lookup and output all read it, so that they agree. */
@@ -141,8 +143,10 @@ export const catalogs: Readonly<Record<CatalogName, Catalog>> = {
   },
   "backup target": {
     idPattern: /^[0-9A-Z]{26}$/,
-    list: async (client) =>
-      (await client.call(listBackups, {})).targets.map(({ id, place }) => ({ id, name: place })),
+    list: async (client, { node }) =>
+      (await client.call(listBackups, {})).targets
+        .filter((target) => node === undefined || target.node === node)
+        .map(({ id, place }) => ({ id, name: place })),
   },
   backup: { list: async (client) => idsOnly((await client.call(listBackups, {})).items) },
   "cluster backup": { list: async (client) => idsOnly((await client.call(listBackups, {})).clusters) },

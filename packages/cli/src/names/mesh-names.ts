@@ -13,14 +13,17 @@ export class MeshNames {
     this.#client = client;
   }
 
-  /** @throws MeshError NOT_FOUND for an unknown name; INVALID_ARGUMENT for a name that several objects have */
-  async id(kind: CatalogName, text: string): Promise<string> {
+  /**
+   * @param node see `CatalogQuery.node`
+   * @throws MeshError NOT_FOUND for an unknown name; INVALID_ARGUMENT for a name that several objects have
+   */
+  async id(kind: CatalogName, text: string, node?: string): Promise<string> {
     const { idPattern } = catalogs[kind];
     if (idPattern === undefined) return text;
     const mayBeId = idPattern.test(text);
     // No name looks like a node's id, which saves a request.
     if (mayBeId && kind === "node") return text;
-    const found = await this.#find(kind, text).catch((error: unknown) => {
+    const found = await this.#find(kind, text, node).catch((error: unknown) => {
       // The right to act on an object does not include the right to list all of them.
       if (mayBeId && isDenied(error)) return [];
       throw error;
@@ -73,8 +76,8 @@ export class MeshNames {
     });
   }
 
-  async #find(kind: CatalogName, text: string): Promise<readonly Entry[]> {
-    const own = matching(await this.entries(kind, { search: text }), text);
+  async #find(kind: CatalogName, text: string, node?: string): Promise<readonly Entry[]> {
+    const own = matching(await this.entries(kind, { search: text, node }), text);
     // It may have been approved already, which the node then explains.
     if (own.length === 0 && kind === "pending node") return this.#find("node", text);
     if (own.length > 0 || catalogs[kind].isPerUser !== true) return own;

@@ -64,6 +64,26 @@ describe("a command fails although the mesh has answered", () => {
   });
 });
 
+it("points out the simulated nodes of an operation and of its plan", async () => {
+  const step = {
+    id: "a",
+    node: NODE,
+    nodeName: "porch",
+    title: "Prepare",
+    after: [],
+    state: "done",
+    progress: 1,
+  };
+  const steps = [{ ...step, message: null, problem: null, startedAt: null, endedAt: null }];
+  const simulated = async (ids: readonly string[]) => ids.map((id) => ({ id, name: "porch" }));
+  const names = { labels: async () => new Map<string, string>(), simulated };
+  for (const each of [ended("done"), { ...operation, state: "planned" }]) {
+    const output = { ...plan, canStart: true, operation: { ...each, steps } };
+    const { stderr } = await reported("clusters create", output, undefined, { names });
+    expect(stderr).toContain("Simulated, not real hardware: porch");
+  }
+});
+
 describe("background work", () => {
   it("of a backup includes its trial restore, unless --no-wait is given", async () => {
     const started = { id: "1", trial: { state: "running" } };

@@ -33,16 +33,20 @@ export async function report(command: Command, output: unknown, reporting: Repor
   if (!waits) return print(output);
   const work = backgroundWork.get(command.name);
   if (work !== undefined) return awaitWork(work, { client, output, terminal }, print);
-  const operation = startedOperation(output);
+  const operation = operationIn(output);
   // `operations get` follows a running operation for people, and gives programs its current state.
   const onlyShows = command.effect === "read" && (format !== undefined || operation?.endedAt !== null);
-  if (operation === undefined || onlyShows) return print(output);
+  if (operation === undefined || operation.state === "planned" || onlyShows) return print(output);
   if (skippedQuestion && format === undefined) terminal.note(await volumesOf(output));
   return followOperation(client, operation, {
     terminal,
     goal: command.name === cancelOperation.name ? "cancelled" : "done",
     async onEnd(ended) {
-      if (format === undefined) return;
+      if (format === undefined) {
+        for (const line of await simulatedNotes(nodesOf(ended), reporting.names))
+          terminal.note(`${plainText(line)}\n`);
+        return;
+      }
       await print("operation" in (output as object) ? { ...(output as object), operation: ended } : ended);
     },
   });
@@ -64,11 +68,17 @@ async function printResult(command: Command, output: unknown, reporting: Reporti
 async function notesOf({ name }: Command, output: unknown, { names }: Reporting): Promise<readonly string[]> {
   const table = tables.get(name);
   const note = table?.note(output);
-  const boards = (await names.simulated(table?.boards(output) ?? [])).map((node) => node.name);
-  return [
-    ...(note ? [note] : []),
-    ...(boards.length === 0 ? [] : [`Simulated, not real hardware: ${boards.join(", ")}`]),
-  ];
+  const boards = [...(table?.boards(output) ?? []), ...nodesOf(operationIn(output))];
+  return [...(note ? [note] : []), ...(await simulatedNotes(boards, names))];
+}
+
+async function simulatedNotes(ids: readonly string[], names: Reporting["names"]): Promise<readonly string[]> {
+  const nodes = (await names.simulated(ids)).map(({ name }) => name);
+  return nodes.length === 0 ? [] : [`Simulated, not real hardware: ${nodes.join(", ")}`];
+}
+
+function nodesOf(operation: OperationView | undefined): readonly string[] {
+  return operation?.steps.flatMap(({ node }) => node ?? []) ?? [];
 }
 
 /** Lists the volumes that a change of a cluster affects; empty for any other answer. */
@@ -83,11 +93,10 @@ function emptyText({ effect, name }: Command, { waits }: Reporting): string {
   return verbOf(name) === "list" ? `There are no ${nounOf(name)}` : "There is nothing";
 }
 
-/** The operation in an answer, unless it is only a plan. It may have ended already. */
-function startedOperation(output: unknown): OperationView | undefined {
+/** The operation in an answer. It may be only a plan, or have ended already. */
+function operationIn(output: unknown): OperationView | undefined {
   if (typeof output !== "object" || output === null) return undefined;
   // A cluster carries its latest operation, which this command has not started.
   if ("operation" in output && "id" in output) return undefined;
-  const operation = operationViewSchema.safeParse("operation" in output ? output.operation : output).data;
-  return operation?.state === "planned" ? undefined : operation;
+  return operationViewSchema.safeParse("operation" in output ? output.operation : output).data;
 }

@@ -55,7 +55,9 @@ export async function outputText(
     .filter((part) => part.rows.length > 0)
     .map(async (part) => {
       const all = (part.columns ?? ownColumns(part.rows)) as readonly Column<unknown>[];
-      const shown = all.filter(({ isWide }) => format === "wide" || isWide === undefined);
+      const shown = all
+        .filter(({ isWide }) => format === "wide" || isWide === undefined)
+        .filter(({ isOptional, of }) => isOptional === undefined || part.rows.some((row) => of(row)));
       return tableText(
         part.rows,
         await namedColumns(shown, part.rows, names),

@@ -4,6 +4,8 @@ export interface Column<Row> {
   readonly title: string;
   /** Shown with `-o wide` alone. */
   readonly isWide?: true;
+  /** Shown only if a row has a value in it. */
+  readonly isOptional?: true;
   readonly of: (row: Row) => string | number | null | undefined;
 }
 

@@ -92,6 +92,7 @@ export const tables: ReadonlyMap<string, Table> = new Map([
     ({ items }) => items,
     [
       { title: "Name", of: ({ name }) => name },
+      { title: "Display name", isOptional: true, of: ({ displayName }) => displayName },
       { title: "State", of: nodeState },
       { title: "Model", of: ({ board }) => board && marked(board.family, board.simulated) },
       { title: "Temperature", of: ({ metrics }) => measured(metrics.value?.temperatureCelsius, "°C") },
@@ -194,7 +195,7 @@ export const tables: ReadonlyMap<string, Table> = new Map([
       { title: "Problem", of: ({ trial }) => trial.problem },
     ],
     {
-      note: ({ problem }) => problem,
+      note: backupsNote,
       more: [
         table(listBackups, ({ clusters }) => clusters, [
           { title: "Id", of: ({ id }) => id },
@@ -207,7 +208,10 @@ export const tables: ReadonlyMap<string, Table> = new Map([
         table(listBackups, ({ targets }) => targets, [
           { title: "Target", of: ({ place }) => place },
           { title: "Node", of: ({ nodeName }) => nodeName },
-          { title: "Copies", of: ({ copies }) => copies },
+          {
+            title: "Copies",
+            of: ({ copies, problem }) => (problem === null ? copies : `${copies} when last seen`),
+          },
           { title: "Id", isWide: true, of: ({ id }) => id },
           { title: "Problem", of: ({ problem }) => problem },
         ]),
@@ -297,15 +301,26 @@ export const tables: ReadonlyMap<string, Table> = new Map([
       { note: ({ address }) => (address === null ? NO_ADDRESS : null) },
     ),
   ),
-  table(listOperations, ({ items }) => items, [
-    { title: "Id", of: ({ id }) => id },
-    { title: "State", of: ({ state }) => state },
-    { title: "Progress", of: ({ progress }) => `${Math.floor(progress * 100)} %` },
-    { title: "By", of: ({ by }) => by },
-    { title: "Age", of: ({ createdAt }) => ageText(createdAt) },
-    { title: "What", of: ({ title }) => title },
-  ]),
+  table(
+    listOperations,
+    ({ items }) => items,
+    [
+      { title: "Id", of: ({ id }) => id },
+      { title: "State", of: ({ state }) => state },
+      { title: "Progress", of: ({ progress }) => `${Math.floor(progress * 100)} %` },
+      { title: "By", of: ({ by }) => by },
+      { title: "Age", of: ({ createdAt }) => ageText(createdAt) },
+      { title: "What", of: ({ title }) => title },
+    ],
+    { boards: ({ items }) => items.flatMap(({ steps }) => steps.flatMap(({ node }) => node ?? [])) },
+  ),
 ]);
+
+function backupsNote({ problem, targets }: z.infer<typeof listBackups.output>): string | null {
+  const failing = targets.filter((target) => target.problem !== null).length;
+  const notes = [problem, failing > 1 ? `(${failing} targets have a problem: see above)` : null];
+  return notes.filter((note) => note !== null).join(" ") || null;
+}
 
 function nodeState({ kind, machines = [], membership }: Node): string {
   if (kind === "manual") return "no peer";

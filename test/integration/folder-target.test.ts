@@ -83,6 +83,16 @@ describe.skipIf(skipWithout(capabilities.mounts))("a drive that is not mounted",
     expect(testAfter(script, `${drive}/backups`)).toContain(`nothing is mounted at ${drive}`);
   });
 
+  it("is noticed inside another drive, if the node knows it from another target", async () => {
+    const outer = cleanup.temporaryDirectory();
+    run("mount", "-t", "tmpfs", "stick", outer);
+    const drive = join(outer, "usb");
+    const opening = openTarget({ kind: "folder", place: `${drive}/new` }, { mountPoints: [drive] });
+    await expect(opening.finally(() => run("umount", outer))).rejects.toThrow(
+      `nothing is mounted at ${drive}`,
+    );
+  });
+
   it("is noticed between two files, and nothing is written in its place", async () => {
     const place = cleanup.temporaryDirectory();
     run("mount", "-t", "tmpfs", "stick", place);

@@ -42,6 +42,25 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
     [servers.rclone, servers.MinIO] = await Promise.all([startRclone(cleanup), startMinio(cleanup)]);
   });
 
+  it("is added only once, but takes new login settings", async () => {
+    const [peer] = (await startMesh(cleanup, 1, { meshName: "garden" })) as [PeerProcess];
+    const path = `/api/v1/nodes/${await nodeOf(peer)}/backup-targets`;
+    const place = bucketAt(servers.rclone.host);
+    const add = async (changes: Partial<TargetSettings>) => {
+      const answer = await fetch(`${peer.url}${path}`, {
+        method: "POST",
+        headers: { ...bearer(peer.access), "content-type": "application/json" },
+        body: JSON.stringify({ kind: "s3", place, ...S3_KEYS, ...changes }),
+      });
+      return answer.json();
+    };
+    const added = await add({});
+    expect(added).toMatchObject({ target: { place, problem: null } });
+    expect(await add({ place: `${place}/` })).toMatchObject({ code: "ALREADY_EXISTS" });
+    expect(await add({ region: "eu-west-1" })).toEqual(added);
+    expect(await add({ region: "eu-west-1" })).toMatchObject({ code: "ALREADY_EXISTS" });
+  });
+
   describe.each(["rclone", "MinIO"] as const)("on %s", (name) => {
     const bucket = () => bucketAt(servers[name].host);
 

@@ -125,3 +125,19 @@ describe("what is in a cluster", () => {
     expect(found.map((each) => each.backup)).toEqual(["999", "976", "988", null]);
   });
 });
+
+it("names every failing target", () => {
+  const targets = [
+    { nodeName: "pi-a", place: "/mnt/one", problem: "The drive is full" },
+    { nodeName: "pi-a", place: "/mnt/two", problem: null },
+    { nodeName: "pi-b", place: "nas/backups", problem: "The node is offline" },
+  ];
+  const problemWith = (count: number) =>
+    problemOf(
+      [backup(1)],
+      { everyHours: 24 },
+      { hasKit: true, nowMs: NOW_MS, targets: targets.slice(0, count) },
+    );
+  expect(problemWith(2)).toBe("pi-a cannot copy backups to /mnt/one: The drive is full");
+  expect(problemWith(3)).toBe("2 backup targets get no copies: /mnt/one (pi-a), nas/backups (pi-b)");
+});

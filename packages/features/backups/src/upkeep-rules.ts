@@ -176,7 +176,17 @@ export function problemOf(
   if (lacking !== undefined) {
     return `What is in cluster ${lacking.cluster} could not be backed up: ${lacking.trial.problem}`;
   }
-  const broken = targets.find(({ problem }) => problem !== null);
-  if (broken === undefined) return null;
-  return `${broken.nodeName} cannot copy backups to ${broken.place}: ${broken.problem}`;
+  return problemOfTargets(targets);
+}
+
+function problemOfTargets(
+  targets: readonly Pick<TargetView, "nodeName" | "place" | "problem">[],
+): string | null {
+  const failing = targets.filter(({ problem }) => problem !== null);
+  const [first] = failing;
+  if (first === undefined) return null;
+  if (failing.length === 1)
+    return `${first.nodeName} cannot copy backups to ${first.place}: ${first.problem}`;
+  const names = failing.map(({ nodeName, place }) => `${place} (${nodeName})`);
+  return `${failing.length} backup targets get no copies: ${names.join(", ")}`;
 }

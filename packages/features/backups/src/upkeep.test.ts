@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Documents, levelStore } from "@pi-controller/document";
@@ -27,6 +27,7 @@ const SOON = { timeout: 10_000 };
 let folder: string;
 let mesh: FilesMesh;
 let members: string[];
+let offline: string[];
 /** Whether the token is revoked that ada signs with. */
 let isAdaGone: boolean;
 let nodes: Started[];
@@ -35,6 +36,7 @@ beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), "pi-controller-upkeep-"));
   mesh = new FilesMesh();
   members = [];
+  offline = [];
   nodes = [];
   isAdaGone = false;
   for (const node of await mesh.startMany(3)) nodes.push(await startNode(node));
@@ -66,14 +68,15 @@ async function startNode({ gossip, id: self, network, store: files }: FilesNode)
       self,
       nameOf: (node: string) => node,
       all: () => members,
-      isAlive: (node: string) => members.includes(node),
+      isAlive: (node: string) => members.includes(node) && !offline.includes(node),
       memoryBytesOf: () => undefined,
     },
     now,
   };
   const vault = { seal: (text: string) => text, open: (sealed: string) => sealed };
   const secrets = new TargetSecrets({ vault }, { path: join(folder, `${self}-targets`) });
-  const targets = new Targets({ ...parts, secrets, newId: () => idOf(0) });
+  let nextId = 900;
+  const targets = new Targets({ ...parts, secrets, newId: () => idOf(nextId++) });
   const accepted = new Set<string>();
   const isOfAda = (signature: string, digest: string) => signature === `ada signs ${digest}`;
   const deleted = new DeletedBackups({
@@ -98,7 +101,7 @@ async function startNode({ gossip, id: self, network, store: files }: FilesNode)
       maker: { make: () => Promise.reject(new Error("None is due")) },
       schedule: { current: () => ({ everyHours: null, keep: KEEP }) },
     });
-  return { self, deleted, directory, documents, files, targets, startUpkeep, upkeep: startUpkeep() };
+  return { self, deleted, directory, documents, files, secrets, targets, startUpkeep, upkeep: startUpkeep() };
 }
 
 const idOf = (number: number) => `01JAAAAAAAAAAAAAAAAAAAA${String(number).padStart(3, "0")}`;
@@ -268,4 +271,73 @@ it("drops old backups, and neither other files nor the last good one, whatever a
   await expect.poll(() => honest?.directory.all().some(({ id }) => id === idOf(6)), SOON).toBe(false);
   await honest?.upkeep.check();
   expect([old, good, release].map((file) => file && has(file))).toEqual([false, true, true]);
+});
+
+it("removes a target only on its own node, and names that node elsewhere", async () => {
+  const [owner, other] = nodes as [Started, Started];
+  await owner.targets.add({ kind: "folder", place: join(folder, "usb") });
+  await expect.poll(() => other.targets.all(), SOON).toHaveLength(1);
+  await expect(other.targets.remove(idOf(900))).rejects.toMatchObject({
+    code: "NOT_FOUND",
+    message: expect.stringContaining(`belongs to ${owner.self}`),
+  });
+  await owner.targets.remove(idOf(900));
+  await expect(owner.targets.remove(idOf(900))).rejects.toMatchObject({ code: "NOT_FOUND" });
+});
+
+it("says that the targets of an offline node get no copies", async () => {
+  const [owner, other] = nodes as [Started, Started];
+  await owner.targets.add({ kind: "folder", place: join(folder, "usb") });
+  await expect.poll(() => other.targets.all(), SOON).toMatchObject([{ problem: null }]);
+  offline = [owner.self];
+  expect(other.targets.all()).toMatchObject([{ problem: expect.stringContaining("offline") }]);
+});
+
+it("adds a folder only once, however it is spelled", async () => {
+  const [{ targets }] = nodes as [Started];
+  const usb = join(folder, "usb");
+  const add = (place: string) => targets.add({ kind: "folder", place });
+  await Promise.allSettled([add(usb), add(usb)]);
+  symlinkSync(usb, join(folder, "link"));
+  for (const place of [`${usb}/`, join(folder, "link")]) {
+    await expect(add(place)).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
+  }
+  expect(targets.all()).toHaveLength(1);
+});
+
+it("keeps a target and its copies when it is added again after its settings were lost", async () => {
+  const [{ secrets, targets, upkeep }] = nodes as [Started];
+  const settings = { kind: "folder", place: join(folder, "usb") } as const;
+  const added = await targets.add(settings);
+  await make(0, 1);
+  await upkeep.check();
+  await secrets.set(idOf(900), undefined);
+  await upkeep.check();
+  expect(await targets.add(settings)).toEqual(added);
+  expect(targets.all()).toMatchObject([{ copies: 1, problem: null }]);
+});
+
+it("requires a drive that one target is on for every folder below it", async () => {
+  const [{ documents, targets, upkeep }] = nodes as [Started];
+  const drive = join(folder, "drive");
+  await targets.add({ kind: "folder", place: drive });
+  const record = {
+    id: idOf(1),
+    kind: "folder",
+    place: join(drive, "one"),
+    copiedAt: null,
+    problem: null,
+  } as const;
+  await documents.own
+    .collection(targetsCollection)
+    .put(record.id, { ...record, copies: [], mountPoint: drive });
+  const notMounted = `nothing is mounted at ${drive}`;
+  for (const name of ["one", "two"]) {
+    await expect(targets.add({ kind: "folder", place: join(drive, name) })).rejects.toThrow(notMounted);
+  }
+  await make(0, 1);
+  await upkeep.check();
+  expect(targets.all().find(({ place }) => place === drive)?.problem).toContain(notMounted);
+  expect(readdirSync(drive)).toEqual([]);
+  await targets.add({ kind: "folder", place: `${drive}-2` });
 });

@@ -12,7 +12,7 @@ export const targetViewSchema = z.object({
   /** The number of mesh backups that the target held when it was last checked. */
   copies: z.int().nonnegative(),
   copiedAt: timestampSchema.nullable(),
-  /** Why the last attempt failed, for people. */
+  /** Why the target gets no copies: the last attempt failed, or its node is offline. */
   problem: z.string().nullable(),
 });
 export type TargetView = z.infer<typeof targetViewSchema>;

@@ -1,5 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import type { TargetAddition } from "../contract/target.ts";
+import type { KnownDrives } from "./folder/drive.ts";
 
 /** A target's address and credentials. One node stores them, encrypted. */
 export type TargetSettings = Omit<TargetAddition, "node">;
@@ -37,13 +38,13 @@ export interface CopyTarget {
 }
 
 /**
- * @param mountPoint the target's `mountPoint` when it was last used; a drive has to be mounted there
+ * @param drives a folder on one of these drives opens only while that drive is mounted
  * @throws MeshError INVALID_ARGUMENT naming the field; UNAVAILABLE, PERMISSION_DENIED
  */
-export async function openTarget(settings: TargetSettings, mountPoint?: string): Promise<CopyTarget> {
+export async function openTarget(settings: TargetSettings, drives?: KnownDrives): Promise<CopyTarget> {
   switch (settings.kind) {
     case "folder":
-      return (await import("./folder/folder-target.ts")).folderTarget(settings.place, mountPoint);
+      return (await import("./folder/folder-target.ts")).folderTarget(settings.place, drives);
     case "s3":
       return (await import("./s3/s3-target.ts")).s3Target(settings);
     case "ssh":

@@ -10,10 +10,12 @@ import { SealedMap, type Vault } from "../sealed-map.ts";
 import type { CopiedBackups } from "./copy-plan.ts";
 import { openTarget, type TargetSettings } from "./copy-target.ts";
 import { sshPlace, sshSettingsToStore } from "./ssh-target.ts";
+import { hasSameLogin, locationOf } from "./target-identity.ts";
 import { TargetSync, type TargetSyncComponents } from "./target-sync.ts";
 import { testTarget } from "./verify.ts";
 
 const FORGOTTEN = "this node has lost the target's credentials: remove the target, and add it again";
+const OFFLINE = "The node is offline, and makes no copies until it is back";
 /** How often a server is asked whether it still has its copies. Folders cost nothing, and are checked on every pass. */
 const CHECK_SERVER_EVERY_MS = 3_600_000;
 /** The same interval, while somebody is looking at the list of targets. */
@@ -23,7 +25,7 @@ const MAX_PROBLEM_CHARACTERS = 500;
 export interface TargetsComponents extends TargetSyncComponents {
   readonly own: WritableDocument;
   readonly documentOf: (node: NodeId) => ReadonlyDocument;
-  readonly nodes: Pick<BackupNodes, "all" | "nameOf">;
+  readonly nodes: Pick<BackupNodes, "all" | "isAlive" | "nameOf">;
   readonly secrets: TargetSecrets;
   readonly newId: () => string;
   readonly logger: Logger;
@@ -33,6 +35,8 @@ export interface TargetsComponents extends TargetSyncComponents {
 export class Targets {
   readonly #components: TargetsComponents;
   readonly #queue = new SerialQueue();
+  /** Keeps simultaneous requests from adding one target twice, without waiting for a running copy. */
+  readonly #additions = new SerialQueue();
   /** When each target was last checked, by id. */
   readonly #checkedMs = new Map<string, number>();
   #isWatched = false;
@@ -49,7 +53,8 @@ export class Targets {
         .collection(targetsCollection)
         .all()
         .map(({ copiedAt, copies, id, kind, place, problem }) => ({
-          ...{ id, kind, place, copiedAt, problem },
+          ...{ id, kind, place, copiedAt },
+          problem: nodes.isAlive(node) ? problem : OFFLINE,
           node,
           nodeName: nodes.nameOf(node),
           copies: copies.length,
@@ -63,30 +68,80 @@ export class Targets {
   }
 
   /**
-   * Tests a target, and adds it if it passes.
+   * Tests a target, and adds it if it passes. If this node already has it with other credentials, they are replaced.
    *
    * @returns its id; or, for an SSH server without `hostKey`, only the host key for the user to verify
-   * @throws MeshError INVALID_ARGUMENT naming the field, and as `testTarget`
+   * @throws MeshError INVALID_ARGUMENT naming the field; ALREADY_EXISTS; and as `testTarget`
    */
   async add(settings: TargetSettings): Promise<{ readonly hostKey: string } | { readonly id: string }> {
     if (settings.kind === "ssh" && settings.hostKey === undefined) {
       return { hostKey: await fetchHostKey(sshPlace(settings)) };
     }
-    const { newId, own, secrets } = this.#components;
-    const id = newId();
-    const target = await openTarget(settings);
+    const id = this.#components.newId();
+    const target = await openTarget(settings, { mountPoints: this.#mountPoints() });
     await testTarget(target, `pi-controller-test-${id}`).finally(() => target.close());
-    await secrets.set(id, await sshSettingsToStore(settings));
-    const { kind, place } = settings;
-    const drive = target.mountPoint === undefined ? {} : { mountPoint: target.mountPoint };
-    const empty = { copies: [], clusterCopies: [], copiedAt: null, problem: null };
-    await own.collection(targetsCollection).put(id, { id, kind, place, ...drive, ...empty });
-    return { id };
+    const stored = await sshSettingsToStore(settings);
+    return this.#additions.run(async () => {
+      const existing = await this.#findAt(stored);
+      if (existing === undefined) await this.#create(id, stored, target.mountPoint);
+      else await this.#queue.run(() => this.#replaceLogin(existing.id, stored));
+      return { id: existing?.id ?? id };
+    });
   }
 
-  /** Forgets a target and its credentials. The copies stay. */
+  async #create(id: string, settings: TargetSettings, mountPoint: string | undefined): Promise<void> {
+    const { own, secrets } = this.#components;
+    await secrets.set(id, settings);
+    const { kind, place } = settings;
+    const drive = mountPoint === undefined ? {} : { mountPoint };
+    const empty = { copies: [], clusterCopies: [], copiedAt: null, problem: null };
+    await own.collection(targetsCollection).put(id, { id, kind, place, ...drive, ...empty });
+  }
+
+  /** Keeps the record, so that the existing copies still count and expire. */
+  async #replaceLogin(id: string, settings: TargetSettings): Promise<void> {
+    const { own, secrets } = this.#components;
+    const record = this.#get(id);
+    const current = secrets.get(id);
+    if (current !== undefined && hasSameLogin(current, settings)) {
+      throw new MeshError("ALREADY_EXISTS", `This node already has the backup target ${record.place}`);
+    }
+    await secrets.set(id, settings);
+    await own.collection(targetsCollection).put(id, { ...record, place: settings.place, problem: null });
+    this.#checkedMs.delete(id);
+  }
+
+  /** This node's target at the same location, however it was spelled. */
+  async #findAt(settings: TargetSettings): Promise<TargetRecord | undefined> {
+    const { own, secrets } = this.#components;
+    const location = await locationOf(settings);
+    for (const record of own.collection(targetsCollection).all()) {
+      if (record.kind !== settings.kind) continue;
+      const other = secrets.get(record.id) ?? { ...settings, place: record.place };
+      // An earlier release may have stored an address that is no longer valid.
+      if ((await locationOf(other).catch(() => undefined)) === location) return record;
+    }
+    return undefined;
+  }
+
+  /** @throws MeshError NOT_FOUND, naming the node that has the target if another one does */
+  #get(id: string): TargetRecord {
+    const record = this.#components.own.collection(targetsCollection).get(id);
+    if (record !== undefined) return record;
+    const owner = this.all().find((target) => target.id === id)?.nodeName;
+    const hint = owner === undefined ? "" : ` on this node: it belongs to ${owner}`;
+    throw new MeshError("NOT_FOUND", `Backup target ${id} not found${hint}`);
+  }
+
+  #mountPoints(): readonly string[] {
+    const records = this.#components.own.collection(targetsCollection).all();
+    return records.flatMap(({ mountPoint }) => mountPoint ?? []);
+  }
+
+  /** Forgets a target and its credentials. The copies stay. @throws MeshError NOT_FOUND */
   async remove(id: string): Promise<void> {
     const { own, secrets } = this.#components;
+    this.#get(id);
     await this.#queue.run(async () => {
       await own.collection(targetsCollection).delete(id);
       await secrets.set(id, undefined);
@@ -99,11 +154,12 @@ export class Targets {
     const checkEveryMs = this.#isWatched ? CHECK_WATCHED_SERVER_EVERY_MS : CHECK_SERVER_EVERY_MS;
     this.#isWatched = false;
     await this.#tellForgotten();
-    for (const [id, settings] of this.#components.secrets.all()) {
+    for (const [id] of this.#components.secrets.all()) {
       await this.#queue.run(async () => {
         const record = this.#components.own.collection(targetsCollection).get(id);
+        const settings = this.#components.secrets.get(id);
         // It may have been removed meanwhile.
-        if (record === undefined || signal.aborted) return;
+        if (record === undefined || settings === undefined || signal.aborted) return;
         const sync = new TargetSync(this.#components, record, wanted);
         if (!sync.hasWork() && !this.#isCheckDue(record, checkEveryMs)) return;
         await this.#update(sync, settings, signal);
@@ -135,7 +191,8 @@ export class Targets {
     let problem: string | null = null;
     this.#checkedMs.set(id, now());
     try {
-      const target = await abortable(openTarget(settings, before.mountPoint), signal);
+      const drives = { lastMountPoint: before.mountPoint, mountPoints: this.#mountPoints() };
+      const target = await abortable(openTarget(settings, drives), signal);
       await abortable(sync.run(target, signal), signal).finally(() => target.close());
     } catch (error) {
       if (signal.aborted) return;

@@ -8,21 +8,31 @@ import { configuredMountPoints, isWithin, type Mount, mountOf } from "./mounts.t
 /** Directories that hold only mount points. The systemd unit lets the peer write below them. */
 export const DRIVE_DIRECTORIES = ["/mnt", "/media"];
 
+/** What the node remembers about drives. */
+export interface KnownDrives {
+  /** Where this folder's drive was mounted when the folder was last used. */
+  readonly lastMountPoint?: string | undefined;
+  /** The mount points of the drives that hold any of the node's targets. */
+  readonly mountPoints?: readonly string[];
+}
+
 /**
  * Finds the drive that holds a folder, which need not exist yet. An unmounted drive leaves an ordinary directory
  * behind, so a drive is required wherever one was seen before, is listed in `/etc/fstab`, or is customary.
  *
- * @param lastMountPoint the result of an earlier call
  * @returns the drive's mount point; undefined for a folder on the system disk
  * @throws MeshError UNAVAILABLE if the drive is not mounted; errors of the file system
  */
-export async function requireDrive(folder: string, lastMountPoint?: string): Promise<string | undefined> {
+export async function requireDrive(
+  folder: string,
+  { lastMountPoint, mountPoints = [] }: KnownDrives,
+): Promise<string | undefined> {
   if (lastMountPoint !== undefined && !(await isMountPoint(lastMountPoint)))
     throw notMounted(`at ${lastMountPoint}`);
   const path = await resolveLinks(folder);
   const mountPoint = await mountPointOf(path);
-  const missing = configuredMountPoints(await readTable("/etc/fstab")).find(
-    (configured) => isWithin(path, configured) && !isWithin(mountPoint, configured),
+  const missing = [...mountPoints, ...configuredMountPoints(await readTable("/etc/fstab"))].find(
+    (expected) => isWithin(path, expected) && !isWithin(mountPoint, expected),
   );
   if (missing !== undefined) throw notMounted(`at ${missing}`);
   if (DRIVE_DIRECTORIES.some((directory) => isWithin(path, directory) && !isWithin(mountPoint, directory))) {
@@ -47,7 +57,7 @@ export function notMounted(where: string): MeshError {
 }
 
 /** Like `realpath`, but keeps the end of the path that does not exist or cannot be entered. */
-async function resolveLinks(path: string): Promise<string> {
+export async function resolveLinks(path: string): Promise<string> {
   return realpath(path).catch(async () => join(await resolveLinks(dirname(path)), basename(path)));
 }
 

@@ -46,7 +46,7 @@ it("refuses a file as a folder", async () => {
 });
 
 it("writes nothing where the drive was mounted before, but is not now", async () => {
-  await expect(folderTarget(join(directory, "backups"), directory)).rejects.toThrow(
+  await expect(folderTarget(join(directory, "backups"), { lastMountPoint: directory })).rejects.toThrow(
     `nothing is mounted at ${directory}`,
   );
   expect(existsSync(join(directory, "backups"))).toBe(false);

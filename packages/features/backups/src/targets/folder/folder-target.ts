@@ -6,7 +6,7 @@ import { pipeline } from "node:stream/promises";
 import { errorCode, ifThere } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type CopyTarget, wrongField } from "../copy-target.ts";
-import { findMount, requireDrive } from "./drive.ts";
+import { findMount, type KnownDrives, requireDrive } from "./drive.ts";
 import { folderError } from "./folder-errors.ts";
 
 const OWNER_ONLY = 0o600;
@@ -16,10 +16,9 @@ type Content = Uint8Array | AsyncIterable<Uint8Array>;
 /**
  * A folder on this machine, usually on a USB drive or a network share.
  *
- * @param lastMountPoint where its drive was mounted when the folder was last used
  * @throws MeshError INVALID_ARGUMENT naming `place`; UNAVAILABLE if the drive is not mounted
  */
-export async function folderTarget(folder: string, lastMountPoint?: string): Promise<CopyTarget> {
+export async function folderTarget(folder: string, drives: KnownDrives = {}): Promise<CopyTarget> {
   if (!isAbsolute(folder)) throw wrongField("place", "must be an absolute path, such as /mnt/usb/backups");
   const closed = new AbortController();
   const { signal } = closed;
@@ -30,13 +29,13 @@ export async function folderTarget(folder: string, lastMountPoint?: string): Pro
       throw error instanceof MeshError ? error : folderError(error, folder, await findMount(folder));
     }
   };
-  const mountPoint = await explained(() => requireDrive(folder, lastMountPoint));
+  const mountPoint = await explained(() => requireDrive(folder, drives));
   // Not `join`, which would resolve `..` without regard to symbolic links.
   const pathOf = (name: string) => `${folder}/${name}`;
   const store = (name: string, bytes: number, content: () => Content) =>
     explained(async () => {
       // The drive may have been unmounted since the previous file.
-      await requireDrive(folder, mountPoint);
+      await requireDrive(folder, { ...drives, lastMountPoint: mountPoint });
       await makeFolder(folder, { withParents: mountPoint !== undefined });
       await requireSpace(folder, bytes);
       await writeAtomically(pathOf(name), { temporary: pathOf(`.${name}.new`), content, signal });

@@ -1,0 +1,32 @@
+import { posix } from "node:path";
+import type { TargetSettings } from "./copy-target.ts";
+import { resolveLinks } from "./folder/drive.ts";
+import { parseS3Address } from "./s3/s3-address.ts";
+import { sshPlace } from "./ssh-target.ts";
+
+const LOGIN_FIELDS = ["userName", "targetPassword", "privateKey", "region", "hostKey"] as const;
+
+/**
+ * @returns a key that is equal for all spellings of one location
+ * @throws MeshError INVALID_ARGUMENT for a malformed address
+ */
+export async function locationOf(settings: TargetSettings): Promise<string> {
+  switch (settings.kind) {
+    case "folder":
+      return resolveLinks(settings.place);
+    case "s3": {
+      const { bucket, folders, server } = parseS3Address(settings.place);
+      return [server.origin, bucket, ...folders].join("/");
+    }
+    case "ssh": {
+      // The user counts, because each account may have its own home or root directory.
+      const { address, folder, port, userName } = sshPlace(settings);
+      return `${userName}@${address.toLowerCase()}:${port}:${posix.normalize(`${folder}/`)}`;
+    }
+  }
+}
+
+/** Whether two settings for one location log in the same way. A folder has no login. */
+export function hasSameLogin(one: TargetSettings, other: TargetSettings): boolean {
+  return one.kind === "folder" || LOGIN_FIELDS.every((field) => one[field] === other[field]);
+}

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { BackupList } from "@pi-controller/backups/contract";
 import { afterEach, describe, expect, it } from "vitest";
 import { bearer, setupCodeIn } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -35,6 +36,25 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await dialog.getByRole("button", { name: "Add", exact: true }).click();
     await dialog.waitFor({ state: "hidden", timeout: 60_000 });
     expect(existsSync(folder)).toBe(true);
+
+    // The same page, with a long error and a backup of a cluster.
+    const list = (await peer.request("/api/v1/backups")).body as BackupList;
+    const targets = list.targets.map((target) => ({ ...target, problem: "The server refused. ".repeat(24) }));
+    const at = new Date().toISOString();
+    const clusters = list.targets.map(({ id, node, nodeName }) => ({
+      ...{ id, backup: id, cluster: "lab", node, nodeName, madeAt: at, objects: 1, isOfPresentKit: true },
+      file: { sha256: "0".repeat(64), bytes: 1 },
+      trial: { state: "passed", at, problem: null },
+      holders: [],
+    }));
+    await page.route("**/api/v1/backups", (route) => route.fulfill({ json: { ...list, clusters, targets } }));
+    await page.reload();
+    await page.getByRole("rowheader", { name: "lab simulated" }).waitFor();
+    await expectFits(page, "backups-failing-target");
+    expect(await page.evaluate('document.querySelector(".target-node").getClientRects().length')).toBe(1);
+    const download = await page.getByRole("link", { name: "Download" }).boundingBox();
+    const restore = await page.getByRole("button", { name: "Restore cluster" }).boundingBox();
+    expect((restore?.x ?? 0) - (download?.x ?? 0) - (download?.width ?? 0)).toBeGreaterThan(4);
   });
 
   it("begin with a kit to print, are proved, and become a mesh on a new node", async () => {

@@ -8,6 +8,7 @@ import { restoreCluster } from "@pi-controller/clusters/contract";
 import { useState } from "preact/hooks";
 import { ChangeDialog } from "../clusters/change-dialog.tsx";
 import { NodeChoice } from "../clusters/node-choice.tsx";
+import { SimulatedTag } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { Panel } from "../components/panel.tsx";
@@ -20,6 +21,7 @@ import { UploadDialog } from "../forms/files.tsx";
 import type { DialogCallbacks } from "../forms/form.tsx";
 import { navigate, ownUrl } from "../route/location.ts";
 import { clusterPath } from "../route/route.ts";
+import { useNodes } from "../session/session-context.ts";
 import { type BackupsProperties, DeleteBackupDialog, TrialState } from "./panel-parts.tsx";
 
 type Open =
@@ -34,6 +36,10 @@ export function ClusterBackupsPanel({ list, onChange }: BackupsProperties) {
   const may = useMay();
   const [open, setOpen] = useState<Open | null>(null);
   const close = () => setOpen(null);
+  const nodes = useNodes();
+  // The node of an uploaded backup only received the file.
+  const isSimulated = ({ backup, node }: ClusterBackupView) =>
+    backup !== null && nodes.some(({ board, id }) => id === node && board?.simulated === true);
   return (
     <Panel title="Clusters">
       <p class="muted">
@@ -46,7 +52,14 @@ export function ClusterBackupsPanel({ list, onChange }: BackupsProperties) {
         keyOf={({ id }) => id}
         empty={<p>None yet. The next backup of the mesh has what is in its clusters.</p>}
         columns={[
-          { label: "Cluster", cell: ({ cluster }) => <b>{cluster}</b> },
+          {
+            label: "Cluster",
+            cell: (row) => (
+              <>
+                <b>{row.cluster}</b> {isSimulated(row) && <SimulatedTag />}
+              </>
+            ),
+          },
           { label: "Made", cell: ({ madeAt }) => <Ago timestamp={madeAt} /> },
           { label: "Check", cell: ({ trial }) => <TrialState trial={trial} /> },
           { label: "Objects", cell: ({ objects }) => objects ?? "" },

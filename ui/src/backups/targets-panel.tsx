@@ -32,7 +32,7 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
         }
         columns={[
           { label: "Target", cell: ({ place }) => <b>{place}</b> },
-          { label: "By", cell: ({ nodeName }) => nodeName },
+          { label: "By", cell: ({ nodeName }) => <span class="target-node">{nodeName}</span> },
           {
             label: "Backups",
             cell: ({ copies, problem }) => (problem === null ? copies : `${copies} when last seen`),
@@ -40,7 +40,11 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
           {
             label: "Last copy",
             cell: ({ copiedAt, problem }) =>
-              problem === null ? <Ago timestamp={copiedAt} /> : <span class="problem">{problem}</span>,
+              problem === null ? (
+                <Ago timestamp={copiedAt} />
+              ) : (
+                <span class="problem target-problem">{problem}</span>
+              ),
           },
         ]}
         actions={(target) =>

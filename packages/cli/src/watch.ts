@@ -62,14 +62,14 @@ function followEvents(
   const { print, flushed } = printer(watching);
   const { correlationId, node, type } = filter;
   const given = Object.entries({ correlationId, node, type }).filter(([, value]) => value !== undefined);
-  return untilInterrupted((onStatus) =>
+  return untilInterrupted(flushed, (onStatus) =>
     client.events.stream({
       filter: Object.fromEntries(given),
       onEvent: (event) => print(event, event.data),
       onStatus,
       onGap: () => watching.terminal.note("Some events were left out\n"),
     }),
-  ).finally(flushed);
+  );
 }
 
 function followPins(
@@ -79,7 +79,7 @@ function followPins(
 ): Promise<number> {
   const { print, flushed } = printer(watching);
   const { terminal } = watching;
-  return untilInterrupted((onStatus) =>
+  return untilInterrupted(flushed, (onStatus) =>
     client.gpio.follow(query, {
       onChanges(changes, coalesced) {
         if (coalesced > 0) terminal.note(`${coalesced} changes were left out\n`);
@@ -92,7 +92,7 @@ function followPins(
         terminal.note(isInterrupted ? `${reason}\n` : "It answers again\n"),
       onStatus,
     }),
-  ).finally(flushed);
+  );
 }
 
 type Happening = Pick<MeshEvent, "node" | "timestamp" | "type">;
@@ -131,6 +131,7 @@ function printer({ format, names, terminal }: Watching): Printer {
 
 /** Follows a stream until Ctrl-C. @throws what it is closed with */
 function untilInterrupted(
+  flushed: Printer["flushed"],
   open: (onStatus: (status: { readonly state: string; readonly error?: unknown }) => void) => {
     close(): void;
   },
@@ -144,6 +145,7 @@ function untilInterrupted(
       return await Promise.race([promise, once(signal, "abort").then(() => Promise.reject(signal.reason))]);
     } finally {
       stream.close();
+      await flushed();
     }
   });
 }

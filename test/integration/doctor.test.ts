@@ -79,10 +79,13 @@ describe("the doctor", { timeout: 3 * WITHIN_MS }, () => {
   it("goes through the peer that runs on this machine, and so leaves a reserved pin alone", async () => {
     await reserveOutput(clientOf(near), await nodeOf(near), "GPIO24", { ttlMs: null });
     const flags = ["--board", "simulated-pi-4", "--port", new URL(near.url).port, "--jumper", "23,24"];
-    expect(await doctor(...flags)).toMatchObject({
+    const result = await doctor(...flags);
+    expect(result).toMatchObject({
       code: 1,
       stdout: expect.stringMatching(/^FAILED +Jumper +GPIO24 .*reserved/m),
     });
+    expect(result.stdout).toContain("Fix: Release the pin");
+    expect(result.stdout).not.toContain("waitMs");
   });
 
   it("tests the pins by itself where no peer runs", async () => {

@@ -12,7 +12,7 @@ import {
 } from "@pi-controller/machine/contract";
 import { diagnose } from "@pi-controller/machine/doctor";
 import { errorMessage, silentLogger, systemClock, systemRandom } from "@pi-controller/runtime";
-import type { Board, SessionStatus } from "@pi-controller/schema";
+import { type Board, MeshError, type SessionStatus } from "@pi-controller/schema";
 import type { Config } from "../config/config.ts";
 import { createMachine } from "../machine/board.ts";
 import { askSession } from "../status/print-status.ts";
@@ -60,7 +60,9 @@ async function testJumper(jumper: Jumper, { board, config, session }: LocalNode)
       ? await testThroughPeer(session.node, jumper)
       : await testDirectly(config, board, jumper);
   } catch (error) {
-    return [{ name: "Jumper", status: "failed", detail: errorMessage(error) }];
+    const check: Check = { name: "Jumper", status: "failed", detail: errorMessage(error) };
+    const isReserved = error instanceof MeshError && error.code === "ALREADY_EXISTS";
+    return [isReserved ? { ...check, fix: "Release the pin, or put the jumper on two free pins." } : check];
   }
 }
 

@@ -9,14 +9,14 @@ import { countMulticastNeighbours } from "./multicast-probe.ts";
 /** Facts that a running peer already has, and that `pi-controller doctor` must look up itself. */
 export interface KnownFacts
   extends Pick<ExaminedMachine, "board" | "hasRootHelper" | "nowMs" | "sample">,
-    Pick<ExaminedMachine["peer"], "isRunning" | "ports" | "user"> {
+    Pick<ExaminedMachine["peer"], "isCopied" | "isRunning" | "ports" | "user"> {
   readonly host: Pick<Host, "interfaces">;
 }
 
 /** This machine, as the doctor sees it. */
 export async function examinedMachine(
   { dataDir, listen, mdns }: Pick<Config, "dataDir" | "listen" | "mdns">,
-  { host, isRunning, ports, user, ...facts }: KnownFacts,
+  { host, isCopied, isRunning, ports, user, ...facts }: KnownFacts,
 ): Promise<ExaminedMachine> {
   const usesMulticast = mdns && !listen.every(isLoopback);
   return {
@@ -27,6 +27,7 @@ export async function examinedMachine(
       version: productVersion(),
       buildDateMs: buildDateMs(),
       dataDirectory: dataDir,
+      isCopied,
       isRunning,
       ports,
       user,

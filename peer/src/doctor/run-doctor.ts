@@ -33,6 +33,7 @@ export async function runDoctor(config: Config, { jumper, reportFile }: DoctorFl
       nowMs: clock.now(),
       host: helperHost(),
       hasRootHelper: existsSync(HELPER_SOCKET),
+      isCopied: undefined,
       isRunning: session !== undefined,
       ports: [config.port, config.meshPort].filter((port) => port !== 0),
       user: (await localAccess().run("id", [PACKAGE_USER])).exitCode === 0 ? PACKAGE_USER : undefined,

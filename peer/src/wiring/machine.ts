@@ -21,7 +21,7 @@ export function doctorPorts(member: Member): DoctorPorts {
   return {
     async machine() {
       const { examinedMachine } = await import("../doctor/examined-machine.ts");
-      const { board, metrics } = nodes.get(network.self).value;
+      const { board, machines, metrics } = nodes.get(network.self).value;
       if (!board) throw new MeshError("UNAVAILABLE", "This node has not detected its board yet");
       const { port, meshPort } = member.ports();
       return examinedMachine(config, {
@@ -30,6 +30,7 @@ export function doctorPorts(member: Member): DoctorPorts {
         nowMs: clock.now(),
         host: host.host,
         hasRootHelper: host.hasRoot(),
+        isCopied: machines !== undefined,
         isRunning: true,
         ports: [port, meshPort],
         user: undefined,

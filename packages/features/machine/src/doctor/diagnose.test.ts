@@ -79,7 +79,7 @@ beforeEach(() => {
     hasRootHelper: true,
     peer: {
       ...{ version: "1.2.3", buildDateMs: BUILD_DATE_MS, user: "pi-controller", isRunning: true },
-      ...{ dataDirectory: "/var/lib/pi-controller", ports: [8080, 4101] },
+      ...{ dataDirectory: "/var/lib/pi-controller", ports: [8080, 4101], isCopied: false },
     },
     countMulticastNeighbours: async () => 2,
   };
@@ -130,6 +130,7 @@ describe("diagnose", () => {
       "Storage=persistent",
       () => outputs.set("systemd-analyze", "Storage=auto\nStorage=volatile\n"),
     ],
+    ["Identity", "failed", "Keep this one", () => change({ peer: { ...machine.peer, isCopied: true } })],
     ["Root helper", "warning", "helper.socket", () => change({ hasRootHelper: false })],
     [
       "Wi-Fi power saving",
@@ -171,7 +172,7 @@ describe("diagnose", () => {
     change({ board: { ...BOARD, simulated: true } });
     const diagnosis = await diagnose(machine);
     const made = diagnosis.checks.filter(({ status }) => status !== "skipped").map(({ name }) => name);
-    expect(made).toEqual(["Interfaces", "Power supply", "Temperature"]);
+    expect(made).toEqual(["Interfaces", "Power supply", "Temperature", "Identity"]);
     expect(diagnosisText(diagnosis)).toContain("Rev 1.4 (simulated)");
   });
 

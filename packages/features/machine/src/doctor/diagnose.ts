@@ -8,6 +8,7 @@ import {
   checkCgroups,
   checkClock,
   checkDisk,
+  checkIdentity,
   checkJournal,
   checkPowerSupply,
   checkRootHelper,
@@ -32,10 +33,16 @@ const examinations: Readonly<Record<string, Examination>> = {
   "Wi-Fi power saving": checkWifiPowerSaving,
   Multicast: checkMulticast,
   Ports: checkPorts,
+  Identity: checkIdentity,
 };
 
 /** The other checks would examine the computer that runs the simulation. */
-const FOR_SIMULATED_BOARDS: readonly Examination[] = [checkInterfaces, checkPowerSupply, checkTemperature];
+const FOR_SIMULATED_BOARDS: readonly Examination[] = [
+  checkInterfaces,
+  checkPowerSupply,
+  checkTemperature,
+  checkIdentity,
+];
 
 /** Runs all checks at once. Never rejects: a check that cannot be made is reported as skipped, with the reason. */
 export async function diagnose(machine: ExaminedMachine): Promise<Diagnosis> {

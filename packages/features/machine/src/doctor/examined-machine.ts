@@ -24,6 +24,8 @@ interface ExaminedPeer {
   /** The Unix user that it runs as; undefined for the user of this process. */
   readonly user: string | undefined;
   readonly isRunning: boolean;
+  /** Whether another machine runs with this node's identity; undefined if the mesh was not asked. */
+  readonly isCopied: boolean | undefined;
   readonly dataDirectory: string;
   /** The TCP ports that it listens on. */
   readonly ports: readonly number[];

@@ -20,6 +20,15 @@ export function checkPowerSupply({ sample }: ExaminedMachine): Finding {
   return ok("The voltage is normal.");
 }
 
+export function checkIdentity({ peer }: ExaminedMachine): Finding {
+  if (peer.isCopied === undefined) return skipped("Only pictl doctor and the node's page can check this.");
+  if (!peer.isCopied) return ok("No other machine is known to run as this node.");
+  return failed(
+    "Another machine runs from a copy of this card, so neither drives its pins.",
+    'Choose "Keep this one" in the banner on any node\'s page.',
+  );
+}
+
 export function checkTemperature({ sample }: ExaminedMachine): Finding {
   const celsius = sample?.temperatureCelsius ?? null;
   if (celsius === null) return skipped("This machine does not report its temperature.");

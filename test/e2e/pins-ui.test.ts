@@ -300,6 +300,19 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     }
   });
 
+  it("fits a phone with a long display name", async () => {
+    const node = await idOf(first);
+    const displayName = "Gewächshaus hinter der alten Garage, Pumpe links";
+    await first.send("PUT", `/api/v1/nodes/${node}`, { displayName });
+    cleanup.add(async () => void (await first.send("PUT", `/api/v1/nodes/${node}`, { displayName: null })));
+    const page = await visit(first, "/", onPhone);
+    for (const path of [`${headerOf(node)}&resource=GPIO26`, `/nodes/${node}`, "/mesh", "/events"]) {
+      await page.goto(`${first.url}${path}`);
+      await page.getByRole("main").getByText(displayName).filter({ visible: true }).first().waitFor();
+      await expectFits(page, path);
+    }
+  });
+
   it("shows display names on the Pins, Events and Mesh pages", async () => {
     const node = await idOf(first);
     const { id } = await reserveOutput(clientOf(first), node, "GPIO20", { ttlMs: null });

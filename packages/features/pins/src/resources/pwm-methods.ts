@@ -36,7 +36,11 @@ export function pwmMethodsAt(
     ({ method, minFrequencyHz, maxFrequencyHz }) =>
       `from ${minFrequencyHz} to ${maxFrequencyHz} Hz (${method} PWM)`,
   );
-  throw refusal("OUT_OF_RANGE", "mode.frequencyHz", `must be ${ranges.join(" or ")} at GPIO${gpio}`);
+  throw refusal(
+    "OUT_OF_RANGE",
+    "mode.frequencyHz",
+    `The frequency must be ${ranges.join(" or ")} at GPIO${gpio}`,
+  );
 }
 
 /** The output whose channel the machine gave the pin to for good. */

@@ -232,7 +232,7 @@ describe("ways to make a PWM signal", () => {
     expect(refusal(() => rules.pwmMethods("GPIO18", pwm("auto", 2_000_000)))).toEqual([
       "OUT_OF_RANGE",
       "mode.frequencyHz",
-      "must be from 10 to 1000000 Hz (hardware PWM) or from 0.1 to 1000 Hz (software PWM) at GPIO18",
+      "The frequency must be from 10 to 1000000 Hz (hardware PWM) or from 0.1 to 1000 Hz (software PWM) at GPIO18",
     ]);
   });
 

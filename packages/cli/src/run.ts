@@ -168,7 +168,9 @@ async function ask(
   const flags = await withSelector(line, fields, async () => (await connected()).client);
   const typed = { words: findCommand(line.words).words, flags, file: line.common.file };
   const names = new MeshNames(async () => (await connected()).client);
-  const reservations = new Reservations({ connected, names, terminal });
+  const prefersQueue =
+    typed.words.at(-1) === "release" && flags.force?.at(-1) !== true && typed.file === undefined;
+  const reservations = new Reservations({ connected, names, terminal, prefersQueue });
   const ids: Names = {
     id: (kind, text, node) => names.id(kind, text, node),
     reservation: (text, value) => reservations.find(text, value),

@@ -23,6 +23,8 @@ interface ReservationsComponents {
   readonly connected: () => Promise<Connected>;
   readonly names: Pick<MeshNames, "id">;
   readonly terminal: Pick<Terminal, "note">;
+  /** Whether a pin means the user's own place in its queue, rather than somebody else's reservation of it. */
+  readonly prefersQueue?: boolean;
 }
 
 /** Whether the first two words are a node and a pin, which together stand for a reservation. */
@@ -69,7 +71,7 @@ export class Reservations {
   }
 
   async #byPin(nodeName: string, resource: string, value: GpioValue | undefined): Promise<Reservation> {
-    const { connected, names, terminal } = this.#components;
+    const { connected, names, prefersQueue, terminal } = this.#components;
     const { client } = await connected();
     const node = await names.id("node", nodeName);
     const { items } = await client.gpio.list({ node, resource });
@@ -79,8 +81,8 @@ export class Reservations {
     const held = own.find(isGranted);
     if (held !== undefined) return held;
     if (value === undefined) {
-      // The user's own place in the queue comes before somebody else's reservation.
-      const found = own[0] ?? items.find(isGranted);
+      const granted = items.find(isGranted);
+      const found = prefersQueue === true ? (own[0] ?? granted) : (granted ?? own[0]);
       if (found !== undefined) return found;
       throw new MeshError("NOT_FOUND", `${resource} of ${nodeName} is not reserved`);
     }

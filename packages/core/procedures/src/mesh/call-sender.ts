@@ -103,7 +103,11 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
     const ask = (signal: AbortSignal) => send(node, call, { timeoutMs, signal });
     const answer = await whileThere(nodes, node, ask, context.signal).catch((error: unknown) => {
       const isLate = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
-      if (isLate && !isTimed) throw new MeshError("UNAVAILABLE", "The node did not answer in time");
+      if (isLate && !isTimed) {
+        const outlook =
+          definition.effect === "read" ? "" : ". It may still make the change: check before you repeat it";
+        throw new MeshError("UNAVAILABLE", `The node did not answer in time${outlook}`);
+      }
       throw answeredWith(error, node);
     });
     const parsed = definition.output.safeParse(answer);

@@ -178,7 +178,7 @@ export class OwnerService implements Service {
     }
     await this.#withStartTimeout("Checking the settings of all nodes", settings.settled());
     stops.look();
-    stops.wasMissed = settings.hasMissedStop;
+    stops.wasMissed = settings.lastReportedStopMs !== undefined && stops.current === undefined;
     if (stops.wasMissed)
       logger.warn({}, "All nodes were stopped while this one was off: its outputs stay safe");
   }

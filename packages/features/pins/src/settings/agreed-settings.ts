@@ -77,7 +77,8 @@ export class AgreedSettings implements Service {
   /** Of settings whose user may not be known here yet. */
   readonly #checks: PatientChecks<Setting>;
   readonly #lookout: Lookout;
-  #hasMissedStop = false;
+  #lastReportedStopMs: number | undefined;
+  #areOutputsSettled = false;
 
   constructor(components: AgreedSettingsComponents, options: { readonly self: NodeId }) {
     this.#components = components;
@@ -141,9 +142,23 @@ export class AgreedSettings implements Service {
     );
   }
 
-  /** Whether this node has learned, since it started, of a stop of all nodes that was set and cleared without it. */
-  get hasMissedStop(): boolean {
-    return this.#hasMissedStop;
+  /**
+   * When the latest stop was set, in ms since 1970, of those that this node has learned from the mesh document since it
+   * started. Cleared ones count. Undefined if there was none.
+   */
+  get lastReportedStopMs(): number | undefined {
+    return this.#lastReportedStopMs;
+  }
+
+  /**
+   * Call this once the outputs on disk reflect the stops that this node missed while it was off. Until then those stops
+   * are not saved, so that they are news again after a power cut.
+   *
+   * @throws as `WritableDocument.transact`
+   */
+  async confirmMissedStops(): Promise<void> {
+    this.#areOutputsSettled = true;
+    if (this.#obeyed.releaseDeferred()) await this.#obeyed.save();
   }
 
   quotas(): readonly GpioQuota[] {
@@ -275,9 +290,14 @@ export class AgreedSettings implements Service {
   /** @returns whether the setting is new to this node */
   #take(setting: Setting): boolean {
     const read = readSetting(setting);
-    const isClearedStop = read?.kind === "stop" && read.stop.clearedBy !== undefined;
-    if (isClearedStop && this.#obeyed.get(setting.id) === undefined) this.#hasMissedStop = true;
-    return this.#obeyed.take(setting);
+    const known = this.#read(setting.id);
+    // A request with an idempotency key reuses the id of an earlier stop.
+    const isNewStop =
+      read?.kind === "stop" && (known?.kind !== "stop" || known.stop.since !== read.stop.since);
+    if (!isNewStop) return this.#obeyed.take(setting);
+    this.#lastReportedStopMs = Math.max(this.#lastReportedStopMs ?? 0, Date.parse(read.stop.since));
+    const isDeferred = !this.#areOutputsSettled && read.stop.clearedBy !== undefined;
+    return this.#obeyed.take(setting, { isDeferred });
   }
 
   /** Writes again what somebody took out of the mesh document, or replaced by something older. */

@@ -14,6 +14,8 @@ export class ObeyedSettings {
   readonly #settings = new Map<string, Setting>();
   /** What is not on the disk yet; undefined: to be deleted there. */
   readonly #unsaved = new Map<string, Setting | undefined>();
+  /** Ids of settings that count, but must not be saved yet. */
+  readonly #deferred = new Set<string>();
   #isRead = false;
   #isMarked = false;
 
@@ -54,12 +56,24 @@ export class ObeyedSettings {
     return version === known.version && JSON.stringify(value) > JSON.stringify(known.value);
   }
 
-  /** @returns whether it counts now, and did not before */
-  take(setting: Setting): boolean {
+  /**
+   * @param options.isDeferred keeps it off the disk until `releaseDeferred`
+   * @returns whether it counts now, and did not before
+   */
+  take(setting: Setting, { isDeferred = false } = {}): boolean {
     if (!this.isNews(setting)) return false;
     this.#settings.set(setting.id, setting);
-    this.#unsaved.set(setting.id, setting);
+    if (isDeferred) this.#deferred.add(setting.id);
+    else this.#unsaved.set(setting.id, setting);
     return true;
+  }
+
+  /** Lets the next `save` write the deferred settings. @returns whether there were any */
+  releaseDeferred(): boolean {
+    const ids = [...this.#deferred];
+    this.#deferred.clear();
+    for (const id of ids) this.#unsaved.set(id, this.#settings.get(id));
+    return ids.length > 0;
   }
 
   /** @throws as `WritableDocument.transact`: then it is done with the next change */

@@ -52,7 +52,7 @@ export class EmergencyStops {
 
   /** What the documents say of stops and policy is followed from here on, until the subscriptions end. */
   start(subscriptions: Subscriptions): void {
-    const { own, settings, stops, registry, onError, onUnfinished } = this.#parts;
+    const { own, settings, stops, onError, onUnfinished } = this.#parts;
     subscriptions.add(
       own.collection(stopsCollection).observe(() => this.#onDocuments()),
       settings.observe(() => this.#onDocuments()),
@@ -62,12 +62,20 @@ export class EmergencyStops {
     );
     // What has come since the pins were restored.
     this.#onDocuments();
-    if (stops.current === undefined && !stops.wasMissed) return;
-    stops.wasMissed = false;
-    // Completes a stop that this node missed, or was killed in the middle of.
-    const unmarked = registry.driven().filter(({ record }) => record.desired !== null || !record.stopped);
-    this.#forgetDesired(unmarked).catch((error: unknown) => onError(error, FORGETTING_FAILED));
-    stops.storeLatched().catch(onUnfinished);
+    this.#completeEarlierStops().catch((error: unknown) => onError(error, FORGETTING_FAILED));
+    if (stops.current !== undefined) stops.storeLatched().catch(onUnfinished);
+  }
+
+  /** Completes a stop that this node missed, or was killed in the middle of. */
+  async #completeEarlierStops(): Promise<void> {
+    const { registry, settings, stops } = this.#parts;
+    if (stops.current !== undefined || stops.wasMissed) {
+      stops.wasMissed = false;
+      await this.#forgetDesired(
+        registry.driven().filter(({ record }) => record.desired !== null || !record.stopped),
+      );
+    }
+    await settings.confirmMissedStops();
   }
 
   /**

@@ -39,8 +39,9 @@ describe("what stops outputs, at a start", () => {
     machine.owner.stop({ reason: "" }, originOf(), ofMesh).catch(() => undefined);
   };
 
+  let version = Date.parse("2030-01-01");
   const putSigned = async (id: string, value: object) => {
-    const setting = { id, version: Date.parse("2030-01-01"), value: value as Setting["value"] };
+    const setting = { id, version: ++version, value: value as Setting["value"] };
     const signature = `ada/${settingDigest(setting)}`;
     const { mesh } = machine.documents;
     await mesh.collection(settingsCollection).put(id, { ...setting, signature, witness: null });
@@ -138,6 +139,44 @@ describe("what stops outputs, at a start", () => {
     await cutPower();
     await machine.begin();
     expect(machine.drives(17)).toBe("high");
+  });
+
+  const missStop = () => putSigned("stop/stop-of-all", { ...stopOfAll(), clearedBy: "ada" });
+
+  it("notices a missed stop that reuses the id of an earlier one", async () => {
+    await machine.finish(missStop());
+    await machine.run(60_000);
+    await cutPower();
+    machine.catchUp = () => missStop().then(() => true);
+    await machine.begin();
+    expect(machine.drives(17)).toBe("low");
+  });
+
+  it("keeps outputs safe if a stop is reported and then cleared while it waits for the mesh", async () => {
+    await cutPower();
+    machine.catchUp = async () => {
+      const stop = stopOfAll();
+      await putSigned("stop/stop-of-all", stop);
+      await sleep(machine.clock, 1_000);
+      await putSigned("stop/stop-of-all", { ...stop, clearedBy: "ada" });
+      return true;
+    };
+    await machine.begin();
+    expect(machine.drives(17)).toBe("low");
+  });
+
+  it("still knows of a missed stop after a start that was interrupted", async () => {
+    await cutPower();
+    machine.catchUp = async () => {
+      await missStop();
+      await sleep(machine.clock, 1_000);
+      throw new Error("interrupted");
+    };
+    await expect(machine.begin()).rejects.toThrow("interrupted");
+    await cutPower();
+    machine.catchUp = async () => true;
+    await machine.begin();
+    expect(machine.drives(17)).toBe("low");
   });
 
   it("restores outputs if no other node answers, and waits longer after a boot", async () => {

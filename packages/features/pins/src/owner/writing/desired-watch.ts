@@ -70,6 +70,8 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
   async function refusal(desired: DesiredRecord): Promise<string | undefined> {
     const { id, token, value, signature, writtenAt, applyBefore } = desired;
     if (trustedNow() >= Date.parse(applyBefore)) return "too late";
+    const stoppedAtMs = parts.settings.lastReportedStopMs ?? Number.NEGATIVE_INFINITY;
+    if (Date.parse(writtenAt) <= stoppedAtMs) return "older than an emergency stop";
     try {
       const requester = await evidence.verifyIntent(signature, desiredDigest(desired));
       const before = done.get(id)?.writtenAt ?? registry.get(id)?.record.desiredAt ?? "";

@@ -1,6 +1,7 @@
 import { type DesiredRecord, type GpioValue, MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { desiredCollection, desiredDigest } from "../../collections.ts";
+import { settingDigest, settingsCollection } from "../../settings/setting.ts";
 import { NODE, OwnerFixture, originOf, user } from "../../testing/owner.fixture.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
 
@@ -77,6 +78,24 @@ describe("values that were written while the owner was away", () => {
     expect(discarded()).toMatchObject([
       { resource: "GPIO18", reason: expect.stringContaining(reason) as string },
     ]);
+  });
+
+  it("are discarded when they are older than a stop that was cleared meanwhile", async () => {
+    const writtenAt = new Date(machine.clock.now()).toISOString();
+    await machine.run(1_000);
+    const since = new Date(machine.clock.now()).toISOString();
+    const value = { id: "smoke", cause: "user", by: "ada", reason: "", since, clearedBy: "ada" };
+    const setting = { id: "stop/smoke", version: Date.parse(since) + 1, value };
+    const signed = { ...setting, signature: `ada/${settingDigest(setting)}`, witness: null };
+    await machine.finish(machine.documents.mesh.collection(settingsCollection).put(setting.id, signed));
+    await machine.run(1_000);
+    await leave({ writtenAt });
+    expect([machine.level(18), discarded()]).toMatchObject([
+      "low",
+      [{ reason: "older than an emergency stop" }],
+    ]);
+    await leave();
+    expect(machine.level(18)).toBe("high");
   });
 
   it("are discarded when the lease is over, or an emergency stop stands", async () => {

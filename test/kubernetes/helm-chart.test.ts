@@ -149,10 +149,10 @@ describe.skipIf(lacksHelm || lacksMachines)("Pi-Controller in somebody else's cl
     await cluster.apply([LISTENER]);
     await listenerReads("low");
 
-    const commands = example("pods", "kubectl apply -f blink.yaml").split("\n");
+    const commands = example("kubernetes", "kubectl apply -f blink.yaml").split("\n");
     const deletion = commands.pop() ?? "";
     await cluster.kubectl("cordon", "pi-a");
-    await cluster.shell(commands.join("\n"), { "blink.yaml": example("pods", "# blink.yaml") });
+    await cluster.shell(commands.join("\n"), { "blink.yaml": example("kubernetes", "# blink.yaml") });
     await cluster.kubectl("uncordon", "pi-a");
     await listenerReads("high");
 

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { Documents, Transaction } from "@pi-controller/document";
 import type { Network } from "@pi-controller/mesh";
-import { type Clock, sleepUntilWoken } from "@pi-controller/runtime";
+import { type Clock, type Logger, sleepUntilWoken } from "@pi-controller/runtime";
 import {
   type Labels,
   MeshError,
@@ -36,6 +36,7 @@ export interface NodeRegistryComponents {
   readonly isPending: (address: string) => Promise<boolean>;
   readonly events: EventsPort;
   readonly clock: Clock;
+  readonly logger: Logger;
   /** Resolves a host name or address, as a user typed it, to multiaddrs. */
   readonly toMultiaddrs: (address: string) => Promise<readonly string[]>;
 }
@@ -162,7 +163,7 @@ export class NodeRegistry {
    */
   async admit(id: NodeId, wish: AdmissionWish): Promise<void> {
     const { documents } = this.#components;
-    await documents.mesh.transact((transaction) => {
+    const admitted = await documents.mesh.transact((transaction) => {
       const others = transaction.all(nodesCollection).filter((node) => node.id !== id);
       const before = transaction.get(nodesCollection, id);
       const registered = registeredAt(others, wish.addresses);
@@ -170,19 +171,46 @@ export class NodeRegistry {
       const wanted = wish.name ?? before?.name ?? registered?.name ?? toNodeName(wish.ownName);
       const time = this.#now();
       const typed = wish.labels === undefined ? undefined : splitLabels(wish.labels);
-      transaction.put(nodesCollection, id, {
+      const record: NodeRecord = {
         id,
         kind: "peer",
         name: uniqueNodeName(wanted, id, taken),
         labels: typed?.labels ?? before?.labels ?? registered?.labels ?? {},
         createdAt: before?.createdAt ?? time,
         updatedAt: time,
-      });
+      };
+      transaction.put(nodesCollection, id, record);
       if (registered !== undefined) handOver(transaction, registered, id);
       if (typed !== undefined) {
         const { text } = transaction.get(displayNamesCollection, id) ?? {};
         putDisplayNames(transaction, id, { text, labels: typed.texts });
       }
+      return record;
+    });
+    this.#defend(admitted);
+  }
+
+  /**
+   * A new member that does not get the roster in time adds itself, and its entry may win over the admin's. It announces
+   * itself right after that, so this is the moment to put the admin's entry back.
+   */
+  #defend(admitted: NodeRecord): void {
+    const { documents, logger } = this.#components;
+    const { id } = admitted;
+    const announcements = documents.mesh.collection(announcementsCollection);
+    if (announcements.get(id) !== undefined) return;
+    const restore = (transaction: Transaction) => {
+      const found = transaction.get(nodesCollection, id);
+      const isUnedited = found !== undefined && found.createdAt === found.updatedAt;
+      if (!isUnedited || found.createdAt === admitted.createdAt) return;
+      transaction.put(nodesCollection, id, { ...admitted, updatedAt: this.#now() });
+    };
+    const unsubscribe = announcements.observe(() => {
+      if (announcements.get(id) === undefined) return;
+      unsubscribe();
+      documents.mesh.transact(restore).catch((error: unknown) => {
+        logger.warn({ node: id, error }, "Could not restore the name and labels of a new node");
+      });
     });
   }
 

@@ -229,6 +229,25 @@ describe("a machine that was registered by hand and gets a peer", () => {
   });
 });
 
+describe("a new member that adds itself before it gets the roster", () => {
+  // Which of two concurrent entries wins depends on the writers' ids.
+  it.each(["a", "b", "c", "d", "e", "f"])(
+    "keeps the name and labels that the admin chose (%s)",
+    async (letter) => {
+      const { fixture, one } = await mesh(1);
+      await fixture.run(ALONE_MS);
+      const id = `peer-late-${letter}`;
+      const chosen = { name: "cellar", labels: { shelf: "3" } };
+      fixture.members.admit(id);
+      await fixture.finish(one.nodes.admit(id, { ...chosen, ownName: "raspberrypi", addresses: [] }));
+      const late = await fixture.add(id, { name: "raspberrypi" });
+      await fixture.run(ALONE_MS);
+      await fixture.connectAll();
+      for (const peer of [one, late]) expect(peer.nodes.get(id).value).toMatchObject(chosen);
+    },
+  );
+});
+
 describe("changing a node", () => {
   it("lets one of two writers with the same revision through", async () => {
     const { fixture, one } = await mesh(1);

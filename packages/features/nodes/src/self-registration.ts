@@ -16,10 +16,10 @@ import { addressesForOthers, MAX_ADDRESSES } from "./host-address.ts";
 import type { EventsPort } from "./ports.ts";
 
 /**
- * How long a new peer waits for the others' roster before it adds itself, so that it does not take a name that is in use.
- * That is ample on a LAN. If it is too short, the newer node renames itself later.
+ * How long a new peer waits for the others' roster before it adds itself, so that it neither takes a name that is in use
+ * nor replaces the entry that an admin made for it. The first dial alone can take three seconds to begin.
  */
-const WAIT_FOR_ROSTER_MS = 1_500;
+const WAIT_FOR_ROSTER_MS = 7_000;
 
 /** Earlier times come from an unset clock: a Pi without a battery starts in 1970, and would be older than all others. */
 const EARLIEST_TIME = "2025";

@@ -43,7 +43,7 @@ export class MeshNames {
     );
   }
 
-  /** What to show for each id. */
+  /** The text to show in place of each id. */
   async labels(kind: CatalogName): Promise<ReadonlyMap<string, string>> {
     const entries = await this.#entriesOrNone(kind);
     return new Map(entries.map((entry) => [entry.id, labelOf(entry, entries)]));

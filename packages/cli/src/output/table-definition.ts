@@ -7,7 +7,7 @@ export interface Table {
   readonly columns: readonly Column<never>[];
   /** The ids of the nodes whose hardware is shown, so that a simulated board can be pointed out. */
   readonly boards: (output: unknown) => readonly string[];
-  /** What people should know beside the rows. */
+  /** Notes that are printed with the table. */
   readonly note: (output: unknown) => string | null;
   /** Other things that the output has; each kind follows as a table of its own. */
   readonly more: readonly Pick<Table, "rows" | "columns">[];

@@ -1,6 +1,6 @@
 // This file does not import zod, so that small programs can throw errors without loading it.
 
-/** What is wrong with one field of an input. */
+/** A validation error for one input field. */
 export type FieldProblem = {
   /** The field's path, such as `labels.role` or `addresses[0]`. */
   field: string;

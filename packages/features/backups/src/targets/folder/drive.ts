@@ -8,7 +8,7 @@ import { configuredMountPoints, isWithin, type Mount, mountOf } from "./mounts.t
 /** Directories that hold only mount points. The systemd unit lets the peer write below them. */
 export const DRIVE_DIRECTORIES = ["/mnt", "/media"];
 
-/** What the node remembers about drives. */
+/** The drives that this node remembers. */
 export interface KnownDrives {
   /** Where this folder's drive was mounted when the folder was last used. */
   readonly lastMountPoint?: string | undefined;

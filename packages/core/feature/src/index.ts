@@ -10,6 +10,7 @@ import type { DownloadImplementation } from "@pi-controller/procedures/download"
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
 import type { Access, Board, Health, NodeId } from "@pi-controller/schema";
+import type { BackupPart } from "./backup.ts";
 
 /** What a feature adds to a peer. */
 export interface Feature {
@@ -20,6 +21,8 @@ export interface Feature {
   readonly uploads?: readonly UploadImplementation[];
   /** What the steps of its operations do at a node. */
   readonly actions?: readonly StepAction[];
+  /** What it saves in backups of the mesh, and how that is restored. */
+  readonly backupParts?: readonly BackupPart[];
   /** Started before the network, to hear of each peer that connects. */
   readonly earlyServices?: readonly Service[];
   /** Started in their order once the peer talks to others, and stopped before that ends. */

@@ -1,0 +1,79 @@
+// How a feature takes part in backups.
+import { isDeepStrictEqual } from "node:util";
+import type { CallContext, Procedures } from "@pi-controller/procedures";
+import type { NodeId } from "@pi-controller/schema";
+import type * as z from "zod";
+
+/** Data that a feature saves in every backup of the mesh, and the two ways in which it comes back. */
+export interface BackupPart<Saved = unknown> {
+  /** Identifies the data in backup files and in `pictl backups restore-part`, so it must never change. */
+  readonly name: string;
+  /** What the part contains, as a short phrase for users, such as "Names and labels of nodes". */
+  readonly description: string;
+  /** Validates the data of a backup. It has to accept whatever earlier releases saved. */
+  readonly schema: z.ZodType<Saved>;
+  /** @returns JSON data, or undefined if there is nothing to save */
+  save(): Saved | undefined | Promise<Saved | undefined>;
+  /**
+   * Writes the data into a mesh that was just founded from a backup, before any user has logged in. It is called again after
+   * an error or a restart, so it must be idempotent.
+   */
+  restore?(saved: Saved): Promise<void>;
+  /** Lists how the running mesh differs from the backup, so that a user can restore some or all of it. Changes nothing. */
+  compare?(saved: Saved, request: PartRestoreRequest): PartComparison | Promise<PartComparison>;
+}
+
+/** A user's request to restore one part into the running mesh. */
+export interface PartRestoreRequest {
+  /** Calls through the gateway: each call is checked against the user's rights, and each change is audited. */
+  readonly calls: Pick<Procedures, "call">;
+  readonly context: CallContext;
+  /** The mesh that was backed up, and the node that made and signed the backup. */
+  readonly origin: { readonly meshId: string; readonly node: NodeId };
+  /** The user's own password, if they gave it. */
+  readonly password?: string | undefined;
+  /** The password for accounts that have to be created again, if the user chose one. */
+  readonly newPassword?: string | undefined;
+}
+
+export interface PartComparison {
+  /** The names of all objects in the saved part, changed or not. The user chooses among them. */
+  readonly names: readonly string[];
+  readonly differences: readonly Difference[];
+}
+
+/** One object that differs from the backup. Either it can be restored, or `problem` says why not. */
+export type Difference = {
+  readonly name: string;
+  /** What restoring it does, for users. See `describeChanges`. */
+  readonly change: string;
+} & (
+  | {
+      /** Runs for all chosen objects before any is changed. @throws MeshError INVALID_ARGUMENT if the request lacks something */
+      readonly validate?: () => void;
+      /** Makes the change through `PartRestoreRequest.calls`. A MeshError is reported, and the other changes go ahead. */
+      readonly apply: () => Promise<unknown>;
+    }
+  | { readonly problem: string }
+);
+
+/**
+ * Describes the fields of `saved` that have another value in `current`. Null and undefined count as equal.
+ *
+ * @returns text such as `roles: admin, now monitor`, or undefined if nothing differs
+ */
+export function describeChanges(current: object, saved: object): string | undefined {
+  const now = new Map(Object.entries(current));
+  const changes = Object.entries(saved)
+    .filter(([field, value]) => !isDeepStrictEqual(now.get(field) ?? null, value ?? null))
+    .map(([field, value]) => `${field}: ${formatValue(value)}, now ${formatValue(now.get(field))}`);
+  return changes.length === 0 ? undefined : changes.join("; ");
+}
+
+function formatValue(value: unknown): string {
+  if (value === null || value === undefined || value === "") return "none";
+  if (Array.isArray(value)) return value.join(", ") || "none";
+  if (typeof value !== "object") return typeof value === "string" ? value : JSON.stringify(value);
+  const pairs = Object.entries(value).map(([key, each]) => `${key}=${String(each)}`);
+  return pairs.join(" ") || "none";
+}

@@ -14,6 +14,7 @@ export * from "./gpio-api.ts";
 export * from "./home-domains.ts";
 export * from "./identity-api.ts";
 export * from "./inventory-api.ts";
+export * from "./manifest/index.ts";
 export * from "./membership.ts";
 export * from "./mesh-error.ts";
 export * from "./metrics.ts";

@@ -1,0 +1,21 @@
+import { defineManifest, eventText, meshEvent, readableByAll } from "@pi-controller/schema";
+import * as z from "zod";
+
+const { good, info, warning } = eventText;
+
+/** `state` is the operation's state at the time of the event. `by` is the user who started or cancelled it. */
+const operationData = { operation: z.string(), title: z.string(), state: z.string(), by: z.string() };
+
+export const manifest = defineManifest({
+  name: "operations",
+  resources: { operations: readableByAll },
+  events: {
+    "operation.started": meshEvent(operationData, ({ title, by }) => info(`${title}: started by ${by}`)),
+    "operation.cancelled": meshEvent(operationData, ({ title, by }) =>
+      warning(`${title}: cancelled by ${by}`),
+    ),
+    "operation.ended": meshEvent(operationData, ({ title, state }) =>
+      (state === "done" ? good : warning)(`${title}: ${state}`),
+    ),
+  },
+});

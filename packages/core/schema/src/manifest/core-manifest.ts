@@ -1,0 +1,74 @@
+import * as z from "zod";
+import { type EventsOf, eventText, localEvent, meshEvent } from "./events.ts";
+import { adminOnly, defineManifest, readableByAll } from "./manifest.ts";
+
+const { good, info, warning } = eventText;
+
+/** The resources and events of the core packages, which every peer has whatever its features are. */
+export const coreManifest = defineManifest({
+  name: "peer",
+  resources: {
+    nodes: readableByAll,
+    metrics: readableByAll,
+    events: readableByAll,
+    mesh: readableByAll,
+    health: readableByAll,
+    users: adminOnly,
+    roles: adminOnly,
+    sessions: adminOnly,
+    "api-tokens": adminOnly,
+    "join-tokens": adminOnly,
+    "pending-nodes": adminOnly,
+    certificates: adminOnly,
+    "client-certificates": adminOnly,
+    audit: adminOnly,
+    inventory: adminOnly,
+    // No procedure uses this yet, but released roles and tokens can name it.
+    jobs: { operator: ["*"] },
+  },
+  events: {
+    "security.node.admitted": meshEvent(
+      { name: z.string(), by: z.string(), joinToken: z.string().nullable() },
+      ({ name, by, joinToken }) =>
+        good(`was admitted as ${name} ${joinToken === null ? `by ${by}` : "with a join token"}`),
+    ),
+    "security.node.revoked": meshEvent(
+      { name: z.string(), by: z.string(), reason: z.string() },
+      ({ by, reason }) => warning(`was revoked by ${by}${reason === "" ? "" : `: ${reason}`}`),
+    ),
+    "security.node.left": meshEvent({ name: z.string() }, () => info("left the mesh and erased its keys")),
+    "security.join-token.overused": localEvent(
+      { joinToken: z.string(), uses: z.int(), used: z.int() },
+      ({ joinToken, uses, used }) =>
+        warning(`reports that join token ${joinToken} admitted ${used} nodes instead of ${uses}`),
+    ),
+    "security.user.changed": meshEvent({ userName: z.string(), change: z.string() }, ({ userName, change }) =>
+      info(`changed user ${userName}: ${change}`),
+    ),
+    "security.login.locked": meshEvent(
+      { address: z.string(), userName: z.string() },
+      ({ address, userName }) =>
+        warning(`temporarily blocks logins as ${userName} from ${address}: too many failed attempts`),
+    ),
+    "security.certificate.renewed": meshEvent({ expiresAt: z.string() }, ({ expiresAt }, format) =>
+      good(`renewed its certificate, valid until ${format.moment(expiresAt)}`),
+    ),
+    "security.clock.behind": meshEvent({ behindByMs: z.number() }, ({ behindByMs }, format) =>
+      warning(`has a clock that is ${format.clockError(behindByMs)}`),
+    ),
+    "hardware.temperature.high": meshEvent({ celsius: z.number() }, ({ celsius }, format) =>
+      warning(`is hot: ${format.celsius(celsius)}`),
+    ),
+    "hardware.temperature.normal": meshEvent({ celsius: z.number() }, ({ celsius }, format) =>
+      good(`has cooled down to ${format.celsius(celsius)}`),
+    ),
+    "hardware.voltage.low": meshEvent({}, () => warning("is under-voltage: check its power supply")),
+    "hardware.voltage.normal": meshEvent({}, () => good("has enough voltage again")),
+    /** The disk reports that it is nearly worn out, or it may not last a year at the current rate of writes. */
+    "storage.wear.high": meshEvent({ disk: z.string(), problem: z.string() }, ({ problem }) =>
+      warning(`wears out its disk: ${problem}`),
+    ),
+  },
+});
+
+export type CoreEvents = EventsOf<typeof coreManifest>;

@@ -1,0 +1,98 @@
+import {
+  defineManifest,
+  eventText,
+  hasPortInRange,
+  meshEvent,
+  readableByAll,
+  writableByOperators,
+} from "@pi-controller/schema";
+import * as z from "zod";
+
+const { info, warning, bad } = eventText;
+
+const reservationData = {
+  reservation: z.string(),
+  resource: z.string(),
+  namespace: z.string(),
+  name: z.string().nullable(),
+  holder: z.string(),
+};
+const stopScope = z.enum(["mesh", "node"]);
+
+function pinLabel({ resource, name }: { resource: string; name: string | null }): string {
+  return name === null ? resource : `${resource} (${name})`;
+}
+
+function stopLabel(scope: z.output<typeof stopScope>): string {
+  return `emergency stop of ${scope === "mesh" ? "all nodes" : "its outputs"}`;
+}
+
+export const manifest = defineManifest({
+  name: "gpio",
+  resources: {
+    gpio: writableByOperators,
+    "gpio-stops": writableByOperators,
+    "gpio-quotas": readableByAll,
+    "gpio-policy": readableByAll,
+  },
+  events: {
+    "gpio.reservation.granted": meshEvent(reservationData, (data) =>
+      info(`granted ${pinLabel(data)} to ${data.holder}`),
+    ),
+    "gpio.reservation.waiting": meshEvent(reservationData, (data) =>
+      info(`put ${data.holder} in the queue for ${pinLabel(data)}`),
+    ),
+    /** `reason` is `released`, `expired`, `watchdog`, `preempted`, `forced`, `gave up waiting` or `not restored`. */
+    "gpio.reservation.ended": meshEvent(
+      { ...reservationData, reason: z.string(), by: z.string() },
+      ({ holder, reason, by, ...pin }) =>
+        (reason === "released" ? info : warning)(
+          `took ${pinLabel(pin)} back from ${holder}: ${reason}${by === holder ? "" : ` (${by})`}`,
+        ),
+    ),
+    "gpio.reservation.transferred": meshEvent({ ...reservationData, from: z.string() }, (data) =>
+      info(`handed ${pinLabel(data)} over from ${data.from} to ${data.holder}`),
+    ),
+    "gpio.desired.discarded": meshEvent({ ...reservationData, reason: z.string() }, (data) =>
+      warning(`discarded the value set for ${pinLabel(data)} while it was offline: ${data.reason}`),
+    ),
+    "gpio.hardware.failed": meshEvent(
+      { resource: z.string(), problem: z.string() },
+      ({ resource, problem }) => bad(`reports a problem with ${resource}: ${problem}`),
+    ),
+    "gpio.stop.set": meshEvent(
+      { scope: stopScope, cause: z.string(), by: z.string(), reason: z.string() },
+      ({ scope, cause, by, reason }) =>
+        bad(`${stopLabel(scope)} by ${cause === "user" ? by : cause}${reason === "" ? "" : `: ${reason}`}`),
+    ),
+    "gpio.stop.cleared": meshEvent({ scope: stopScope, by: z.string() }, ({ scope, by }) =>
+      warning(`${stopLabel(scope)} cleared by ${by}`),
+    ),
+  },
+  settings: [
+    {
+      key: "gpio-driver",
+      placeholder: "DRIVER",
+      help: "gpiod (Linux kernel), pigpio (needs its daemon; not on a Pi 5), simulated, or auto",
+      schema: z.enum(["auto", "gpiod", "pigpio", "simulated"], "must be auto, gpiod, pigpio or simulated"),
+      defaultValue: "auto",
+    },
+    {
+      key: "gpio-chip",
+      placeholder: "LABEL",
+      help: "label or name of the GPIO chip, such as gpiochip0, on machines other than a Raspberry Pi",
+      schema: z.string("must be a label").max(64, "must have at most 64 characters"),
+      defaultValue: "",
+    },
+    {
+      key: "pigpiod",
+      placeholder: "HOST:PORT",
+      help: "address of the pigpio daemon",
+      schema: z
+        .string("must be host:port")
+        .regex(/^([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\]):\d{1,5}$/, "must be host:port, such as 127.0.0.1:8888")
+        .refine(hasPortInRange, "must be host:port, such as 127.0.0.1:8888"),
+      defaultValue: "127.0.0.1:8888",
+    },
+  ],
+});

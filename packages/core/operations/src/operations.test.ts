@@ -69,6 +69,22 @@ describe("an operation", () => {
     });
   });
 
+  it("fails without waiting for the node of a finished irreversible step, and never undoes that step", async () => {
+    const world = await new OperationsWorld(2).start();
+    const [first, second] = world.machines;
+    if (first === undefined || second === undefined) throw new Error("Two machines are needed");
+    const plan = planOf([{ id: first.id }, { id: second.id, after: [0] }]);
+    const steps = plan.steps.map((step) => ({ ...step, action: "things.spend" }));
+    world.broken.add("thing-1");
+    const { id } = await world.finish(world.of(1).start({ ...plan, steps }, contextOf()));
+    await world.until("the second step runs", () => world.of(1).get(id).steps[1]?.state === "running");
+    await world.end(first);
+    await world.until("it has failed", () => world.of(1).get(id).state === "failed", 30_000);
+    await world.finish(world.begin(first));
+    await world.clock.advance(60_000);
+    expect(world.of(1).get(id).steps).toMatchObject([{ state: "done" }, { state: "undone" }]);
+  });
+
   it("goes on within seconds when its coordinator is killed", async () => {
     const world = await new OperationsWorld(4).start();
     const [a, b] = world.machines;

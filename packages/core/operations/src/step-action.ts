@@ -29,6 +29,8 @@ export interface StepAction<Input extends z.ZodObject = z.ZodObject> {
   readonly input: Input;
   /** Nothing that is in use depends on what `run` makes: a node that stays away with it can be left out as if it had not begun. */
   readonly isPreparation?: boolean;
+  /** A finished step is not rolled back when the operation fails, so nobody waits for its node, which may be off by then. */
+  readonly isIrreversible?: boolean;
   /** Whether all that `run` makes is there already: then the step is done. Left out where only `run` can tell. */
   isDone?(input: z.infer<Input>, context: StepContext): Promise<boolean>;
   /** @throws StepFailure for people; any other error is logged, and shown in general words */

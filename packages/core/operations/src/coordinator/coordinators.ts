@@ -2,7 +2,7 @@ import { repeat, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { hasEnded, type StoredOperation } from "../operation-store.ts";
 import { LIFETIME_MS } from "../signatures.ts";
-import { electCoordinator, leftBehind } from "./decisions.ts";
+import { electCoordinator, leftBehind, reversibleSteps } from "./decisions.ts";
 import { Drive, type DriveComponents, type DriveOptions } from "./drive.ts";
 
 export interface CoordinatorsComponents extends DriveComponents {
@@ -100,13 +100,15 @@ export class Coordinators implements Service {
   }
 
   #needsWork(operation: StoredOperation, alive: readonly NodeId[]): boolean {
-    const { now, store } = this.#components;
+    const { action, now, store } = this.#components;
     const { createdAt, id, plan } = operation;
     const run = store.run(id);
     const end = run?.end ?? null;
     if (end === null) return true;
     if (plan.onFailure === "keep" || now() - Date.parse(createdAt) > LIFETIME_MS) return false;
-    const left = leftBehind(plan.steps, store.outcomes(operation), { ...run, end: end.state });
+    const outcomes = store.outcomes(operation);
+    const steps = reversibleSteps(plan.steps, outcomes, (name) => action(name)?.isIrreversible === true);
+    const left = leftBehind(steps, outcomes, { ...run, end: end.state });
     return left.some(({ node }) => alive.includes(node));
   }
 

@@ -14,6 +14,15 @@ export function electCoordinator(operation: string, alive: Iterable<NodeId>): No
   return elected;
 }
 
+/** The steps that a rollback concerns: all but the irreversible ones that have finished. */
+export function reversibleSteps(
+  steps: readonly PlannedStep[],
+  outcomes: ReadonlyMap<string, Pick<StepOutcome, "state">>,
+  isIrreversible: (action: string) => boolean,
+): readonly PlannedStep[] {
+  return steps.filter(({ action, id }) => !(isIrreversible(action) && outcomes.get(id)?.state === "done"));
+}
+
 export type Direction = "run" | "undo";
 
 export interface OperationFacts {
@@ -28,6 +37,8 @@ export interface OperationFacts {
   readonly abandoned: ReadonlySet<string>;
   /** Steps that the operation goes on without. */
   readonly leftOut: ReadonlySet<string>;
+  /** See `StepAction.isIrreversible`. */
+  readonly isIrreversible: (action: string) => boolean;
 }
 
 export interface Moves {
@@ -78,7 +89,7 @@ export function hasSucceeded(
 }
 
 /** Steps that may have been begun and are not undone, and on which no other one of these depends. */
-function toUndo({ abandoned, leftOut, outcomes, steps }: OperationFacts): readonly string[] {
+function toUndo({ abandoned, isIrreversible, leftOut, outcomes, steps }: OperationFacts): readonly string[] {
   const isUndone = (id: string) => {
     const state = outcomes.get(id)?.state;
     const isNeverBegun = state === undefined && leftOut.has(id);
@@ -88,7 +99,9 @@ function toUndo({ abandoned, leftOut, outcomes, steps }: OperationFacts): readon
   const mayHaveBegun = ({ id, after }: PlannedStep) =>
     outcomes.has(id) ||
     after.every((before) => outcomes.get(before)?.state === "done" || leftOut.has(before));
-  const left = steps.filter((step) => !isUndone(step.id) && mayHaveBegun(step));
+  const left = reversibleSteps(steps, outcomes, isIrreversible).filter(
+    (step) => !isUndone(step.id) && mayHaveBegun(step),
+  );
   const needed = new Set(left.flatMap(({ after }) => after));
   return left.filter(({ id }) => !needed.has(id)).map(({ id }) => id);
 }

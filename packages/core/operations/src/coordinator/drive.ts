@@ -161,6 +161,7 @@ export class Drive {
       problem: run?.problem ?? objection ?? abandoned,
       abandoned: new Set(this.#abandoned.keys()),
       leftOut,
+      isIrreversible: (name) => this.#components.action(name)?.isIrreversible === true,
     };
   }
 

@@ -120,6 +120,7 @@ export class OperationsWorld {
         action: (name) => {
           const action = this.#action(machine);
           if (name === "things.prepare") return { ...action, name, isPreparation: true };
+          if (name === "things.spend") return { ...action, name, isIrreversible: true };
           return name === action.name ? action : undefined;
         },
       },

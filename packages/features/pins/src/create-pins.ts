@@ -42,7 +42,7 @@ export interface PinsComponents
     MeshCatchUpComponents["documents"];
 }
 
-export interface MemberPins extends Pick<OwnPins, "expectRestart" | "suspend"> {
+export interface MemberPins extends Pick<OwnPins, "expectRestart" | "pause" | "resume" | "suspend"> {
   /** For what this peer does by itself; all others ask for the procedures. */
   readonly useCases: GpioUseCases;
   /** This node's, in process. */
@@ -120,6 +120,8 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     },
     service: pins,
     suspend: (reason) => pins.suspend(reason),
+    pause: (reason) => pins.pause(reason),
+    resume: () => pins.resume(),
     expectRestart: () => pins.expectRestart(),
     onHardwareEvent(type) {
       const alarm = alarms[type];

@@ -68,6 +68,17 @@ export class OwnPins implements Service {
     await this.#close(reason);
   }
 
+  /** See `OwnerService.pause`. Does nothing on a machine whose pins cannot be used. */
+  async pause(reason: string): Promise<void> {
+    await this.#opening.catch(() => undefined);
+    await this.#opened?.service.pause(reason);
+  }
+
+  /** See `OwnerService.resume`. */
+  resume(): void {
+    this.#opened?.service.resume();
+  }
+
   async #close(reason: MeshError): Promise<void> {
     this.#stopping.abort(reason);
     await this.#opening.catch(() => undefined);

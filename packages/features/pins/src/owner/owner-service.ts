@@ -1,5 +1,6 @@
 import { within } from "@pi-controller/procedures";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
 import type { AlarmKind } from "./components.ts";
 import type { Expiry } from "./leases/expiry.ts";
 import type { LeaseFile } from "./leases/lease-file.ts";
@@ -155,6 +156,29 @@ export class OwnerService implements Service {
     if (this.#isRestored) await notes.now();
     else notes.cancel();
     await leases.close();
+  }
+
+  /**
+   * Puts outputs into their safe states and refuses to drive them until `resume`, for a machine that is about to go down.
+   * Unlike an emergency stop it is not stored: leases and kept values are restored at the next start as usual.
+   *
+   * @param reason the message with which writes are refused
+   * @throws MeshError FAILED_PRECONDITION naming the pins that did not obey; the outputs are paused nevertheless
+   */
+  async pause(reason: string): Promise<void> {
+    const { registry, safety, stops } = this.#parts;
+    stops.pauseReason = reason;
+    const unsafe = await safety.makeSafe(registry.driven(), "stopped");
+    if (unsafe.length === 0) return;
+    const pins = unsafe.map(({ record }) => record.resource).join(", ");
+    throw new MeshError("FAILED_PRECONDITION", `These pins did not reach their safe state: ${pins}`);
+  }
+
+  /** Ends a pause. Outputs stay in their safe states until they are written again. */
+  resume(): void {
+    const { enqueue, onFreed, stops } = this.#parts;
+    stops.pauseReason = undefined;
+    enqueue(onFreed);
   }
 
   /** Reports that a hardware alarm began or ended. The policy decides what happens to outputs. */

@@ -48,7 +48,7 @@ export async function grantNext(parts: OwnerParts): Promise<void> {
   for (const id of nextInLine(registry, limits)) {
     const reservation = registry.get(id);
     if (reservation?.phase !== "waiting") continue;
-    if (stops.current !== undefined && reservation.isDriven) continue;
+    if (reservation.isDriven && stops.refusal() !== undefined) continue;
     await grantWaiting(parts, reservation);
   }
 }

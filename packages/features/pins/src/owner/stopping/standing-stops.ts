@@ -27,6 +27,8 @@ export interface StandingStop {
 export class StandingStops {
   /** True while the owner starts after a stop that came and went while this node was off: restored outputs stay safe. */
   wasMissed = false;
+  /** Why outputs are paused, if they are. A pause refuses what a stop refuses, but is never stored. */
+  pauseReason: string | undefined;
   readonly #components: StandingStopsComponents;
   /** Stand although they are not on the disk yet, or could not be written there. */
   readonly #latched = new Map<string, StandingStop>();
@@ -211,7 +213,11 @@ export class StandingStops {
   /** Why nothing is driven. */
   refusal(): MeshError | undefined {
     const stop = this.#current;
-    if (stop === undefined) return undefined;
+    if (stop === undefined) {
+      return this.pauseReason === undefined
+        ? undefined
+        : new MeshError("FAILED_PRECONDITION", this.pauseReason);
+    }
     const reason = stop.reason === "" ? "" : `: ${stop.reason}`;
     return new MeshError(
       "FAILED_PRECONDITION",

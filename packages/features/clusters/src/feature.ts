@@ -13,6 +13,7 @@ import {
 } from "./contract/index.ts";
 import { Directory } from "./directory.ts";
 import { isCordoned, isUp, listKubeNodes } from "./kube/kube-nodes.ts";
+import { ClusterMaintenance } from "./maintenance.ts";
 import { readHostFacts, readKubeconfig, readKubeNodes } from "./node-procedures.ts";
 import { ownKubeNode } from "./own-kube-node.ts";
 import type { ClustersComponents, ClustersOptions, ClustersPorts } from "./ports.ts";
@@ -56,6 +57,7 @@ export interface Clusters extends Required<Pick<Feature, "procedures" | "actions
   nodesOf(cluster: ClusterKey): readonly Pick<KubeNodeRecord, "node" | "kubeName">[];
   /** Has a server of a cluster answer, whichever is there. @throws MeshError NOT_FOUND; UNAVAILABLE; what `ask` throws */
   askServer<T>(id: string, ask: (node: NodeId) => Promise<T>): Promise<T>;
+  readonly maintenance: ClusterMaintenance;
   /** What is agreed of clusters, for backups. Which nodes a cluster has is for those to say. */
   readonly saved: {
     collect(): readonly ClusterRecord[];
@@ -166,6 +168,7 @@ export function clustersFeature(
         .map(({ record }) => record)
         .filter(({ state }) => state === "member"),
     askServer,
+    maintenance: new ClusterMaintenance({ ...peer, directory, isBusy: (id) => runningOn(id) !== undefined }),
     procedures,
     actions: clusterSteps(components),
     services: [

@@ -28,16 +28,21 @@ export interface RemainingPods {
  * @throws KubeError
  */
 export async function evictPods(kube: KubeClient, node: string): Promise<RemainingPods> {
-  const selector = encodeURIComponent(`spec.nodeName=${node}`);
-  const { items } = await kube.get<{ readonly items: readonly Pod[] }>(
-    `/api/v1/pods?fieldSelector=${selector}`,
-  );
-  const here = items.filter((pod) => !staysWithNode(pod));
+  const here = await listWorkloadPods(kube, node);
   const isAlone = await Promise.all(here.map(async (pod) => !(await sendAway(kube, pod))));
   return {
     moving: here.filter((_, index) => !isAlone[index]).map(nameOf),
     alone: here.filter((_, index) => isAlone[index]).map(nameOf),
   };
+}
+
+/** The pods on a node that a drain concerns. The node's own kubelet may ask this too. @throws KubeError */
+export async function listWorkloadPods(kube: KubeClient, node: string): Promise<readonly Pod[]> {
+  const selector = encodeURIComponent(`spec.nodeName=${node}`);
+  const { items } = await kube.get<{ readonly items: readonly Pod[] }>(
+    `/api/v1/pods?fieldSelector=${selector}`,
+  );
+  return items.filter((pod) => !staysWithNode(pod));
 }
 
 /** @returns false for a pod that stays, because nobody would start it elsewhere and nobody is deleting it */

@@ -1,4 +1,5 @@
 import type { StepAction } from "@pi-controller/operations";
+import { awaitReady } from "./await-ready.ts";
 import { enterCluster, forgetCluster, noteChange } from "./change-record.ts";
 import { moveToEtcd, saveSnapshot } from "./datastore.ts";
 import { checkBackup, restoreCluster, startCluster } from "./first-server.ts";
@@ -23,6 +24,7 @@ export function clusterSteps(components: NodeComponents): readonly StepAction[] 
     moveToEtcd,
     drainNode,
     undrainNode,
+    awaitReady,
     upgradeNode,
     forgetNode,
     removeNode,

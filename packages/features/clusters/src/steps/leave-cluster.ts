@@ -1,10 +1,11 @@
 import type { KubeClient } from "@pi-controller/kube";
 import { type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
+import { sleep } from "@pi-controller/runtime";
 import { nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterRoleSchema } from "../contract/index.ts";
 import { evictPods } from "../kube/evict-pods.ts";
-import { cordon, deleteKubeNode, findKubeNode, leaveEtcd, uncordon } from "../kube/kube-nodes.ts";
+import { cordon, deleteKubeNode, findKubeNode, isReady, leaveEtcd, uncordon } from "../kube/kube-nodes.ts";
 import { clusterKeySchema, kubeHealthCollection } from "../records.ts";
 import { removalNoticeSchema, removalNoticesCollection } from "../removal-notices.ts";
 import type { StepComponents } from "./run-k3s.ts";
@@ -18,6 +19,8 @@ const drainInput = nodeInput.extend({
 });
 
 const LEAVE_ETCD_WITHIN_MS = 120_000;
+/** Kubernetes marks a silent node as not ready after 50 seconds (`node-monitor-grace-period`). */
+const NOTICED_WITHIN_MS = 120_000;
 
 /** Moves the pods of a node elsewhere. Runs at a server; undone, it gives the node back to Kubernetes. */
 export function drainNode({ host }: StepComponents) {
@@ -64,10 +67,28 @@ function listOf(names: readonly string[]): string {
 export function undrainNode({ host }: StepComponents) {
   return stepAction({
     name: "clusters.undrain",
-    input: nodeInput,
-    run: ({ kubeName }, context) =>
-      withSteadyKube(host, context, (kube) => uncordon(kube, kubeName, context.operation)),
+    input: nodeInput.extend({
+      /** The node is shutting down. It is uncordoned for its next boot, once no pod would be scheduled on it before that. */
+      afterShutdown: z.boolean().optional(),
+    }),
+    run: ({ afterShutdown, kubeName }, context) =>
+      withSteadyKube(host, context, async (kube) => {
+        if (afterShutdown === true) await waitUntilNotReady(kube, kubeName, context);
+        await uncordon(kube, kubeName, context.operation);
+      }),
   });
+}
+
+/** Gives up without an error, because the node may have been switched on again at once. */
+async function waitUntilNotReady(kube: KubeClient, kubeName: string, context: StepContext): Promise<void> {
+  const { clock, report, signal } = context;
+  report("Waiting until Kubernetes has noticed that the node is off");
+  const deadlineMs = clock.monotonic() + NOTICED_WITHIN_MS;
+  while (clock.monotonic() < deadlineMs) {
+    const node = await findKubeNode(kube, kubeName);
+    if (node === undefined || !isReady(node)) return;
+    await sleep(clock, 1_000, signal);
+  }
 }
 
 /** Takes a node out of etcd and out of Kubernetes, in this order. Runs at another server. */

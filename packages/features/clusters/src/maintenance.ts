@@ -1,0 +1,58 @@
+import { withKube } from "@pi-controller/kube";
+import type { NodeId } from "@pi-controller/schema";
+import type { Directory } from "./directory.ts";
+import { listWorkloadPods } from "./kube/evict-pods.ts";
+import { type ClusterNode, type DowntimePlan, planRestart, planShutdown } from "./plans/downtime.ts";
+import type { ClustersComponents } from "./ports.ts";
+
+interface MaintenanceComponents extends Pick<ClustersComponents, "host" | "nodes"> {
+  readonly directory: Directory;
+  /** Whether an operation is changing the cluster with this id. */
+  readonly isBusy: (cluster: string) => boolean;
+}
+
+/** For other features that take nodes down: what their clusters need before and after. */
+export class ClusterMaintenance {
+  readonly #components: MaintenanceComponents;
+
+  constructor(components: MaintenanceComponents) {
+    this.#components = components;
+  }
+
+  /** @returns the node's cluster and whether an operation is changing it; undefined if it is in none */
+  clusterOf(node: NodeId): { readonly id: string; readonly isBusy: boolean } | undefined {
+    const { directory, isBusy } = this.#components;
+    const record = directory.clusterOf(node);
+    return record && { id: record.id, isBusy: isBusy(record.id) };
+  }
+
+  /** Counts the pods on this node, except those of DaemonSets. @throws KubeError or MeshError if Kubernetes does not answer */
+  async countOwnPods(): Promise<number> {
+    const { host, nodes } = this.#components;
+    const kubeName = this.#find(nodes.self)?.member.kubeName;
+    if (kubeName === undefined) return 0;
+    const asKubelet = { kubeconfig: () => host.nodeKubeconfig() };
+    return (await withKube(asKubelet, (kube) => listWorkloadPods(kube, kubeName))).length;
+  }
+
+  /** @returns undefined for a node that is in no cluster */
+  planRestart(node: NodeId): DowntimePlan | undefined {
+    const found = this.#find(node);
+    return found && planRestart(found);
+  }
+
+  /** @param goingOff all nodes that the same operation shuts down. @returns undefined for a node that is in no cluster */
+  planShutdown(node: NodeId, goingOff: ReadonlySet<NodeId>): DowntimePlan | undefined {
+    const found = this.#find(node);
+    return found && planShutdown(found, goingOff);
+  }
+
+  #find(node: NodeId): ClusterNode | undefined {
+    const { directory } = this.#components;
+    const record = directory.clusterOf(node);
+    if (record === undefined) return undefined;
+    const members = directory.membersOf(record);
+    const member = members.find((each) => each.node === node);
+    return member && { record, members, member };
+  }
+}

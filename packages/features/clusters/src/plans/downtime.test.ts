@@ -1,0 +1,55 @@
+import { describe, expect, it } from "vitest";
+import { type ClusterNode, type DowntimePlan, planRestart, planShutdown } from "./downtime.ts";
+import type { ClusterMember } from "./members.ts";
+
+/** The first name is the node that goes down. Servers begin with `s`. */
+function cluster(names: readonly [string, ...string[]], offline: readonly string[] = []): ClusterNode {
+  const member = (name: string): ClusterMember => ({
+    node: name,
+    name,
+    kubeName: name,
+    role: name.startsWith("s") ? "server" : "agent",
+    isAlive: !offline.includes(name),
+    version: null,
+  });
+  const record = { id: "home", uid: "1", version: "v1.37.2+k3s1" };
+  return { record, members: names.map(member), member: member(names[0]) };
+}
+
+const outline = ({ before, after }: DowntimePlan) =>
+  [before, after].map((steps) => steps.map(({ id, node }) => `${id} at ${node}`));
+
+describe("the restart of a cluster node", () => {
+  it("is drained and uncordoned by another server", () => {
+    const plan = planRestart(cluster(["s1", "s2", "s3"]));
+    expect(outline(plan)).toEqual([["drain.s1 at s2"], ["ready.s1 at s1", "undrain.s1 at s2"]]);
+    expect(plan.remarks).toEqual([]);
+  });
+
+  it("only waits for a node that is alone", () => {
+    expect(outline(planRestart(cluster(["s1"])))).toEqual([[], ["ready.s1 at s1"]]);
+  });
+
+  it("warns when the API loses its quorum meanwhile", () => {
+    const { remarks } = planRestart(cluster(["s1", "s2", "s3"], ["s3"]));
+    expect(remarks).toEqual(["The API of cluster home is unavailable while s1 restarts."]);
+  });
+
+  it("does not wait for a cluster that has no quorum", () => {
+    expect(outline(planRestart(cluster(["a1", "s1"], ["s1"])))).toEqual([[], []]);
+  });
+});
+
+describe("the shutdown of a cluster node", () => {
+  it("is drained by a server that stays on", () => {
+    const plan = planShutdown(cluster(["a1", "s1", "s2", "s3"]), new Set(["a1", "s1"]));
+    expect(outline(plan)).toEqual([["drain.a1 at s2"], ["undrain.a1 at s2"]]);
+    expect(plan.after[0]?.input).toMatchObject({ afterShutdown: true });
+  });
+
+  it("is not drained when the cluster stops", () => {
+    const plan = planShutdown(cluster(["a1", "s1", "s2", "s3"]), new Set(["a1", "s1", "s2"]));
+    expect(outline(plan)).toEqual([[], []]);
+    expect(plan.remarks).toEqual([expect.stringContaining("Cluster home stops")]);
+  });
+});

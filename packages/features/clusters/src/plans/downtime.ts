@@ -1,0 +1,100 @@
+import type { PlannedStep } from "@pi-controller/operations";
+import type { NodeId } from "@pi-controller/schema";
+import type { ClusterRecord } from "../records.ts";
+import { type ClusterMember, serversOf } from "./members.ts";
+import { drainStep } from "./shared-steps.ts";
+
+/** The steps that a cluster needs around the downtime of one of its nodes. The caller runs them one after the other. */
+export interface DowntimePlan {
+  readonly before: readonly Omit<PlannedStep, "after">[];
+  readonly after: readonly Omit<PlannedStep, "after">[];
+  /** What the user should know before confirming. */
+  readonly remarks: readonly string[];
+}
+
+export interface ClusterNode {
+  readonly record: Pick<ClusterRecord, "id" | "uid" | "version">;
+  readonly members: readonly ClusterMember[];
+  /** The node that goes down. */
+  readonly member: ClusterMember;
+}
+
+const DRAIN = { timeoutMs: 10 * 60_000, loneMayStay: true };
+
+/** Drains a node before it restarts, and afterwards waits until it is ready and uncordons it. */
+export function planRestart({ member, members, record: { id, uid, version } }: ClusterNode): DowntimePlan {
+  const { kubeName, name, node } = member;
+  const online = members.filter(({ isAlive }) => isAlive);
+  const servers = serversOf(online);
+  if (!hasQuorum(servers, members)) {
+    return withoutSteps(`Too many servers of cluster ${id} are offline, so its nodes cannot be drained.`);
+  }
+  const others = servers.filter((server) => server.node !== node);
+  const remarks = hasQuorum(others, members)
+    ? []
+    : [`The API of cluster ${id} is unavailable while ${name} restarts.`];
+  const ready = {
+    id: `ready.${kubeName}`,
+    node,
+    action: "clusters.await-ready",
+    input: {
+      cluster: { id, uid },
+      version: member.version ?? version,
+      servers: servers.map((each) => each.node),
+    },
+    title: `Wait until Kubernetes is ready on ${name}`,
+  };
+  // A single node has nowhere to move its pods.
+  if (online.length === 1) return { before: [], after: [ready], remarks };
+  const [server = member] = others;
+  return {
+    before: [drainStep(member, server, DRAIN, [])],
+    after: [ready, undrainStep(member, server, false)],
+    remarks,
+  };
+}
+
+/**
+ * Drains a node before it shuts down, unless the cluster stops anyway.
+ *
+ * @param goingOff all nodes that the same operation shuts down
+ */
+export function planShutdown(
+  { member, members, record }: ClusterNode,
+  goingOff: ReadonlySet<NodeId>,
+): DowntimePlan {
+  const staying = serversOf(members).filter(({ isAlive, node }) => isAlive && !goingOff.has(node));
+  const [server] = staying;
+  if (server === undefined || !hasQuorum(staying, members)) {
+    return withoutSteps(
+      `Cluster ${record.id} stops, because too few of its servers stay on. Its nodes are not drained.`,
+    );
+  }
+  return {
+    before: [drainStep(member, server, DRAIN, [])],
+    after: [undrainStep(member, server, true)],
+    remarks: [],
+  };
+}
+
+function undrainStep(
+  { kubeName, name }: ClusterMember,
+  server: ClusterMember,
+  afterShutdown: boolean,
+): Omit<PlannedStep, "after"> {
+  return {
+    id: `undrain.${kubeName}`,
+    node: server.node,
+    action: "clusters.undrain",
+    input: { kubeName, afterShutdown },
+    title: `Allow pods on ${name} ${afterShutdown ? "from its next boot" : "again"}`,
+  };
+}
+
+function hasQuorum(servers: readonly ClusterMember[], members: readonly ClusterMember[]): boolean {
+  return 2 * servers.length > serversOf(members).length;
+}
+
+function withoutSteps(remark: string): DowntimePlan {
+  return { before: [], after: [], remarks: [remark] };
+}

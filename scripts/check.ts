@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { installedProgram, nodeCommand, repositoryRoot, run, secondsSince } from "./processes.ts";
 
 const checks = [
+  { name: "workspace", command: [...nodeCommand, join(repositoryRoot, "scripts/workspace.ts"), "--check"] },
   { name: "types", command: [installedProgram("tsc"), "--build"] },
   { name: "lint", command: [installedProgram("oxlint"), "--type-aware", "--quiet"] },
   { name: "reference", command: [...nodeCommand, join(repositoryRoot, "scripts/reference.ts"), "--check"] },

@@ -1,48 +1,17 @@
 // `@pi-controller/client/procedures`: all that a mesh can be asked for. An entry of its own, as it loads the contracts of all features.
-import * as access from "@pi-controller/access/contract";
-import * as backups from "@pi-controller/backups/contract";
-import * as clusters from "@pi-controller/clusters/contract";
-import * as firewall from "@pi-controller/firewall/contract";
-import * as identity from "@pi-controller/identity/contract";
-import * as kubernetes from "@pi-controller/kubernetes/contract";
-import * as logs from "@pi-controller/logs/contract";
-import * as machine from "@pi-controller/machine/contract";
-import * as meshAddress from "@pi-controller/mesh-address/contract";
-import * as nodes from "@pi-controller/nodes/contract";
-import * as operations from "@pi-controller/operations/contract";
-import * as pins from "@pi-controller/pins/contract";
+import { contracts } from "@pi-controller/catalog/contracts";
 import type { Named, ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
-import * as provisioning from "@pi-controller/provisioning/contract";
-import * as upgrades from "@pi-controller/upgrades/contract";
 import type * as z from "zod";
 import type { ChangeOptions } from "./gpio-client.ts";
 import type { CallOptions, Download } from "./http.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
 
-/** The one list of contracts, for the SDK and for `pictl`. */
-const contracts = [
-  backups,
-  clusters,
-  firewall,
-  identity,
-  kubernetes,
-  logs,
-  machine,
-  meshAddress,
-  nodes,
-  operations,
-  pins,
-  provisioning,
-  access,
-  upgrades,
-] as const;
-
 export type Definition = ProcedureDefinition | UploadDefinition | DownloadDefinition;
 
 /** Every procedure, upload and download that is offered over HTTP. */
-export const definitions: readonly Definition[] = contracts
+export const definitions: readonly Definition[] = Object.values(contracts)
   .flatMap((contract) => Object.values<unknown>(contract))
   .filter(isDefinition)
   .filter(({ http }) => http !== undefined);
@@ -95,7 +64,7 @@ function isDefinition(value: unknown): value is Definition {
 }
 
 type ValuesOf<Contract> = Contract extends unknown ? Contract[keyof Contract] : never;
-type Exported = Extract<ValuesOf<(typeof contracts)[number]>, Named<`${string}.${string}`>>;
+type Exported = Extract<ValuesOf<ValuesOf<typeof contracts>>, Named<`${string}.${string}`>>;
 type NounOf<Each> = Each extends Named<`${infer Noun}.${string}`> ? Noun : never;
 type VerbOf<Each> = Each extends Named<`${string}.${infer Verb}`> ? Verb : never;
 type CamelCase<Text extends string> = Text extends `${infer Head}-${infer Tail}`

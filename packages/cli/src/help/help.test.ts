@@ -11,8 +11,8 @@ import { readInput } from "../input/read-input.ts";
 import type { Names } from "../input/read-value.ts";
 import { run } from "../run.ts";
 import { testTerminal } from "../testing/test-terminal.ts";
+import { descriptionOf } from "./describe-field.ts";
 import { exampleOf } from "./examples.ts";
-import { descriptionOf } from "./flag-descriptions.ts";
 import { generalHelp, procedureHelp, usageOf } from "./help.ts";
 
 describe("the usage of a command", () => {
@@ -50,9 +50,7 @@ describe("the help of every command", () => {
   it("describes every flag", () => {
     const missing = commands.flatMap((command) => {
       const { flags, positional } = fieldsOf(command);
-      const undescribed = [...positional, ...flags].filter(
-        (field) => descriptionOf(command.name, field) === "",
-      );
+      const undescribed = [...positional, ...flags].filter((field) => descriptionOf(field) === "");
       return undescribed.map(({ flag }) => `${command.name} ${flag}`);
     });
     expect(missing).toEqual([]);

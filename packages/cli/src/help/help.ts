@@ -5,8 +5,8 @@ import { type Command, nounOf, nouns, proceduresOf, verbOf, verbsOf } from "../c
 import { type Field, fieldsOf, isNeeded, shownFlag, type ValueType } from "../input/fields.ts";
 import { argumentName, referenceName } from "../input/read-input.ts";
 import { selectorField } from "../input/selector.ts";
+import { describeField } from "./describe-field.ts";
 import { exampleOf } from "./examples.ts";
-import { descriptionOf } from "./flag-descriptions.ts";
 
 /** The first help screen: the commands that most people need, by topic. */
 const TOPICS: Readonly<Record<string, readonly Row[]>> = {
@@ -127,7 +127,7 @@ export function procedureHelp(definition: Command): string {
     `${summary}.`,
     description && withFlags(description),
     usageOf(definition),
-    columns(lines.map(([left, field]) => [left, withFlags(helpOf(definition, field))])),
+    columns(lines.map(([left, field]) => [left, withFlags(describeField(field))])),
     columns(commonFlagsOf(definition).map((flag) => COMMON_FLAGS[flag])),
     `Example:\n  ${exampleOf(definition)}`,
   ]);
@@ -209,12 +209,4 @@ function typeText(type: ValueType): string {
     case "text":
       return "TEXT";
   }
-}
-
-function helpOf({ name }: Command, field: Field): string {
-  const { secret, type } = field;
-  const isLong = type.kind === "choice" && type.choices.length > 4;
-  const choices = isLong ? `one of ${type.choices.join(", ")}` : "";
-  const asked = secret === "asked" ? "asked for on the terminal" : "";
-  return [descriptionOf(name, field), choices, asked].filter((part) => part !== "").join("; ");
 }

@@ -64,8 +64,9 @@ export function fieldsOf(
   const inPath = pathFields(procedure.http?.path ?? "");
   const { shape } = subjectOf(procedure);
   // Somebody has to say which file is sent, also where the mesh does not care what it is called.
-  const fields = fieldsIn(procedure.maxBytes === undefined ? shape : { fileName: z.string(), ...shape }).map(
-    (field) => withReference(field, procedure.name ?? ""),
+  const fileName = z.string().describe("The file to upload");
+  const fields = fieldsIn(procedure.maxBytes === undefined ? shape : { fileName, ...shape }).map((field) =>
+    withReference(field, procedure.name ?? ""),
   );
   const first = inPath.flatMap((name) => fields.filter(({ path }) => path.length === 1 && path[0] === name));
   const needed = fields.filter((field) => isNeeded(field) && !first.includes(field));
@@ -86,6 +87,11 @@ function withReference(field: Field, procedure: string): Field {
 /** The flag that help and completion show: `ttl` for `ttl-ms`, which stays valid. */
 export function shownFlag({ flag, type }: Field): string {
   return type.kind === "duration" ? type.flag : flag;
+}
+
+/** Whether the field is a point in time, which may also be typed as an age. */
+export function isTimeField({ flag }: Field): boolean {
+  return flag === "since" || flag === "until";
 }
 
 /** Whether somebody has to type it: what is secret is asked for, and a token is found out. */

@@ -4,7 +4,7 @@ import type { Reservation } from "../names/reservations.ts";
 import { yesOrNo } from "../switches.ts";
 import { UsageError } from "../usage-error.ts";
 import { readDuration, readTime, requireUnit } from "./durations.ts";
-import { type Field, shownFlag, type ValueType } from "./fields.ts";
+import { type Field, isTimeField, shownFlag, type ValueType } from "./fields.ts";
 
 /** Port: finds the ids of the objects that people name. */
 export interface Names {
@@ -25,7 +25,7 @@ function meansNull(text: string, { isNullable, schema, type }: Field): boolean {
 /** Like `readValue`, but also reads what depends on the field: no value, and a point in time. */
 export async function readField(text: string, field: Field, names: Names): Promise<unknown> {
   if (meansNull(text, field)) return null;
-  const isTime = ["since", "until"].includes(field.flag) && !field.schema.safeParse(text).success;
+  const isTime = isTimeField(field) && !field.schema.safeParse(text).success;
   return isTime ? readTime(text) : readGiven(text, field.type, names);
 }
 

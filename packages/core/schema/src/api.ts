@@ -82,58 +82,62 @@ export const nodeSortFields = [
 ] as const;
 
 const pageQuery = {
-  limit: z.coerce.number().int().min(1).max(500).default(100),
-  cursor: z.string().max(256).optional(),
+  limit: z.coerce.number().int().min(1).max(500).default(100).describe("Maximum number of entries"),
+  cursor: z.string().max(256).optional().describe("Continue after the page that returned this nextCursor"),
 };
 
 /** Query of `GET /api/v1/nodes`. */
 export const nodeQuerySchema = z.strictObject({
   ...pageQuery,
-  /** Membership states, separated by commas. */
   state: z
     .string()
     .transform((text) => text.split(","))
     .pipe(z.array(membershipStateSchema))
-    .optional(),
-  kind: nodeKindSchema.optional(),
-  /** The name of one node. Where no node has it: part of a name, as programs of the first release mean it. */
-  name: z.string().max(63).optional(),
-  /** Part of a name, in capitals or not. */
-  search: z.string().max(63).optional(),
-  /** Label selector: `key=value` or `key`, separated by commas; all must match. */
-  label: z.string().max(1024).optional(),
-  /** A field, with `-` in front for descending order. */
+    .optional()
+    .describe("Only nodes in these states, such as alive or suspect,dead"),
+  kind: nodeKindSchema.optional().describe("Only nodes that run a peer, or only those registered by hand"),
+  name: z.string().max(63).optional().describe("Name of the node"),
+  search: z.string().max(63).optional().describe("Only nodes with this text in their name, ignoring case"),
+  label: z
+    .string()
+    .max(1024)
+    .optional()
+    .describe("Only nodes with these labels: KEY=VALUE or KEY, separated by commas"),
   sort: z
     .string()
     .regex(
       new RegExp(`^-?(${nodeSortFields.join("|")})$`),
       `must be one of ${nodeSortFields.join(", ")}, with - in front for descending order`,
     )
-    .default("name"),
+    .default("name")
+    .describe("Field to sort by, with - in front for descending order"),
 });
 export type NodeQuery = z.infer<typeof nodeQuerySchema>;
 
 /** Body of `POST /api/v1/nodes`. A peer that answers at the address joins; otherwise the machine is recorded. */
 export const nodeRegistrationSchema = z.strictObject({
-  /** Host name, IP address or multiaddr of the machine. */
   address: z
     .string()
     .min(1)
     .max(512)
-    .regex(/^(\/[a-z0-9]+\/\S+|[A-Za-z0-9.:[\]-]+)$/, "must be a host name, an IP address or a multiaddr"),
-  name: nodeNameSchema.optional(),
-  labels: typedLabelsSchema.optional(),
-  macAddress: nodeRecordSchema.shape.macAddress,
+    .regex(/^(\/[a-z0-9]+\/\S+|[A-Za-z0-9.:[\]-]+)$/, "must be a host name, an IP address or a multiaddr")
+    .describe("Host name, IP address or multiaddr of the machine"),
+  name: nodeNameSchema.optional().describe("Name of the node"),
+  labels: typedLabelsSchema.optional().describe("Labels of the node"),
+  macAddress: nodeRecordSchema.shape.macAddress.describe("MAC address of the machine"),
 });
 export type NodeRegistration = z.infer<typeof nodeRegistrationSchema>;
 
 /** Body of `PUT /api/v1/nodes/{id}`: what is left out stays as it is. */
 export const nodeUpdateSchema = z
   .strictObject({
-    name: nodeNameSchema.optional(),
-    /** Null takes it away. */
-    displayName: displayNameSchema.nullable().optional(),
-    labels: typedLabelsSchema.optional(),
+    name: nodeNameSchema.optional().describe("Name of the node"),
+    /** Null removes it. */
+    displayName: displayNameSchema
+      .nullable()
+      .optional()
+      .describe("Name to show to people; may have any characters"),
+    labels: typedLabelsSchema.optional().describe("Labels of the node"),
   })
   .refine((update) => Object.keys(update).length > 0, "must contain name, displayName or labels");
 export type NodeUpdate = z.infer<typeof nodeUpdateSchema>;
@@ -148,24 +152,30 @@ export const nodeMetricsSchema = z.object({
 export type NodeMetrics = z.infer<typeof nodeMetricsSchema>;
 
 export const metricsQuerySchema = z.strictObject({
-  /** Only samples after this moment. */
-  since: timestampSchema.optional(),
-  limit: z.coerce.number().int().min(0).max(2000).default(360),
+  since: timestampSchema.optional().describe("Only entries after this time"),
+  limit: z.coerce.number().int().min(0).max(2000).default(360).describe("Maximum number of entries"),
 });
 
 const eventFilter = {
-  /** Event types, separated by commas; `cluster.node.*` stands for all that start so. */
-  type: z.string().max(1024).optional(),
-  node: nodeIdSchema.optional(),
-  correlationId: z.string().max(64).optional(),
+  type: z
+    .string()
+    .max(1024)
+    .optional()
+    .describe("Event types, separated by commas; cluster.node.* matches all that start so"),
+  node: nodeIdSchema.optional().describe("Only the events of this node"),
+  correlationId: z
+    .string()
+    .max(64)
+    .optional()
+    .describe("Only entries caused by the request with this correlation id"),
 };
 
 /** Query of `GET /api/v1/events`: newest first. */
 export const eventQuerySchema = z.strictObject({
   ...pageQuery,
   ...eventFilter,
-  since: timestampSchema.optional(),
-  until: timestampSchema.optional(),
+  since: timestampSchema.optional().describe("Only entries after this time"),
+  until: timestampSchema.optional().describe("Only entries before this time"),
 });
 export type EventQuery = z.infer<typeof eventQuerySchema>;
 

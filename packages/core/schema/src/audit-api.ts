@@ -34,12 +34,15 @@ export const auditPageSchema = z.object({
 });
 export type AuditPage = z.infer<typeof auditPageSchema>;
 export const auditQuerySchema = z.strictObject({
-  /** Whose log; this peer's own when left out. */
-  node: nodeIdSchema.optional(),
-  actor: z.string().max(64).optional(),
-  outcome: z.enum(["allowed", "denied", "failed"]).optional(),
-  correlationId: z.string().max(64).optional(),
-  cursor: z.string().max(64).optional(),
-  limit: z.coerce.number().int().min(1).max(500).default(100),
+  node: nodeIdSchema.optional().describe("The node whose audit log to show (default: the one that answers)"),
+  actor: z.string().max(64).optional().describe("Only the actions of this user"),
+  outcome: z.enum(["allowed", "denied", "failed"]).optional().describe("Only actions with this outcome"),
+  correlationId: z
+    .string()
+    .max(64)
+    .optional()
+    .describe("Only entries caused by the request with this correlation id"),
+  cursor: z.string().max(64).optional().describe("Continue after the page that returned this nextCursor"),
+  limit: z.coerce.number().int().min(1).max(500).default(100).describe("Maximum number of entries"),
 });
 export type AuditQuery = z.infer<typeof auditQuerySchema>;

@@ -27,10 +27,16 @@ export type CertificateList = z.infer<typeof certificateListSchema>;
 /** Body of `POST /api/v1/client-certificates`: signs a certificate that a program of the user logs in with. */
 export const clientCertificateRequestSchema = z.strictObject({
   userId: z.string(),
-  name: z.string("must not be empty").min(1, "must not be empty").max(100),
-  /** PKCS #10, PEM. */
-  request: z.string("must be a certificate request in PEM format").max(8_192),
-  expiresInDays: z.int().min(1).max(825),
+  name: z
+    .string("must not be empty")
+    .min(1, "must not be empty")
+    .max(100)
+    .describe("Name of the certificate"),
+  request: z
+    .string("must be a certificate request in PEM format")
+    .max(8_192)
+    .describe("Certificate signing request in PEM"),
+  expiresInDays: z.int().min(1).max(825).describe("How long it stays valid"),
   password: passwordSchema,
 });
 export type ClientCertificateRequest = z.infer<typeof clientCertificateRequestSchema>;

@@ -31,24 +31,27 @@ export type PendingNodeList = z.infer<typeof pendingNodeListSchema>;
 
 /** Body of `POST /api/v1/pending-nodes`: looks for a pending node where multicast does not reach. */
 export const pendingNodeLookupSchema = z.strictObject({
-  /** Multiaddr, host or host:port of its mesh port. */
-  address: z.string("enter an address").min(1, "enter an address").max(512),
+  address: z
+    .string("enter an address")
+    .min(1, "enter an address")
+    .max(512)
+    .describe("Host name or IP address of the new node, optionally with its mesh port; or a multiaddr"),
 });
 export type PendingNodeLookup = z.infer<typeof pendingNodeLookupSchema>;
 
 /** Body of `POST /api/v1/pending-nodes/{id}/approve`. */
 export const approvalSchema = z.strictObject({
-  code: setupCodeSchema,
-  name: nodeNameSchema.optional(),
-  labels: typedLabelsSchema.optional(),
+  code: setupCodeSchema.describe("The node's set-up code"),
+  name: nodeNameSchema.optional().describe("Name to give the node"),
+  labels: typedLabelsSchema.optional().describe("Labels of the node"),
   password: passwordSchema,
 });
 export type Approval = z.infer<typeof approvalSchema>;
 
 export const joinTokenRequestSchema = z.strictObject({
-  label: labelSchema.optional(),
-  expiresInHours: countSchema(8_760, " of hours"),
-  uses: countSchema(10_000),
+  label: labelSchema.optional().describe("Name of the token"),
+  expiresInHours: countSchema(8_760, " of hours").describe("How long it stays valid"),
+  uses: countSchema(10_000).describe("How many nodes may join with it"),
   password: passwordSchema,
 });
 export type JoinTokenRequest = z.infer<typeof joinTokenRequestSchema>;
@@ -69,7 +72,11 @@ export type NewJoinToken = z.infer<typeof newJoinTokenSchema>;
 
 /** Body of `POST /api/v1/nodes/{id}/revoke`. */
 export const revocationRequestSchema = z.strictObject({
-  reason: z.string().max(200, "must have at most 200 characters").optional(),
+  reason: z
+    .string()
+    .max(200, "must have at most 200 characters")
+    .optional()
+    .describe("Why you are doing this, for others to read"),
   password: passwordSchema,
 });
 export type RevocationRequest = z.infer<typeof revocationRequestSchema>;

@@ -37,12 +37,14 @@ export type GpioView = z.infer<typeof gpioViewSchema>;
 
 export const gpioQuerySchema = z.strictObject({
   node: nodeIdSchema.optional(),
-  namespace: namespaceSchema.optional(),
-  resource: gpioResourceTextSchema.optional(),
-  name: z.string().max(63).optional(),
-  state: z.enum(["granted", "waiting"]).optional(),
-  limit: z.coerce.number().int().min(1).max(500).default(100),
-  cursor: z.string().max(256).optional(),
+  namespace: namespaceSchema.optional().describe("Namespace of the reservation"),
+  resource: gpioResourceTextSchema
+    .optional()
+    .describe("A pin or device, such as GPIO17, header:11, i2c-1:0x48 or spi-0.0"),
+  name: z.string().max(63).optional().describe("Name of the reservation, such as garden-pump"),
+  state: z.enum(["granted", "waiting"]).optional().describe("Only reservations in this state"),
+  limit: z.coerce.number().int().min(1).max(500).default(100).describe("Maximum number of entries"),
+  cursor: z.string().max(256).optional().describe("Continue after the page that returned this nextCursor"),
 });
 export type GpioQuery = z.infer<typeof gpioQuerySchema>;
 export const gpioPageSchema = pageSchema(gpioViewSchema);
@@ -51,18 +53,21 @@ export type GpioPage = z.infer<typeof gpioPageSchema>;
 /** Body of `PUT /api/v1/gpio/{id}`. */
 export const gpioWriteSchema = z.strictObject({
   token: fencingTokenSchema,
-  value: gpioValueSchema,
-  /** When the owner is away: keeps the value for it for this long. Without it that is UNAVAILABLE. */
+  value: gpioValueSchema.describe("A level, or the duty cycle and frequency of PWM"),
   applyWithinMs: z
     .int()
     .min(1_000)
     .max(7 * 24 * 3_600_000)
-    .optional(),
+    .optional()
+    .describe("If the node is offline, apply the value when it returns within this time"),
 });
 export type GpioWrite = z.infer<typeof gpioWriteSchema>;
 
 /** Body of `POST /api/v1/gpio/{id}/renew`; without `ttlMs` the term stays what it was. */
-export const renewalSchema = z.strictObject({ token: fencingTokenSchema, ttlMs: ttlMsSchema.optional() });
+export const renewalSchema = z.strictObject({
+  token: fencingTokenSchema,
+  ttlMs: ttlMsSchema.optional().describe("Length of the lease"),
+});
 export type Renewal = z.infer<typeof renewalSchema>;
 export const renewedSchema = z.object({
   id: reservationIdSchema,
@@ -74,9 +79,8 @@ export type Renewed = z.infer<typeof renewedSchema>;
 /** Body of `POST /api/v1/gpio/{id}/transfer`: the pin stays as it is, the old token is good for nothing. */
 export const transferSchema = z.strictObject({
   token: fencingTokenSchema,
-  /** Who holds it from now on. */
-  to: userNameSchema,
-  purpose: z.string().max(200).optional(),
+  to: userNameSchema.describe("Name of the user who holds it from now on"),
+  purpose: z.string().max(200).optional().describe("What the pin is used for, for others to read"),
 });
 export type Transfer = z.infer<typeof transferSchema>;
 
@@ -84,8 +88,7 @@ export type Transfer = z.infer<typeof transferSchema>;
 export const releaseQuerySchema = z.strictObject({
   /** Not needed to give up a place in line. */
   token: fencingTokenSchema.optional(),
-  /** Takes it from its holder: needs the right to revoke. */
-  force: z.enum(["true", "false"]).optional(),
+  force: z.enum(["true", "false"]).optional().describe("Release it even if somebody else holds it"),
 });
 export type ReleaseQuery = z.infer<typeof releaseQuerySchema>;
 
@@ -94,7 +97,8 @@ export const gpioBatchSchema = z.strictObject({
   writes: z
     .array(z.strictObject({ id: reservationIdSchema, token: fencingTokenSchema, value: gpioValueSchema }))
     .min(1)
-    .max(256),
+    .max(256)
+    .describe("The writes, each with a reservation and a value"),
 });
 export type GpioBatch = z.infer<typeof gpioBatchSchema>;
 /** One result for each write, in their order. Those to one node are made together, others not. */
@@ -125,7 +129,7 @@ export type I2cOperation = z.infer<typeof i2cOperationSchema>;
 /** Body of `POST /api/v1/gpio/{id}/i2c`: done in order, with nobody else on the bus in between. */
 export const i2cTransactionSchema = z.strictObject({
   token: fencingTokenSchema,
-  operations: z.array(i2cOperationSchema).min(1).max(64),
+  operations: z.array(i2cOperationSchema).min(1).max(64).describe("The reads and writes, in order"),
 });
 export type I2cTransaction = z.infer<typeof i2cTransactionSchema>;
 /** What was read, one entry an operation; null for a write. */
@@ -135,13 +139,17 @@ export type BusResult = z.infer<typeof busResultSchema>;
 /** Body of `POST /api/v1/gpio/{id}/spi`: the chip stays selected over all transfers. */
 export const spiTransactionSchema = z.strictObject({
   token: fencingTokenSchema,
-  mode: z.union([z.literal(0), z.literal(1), z.literal(2), z.literal(3)]).default(0),
-  speedHz: z.int().min(1_000).max(125_000_000).default(500_000),
-  bitsPerWord: z.literal([8, 16]).default(8),
+  mode: z
+    .union([z.literal(0), z.literal(1), z.literal(2), z.literal(3)])
+    .default(0)
+    .describe("SPI mode, from 0 to 3"),
+  speedHz: z.int().min(1_000).max(125_000_000).default(500_000).describe("Clock rate of the transfer"),
+  bitsPerWord: z.literal([8, 16]).default(8).describe("Word size of the transfer"),
   transfers: z
     .array(z.strictObject({ bytes: bytes(4_096) }))
     .min(1)
-    .max(64),
+    .max(64)
+    .describe("The bytes to send in each transfer"),
 });
 export type SpiTransaction = z.infer<typeof spiTransactionSchema>;
 
@@ -220,7 +228,9 @@ export const nodeGpioSchema = z.object({
 export type NodeGpio = z.infer<typeof nodeGpioSchema>;
 export type HeaderPin = z.infer<typeof headerPinSchema>;
 
-export const stopRequestSchema = z.strictObject({ reason: z.string().max(200).default("") });
+export const stopRequestSchema = z.strictObject({
+  reason: z.string().max(200).default("").describe("Why you are doing this, for others to read"),
+});
 export type StopRequest = z.infer<typeof stopRequestSchema>;
 /** Answer of `GET /api/v1/gpio-stops`, and of stopping and clearing. */
 export const stopListSchema = z.object({
@@ -270,7 +280,7 @@ export type GpioChange = z.infer<typeof gpioChangeSchema>;
 export const gpioStreamQuerySchema = z.strictObject({
   /** Left out: of this node. */
   node: nodeIdSchema.optional(),
-  namespace: namespaceSchema.optional(),
+  namespace: namespaceSchema.optional().describe("Namespace of the reservation"),
   /** Reservations, separated by commas. */
   id: z.string().max(4_096).optional(),
 });

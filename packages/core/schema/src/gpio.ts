@@ -113,7 +113,8 @@ export type OnExpire = z.infer<typeof onExpireSchema>;
  */
 export const fencingTokenSchema = z
   .string()
-  .regex(/^(0|[1-9]\d{0,14})\.(0|[1-9]\d{0,14})$/, "must be a fencing token such as 3.17");
+  .regex(/^(0|[1-9]\d{0,14})\.(0|[1-9]\d{0,14})$/, "must be a fencing token such as 3.17")
+  .describe("Fencing token of the reservation");
 export type FencingToken = z.infer<typeof fencingTokenSchema>;
 
 /** `<first 8 hex digits of the SHA-256 of the owner's node id>-<ULID>`: any peer finds the owner by it. */
@@ -135,38 +136,57 @@ export const ttlMsSchema = z
   .max(30 * 24 * 3_600_000);
 
 const terms = {
-  namespace: namespaceSchema.default("default"),
-  /** What people call it, as `garden-pump`. */
-  name: reservationNameSchema.optional(),
-  purpose: z.string().max(200).default(""),
-  mode: gpioModeSchema,
-  /** The lease ends unless it is renewed in this time; null: stands until it is released. */
-  ttlMs: ttlMsSchema.nullable().default(60_000),
-  onExpire: onExpireSchema.default("input"),
-  /** No write for this long is an expiry. */
-  watchdogMs: z.int().min(50).max(3_600_000).nullable().default(null),
-  /** Who waits in line: higher ones first. */
-  priority: z.int().min(-100).max(100).default(0),
-  /** Whether somebody with a higher priority may take it away. */
-  preemptible: z.boolean().default(false),
-  /** What hangs on the pin takes this much, checked against the board's and the tenant's budget. */
-  powerMilliwatts: z.number().min(0).max(100_000).default(0),
-  /**
-   * Whether what is written is kept over a restart (each write is then on the disk before it is acknowledged).
-   * Without it a restart begins with `initial`. Left out: kept when there is no `ttlMs`.
-   */
-  keep: z.boolean().optional(),
+  namespace: namespaceSchema.default("default").describe("Namespace of the reservation"),
+  name: reservationNameSchema.optional().describe("Name of the reservation, such as garden-pump"),
+  purpose: z.string().max(200).default("").describe("What the pin is used for, for others to read"),
+  mode: gpioModeSchema.describe("How the pin is used"),
+  /** Null: the reservation lasts until it is released. */
+  ttlMs: ttlMsSchema.nullable().default(60_000).describe("Length of the lease"),
+  onExpire: onExpireSchema.default("input").describe("What the pin does when the lease ends"),
+  watchdogMs: z
+    .int()
+    .min(50)
+    .max(3_600_000)
+    .nullable()
+    .default(null)
+    .describe("End the lease if nothing is written for this long"),
+  priority: z
+    .int()
+    .min(-100)
+    .max(100)
+    .default(0)
+    .describe("Priority in the queue, from -100 to 100; higher goes first"),
+  preemptible: z.boolean().default(false).describe("Let somebody with a higher priority take the pin"),
+  powerMilliwatts: z
+    .number()
+    .min(0)
+    .max(100_000)
+    .default(0)
+    .describe("Power that the connected device draws, checked against the budgets"),
+  /** A kept value is on disk before its write is acknowledged. Otherwise a restart begins with `initial`. */
+  keep: z
+    .boolean()
+    .optional()
+    .describe("Keep the value across a restart (default: only if the lease never ends)"),
 } as const;
 
 /** Body of `POST /api/v1/gpio`: a claim on one pin or device of one node. */
 export const reservationRequestSchema = z.strictObject({
   node: nodeIdSchema,
-  resource: gpioResourceTextSchema,
+  resource: gpioResourceTextSchema.describe(
+    "A pin or device, such as GPIO17, header:11, i2c-1:0x48 or spi-0.0",
+  ),
   ...terms,
-  /** Stands in line for this long when it is taken; 0: does not wait. */
-  waitMs: z.int().min(0).max(3_600_000).default(0),
-  /** Takes it from a holder of lower priority that has agreed to that. */
-  preempt: z.boolean().default(false),
+  waitMs: z
+    .int()
+    .min(0)
+    .max(3_600_000)
+    .default(0)
+    .describe("How long to wait in the queue if the pin is taken"),
+  preempt: z
+    .boolean()
+    .default(false)
+    .describe("Take the pin from a preemptible holder with a lower priority"),
 });
 export type ReservationRequest = z.infer<typeof reservationRequestSchema>;
 
@@ -244,24 +264,41 @@ export type EmergencyStop = z.infer<typeof emergencyStopSchema>;
 
 /** What a tenant may hold at most in the whole mesh; what is left out is not limited. Key `gpio-quotas/<namespace>`. */
 export const gpioQuotaSchema = z.strictObject({
-  namespace: namespaceSchema,
-  pins: z.int().min(0).max(100_000).optional(),
-  pwm: z.int().min(0).max(100_000).optional(),
-  i2cDevices: z.int().min(0).max(100_000).optional(),
-  spiDevices: z.int().min(0).max(100_000).optional(),
-  powerMilliwatts: z.number().min(0).max(100_000_000).optional(),
+  namespace: namespaceSchema.describe("The namespace that the quota applies to"),
+  pins: z.int().min(0).max(100_000).optional().describe("Maximum number of pins"),
+  pwm: z.int().min(0).max(100_000).optional().describe("Maximum number of PWM outputs"),
+  i2cDevices: z.int().min(0).max(100_000).optional().describe("Maximum number of I2C devices"),
+  spiDevices: z.int().min(0).max(100_000).optional().describe("Maximum number of SPI devices"),
+  powerMilliwatts: z
+    .number()
+    .min(0)
+    .max(100_000_000)
+    .optional()
+    .describe("Maximum total power, in milliwatts"),
 });
 export type GpioQuota = z.infer<typeof gpioQuotaSchema>;
 
 /** What nodes do by themselves: key `gpio-policy/mesh`. */
 export const gpioPolicySchema = z.strictObject({
-  /** What under-voltage does to outputs. */
-  onUnderVoltage: z.enum(["nothing", "stop"]).default("nothing"),
-  onOverTemperature: z.enum(["nothing", "stop"]).default("nothing"),
-  /** Whether such a stop ends by itself when the alarm does, or stands until somebody clears it. */
-  clear: z.enum(["by-hand", "with-the-alarm"]).default("by-hand"),
-  /** What all that hangs on one board's pins may take; null: what its 3.3 V pins give, by the board. */
-  boardMilliwatts: z.number().min(0).max(100_000).nullable().default(null),
+  onUnderVoltage: z
+    .enum(["nothing", "stop"])
+    .default("nothing")
+    .describe("What under-voltage does to outputs"),
+  onOverTemperature: z
+    .enum(["nothing", "stop"])
+    .default("nothing")
+    .describe("What overheating does to outputs"),
+  clear: z
+    .enum(["by-hand", "with-the-alarm"])
+    .default("by-hand")
+    .describe("Whether such a stop ends with the alarm, or has to be cleared by hand"),
+  boardMilliwatts: z
+    .number()
+    .min(0)
+    .max(100_000)
+    .nullable()
+    .default(null)
+    .describe("Power budget for all pins of one board; none uses the board's own limit"),
 });
 export type GpioPolicy = z.infer<typeof gpioPolicySchema>;
 

@@ -159,10 +159,14 @@ export const jwtSchema = z.object({ token: z.string(), expiresAt: timestampSchem
 export type Jwt = z.infer<typeof jwtSchema>;
 
 export const apiTokenRequestSchema = z.strictObject({
-  name: z.string("must not be empty").min(1, "must not be empty").max(100),
-  /** Narrows what the token may to a part of what its user may; all of it when left out. */
-  scope: z.array(ruleSchema).min(1).max(64).optional(),
-  expiresInDays: countSchema(3_650, " of days"),
+  name: z.string("must not be empty").min(1, "must not be empty").max(100).describe("Name of the token"),
+  scope: z
+    .array(ruleSchema)
+    .min(1)
+    .max(64)
+    .optional()
+    .describe("Limit the token to these rights (default: all rights of its user)"),
+  expiresInDays: countSchema(3_650, " of days").describe("How long it stays valid"),
   password: passwordSchema,
 });
 export type ApiTokenRequest = z.infer<typeof apiTokenRequestSchema>;

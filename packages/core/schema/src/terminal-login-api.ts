@@ -33,7 +33,8 @@ export const terminalLoginCodeSchema = z.strictObject({
   code: z
     .string()
     .min(1, "must be the code that the terminal shows")
-    .max(32, "must be the code that the terminal shows"),
+    .max(32, "must be the code that the terminal shows")
+    .describe("The code that the program shows"),
 });
 export const terminalLoginApprovalSchema = terminalLoginCodeSchema.extend({ password: passwordSchema });
 export type TerminalLoginApproval = z.infer<typeof terminalLoginApprovalSchema>;

@@ -22,23 +22,38 @@ export type UserList = z.infer<typeof userListSchema>;
 
 /** Body of `POST /api/v1/users`. `password` is the acting admin's own, as everywhere. */
 export const userCreationSchema = z.strictObject({
-  name: userNameSchema,
-  displayName: displayNameSchema.optional(),
-  roles: z.array(roleNameSchema).max(32),
+  name: userNameSchema.describe("Login name"),
+  displayName: displayNameSchema.optional().describe("Name to show to people; may have any characters"),
+  roles: z.array(roleNameSchema).max(32).describe("The user's roles"),
   newPassword: newPasswordSchema,
-  oidcSubject: z.string().min(1).max(255).nullable().optional(),
+  oidcSubject: z
+    .string()
+    .min(1)
+    .max(255)
+    .nullable()
+    .optional()
+    .describe("The user's subject at the OpenID provider"),
   password: passwordSchema,
 });
 export type UserCreation = z.infer<typeof userCreationSchema>;
 
 /** Body of `PUT /api/v1/users/{id}`; what is left out stays. `newPassword` resets the user: their tokens and sessions end. */
 export const userChangeSchema = z.strictObject({
-  /** Null takes it away. */
-  displayName: displayNameSchema.nullable().optional(),
-  roles: z.array(roleNameSchema).max(32).optional(),
-  disabled: z.boolean().optional(),
+  /** Null removes it. */
+  displayName: displayNameSchema
+    .nullable()
+    .optional()
+    .describe("Name to show to people; may have any characters"),
+  roles: z.array(roleNameSchema).max(32).optional().describe("The user's roles"),
+  disabled: z.boolean().optional().describe("Keep the user from logging in"),
   newPassword: newPasswordSchema.optional(),
-  oidcSubject: z.string().min(1).max(255).nullable().optional(),
+  oidcSubject: z
+    .string()
+    .min(1)
+    .max(255)
+    .nullable()
+    .optional()
+    .describe("The user's subject at the OpenID provider"),
   password: passwordSchema,
 });
 export type UserChange = z.infer<typeof userChangeSchema>;
@@ -63,8 +78,8 @@ export const roleListSchema = z.object({ items: z.array(roleViewSchema) });
 export type RoleList = z.infer<typeof roleListSchema>;
 /** Body of `PUT /api/v1/roles/{name}`: makes the role or replaces it. */
 export const roleChangeSchema = z.strictObject({
-  description: z.string().max(200).optional(),
-  rules: z.array(ruleSchema).max(64),
+  description: z.string().max(200).optional().describe("Free text about the role"),
+  rules: z.array(ruleSchema).max(64).describe("What the role allows"),
   password: passwordSchema,
 });
 export type RoleChange = z.infer<typeof roleChangeSchema>;

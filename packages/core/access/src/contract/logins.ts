@@ -20,7 +20,9 @@ const apiTokens = "/api/v1/api-tokens";
 /** Of an API token, a join token. */
 export const tokenFields = { id: z.string().regex(/^[a-z0-9]{1,32}$/, "must be the id of a token") };
 /** Of a list of one's own things; `all=true` asks for everybody's, which takes a right. */
-export const ownOrAllSchema = z.strictObject({ all: z.enum(["true", "false"]).optional() });
+export const ownOrAllSchema = z.strictObject({
+  all: z.enum(["true", "false"]).optional().describe("Include those of other users"),
+});
 
 export const changePassword = procedure({
   ...confirmedByPassword,

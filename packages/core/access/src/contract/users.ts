@@ -18,7 +18,7 @@ const roles = "/api/v1/roles";
 /** Strict for the audit log's sake, which keeps what is in a path: a token that somebody puts there by mistake is no id. */
 export const userIdSchema = z.string().regex(/^user-[a-z0-9]{1,64}$/, "must be the id of a user");
 const user = { id: userIdSchema };
-const role = { name: roleNameSchema };
+const role = { name: roleNameSchema.describe("Name of the role") };
 
 export const listUsers = procedure({
   name: "users.list",

@@ -25,5 +25,8 @@ export const interfaceStateSchema = z.object({
 });
 export type InterfaceState = z.infer<typeof interfaceStateSchema>;
 
-export const interfaceChangeSchema = z.strictObject({ name: interfaceNameSchema, enabled: z.boolean() });
+export const interfaceChangeSchema = z.strictObject({
+  name: interfaceNameSchema.describe("The interface"),
+  enabled: z.boolean().describe("Whether to turn it on"),
+});
 export type InterfaceChange = z.infer<typeof interfaceChangeSchema>;

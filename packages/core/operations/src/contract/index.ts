@@ -84,8 +84,8 @@ export const listOperations = procedure({
   summary: "List operations, newest first",
   input: z.strictObject({
     subject: z.string().max(128).optional().describe("Id of the subject, such as a cluster"),
-    state: operationStateSchema.optional(),
-    limit: z.int().min(1).max(200).default(50),
+    state: operationStateSchema.optional().describe("Only operations in this state"),
+    limit: z.int().min(1).max(200).default(50).describe("Maximum number of entries"),
     cursor: operationIdSchema.optional().describe("`nextCursor` of the page before"),
   }),
   output: operationPageSchema,

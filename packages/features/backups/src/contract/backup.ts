@@ -94,7 +94,7 @@ export const backupListSchema = z.object({
 export type BackupList = z.infer<typeof backupListSchema>;
 
 export const backupIdInputSchema = z.strictObject({ id: ulidSchema });
-export const kitCreationSchema = z.strictObject({ password: passwordSchema.describe("Your own") });
+export const kitCreationSchema = z.strictObject({ password: passwordSchema });
 export const replacementSchema = z.strictObject({
   node: nodeIdSchema.describe("The machine that takes the place"),
   lostNode: nodeNameSchema.describe("Name of the node whose place it takes"),

@@ -154,7 +154,9 @@ export const uploadClusterBackup = uploadProcedure({
   description:
     "For a mesh that was restored on new machines: the body is the file `pi-controller-…-CLUSTER.age`, from where backups " +
     "were copied to. `clusters.restore` opens it with the key of the emergency kit.",
-  input: z.strictObject({ cluster: savedClusterIdSchema }),
+  input: z.strictObject({
+    cluster: savedClusterIdSchema.describe("The cluster that the backup was made of"),
+  }),
   output: clusterBackupViewSchema,
   right: { verb: "create", resource: "backups" },
   http: { method: "PUT", path: "/api/v1/cluster-backups/{cluster}", status: 201 },

@@ -26,7 +26,7 @@ const line = (what: string) =>
 
 export const targetAdditionSchema = z.strictObject({
   node: nodeIdSchema.describe("The node that makes the copies"),
-  kind: z.enum(["folder", "s3", "ssh"], "must be folder, s3 or ssh"),
+  kind: z.enum(["folder", "s3", "ssh"], "must be folder, s3 or ssh").describe("Type of the backup target"),
   place: line("a folder or an address").describe(
     "/mnt/usb/backups; https://s3.example.org/BUCKET; or for SSH nas.local/backups, with :PORT after the host if it is not 22",
   ),

@@ -32,8 +32,10 @@ export type ClusterNodeRequest = z.infer<typeof clusterNodeRequestSchema>;
 export const clusterNetworkSchema = z.strictObject({
   podCidr: z.cidrv4().default("10.42.0.0/16"),
   serviceCidr: z.cidrv4().default("10.43.0.0/16"),
-  /** `none`: you install a network of your own. */
-  flannelBackend: z.enum(flannelBackends).default("vxlan"),
+  flannelBackend: z
+    .enum(flannelBackends)
+    .default("vxlan")
+    .describe("How pod traffic travels between nodes; with none, you install a network of your own"),
 });
 
 const networkRequestSchema = clusterNetworkSchema.extend({
@@ -44,9 +46,13 @@ const networkRequestSchema = clusterNetworkSchema.extend({
     .describe("10.43.0.0/16 when left out, or another range if that is in use"),
 });
 
-const descriptionSchema = z.string().trim().max(500);
+const descriptionSchema = z.string().trim().max(500).describe("Free text about the cluster");
 
-const nodes = z.array(clusterNodeRequestSchema).min(1, "must have at least one node").max(200);
+const nodes = z
+  .array(clusterNodeRequestSchema)
+  .min(1, "must have at least one node")
+  .max(200)
+  .describe("The nodes, each optionally with role=server or role=agent");
 const dryRun = z.boolean().default(false).describe("Only return the plan");
 const deleteVolumes = z
   .boolean()
@@ -54,14 +60,18 @@ const deleteVolumes = z
   .describe("Also delete the files in volumes, which otherwise stay on their nodes");
 
 export const clusterCreationSchema = z.strictObject({
-  id: clusterIdSchema,
+  id: clusterIdSchema.describe("Name of the new cluster"),
   description: descriptionSchema.default(""),
   nodes,
-  /** The newest that this mesh has files for, or can download, when left out. */
-  version: k3sVersionSchema.optional(),
+  version: k3sVersionSchema
+    .optional()
+    .describe("K3s version, such as v1.37.2+k3s1 (default: the newest available)"),
   network: networkRequestSchema.prefault({}),
-  /** Components of K3s to leave out. */
-  disable: z.array(z.enum(k3sComponents)).max(k3sComponents.length).default([]),
+  disable: z
+    .array(z.enum(k3sComponents))
+    .max(k3sComponents.length)
+    .default([])
+    .describe("Built-in components of K3s to leave out"),
   dryRun,
 });
 export type ClusterCreation = z.infer<typeof clusterCreationSchema>;
@@ -166,13 +176,21 @@ export const clusterRestoreSchema = z.strictObject({
   dryRun,
 });
 export type ClusterRestore = z.infer<typeof clusterRestoreSchema>;
-export const clusterUpgradeSchema = z.strictObject({ id, version: k3sVersionSchema, dryRun });
+export const clusterUpgradeSchema = z.strictObject({
+  id,
+  version: k3sVersionSchema.describe("K3s version, such as v1.37.2+k3s1"),
+  dryRun,
+});
 export const clusterNodeAdditionSchema = z.strictObject({ id, nodes, dryRun });
 export const clusterNodeRemovalSchema = z.strictObject({
   id,
   node: nodeIdSchema,
-  /** How long its pods may take to move elsewhere; then the node stays. */
-  drainTimeoutMs: z.int().min(0).max(3_600_000).default(300_000),
+  drainTimeoutMs: z
+    .int()
+    .min(0)
+    .max(3_600_000)
+    .default(300_000)
+    .describe("How long to wait for the node's pods to move"),
   deleteVolumes,
   dryRun,
 });
@@ -180,11 +198,14 @@ export const clusterUpdateSchema = z.strictObject({ id, description: description
 export const clusterNodeListSchema = z.object({ items: z.array(clusterNodeViewSchema) });
 export const clusterKubeconfigInputSchema = z.strictObject({
   id,
-  /**
-   * The host by which you reach this mesh, as `pi-a.local` or `192.168.1.20`: the kubeconfig then names a server in the
-   * same way. An address when left out.
-   */
-  via: z.string().min(1).max(253).optional(),
+  via: z
+    .string()
+    .min(1)
+    .max(253)
+    .optional()
+    .describe(
+      "The host name or address by which you reach the mesh; the kubeconfig names a server the same way",
+    ),
 });
 
 const clusters = "/api/v1/clusters";

@@ -78,12 +78,13 @@ export const releaseListSchema = z.object({
 export type ReleaseList = z.infer<typeof releaseListSchema>;
 
 const releases = "/api/v1/k3s-releases";
-const version = k3sVersionSchema;
+const version = k3sVersionSchema.describe("K3s version, such as v1.37.2+k3s1");
 const architectures = z
   .array(z.enum(releaseArchitectures))
   .min(1)
   .max(releaseArchitectures.length)
-  .default(["arm64"]);
+  .default(["arm64"])
+  .describe("Processor architectures to download for");
 
 export const listReleases = procedure({
   name: "k3s-releases.list",
@@ -121,7 +122,14 @@ export const confirmRelease = procedure({
   summary: "Confirm the files of a K3s release again",
   description:
     "Needed when the user who added them has changed their password or left, or the node that they used was removed.",
-  input: z.strictObject({ version, hashes: z.array(sha256Schema).min(1).max(8) }),
+  input: z.strictObject({
+    version,
+    hashes: z
+      .array(sha256Schema)
+      .min(1)
+      .max(8)
+      .describe("SHA-256 checksums of the files to confirm, from pictl k3s-releases list -o wide"),
+  }),
   output: z.null(),
   right: { verb: "create", resource: "k3s-releases" },
   http: { method: "POST", path: `${releases}/{version}/confirm` },
@@ -147,9 +155,8 @@ export const uploadReleaseFile = uploadProcedure({
     "The body is the file, as `curl -T k3s-arm64 https://pi-a.local:8080/api/v1/k3s-releases/v1.37.2+k3s1/` sends it.",
   input: z.strictObject({
     version,
-    fileName: releaseFileNameSchema,
-    /** As K3s publishes it in `sha256sum-arm64.txt`; another file is refused then. */
-    sha256: sha256Schema.optional(),
+    fileName: releaseFileNameSchema.describe("The file to upload"),
+    sha256: sha256Schema.optional().describe("Expected SHA-256 checksum of the file"),
   }),
   output: releaseFileSchema,
   right: { verb: "create", resource: "k3s-releases" },

@@ -5,7 +5,7 @@ import * as z from "zod";
 export const keepMachineInputSchema = z.strictObject({
   id: nodeIdSchema,
   run: runIdSchema.describe("Of the machine that stays this node, as `machines` of the node has it"),
-  password: passwordSchema.describe("Your own"),
+  password: passwordSchema,
 });
 
 export const keepMachine = procedure({

@@ -14,7 +14,6 @@ export const nodeProtectionSchema = systemProtectionSchema.extend({
 export type NodeProtection = z.infer<typeof nodeProtectionSchema>;
 
 const node = "/api/v1/nodes/{id}";
-const password = passwordSchema.describe("Your own");
 const right = { verb: "update", resource: "machines", name: "id" } as const;
 
 export const showProtection = procedure({
@@ -38,7 +37,7 @@ export const protectNode = procedure({
   input: z.strictObject({
     id: nodeIdSchema,
     protected: z.boolean().describe("Whether the system partition is only read"),
-    password,
+    password: passwordSchema,
   }),
   output: nodeProtectionSchema,
   right,
@@ -52,7 +51,7 @@ export const restartNode = procedure({
   summary: "Restart a node's machine",
   description:
     "All that runs there ends, in good order. Its pins are inputs until their holders set them again.",
-  input: z.strictObject({ id: nodeIdSchema, password }),
+  input: z.strictObject({ id: nodeIdSchema, password: passwordSchema }),
   output: z.null(),
   right,
   effect: "destructive",

@@ -39,7 +39,7 @@ export const setInterface = procedure({
   input: z.strictObject({
     id: nodeIdSchema,
     ...interfaceChangeSchema.shape,
-    password: passwordSchema.describe("Your own"),
+    password: passwordSchema,
   }),
   output: nodeInterfacesSchema,
   right,

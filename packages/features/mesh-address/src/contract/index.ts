@@ -36,7 +36,11 @@ export const setMeshAddress = procedure({
   description:
     "A free address of the local network that the router gives to nobody else. Nodes need keepalived for it. Takes a login " +
     "with a password or an API token, as all nodes check who has set it.",
-  input: z.strictObject({ address: z.ipv4("must be an address such as 192.168.1.50") }),
+  input: z.strictObject({
+    address: z
+      .ipv4("must be an address such as 192.168.1.50")
+      .describe("A free IPv4 address of your network"),
+  }),
   output: meshAddressSchema,
   right: { verb: "update", resource: "mesh" },
   http: { method: "PUT", ...http },

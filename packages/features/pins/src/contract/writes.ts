@@ -101,7 +101,8 @@ export const scanI2c = procedure({
     bus: z
       .string()
       .regex(/^(0|[1-9]\d?)$/, "must be the number of an I2C bus, such as 1")
-      .transform(Number),
+      .transform(Number)
+      .describe("Number of the I2C bus, such as 1"),
   }),
   output: i2cScanSchema,
   returns: "The addresses that answered",

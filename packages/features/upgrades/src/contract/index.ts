@@ -92,7 +92,7 @@ export const startUpgrade = procedure({
   summary: "Upgrade Pi-Controller on all nodes, one after the other",
   description:
     "A node whose new version does not work goes back by itself; then the upgrade ends, and all others go back as well.",
-  input: z.strictObject({ ...wanted, password: passwordSchema.describe("Your own") }),
+  input: z.strictObject({ ...wanted, password: passwordSchema }),
   output: operationViewSchema,
   right: { verb: "create", resource: "upgrades" },
   effect: "write",
@@ -111,9 +111,9 @@ export const uploadPackage = uploadProcedure({
   input: z.strictObject({
     fileName: z
       .string()
-      .regex(/^[^/]{1,200}\.deb$/, "must be a Debian package, such as pi-controller_0.2.0_arm64.deb"),
-    /** Another file is refused then. */
-    sha256: sha256Schema.optional(),
+      .regex(/^[^/]{1,200}\.deb$/, "must be a Debian package, such as pi-controller_0.2.0_arm64.deb")
+      .describe("The file to upload"),
+    sha256: sha256Schema.optional().describe("Expected SHA-256 checksum of the file"),
   }),
   output: peerPackageSchema,
   right: { verb: "create", resource: "upgrades" },

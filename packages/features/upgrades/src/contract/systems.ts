@@ -61,7 +61,7 @@ export const startSystemUpgrade = procedure({
   description:
     "Each node makes the newer system beside the one that runs, and restarts with it. A node that does not come back with it " +
     "returns to the one before by itself; then the upgrade ends, and all others return as well.",
-  input: z.strictObject({ ...wanted, password: passwordSchema.describe("Your own") }),
+  input: z.strictObject({ ...wanted, password: passwordSchema }),
   output: operationViewSchema,
   right: { verb: "create", resource: "upgrades" },
   effect: "write",

@@ -1,0 +1,28 @@
+import { type Field, isTimeField, type ValueType } from "../input/fields.ts";
+
+/** The field's description from its contract, or else from its type; empty if there is none. */
+export function descriptionOf({ help, type }: Field): string {
+  return help || describeType(type);
+}
+
+/** The help for one flag: its description, followed by hints that only apply on a command line. */
+export function describeField(field: Field): string {
+  return [descriptionOf(field), hintFor(field)].filter((part) => part !== "").join("; ");
+}
+
+function describeType(type: ValueType): string {
+  if (type.kind === "list") return describeType(type.of);
+  if (type.kind === "reservation") return "The reservation: node and pin, its name, or its id";
+  return type.kind === "reference" ? `The ${type.to}` : "";
+}
+
+function hintFor(field: Field): string {
+  const { schema, secret, type } = field;
+  if (isTimeField(field) && !schema.safeParse("10m").success)
+    return "a duration such as 10m means that long ago";
+  if (secret === "asked") return "asked for on the terminal";
+  if (type.kind === "token") return "looked up when left out";
+  if (type.kind === "entries") return "repeat the flag for more";
+  if (type.kind === "list" && type.of.kind === "object") return "one argument for each";
+  return type.kind === "choice" && type.choices.length > 4 ? `one of ${type.choices.join(", ")}` : "";
+}

@@ -1,14 +1,14 @@
 import { securityProcedures } from "@pi-controller/access";
 import { type BackupsFeature, backupsFeature } from "@pi-controller/backups";
 import { clustersFeature, releasesFeature } from "@pi-controller/clusters";
-import type { Feature } from "@pi-controller/feature";
-import { firewallFeature } from "@pi-controller/firewall";
+import type { Cleanup, Feature } from "@pi-controller/feature";
+import { firewallFeature, removeFirewall } from "@pi-controller/firewall";
 import { watchDpkg } from "@pi-controller/hosts/package";
 import type { InstallationPort } from "@pi-controller/http";
 import { kubernetesFeature } from "@pi-controller/kubernetes";
 import { logsFeature } from "@pi-controller/logs";
 import { doctorFeature, interfacesFeature, machineFeature } from "@pi-controller/machine";
-import { meshAddressFeature } from "@pi-controller/mesh-address";
+import { meshAddressFeature, releaseMeshAddress } from "@pi-controller/mesh-address";
 import { nodeProcedures } from "@pi-controller/nodes";
 import { operationProcedures } from "@pi-controller/operations";
 import { provisioningFeature } from "@pi-controller/provisioning";
@@ -25,6 +25,9 @@ export interface MemberFeature extends Feature {
   /** For the HTTP edge: what new machines install themselves from. */
   readonly installation?: InstallationPort;
 }
+
+/** What features undo on a machine that has left its mesh. */
+export const cleanups: readonly Cleanup[] = [removeFirewall, releaseMeshAddress];
 
 /**
  * The features of a member, in the order in which they start: the one place that knows them all. What one needs of another is

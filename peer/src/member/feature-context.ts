@@ -1,6 +1,7 @@
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Gateway } from "@pi-controller/access";
-import type { FeatureContext } from "@pi-controller/feature";
+import type { FeatureContext, FeatureEvents } from "@pi-controller/feature";
 import { meshFileStore } from "@pi-controller/files";
 import type { WearWatch } from "@pi-controller/hardware";
 import { PackageSource } from "@pi-controller/hosts/package";
@@ -9,13 +10,14 @@ import type { IdentityFeature } from "@pi-controller/identity";
 import type { RecentLines } from "@pi-controller/logs";
 import { announcementsCollection, boardsCollection } from "@pi-controller/nodes";
 import { ulidFactory } from "@pi-controller/runtime";
+import { matchesFilter } from "@pi-controller/telemetry";
 import type { Config } from "../config/config.ts";
 import type { LogComponent } from "../config/options.ts";
 import { isSimulated } from "../machine/board.ts";
 import type { OwnHost } from "../machine/host.ts";
 import { isReady } from "../network/is-ready.ts";
 import type { Ports } from "../stage.ts";
-import { ACCEPTED, FILES, IMPORT, PACKING } from "../storage/data-directory.ts";
+import { ACCEPTED, FEATURE_DATA, FILES, IMPORT, PACKING } from "../storage/data-directory.ts";
 import type { FeatureParts } from "./core.ts";
 import type { MemberSecurity } from "./security.ts";
 import { AcceptedSignatures, userSignatures } from "./user-signatures.ts";
@@ -53,8 +55,10 @@ export function openShared(member: Member) {
   );
   const packages = new PackageSource({ importDirectory, directory: join(config.dataDir, PACKING) });
   const accepted = new AcceptedSignatures(join(config.dataDir, ACCEPTED), component("peer").logger);
-  const context = (name: LogComponent): FeatureContext => ({
+  const events = featureEvents(member);
+  const context = (name: LogComponent): FeatureContext<Config> => ({
     ...component(name),
+    settings: config,
     newId: ulidFactory(component(name)),
     now: () => trust.now(),
     nodes,
@@ -62,7 +66,14 @@ export function openShared(member: Member) {
     apiUrlsOf: (node) => documents.mesh.collection(announcementsCollection).get(node)?.apiUrls ?? [],
     documents,
     network,
+    gossip,
+    events,
     files,
+    async dataDirectory() {
+      const path = join(config.dataDir, FEATURE_DATA, name);
+      await mkdir(path, { recursive: true, mode: 0o700 });
+      return path;
+    },
     calls: member.procedures,
     operations: member.operations,
     signatures: userSignatures(security.useCases, accepted),
@@ -76,4 +87,14 @@ export function openShared(member: Member) {
     isReady,
   });
   return { context, files, importDirectory, packages };
+}
+
+function featureEvents({ eventLog, events }: Pick<Member, "eventLog" | "events">): FeatureEvents {
+  return {
+    emit: events.emit.bind(events),
+    subscribe: (filter, listener) =>
+      eventLog.observe(({ event }) => {
+        if (matchesFilter(filter, event)) listener(event);
+      }),
+  };
 }

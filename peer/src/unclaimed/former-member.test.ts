@@ -1,47 +1,31 @@
-import type { FirewallRules } from "@pi-controller/hosts";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { formerMember } from "./former-member.ts";
 
-const rules: FirewallRules = { settings: { ports: ["443/tcp"], nodePorts: false }, openings: [], pods: [] };
-
-/** @returns what root was asked to do within a minute */
-async function actsOn(machine: { kept: FirewallRules | null; sharesAddress: boolean; failures: number }) {
-  const acts: string[] = [];
+/** @returns the cleanups that ran within a minute, if the first one fails this often */
+async function cleanupsRun(failures: number): Promise<readonly string[]> {
+  const ran: string[] = [];
   const clock = new VirtualClock();
-  const host = {
-    firewall: async () => ({ kept: machine.kept, trying: null }),
-    async removeFirewall() {
-      acts.push("remove firewall");
-      if (machine.failures-- > 0) throw new Error("The helper does not answer");
-      machine.kept = null;
-    },
-    sharesAddress: async () => machine.sharesAddress,
-    async shareAddress() {
-      acts.push("give up address");
-      machine.sharesAddress = false;
-    },
+  let failuresLeft = failures;
+  const first = async () => {
+    ran.push("first");
+    if (failuresLeft-- > 0) throw new Error("The helper does not answer");
   };
-  const service = formerMember({ clock, host, logger: silentLogger });
+  const second = async () => void ran.push("second");
+  const service = formerMember({ cleanups: async () => [first, second], clock, logger: silentLogger });
   await service.start(new AbortController().signal);
   await clock.advance(60_000);
   await service.stop();
-  return acts;
+  return ran;
 }
 
 describe("a node that belongs to no mesh", () => {
-  it("removes the firewall and gives up the virtual address of its former mesh", async () => {
-    const acts = await actsOn({ kept: rules, sharesAddress: true, failures: 0 });
-    expect(acts).toEqual(["remove firewall", "give up address"]);
+  it("runs the cleanup of every feature once", async () => {
+    expect(await cleanupsRun(0)).toEqual(["first", "second"]);
   });
 
-  it("retries what failed", async () => {
-    const acts = await actsOn({ kept: rules, sharesAddress: true, failures: 1 });
-    expect(acts).toEqual(["remove firewall", "give up address", "remove firewall"]);
-  });
-
-  it("asks nothing of root if there is nothing to remove", async () => {
-    expect(await actsOn({ kept: null, sharesAddress: false, failures: 0 })).toEqual([]);
+  it("runs the others when one fails, and retries until all succeed", async () => {
+    expect(await cleanupsRun(1)).toEqual(["first", "second", "first", "second"]);
   });
 });

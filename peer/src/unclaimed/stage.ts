@@ -1,4 +1,5 @@
 import { networkInterfaces } from "node:os";
+import type { CleanupContext } from "@pi-controller/feature";
 import { machineNamesWatch } from "@pi-controller/hardware/names";
 import { helperHost } from "@pi-controller/hosts/helper";
 import { createSetupApi } from "@pi-controller/http";
@@ -98,7 +99,7 @@ class UnclaimedStage implements Stage {
       this.#certificates,
       node,
       this.#api,
-      ...(isSimulated(config) ? [] : [formerMember({ ...component("peer"), host: helperHost() })]),
+      ...(isSimulated(config) ? [] : [this.#createCleanup()]),
       ...this.#createPageAnnouncers(multicast),
       ...this.#createSetupFiles(),
     ];
@@ -182,6 +183,15 @@ class UnclaimedStage implements Stage {
       pageAnnouncer({ mdns: multicast }, { self, page }),
       hostAnnouncer({ ...this.#context.component("discovery"), mdns: multicast }, { self, urls }),
     ];
+  }
+
+  #createCleanup(): Service {
+    const { clock, logger } = this.#context.component("peer");
+    const context: CleanupContext = { host: helperHost(), logger };
+    // Loaded in the background, so that the set-up page does not wait for the code of all features.
+    const load = async () =>
+      (await import("../features.ts")).cleanups.map((cleanup) => () => cleanup(context));
+    return formerMember({ cleanups: load, clock, logger });
   }
 
   /** Under systemd, writes the set-up code and the page's URLs where the console shows them. */

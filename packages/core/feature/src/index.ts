@@ -3,13 +3,14 @@ import type { Documents } from "@pi-controller/document";
 import type { FileStore } from "@pi-controller/files";
 import type { Host } from "@pi-controller/hosts";
 import type { PackageSource } from "@pi-controller/hosts/package";
-import type { Network } from "@pi-controller/mesh";
+import type { Gossip, Network } from "@pi-controller/mesh";
 import type { Operations, StepAction } from "@pi-controller/operations";
 import type { CallContext, Implementation, Procedures, Requester } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
-import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
-import type { Access, Board, Health, NodeId } from "@pi-controller/schema";
+import type { Clock, Logger, Random, Service, Unsubscribe } from "@pi-controller/runtime";
+import type { Access, Board, Health, MeshEvent, NodeId } from "@pi-controller/schema";
+import type { EventFilter, Events } from "@pi-controller/telemetry";
 import type { BackupPart } from "./backup.ts";
 
 /** What a feature adds to a peer. */
@@ -35,8 +36,14 @@ export interface Feature {
   readonly healthChecks?: () => Health["checks"];
 }
 
-/** What the peer offers to every feature. A feature picks what it uses; what it needs of another feature is a port of its own. */
-export interface FeatureContext {
+/**
+ * What the peer offers to every feature. A feature picks the members that it uses, and declares a port for anything that it
+ * needs from another feature.
+ *
+ * @typeParam Settings the settings that the feature declares in its manifest
+ */
+export interface FeatureContext<Settings = unknown> {
+  readonly settings: Settings;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -52,8 +59,13 @@ export interface FeatureContext {
   readonly apiUrlsOf: (node: NodeId) => readonly string[];
   readonly documents: Pick<Documents, "mesh" | "own" | "node" | "status">;
   readonly network: Pick<Network, "self" | "request" | "handle">;
+  /** Broadcasts to all members, with no guarantee of delivery. */
+  readonly gossip: Gossip;
+  readonly events: FeatureEvents;
   /** Large files, passed from node to node. */
   readonly files: FileStore;
+  /** Creates this feature's private directory if necessary, and returns its path. It is wiped when the node leaves its mesh. */
+  readonly dataDirectory: () => Promise<string>;
   /** Calls procedures on a user's behalf, here or at another node. */
   readonly calls: Pick<Procedures, "call">;
   readonly operations: Operations;
@@ -77,6 +89,21 @@ export interface FeatureContext {
   /** Asks the API at a URL whether it is ready, over a new connection. Never rejects. */
   readonly isReady: (url: string) => Promise<boolean>;
 }
+
+/** The mesh's event log. */
+export interface FeatureEvents extends Pick<Events, "emit"> {
+  /** Calls `listener` with each new event that matches, from any node. Events of other nodes can be lost. */
+  subscribe(filter: EventFilter, listener: (event: MeshEvent) => void): Unsubscribe;
+}
+
+/**
+ * Undoes what a feature has set up on the machine. It runs whenever a peer starts without a mesh, and again until it succeeds,
+ * so it must do nothing if there is nothing to undo.
+ */
+export type Cleanup = (context: CleanupContext) => Promise<void>;
+
+/** What is left of a `FeatureContext` on a node that belongs to no mesh. */
+export type CleanupContext = Pick<FeatureContext, "host" | "logger">;
 
 /** The nodes that run a peer. */
 export interface KnownNodes {

@@ -1,0 +1,18 @@
+import type { CleanupContext } from "@pi-controller/feature";
+import { silentLogger } from "@pi-controller/runtime";
+import { describe, expect, it, vi } from "vitest";
+import { removeFirewall } from "./cleanup.ts";
+
+const rules = { settings: { ports: ["443/tcp"], nodePorts: false }, openings: [], pods: [] };
+
+describe("a node that has left its mesh", () => {
+  it.each([
+    ["removes its firewall", { kept: rules, trying: null }, 1],
+    ["removes a firewall that is on trial", { kept: null, trying: { rules } }, 1],
+    ["asks nothing of root if it has no firewall", { kept: null, trying: null }, 0],
+  ])("%s", async (_title, state, removals) => {
+    const host = { firewall: async () => state, removeFirewall: vi.fn() };
+    await removeFirewall({ host, logger: silentLogger } as unknown as CleanupContext);
+    expect(host.removeFirewall).toHaveBeenCalledTimes(removals);
+  });
+});

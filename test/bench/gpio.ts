@@ -9,7 +9,7 @@
 // the simulated driver, whose call costs next to nothing, so that the ratio says nothing.
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import type { GpioChange } from "@pi-controller/schema";
+import type { GpioChange } from "@pi-controller/pins/contract";
 import { bearer } from "../../scripts/mesh-setup.ts";
 import { capabilities } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";

@@ -9,8 +9,8 @@
 // its own lock service by a client that keeps one connection, and is on the disks of two members when it is granted.
 import { parseArgs } from "node:util";
 import { simulatedMachine } from "@pi-controller/hardware";
+import { reservationRequestSchema } from "@pi-controller/pins/contract";
 import { systemClock, systemRandom } from "@pi-controller/runtime";
-import { reservationRequestSchema } from "@pi-controller/schema";
 import { nodeOf } from "../support/acts.ts";
 import { Cleanup, startMesh } from "../support/peer-process.ts";
 import { clientOf, reserveOutput, tokenOf } from "../support/pins.ts";

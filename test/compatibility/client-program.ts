@@ -35,7 +35,8 @@ import {
   type StreamStatus,
   type WriteOptions,
 } from "@pi-controller/client";
-import { type GpioChange, MeshError, type MeshEvent, type NodeView } from "@pi-controller/schema";
+import type { GpioChange } from "@pi-controller/pins/contract";
+import { MeshError, type MeshEvent, type NodeView } from "@pi-controller/schema";
 
 /** A peer that belongs to no mesh. */
 export interface Pi {

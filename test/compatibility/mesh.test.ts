@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import type { GpioChange } from "@pi-controller/pins/contract";
 import { contextOf, exchangeFixture, OWNER } from "@pi-controller/pins/testing";
-import type { GpioChange } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 
 /** What one node of the first release asked of another, and was answered. */

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import type { GpioView } from "@pi-controller/schema";
+import type { GpioView } from "@pi-controller/pins/contract";
 import type { MeshAccess } from "../../scripts/mesh-setup.ts";
 import { type Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { type Names, named } from "./match.ts";

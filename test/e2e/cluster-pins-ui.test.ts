@@ -1,4 +1,4 @@
-import type { GpioView } from "@pi-controller/schema";
+import type { GpioView } from "@pi-controller/pins/contract";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse } from "yaml";

@@ -1,4 +1,5 @@
-import type { GpioView, NodeGpio, Problem } from "@pi-controller/schema";
+import type { GpioView, NodeGpio } from "@pi-controller/pins/contract";
+import type { Problem } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";

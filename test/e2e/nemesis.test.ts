@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { inspect } from "node:util";
+import type { GpioView } from "@pi-controller/pins/contract";
 import { seededRandom } from "@pi-controller/runtime";
-import type { GpioView } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { differences, sharedViewOf } from "../nemesis/agreement.ts";

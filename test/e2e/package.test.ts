@@ -1,7 +1,8 @@
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TargetView } from "@pi-controller/backups/contract";
-import type { GpioView, NodePage } from "@pi-controller/schema";
+import type { GpioView } from "@pi-controller/pins/contract";
+import type { NodePage } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runtimeFlags } from "../../scripts/build.ts";
 import { becomesMember, claimMesh, type MeshAccess } from "../../scripts/mesh-setup.ts";

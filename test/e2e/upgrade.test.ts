@@ -1,7 +1,8 @@
 import { copyFileSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { OperationView } from "@pi-controller/operations";
-import type { GpioView, NodePage } from "@pi-controller/schema";
+import type { GpioView } from "@pi-controller/pins/contract";
+import type { NodePage } from "@pi-controller/schema";
 import type { UpgradeList } from "@pi-controller/upgrades";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {

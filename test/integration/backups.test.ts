@@ -4,7 +4,8 @@ import type { BackupList, BackupView, ReplacementResult } from "@pi-controller/b
 import type { ClusterChange, ClusterView } from "@pi-controller/clusters";
 import { KubeClient, parseKubeconfig } from "@pi-controller/kube";
 import type { OperationView } from "@pi-controller/operations";
-import type { GpioPage, GpioView, UserView } from "@pi-controller/schema";
+import type { GpioPage, GpioView } from "@pi-controller/pins/contract";
+import type { UserView } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
   type ApiRequest,

@@ -1,5 +1,6 @@
 import { type Client, createClient } from "@pi-controller/client";
-import type { EventPage, GpioChange, GpioView, Level } from "@pi-controller/schema";
+import type { GpioChange, GpioView, Level } from "@pi-controller/pins/contract";
+import type { EventPage } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { addUser, logIn, makeApiToken, nodeOf } from "../support/acts.ts";
 import { allSee, Cleanup, type PeerProcess, startMesh } from "../support/peer-process.ts";

@@ -1,6 +1,7 @@
 import type { BackupList } from "@pi-controller/backups";
 import type { ClusterChange } from "@pi-controller/clusters";
-import type { GpioPage, NodePage } from "@pi-controller/schema";
+import type { GpioPage } from "@pi-controller/pins/contract";
+import type { NodePage } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { succeeds } from "../support/machines/installed-peer.ts";

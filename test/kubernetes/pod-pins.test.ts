@@ -1,4 +1,5 @@
-import type { GpioPage, GpioView, Level, NodePage } from "@pi-controller/schema";
+import type { GpioPage, GpioView, Level } from "@pi-controller/pins/contract";
+import type { NodePage } from "@pi-controller/schema";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import {

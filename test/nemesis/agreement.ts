@@ -1,4 +1,5 @@
-import type { GpioView, NodeView } from "@pi-controller/schema";
+import type { GpioView } from "@pi-controller/pins/contract";
+import type { NodeView } from "@pi-controller/schema";
 import { listOf } from "./document-work.ts";
 import type { Machine } from "./machine.ts";
 

@@ -1,5 +1,6 @@
+import type { GpioView } from "@pi-controller/pins/contract";
 import { pick, type Random, randomInteger } from "@pi-controller/runtime";
-import { type GpioView, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import type { AcceptedWrite, Grant, PinHistory } from "./history.ts";
 import { Loops } from "./loops.ts";
 import type { Machine } from "./machine.ts";

@@ -1,4 +1,4 @@
-import type { GpioView } from "@pi-controller/schema";
+import type { GpioView } from "@pi-controller/pins/contract";
 import type { KubeMesh } from "./kube-mesh.ts";
 import type { PeerProcess } from "./peer-process.ts";
 import { clientOf } from "./pins.ts";

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Client, createClient, type ReservationTerms } from "@pi-controller/client";
-import type { GpioView, Level } from "@pi-controller/schema";
+import type { GpioView, Level } from "@pi-controller/pins/contract";
 import type { PeerProcess } from "./peer-process.ts";
 
 /** A program that talks to one peer. */

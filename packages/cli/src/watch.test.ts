@@ -1,6 +1,7 @@
 import type { Client, GpioStreamHandlers } from "@pi-controller/client";
+import type { GpioChange } from "@pi-controller/pins/contract";
 import { watchPins } from "@pi-controller/pins/contract";
-import { type GpioChange, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { run } from "./run.ts";
 import { testTerminal } from "./testing/test-terminal.ts";

@@ -1,4 +1,3 @@
-import * as contract from "@pi-controller/pins/contract";
 import type {
   GpioBatch,
   GpioPolicy,
@@ -7,13 +6,14 @@ import type {
   GpioWrite,
   gpioQuerySchema,
   i2cTransactionSchema,
-  NodeId,
   Renewal,
   ReservationId,
   reservationRequestSchema,
   spiTransactionSchema,
   Transfer,
-} from "@pi-controller/schema";
+} from "@pi-controller/pins/contract";
+import * as contract from "@pi-controller/pins/contract";
+import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { GpioStream, GpioStreamHandlers } from "./gpio-stream.ts";
 import type { CallOptions } from "./http.ts";

@@ -1,9 +1,5 @@
-import {
-  type GpioChange,
-  type GpioStreamQuery,
-  gpioStreamMessageSchema,
-  type NodeId,
-} from "@pi-controller/schema";
+import { type GpioChange, type GpioStreamQuery, gpioStreamMessageSchema } from "@pi-controller/pins/contract";
+import type { NodeId } from "@pi-controller/schema";
 import {
   messageOf,
   ReconnectingSocket,

@@ -1,4 +1,5 @@
-import { type GpioView, MeshError } from "@pi-controller/schema";
+import type { GpioView } from "@pi-controller/pins/contract";
+import { MeshError } from "@pi-controller/schema";
 import type { GpioClient, ReservationTerms } from "./gpio-client.ts";
 import { type HeldReservation, renewLease } from "./lease.ts";
 import { type ClientClock, type ClientRandom, hostClock, hostRandom } from "./time.ts";

@@ -1,4 +1,5 @@
-import { type ErrorCode, type GpioValue, type GpioView, MeshError } from "@pi-controller/schema";
+import type { GpioValue, GpioView } from "@pi-controller/pins/contract";
+import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import type { GpioClient } from "./gpio-client.ts";
 import type { HoldOptions } from "./hold-reservation.ts";
 import type { CallOptions } from "./http.ts";

@@ -1,7 +1,8 @@
 import { idleInput, type PinHardware, parsePin } from "@pi-controller/hardware";
 import type { TakenPin, TestPins, TimedEdge } from "@pi-controller/machine/doctor";
 import { boardRules } from "@pi-controller/pins";
-import { type GpioMode, MeshError } from "@pi-controller/schema";
+import type { GpioMode } from "@pi-controller/pins/contract";
+import { MeshError } from "@pi-controller/schema";
 
 /**
  * The pins for a jumper test while no peer owns them. Pins of buses and of the board itself are refused, as for a reservation.

@@ -1,5 +1,6 @@
 import { parsePin } from "@pi-controller/hardware";
 import type { TakenPin, TestPins } from "@pi-controller/machine/doctor";
+import type { GpioMode } from "@pi-controller/pins/contract";
 import {
   getReservation,
   releasePin,
@@ -10,7 +11,7 @@ import {
 } from "@pi-controller/pins/contract";
 import type { CallContext, Procedures } from "@pi-controller/procedures";
 import { type Clock, sleep } from "@pi-controller/runtime";
-import { type GpioMode, MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 
 /** Frees the pins if the test is interrupted. */
 const LEASE_MS = 15_000;

@@ -1,4 +1,4 @@
-import type { GpioChange } from "@pi-controller/schema";
+import type { GpioChange } from "@pi-controller/pins/contract";
 
 /**
  * Counts what is missing between changes of a square wave, by the kernel's times of those that came: two that follow

@@ -1,6 +1,7 @@
 import { linuxMachine } from "@pi-controller/hardware";
+import { type Level, reservationRequestSchema } from "@pi-controller/pins/contract";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
-import { type Board, type Level, MeshError, reservationRequestSchema } from "@pi-controller/schema";
+import { type Board, MeshError } from "@pi-controller/schema";
 import { valueFits } from "../../../packages/features/pins/src/ledger/validation.ts";
 import { Registry } from "../../../packages/features/pins/src/owner/registry.ts";
 import { Reservation } from "../../../packages/features/pins/src/owner/reservation.ts";

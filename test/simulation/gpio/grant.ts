@@ -1,4 +1,4 @@
-import type { FencingToken, GpioValue, OnExpire, ReservationId } from "@pi-controller/schema";
+import type { FencingToken, GpioValue, OnExpire, ReservationId } from "@pi-controller/pins/contract";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import { FASTEST_CLOCK, type Life } from "./life.ts";

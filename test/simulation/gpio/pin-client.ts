@@ -1,6 +1,6 @@
+import type { GpioView, OnExpire, ReservationId } from "@pi-controller/pins/contract";
 import { rivals } from "@pi-controller/pins/testing";
 import { pick, type Random, randomInteger } from "@pi-controller/runtime";
-import type { GpioView, OnExpire, ReservationId } from "@pi-controller/schema";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import type { Grant, GrantTerms, Told } from "./grant.ts";

@@ -1,5 +1,6 @@
+import { type ReservationRequest, reservationRequestSchema } from "@pi-controller/pins/contract";
 import { pick, type Random, randomInteger } from "@pi-controller/runtime";
-import { type NodeId, type ReservationRequest, reservationRequestSchema } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 
 /** Few, so that there are several for each. The last one has PWM by hardware. */
 const OUTPUTS = [17, 27];

@@ -1,5 +1,5 @@
+import type { GpioValue } from "@pi-controller/pins/contract";
 import type { Random } from "@pi-controller/runtime";
-import type { GpioValue } from "@pi-controller/schema";
 import type { Grant } from "./grant.ts";
 import type { PinHistory } from "./pin-history.ts";
 import { signalNumber, signalOf } from "./pin-requests.ts";

@@ -1,5 +1,5 @@
 import type { PinHardware } from "@pi-controller/hardware";
-import type { Level } from "@pi-controller/schema";
+import type { Level } from "@pi-controller/pins/contract";
 
 /** What a driver was told to do with a pin. Levels are logical. */
 export type PinCall = { readonly line: number } & (

@@ -1,6 +1,6 @@
 import { stopsCollection } from "@pi-controller/pins";
+import type { GpioValue, ReservationRecord } from "@pi-controller/pins/contract";
 import { reservationsCollection } from "@pi-controller/pins/testing";
-import type { GpioValue, ReservationRecord } from "@pi-controller/schema";
 import { numberOf } from "../gpio/pin-requests.ts";
 import type { GpioClients } from "../workload/gpio-clients.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";

@@ -1,5 +1,5 @@
+import type { OnExpire } from "@pi-controller/pins/contract";
 import { compareTokens } from "@pi-controller/pins/testing";
-import type { OnExpire } from "@pi-controller/schema";
 import type { Grant } from "../gpio/grant.ts";
 import { isRight, RIGHT_WITHIN_MS } from "../gpio/life.ts";
 import type { PinStory } from "../gpio/pin-history.ts";

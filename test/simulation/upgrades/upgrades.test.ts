@@ -1,5 +1,6 @@
+import { type GpioView, reservationRequestSchema } from "@pi-controller/pins/contract";
 import { contextOf } from "@pi-controller/pins/testing";
-import { type GpioView, MeshError, type NodeId, reservationRequestSchema } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { afterEach, expect, it } from "vitest";
 import { pinsOf } from "../gpio/pin-asker.ts";
 import { DocumentWrites } from "../workload/document-writes.ts";

@@ -1,4 +1,4 @@
-import type { GpioPage } from "@pi-controller/schema";
+import type { GpioPage } from "@pi-controller/pins/contract";
 import { bearer, type MeshAccess } from "../../../scripts/mesh-setup.ts";
 import { askItself } from "./installed-peer.ts";
 import type { Machine } from "./machine.ts";

@@ -1,4 +1,4 @@
-import type { GpioChange } from "@pi-controller/schema";
+import type { GpioChange } from "@pi-controller/pins/contract";
 import { Panel } from "../components/panel.tsx";
 import { formatMoment } from "../format/time.ts";
 import { formatDutyCycle } from "./pin-signal.ts";

@@ -1,5 +1,6 @@
+import type { GpioValue, GpioView, PwmMode } from "@pi-controller/pins/contract";
 import { writePin } from "@pi-controller/pins/contract";
-import { type GpioValue, type GpioView, MeshError, type PwmMode } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { useRef, useState } from "preact/hooks";
 import { Problem } from "../components/loaded-content.tsx";
 import { usePinRights } from "../context.ts";

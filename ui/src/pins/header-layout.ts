@@ -1,5 +1,5 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
-import type { GpioView, HeaderPin } from "@pi-controller/schema";
+import type { GpioView, HeaderPin } from "@pi-controller/pins/contract";
 import { type PinSignal, signalText } from "./pin-signal.ts";
 
 /** The 2 x 20 places as they lie on the board, seen from above with pin 1 at the top left: odd ones left, even right. */

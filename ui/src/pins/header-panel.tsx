@@ -1,4 +1,4 @@
-import { bcmSchema, type HeaderPin } from "@pi-controller/schema";
+import { bcmSchema, type HeaderPin } from "@pi-controller/pins/contract";
 import { useRef, useState } from "preact/hooks";
 import { Panel } from "../components/panel.tsx";
 import { usePrincipal } from "../context.ts";

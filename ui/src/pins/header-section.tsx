@@ -1,4 +1,5 @@
-import type { NodeGpio, NodeId } from "@pi-controller/schema";
+import type { NodeGpio } from "@pi-controller/pins/contract";
+import type { NodeId } from "@pi-controller/schema";
 import { StateBadge } from "../components/badges.tsx";
 import { Icon } from "../components/icon.tsx";
 import { LoadedContent, NotHeardYet, Problem } from "../components/loaded-content.tsx";

@@ -1,5 +1,6 @@
 import type { Client } from "@pi-controller/client";
-import { type GpioView, MeshError } from "@pi-controller/schema";
+import type { GpioView } from "@pi-controller/pins/contract";
+import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../testing/fake-peer.ts";
 import { viewOf } from "../testing/pin-samples.ts";

@@ -6,7 +6,8 @@ import {
   keepReservation,
   type ReservationTerms,
 } from "@pi-controller/client";
-import { type GpioView, MeshError, type ReservationId, reservationIdSchema } from "@pi-controller/schema";
+import { type GpioView, type ReservationId, reservationIdSchema } from "@pi-controller/pins/contract";
+import { MeshError } from "@pi-controller/schema";
 import { signal } from "@preact/signals";
 import { createContext } from "preact";
 import * as z from "zod";

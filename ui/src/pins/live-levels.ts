@@ -1,5 +1,5 @@
 import type { GpioStreamStatus } from "@pi-controller/client";
-import type { GpioChange } from "@pi-controller/schema";
+import type { GpioChange } from "@pi-controller/pins/contract";
 
 /** What the stream of one node's changes has told this page. */
 export interface LiveLevels {

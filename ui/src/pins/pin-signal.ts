@@ -1,4 +1,4 @@
-import type { GpioChange, GpioView, Observed } from "@pi-controller/schema";
+import type { GpioChange, GpioView, Observed } from "@pi-controller/pins/contract";
 
 export interface PinSignal extends Pick<Observed, "level" | "dutyCycle" | "frequencyHz"> {
   /** `unknown`: its owner does not answer, or never told. */

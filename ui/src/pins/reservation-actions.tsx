@@ -1,6 +1,12 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
-import { releasePin, transferPin } from "@pi-controller/pins/contract";
-import { type GpioView, isDriven, MeshError, parseInput, transferSchema } from "@pi-controller/schema";
+import {
+  type GpioView,
+  isDriven,
+  releasePin,
+  transferPin,
+  transferSchema,
+} from "@pi-controller/pins/contract";
+import { MeshError, parseInput } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";

@@ -1,5 +1,5 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
-import { type GpioView, isDriven } from "@pi-controller/schema";
+import { type GpioView, isDriven } from "@pi-controller/pins/contract";
 import { Button } from "../components/button.tsx";
 import { usePrincipal } from "../context.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";

@@ -1,10 +1,10 @@
 import {
   type NodeGpio,
   type OnExpire,
-  parseInput,
   type ReservationRequest,
   reservationRequestSchema,
-} from "@pi-controller/schema";
+} from "@pi-controller/pins/contract";
+import { parseInput } from "@pi-controller/schema";
 import { filledIn, numberIn } from "../forms/filled-in.ts";
 import { kindOf } from "./resource.ts";
 

@@ -1,5 +1,5 @@
 import { GUEST_CLUSTER, shownHolder } from "@pi-controller/kubernetes/contract";
-import { type GpioView, isDriven } from "@pi-controller/schema";
+import { type GpioView, isDriven } from "@pi-controller/pins/contract";
 import { Meter } from "../components/measurements.tsx";
 import { Facts } from "../components/panel.tsx";
 import { Ago, FromNow } from "../components/time.tsx";

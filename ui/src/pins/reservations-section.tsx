@@ -1,6 +1,6 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
+import type { GpioView } from "@pi-controller/pins/contract";
 import { listReservations } from "@pi-controller/pins/contract";
-import type { GpioView } from "@pi-controller/schema";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { Section } from "../components/panel.tsx";

@@ -1,5 +1,5 @@
+import type { HeaderPin, NodeGpio } from "@pi-controller/pins/contract";
 import { reservePin } from "@pi-controller/pins/contract";
-import type { HeaderPin, NodeGpio } from "@pi-controller/schema";
 import { asChoices, Checkbox, Field, type fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
 import { useProblems, useSubmission } from "../forms/submission.tsx";

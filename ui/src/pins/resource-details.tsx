@@ -1,4 +1,4 @@
-import type { HeaderPin, NodeGpio } from "@pi-controller/schema";
+import type { HeaderPin, NodeGpio } from "@pi-controller/pins/contract";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Facts, List } from "../components/panel.tsx";

@@ -1,4 +1,4 @@
-import { gpioResourceTextSchema, hexByte } from "@pi-controller/schema";
+import { gpioResourceTextSchema, hexByte } from "@pi-controller/pins/contract";
 
 /** What a reservation is about. */
 type ResourceKind = "pin" | "i2c" | "spi";

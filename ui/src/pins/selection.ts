@@ -1,4 +1,5 @@
-import type { GpioView, Holder, NodeId, NodeView, PrincipalView } from "@pi-controller/schema";
+import type { GpioView, Holder } from "@pi-controller/pins/contract";
+import type { NodeId, NodeView, PrincipalView } from "@pi-controller/schema";
 import { compareText, shownName } from "../format/names.ts";
 import { filledIn, textsIn } from "../forms/filled-in.ts";
 

@@ -1,4 +1,4 @@
-import { gpioModeSchema } from "@pi-controller/schema";
+import { gpioModeSchema } from "@pi-controller/pins/contract";
 import { describe, expect, it } from "vitest";
 import {
   formatKernelGap,

@@ -5,7 +5,7 @@ import type {
   HeaderPin,
   OnExpire,
   ReservationRecord,
-} from "@pi-controller/schema";
+} from "@pi-controller/pins/contract";
 import { formatCountdown } from "../format/time.ts";
 import { formatDutyCycle, formatFrequency } from "./pin-signal.ts";
 

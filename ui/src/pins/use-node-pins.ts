@@ -1,5 +1,6 @@
+import type { GpioView, NodeGpio } from "@pi-controller/pins/contract";
 import { listReservations, showPins } from "@pi-controller/pins/contract";
-import type { GpioView, NodeGpio, NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import { createContext } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { usePinRights, useProvided } from "../context.ts";

@@ -1,4 +1,4 @@
-import type { EmergencyStop, StopList } from "@pi-controller/schema";
+import type { EmergencyStop, StopList } from "@pi-controller/pins/contract";
 import { describe, expect, it } from "vitest";
 import { isStopped, standingStops, stopAnnouncement, stopCause } from "./standing-stops.ts";
 

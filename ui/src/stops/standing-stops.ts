@@ -1,5 +1,6 @@
+import type { EmergencyStop, StopList } from "@pi-controller/pins/contract";
 import { listStops } from "@pi-controller/pins/contract";
-import type { EmergencyStop, NodeId, StopList } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import { createContext } from "preact";
 import { useRef } from "preact/hooks";
 import { useMay, useProvided } from "../context.ts";

@@ -1,7 +1,8 @@
 import { createStopPass } from "@pi-controller/access/contract";
 import { type ChangeOptions, type Client, createClient } from "@pi-controller/client";
+import type { StopList } from "@pi-controller/pins/contract";
 import { stopAllPins, stopPins } from "@pi-controller/pins/contract";
-import { MeshError, type NodeId, type StopList } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { createContext } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { isSilent } from "../connection/connection.ts";

@@ -1,4 +1,5 @@
-import { MeshError, type StopList } from "@pi-controller/schema";
+import type { StopList } from "@pi-controller/pins/contract";
+import { MeshError } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
 import { Problem } from "../components/loaded-content.tsx";
 import { StartPage } from "../components/pages.tsx";

@@ -1,4 +1,4 @@
-import type { GpioChange, GpioView, HeaderPin, Observed } from "@pi-controller/schema";
+import type { GpioChange, GpioView, HeaderPin, Observed } from "@pi-controller/pins/contract";
 
 /** A place of a header for tests: a GPIO that nobody holds. */
 export function headerPinOf(changes: Partial<HeaderPin>): HeaderPin {

@@ -1,6 +1,7 @@
 import type { Client } from "@pi-controller/client";
+import type { GpioView } from "@pi-controller/pins/contract";
 import { getReservation, releasePin, writePin } from "@pi-controller/pins/contract";
-import { type GpioView, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { withMesh } from "../connection/connect.ts";
 import { MeshNames } from "../names/mesh-names.ts";
 import { isPinOfNode, Reservations } from "../names/reservations.ts";

@@ -1,5 +1,5 @@
 import { listClusterNodes } from "@pi-controller/clusters/contract";
-import type { GpioView } from "@pi-controller/schema";
+import type { GpioView } from "@pi-controller/pins/contract";
 import { allPages } from "../all-pages.ts";
 import { connectTo } from "../connection/connect.ts";
 import { connectionOf, readSettings, settingsFile } from "../connection/contexts.ts";

@@ -1,12 +1,8 @@
 import { userIdSchema } from "@pi-controller/access/contract";
+import { fencingTokenSchema, gpioValueSchema, reservationIdSchema } from "@pi-controller/pins/contract";
 import { type ProcedureDefinition, pathFields, subjectOf } from "@pi-controller/procedures/contract";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
-import {
-  fencingTokenSchema,
-  gpioValueSchema,
-  nodeIdSchema,
-  reservationIdSchema,
-} from "@pi-controller/schema";
+import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { CatalogName } from "../names/catalogs.ts";
 import { type DurationField, durationField } from "./durations.ts";

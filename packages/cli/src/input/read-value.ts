@@ -1,4 +1,4 @@
-import { type GpioValue, gpioValueSchema, pinValueOf } from "@pi-controller/schema";
+import { type GpioValue, gpioValueSchema, pinValueOf } from "@pi-controller/pins/contract";
 import type { CatalogName } from "../names/catalogs.ts";
 import type { Reservation } from "../names/reservations.ts";
 import { yesOrNo } from "../switches.ts";

@@ -3,9 +3,9 @@ import {
   type GpioValue,
   type GpioView,
   gpioResourceTextSchema,
-  MeshError,
   reservationIdSchema,
-} from "@pi-controller/schema";
+} from "@pi-controller/pins/contract";
+import { MeshError } from "@pi-controller/schema";
 import { plainText } from "../output/plain-text.ts";
 import type { Terminal } from "../terminal.ts";
 import { ArgumentsError } from "../usage-error.ts";

@@ -1,5 +1,6 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
 import { getNodeMetrics, getNodeWear } from "@pi-controller/nodes/contract";
+import type { GpioView, Observed } from "@pi-controller/pins/contract";
 import {
   clearStop,
   clearStopOfAll,
@@ -15,7 +16,6 @@ import {
   writePin,
 } from "@pi-controller/pins/contract";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
-import type { GpioView, Observed } from "@pi-controller/schema";
 import type * as z from "zod";
 import { ageText } from "./cells.ts";
 import type { Column } from "./table.ts";

@@ -80,3 +80,7 @@ export function countSchema(most: number, unit = ""): z.ZodInt {
   const message = `must be a whole number${unit} from 1 to ${most}`;
   return z.int(message).min(1, message).max(most, message);
 }
+
+export const idempotencyKeySchema = z
+  .string()
+  .regex(/^[A-Za-z0-9._-]{8,64}$/, "must be 8 to 64 letters, digits, dots, hyphens and underscores");

@@ -1,7 +1,8 @@
 import { type GpioClient, holdReservation, keepReservation } from "@pi-controller/client";
+import type { GpioView } from "@pi-controller/pins/contract";
 import { seededRandom } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { type ErrorCode, type GpioView, MeshError } from "@pi-controller/schema";
+import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { gpioView, TOKEN } from "./testing/gpio-samples.ts";
 import { nodeId } from "./testing/samples.ts";

@@ -1,7 +1,7 @@
 import { type ClientOptions, createClient, holdReservation } from "@pi-controller/client";
+import type { GpioChange } from "@pi-controller/pins/contract";
 import { type GpioMesh, startGpioMesh } from "@pi-controller/pins/testing";
 import { systemClock } from "@pi-controller/runtime";
-import type { GpioChange } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { bearerOf, type UserName } from "./testing/memory-security.ts";
 import { startApi } from "./testing/start-api.ts";

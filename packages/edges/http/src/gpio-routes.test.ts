@@ -1,5 +1,6 @@
+import { gpioViewSchema } from "@pi-controller/pins/contract";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { gpioViewSchema, problemSchema } from "@pi-controller/schema";
+import { problemSchema } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { gpioView, reservationId, STALE_TOKEN, TOKEN } from "./testing/gpio-samples.ts";
 import type { UserName } from "./testing/memory-security.ts";

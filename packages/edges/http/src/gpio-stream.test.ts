@@ -1,6 +1,6 @@
 import { createClient, type GpioStreamStatus } from "@pi-controller/client";
+import { type GpioStreamMessage, gpioStreamMessageSchema } from "@pi-controller/pins/contract";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { type GpioStreamMessage, gpioStreamMessageSchema } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { gpioChange, reservationId } from "./testing/gpio-samples.ts";

@@ -1,17 +1,17 @@
-import type { CallContext, StreamReader } from "@pi-controller/procedures";
-import type { Unsubscribe } from "@pi-controller/runtime";
 import type {
   BusResult,
   GpioChange,
   GpioValue,
   I2cTransaction,
   NodeGpio,
-  NodeId,
   Observed,
   ReservationId,
   ReservationRecord,
   ReservationRequest,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import type { CallContext, StreamReader } from "@pi-controller/procedures";
+import type { Unsubscribe } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
 
 export interface OwnKubeNode {
   /** By its name in the mesh; another one of the same name has another uid. */

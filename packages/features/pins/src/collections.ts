@@ -7,10 +7,10 @@ import {
   emergencyStopSchema,
   gpioPolicySchema,
   gpioQuotaSchema,
-  type NodeId,
   type ReservationRecord,
   reservationRecordSchema,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import type { NodeId } from "@pi-controller/schema";
 import { isIdOf } from "./reservation-id.ts";
 
 /** What a node granted and keeps in line: in its own document, written by it alone. */

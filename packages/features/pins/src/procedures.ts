@@ -1,6 +1,8 @@
+import type { GpioView } from "@pi-controller/hardware/schemas";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
-import { type GpioBatchResult, type GpioView, MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as contract from "./contract/index.ts";
+import type { GpioBatchResult } from "./contract/schemas/writes.ts";
 import { isIdOf } from "./reservation-id.ts";
 import type { GpioUseCases } from "./use-cases.ts";
 

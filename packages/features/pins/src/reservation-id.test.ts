@@ -1,4 +1,4 @@
-import { reservationIdSchema } from "@pi-controller/schema";
+import { reservationIdSchema } from "@pi-controller/hardware/schemas";
 import { describe, expect, it } from "vitest";
 import { ownerPrefix, ownersAmong, reservationIdOf } from "./reservation-id.ts";
 

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import type { NodeId, ReservationId } from "@pi-controller/schema";
+import type { ReservationId } from "@pi-controller/hardware/schemas";
+import type { NodeId } from "@pi-controller/schema";
 
 const PREFIX_LENGTH = 8;
 /** Beyond this the memory of prefixes begins anew. */

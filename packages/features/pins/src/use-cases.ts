@@ -1,31 +1,28 @@
-import type { CallContext } from "@pi-controller/procedures";
 import type {
   BusResult,
-  GpioBatch,
-  GpioBatchResult,
-  GpioPage,
   GpioPolicy,
-  GpioQuery,
   GpioQuota,
-  GpioQuotaView,
   GpioView,
-  GpioWrite,
-  I2cScan,
   I2cTransaction,
   NodeGpio,
-  NodeId,
-  ReleaseQuery,
-  Renewal,
-  Renewed,
   ReservationId,
   ReservationRequest,
   SpiTransaction,
-  StopList,
-  StopRequest,
-  Transfer,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import type { CallContext } from "@pi-controller/procedures";
+import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { watchPins } from "./contract/index.ts";
+import type {
+  GpioPage,
+  GpioQuery,
+  ReleaseQuery,
+  Renewal,
+  Renewed,
+  Transfer,
+} from "./contract/schemas/reservations.ts";
+import type { GpioQuotaView, StopList, StopRequest } from "./contract/schemas/safety.ts";
+import type { GpioBatch, GpioBatchResult, GpioWrite, I2cScan } from "./contract/schemas/writes.ts";
 import type { ChangeBatch } from "./owner/reporting/change-ring.ts";
 
 export type ChangeQuery = z.infer<typeof watchPins.input>;

@@ -1,5 +1,5 @@
-import { transferI2c, transferSpi } from "@pi-controller/pins/contract";
-import { type GpioView, parseInput, spiTransactionSchema } from "@pi-controller/schema";
+import { type GpioView, spiTransactionSchema, transferI2c, transferSpi } from "@pi-controller/pins/contract";
+import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { usePinRights } from "../../context.ts";
 import { choicesOf, Field, SelectField, useDraft } from "../../forms/fields.tsx";

@@ -1,6 +1,6 @@
 import { shownHolder } from "@pi-controller/kubernetes/contract";
+import type { I2cScan } from "@pi-controller/pins/contract";
 import { scanI2c } from "@pi-controller/pins/contract";
-import type { I2cScan } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { Panel } from "../../components/panel.tsx";

@@ -1,12 +1,11 @@
 import {
   FIRST_I2C_ADDRESS,
-  fieldError,
   hexByte,
   type I2cOperation,
   i2cOperationSchema,
   LAST_I2C_ADDRESS,
-  parseInput,
-} from "@pi-controller/schema";
+} from "@pi-controller/pins/contract";
+import { fieldError, parseInput } from "@pi-controller/schema";
 
 /** What is in the form of an I2C transaction. */
 export interface I2cDraft {

@@ -1,5 +1,5 @@
-import { getPinPolicy, setPinPolicy } from "@pi-controller/pins/contract";
-import { type GpioPolicy, gpioPolicySchema, parseInput } from "@pi-controller/schema";
+import { type GpioPolicy, getPinPolicy, gpioPolicySchema, setPinPolicy } from "@pi-controller/pins/contract";
+import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { LoadedContent } from "../../components/loaded-content.tsx";
 import { Facts, Section } from "../../components/panel.tsx";

@@ -1,4 +1,4 @@
-import type { GpioQuotaView } from "@pi-controller/schema";
+import type { GpioQuotaView } from "@pi-controller/pins/contract";
 import { describe, expect, it } from "vitest";
 import { emptyQuota, quotaDraft, quotaOf, quotaUse } from "./quota-fields.ts";
 

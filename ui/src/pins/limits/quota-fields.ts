@@ -1,4 +1,5 @@
-import { type GpioQuota, type GpioQuotaView, gpioQuotaSchema, parseInput } from "@pi-controller/schema";
+import { type GpioQuota, type GpioQuotaView, gpioQuotaSchema } from "@pi-controller/pins/contract";
+import { parseInput } from "@pi-controller/schema";
 import { numberIn } from "../../forms/filled-in.ts";
 
 /** What a quota limits, in the order in which it is shown. */

@@ -1,5 +1,5 @@
+import type { GpioQuotaView } from "@pi-controller/pins/contract";
 import { listPinQuotas, removePinQuota, setPinQuota } from "@pi-controller/pins/contract";
-import type { GpioQuotaView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { LoadedTable } from "../../components/list-table.tsx";

@@ -1,5 +1,6 @@
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
-import { type Edges, type Level, MeshError, type Pull } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
+import type { Edges, Level, Pull } from "../schemas/pin.ts";
 
 /**
  * What pulls an input. `power-up`: what does before anybody has set the pin up, so that whatever hangs on it is as it is

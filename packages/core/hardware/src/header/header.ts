@@ -1,4 +1,5 @@
-import type { Board, HeaderPin, NodeGpio } from "@pi-controller/schema";
+import type { Board } from "@pi-controller/schema";
+import type { HeaderPin, NodeGpio } from "../schemas/header.ts";
 
 /** What a pin is for when a bus or PWM uses it. */
 export type PinFunction = HeaderPin["functions"][number];

@@ -1,4 +1,5 @@
-import { type I2cOperation, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
+import type { I2cOperation } from "../schemas/bus.ts";
 
 /** Port: I2C buses of the header. Operations on one bus never overlap. */
 export interface I2cDriver {

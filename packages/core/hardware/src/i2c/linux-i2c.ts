@@ -1,14 +1,9 @@
 import { errorCode } from "@pi-controller/runtime";
-import {
-  FIRST_I2C_ADDRESS,
-  hexByte,
-  type I2cOperation,
-  LAST_I2C_ADDRESS,
-  MeshError,
-} from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { KeptOpen } from "../device-queue.ts";
 import { interfaceSwitch } from "../interface-switch.ts";
 import { deviceError, loadNativePart } from "../native-part.ts";
+import { FIRST_I2C_ADDRESS, hexByte, type I2cOperation, LAST_I2C_ADDRESS } from "../schemas/bus.ts";
 import { type I2cDriver, noSuchBus } from "./i2c-driver.ts";
 
 export interface LinuxI2cOptions {

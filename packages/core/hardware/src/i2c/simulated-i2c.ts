@@ -1,6 +1,7 @@
 import type { SerialQueue } from "@pi-controller/runtime";
-import { hexByte, type I2cOperation, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { deviceQueue } from "../device-queue.ts";
+import { hexByte, type I2cOperation } from "../schemas/bus.ts";
 import { setOrDelete, useUp } from "../simulated/faults.ts";
 import { type I2cDriver, noSuchBus } from "./i2c-driver.ts";
 

@@ -1,5 +1,5 @@
-import type { Edges } from "@pi-controller/schema";
 import { type Edge, isAskedFor, swappedWhen } from "../gpio/gpio-driver.ts";
+import type { Edges } from "../schemas/pin.ts";
 import type { Report } from "./wire.ts";
 
 export interface WatchedLine {

@@ -1,5 +1,5 @@
 import { type Clock, Emitter, type Logger, sleep, type Unsubscribe } from "@pi-controller/runtime";
-import { type Level, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { deviceQueue } from "../device-queue.ts";
 import {
   type Edge,
@@ -17,6 +17,7 @@ import {
   unsupported,
 } from "../gpio/gpio-driver.ts";
 import type { PowerUpPulls } from "../header/header.ts";
+import type { Level } from "../schemas/pin.ts";
 import { ChangesOfReports } from "./changes-of-reports.ts";
 import type { PigpioConnection, Request } from "./pigpio-connection.ts";
 import { command, type Report } from "./wire.ts";

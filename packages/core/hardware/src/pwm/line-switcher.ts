@@ -1,4 +1,4 @@
-import type { Level } from "@pi-controller/schema";
+import type { Level } from "../schemas/pin.ts";
 
 /** What a switcher makes of a line that is an output already. */
 export interface LineSignal extends Pick<Waveform, "periodMs" | "onMs"> {

@@ -1,7 +1,7 @@
 import type { Clock } from "@pi-controller/runtime";
-import type { Level } from "@pi-controller/schema";
 import type { GpioDriver } from "../gpio/gpio-driver.ts";
 import type { PwmSetting } from "../pwm/pwm-driver.ts";
+import type { Level } from "../schemas/pin.ts";
 
 export interface LevelAt {
   readonly level: Level;

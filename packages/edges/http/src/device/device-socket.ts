@@ -3,21 +3,22 @@ import { chmod } from "node:fs/promises";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { Gateway } from "@pi-controller/access";
 import type { HeldDevice } from "@pi-controller/kubernetes";
-import { getReservation, transferI2c, transferSpi, watchPins, writePin } from "@pi-controller/pins/contract";
-import type { ProcedureDefinition } from "@pi-controller/procedures";
-import { type Clock, type Logger, type Random, RateLimiter } from "@pi-controller/runtime";
 import {
   busResultSchema,
-  fieldError,
   type GpioValue,
+  getReservation,
   gpioValueSchema,
   i2cTransactionSchema,
-  MeshError,
-  parseInput,
   pinValueOf,
-  requireNoWait,
   spiTransactionSchema,
-} from "@pi-controller/schema";
+  transferI2c,
+  transferSpi,
+  watchPins,
+  writePin,
+} from "@pi-controller/pins/contract";
+import type { ProcedureDefinition } from "@pi-controller/procedures";
+import { type Clock, type Logger, type Random, RateLimiter } from "@pi-controller/runtime";
+import { fieldError, MeshError, parseInput, requireNoWait } from "@pi-controller/schema";
 import { parseJson, readBytes } from "../http/body.ts";
 import { clientGone, correlationIdOf, loggedProblem, methodNotAllowed } from "../http/problem.ts";
 import { parseTarget } from "../routes/router.ts";

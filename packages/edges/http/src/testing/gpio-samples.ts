@@ -6,7 +6,7 @@ import type {
   GpioView,
   NodeGpio,
   Observed,
-} from "@pi-controller/schema";
+} from "@pi-controller/pins/contract";
 import { nodeId } from "./samples.ts";
 
 const TIME = "2026-11-21T10:00:00.000Z";

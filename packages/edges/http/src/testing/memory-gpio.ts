@@ -1,17 +1,15 @@
 import type { GpioUseCases } from "@pi-controller/pins";
+import type {
+  GpioChange,
+  GpioPolicy,
+  GpioQuery,
+  GpioQuotaView,
+  GpioView,
+  ReservationRequest,
+  StopList,
+} from "@pi-controller/pins/contract";
 import type { CallContext, StreamReader } from "@pi-controller/procedures";
-import {
-  type Access,
-  type GpioChange,
-  type GpioPolicy,
-  type GpioQuery,
-  type GpioQuotaView,
-  type GpioView,
-  MeshError,
-  type NodeId,
-  type ReservationRequest,
-  type StopList,
-} from "@pi-controller/schema";
+import { type Access, MeshError, type NodeId } from "@pi-controller/schema";
 import { emergencyStop, gpioView, nodeGpio, policy, quotaView, TOKEN } from "./gpio-samples.ts";
 import { nodeId } from "./samples.ts";
 

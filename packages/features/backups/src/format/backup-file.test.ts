@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { gpioPolicySchema } from "@pi-controller/schema";
+import { gpioPolicySchema } from "@pi-controller/hardware/schemas";
 import { beforeAll, describe, expect, it } from "vitest";
 import { backupRecordSchema } from "../records.ts";
 import { type AgeKey, decrypt, encrypt, newAgeKey, readAgeKey } from "./age.ts";

@@ -1,13 +1,10 @@
 import {
-  displayNameSchema,
   gpioPolicySchema,
   gpioQuotaSchema,
   holderSchema,
-  nodeIdSchema,
-  nodeNameSchema,
   reservationRequestSchema,
-  typedLabelsSchema,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import { displayNameSchema, nodeIdSchema, nodeNameSchema, typedLabelsSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { backupScheduleSchema, kitViewSchema } from "../contract/backup.ts";
 

@@ -1,4 +1,5 @@
-import { onExpireSchema, pinTextSchema, reservationIdSchema, timestampSchema } from "@pi-controller/schema";
+import { onExpireSchema, pinTextSchema, reservationIdSchema } from "@pi-controller/hardware/schemas";
+import { timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type Column, type Rule, withRules } from "./kind.ts";
 

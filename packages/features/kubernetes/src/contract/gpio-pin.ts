@@ -1,4 +1,4 @@
-import { edgesSchema, levelSchema, outputModeSchema, pullSchema } from "@pi-controller/schema";
+import { edgesSchema, levelSchema, outputModeSchema, pullSchema } from "@pi-controller/hardware/schemas";
 import * as z from "zod";
 import {
   dutyCycle,

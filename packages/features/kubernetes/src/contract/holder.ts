@@ -1,4 +1,4 @@
-import type { GpioView } from "@pi-controller/schema";
+import type { GpioView } from "@pi-controller/hardware/schemas";
 
 /** No user of the mesh can be called so. */
 const PREFIX = "kubernetes:";

@@ -1,4 +1,4 @@
-import { pwmModeSchema } from "@pi-controller/schema";
+import { pwmModeSchema } from "@pi-controller/hardware/schemas";
 import * as z from "zod";
 import {
   dutyCycle,

@@ -1,4 +1,4 @@
-import type { HeaderPin } from "@pi-controller/schema";
+import type { HeaderPin } from "@pi-controller/hardware/schemas";
 import { describe, expect, it } from "vitest";
 import { type Candidate, chooseNode, type Placement } from "./choose-node.ts";
 

@@ -1,4 +1,5 @@
-import type { GpioMode, NodeGpio, NodeId } from "@pi-controller/schema";
+import type { GpioMode, NodeGpio } from "@pi-controller/hardware/schemas";
+import type { NodeId } from "@pi-controller/schema";
 import type { NodePinsView } from "../ports.ts";
 
 const STOPPED = "an emergency stop stands";

@@ -1,5 +1,6 @@
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { Unsubscribe } from "@pi-controller/runtime";
-import type { NodeId, ReservationRecord } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import type { ClusterNode, MeshPinsPort } from "../ports.ts";
 
 export interface ClusterReservationsComponents {

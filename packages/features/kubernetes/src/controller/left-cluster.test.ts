@@ -1,6 +1,6 @@
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import type { ReservationRecord } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { LeftCluster } from "./left-cluster.ts";
 

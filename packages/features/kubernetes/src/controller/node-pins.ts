@@ -1,6 +1,7 @@
+import type { GpioChange, Observed, ReservationId } from "@pi-controller/hardware/schemas";
 import type { CallContext, StreamMessage } from "@pi-controller/procedures";
 import type { Clock, Logger, Timer, Unsubscribe } from "@pi-controller/runtime";
-import type { GpioChange, NodeId, Observed, ReservationId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import type { HeldPin, MeshPinsPort } from "../ports.ts";
 
 /** What comes one after the other is looked at together. */

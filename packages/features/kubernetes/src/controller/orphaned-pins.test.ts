@@ -1,4 +1,5 @@
-import { MeshError, type ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
+import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { clusterContext } from "../evidence/cluster-context.ts";
 import { ClusterReservations } from "./cluster-reservations.ts";

@@ -1,4 +1,4 @@
-import { reservationRequestSchema } from "@pi-controller/schema";
+import { reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { expect, it } from "vitest";
 import { type Claim, reservationFor } from "./wanted.ts";
 

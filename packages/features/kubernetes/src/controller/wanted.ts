@@ -1,5 +1,5 @@
+import type { GpioMode, GpioValue, ReservationRequest } from "@pi-controller/hardware/schemas";
 import type { KubeObject } from "@pi-controller/kube";
-import type { GpioMode, GpioValue, ReservationRequest } from "@pi-controller/schema";
 import { milliwattsOf } from "../contract/fields.ts";
 import { purposeFor } from "../contract/holder.ts";
 import type {

@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { DeviceSockets } from "./device-sockets.ts";
 import type { HeldDevice } from "./ports.ts";

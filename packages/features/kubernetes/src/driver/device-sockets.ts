@@ -1,7 +1,7 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import { makeDirectory } from "@pi-controller/runtime";
-import type { ReservationRecord } from "@pi-controller/schema";
 import type { ClaimedDevice } from "./names.ts";
 import type { HeldDevice, OpenDeviceSocket } from "./ports.ts";
 

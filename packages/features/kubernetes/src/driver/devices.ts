@@ -1,4 +1,4 @@
-import type { NodeGpio } from "@pi-controller/schema";
+import type { NodeGpio } from "@pi-controller/hardware/schemas";
 import type { HeldPin } from "../ports.ts";
 import { claimedDevice } from "./names.ts";
 

@@ -1,13 +1,12 @@
+import type {
+  FencingToken,
+  GpioChange,
+  ReservationId,
+  ReservationRecord,
+} from "@pi-controller/hardware/schemas";
 import { type CallOrigin, type Feed, pollFeed } from "@pi-controller/procedures";
 import type { Clock } from "@pi-controller/runtime";
-import {
-  type FencingToken,
-  type GpioChange,
-  MeshError,
-  parseInput,
-  type ReservationId,
-  type ReservationRecord,
-} from "@pi-controller/schema";
+import { MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import type { HeldDevice, PinOwnerPort } from "./ports.ts";
 

@@ -2,13 +2,12 @@ import {
   edgesSchema,
   type GpioMode,
   levelSchema,
-  MeshError,
   onExpireSchema,
   outputModeSchema,
-  parseInput,
   pullSchema,
   type ReservationRequest,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import { MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const CONFIG_VERSION = "hardware.pi-controller.io/v1";

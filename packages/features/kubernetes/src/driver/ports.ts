@@ -1,8 +1,5 @@
-import type { CallOrigin, Feed } from "@pi-controller/procedures";
-import type { Unsubscribe } from "@pi-controller/runtime";
 import type {
   BusResult,
-  ErrorCode,
   FencingToken,
   GpioChange,
   GpioValue,
@@ -14,7 +11,10 @@ import type {
   ReservationRecord,
   ReservationRequest,
   SpiTransaction,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import type { CallOrigin, Feed } from "@pi-controller/procedures";
+import type { Unsubscribe } from "@pi-controller/runtime";
+import type { ErrorCode } from "@pi-controller/schema";
 import type { HeldPin } from "../ports.ts";
 
 /** Port: the owner of this node's pins, who grants them and checks each write. All of it throws MeshError. */

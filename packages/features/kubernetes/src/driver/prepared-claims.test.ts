@@ -1,9 +1,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { MeshError, type ReservationRecord } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { clusterContext } from "../evidence/cluster-context.ts";
 import { allocatedClaim, claimUid } from "./claims.fixture.ts";

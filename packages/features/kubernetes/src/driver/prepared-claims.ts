@@ -1,6 +1,7 @@
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { CallOrigin } from "@pi-controller/procedures";
 import { type Clock, type Logger, SerialQueue } from "@pi-controller/runtime";
-import { MeshError, type ReservationRecord } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { clusterOf } from "../contract/holder.ts";
 import { clusterContext } from "../evidence/cluster-context.ts";
 import type { DeviceSockets } from "./device-sockets.ts";

@@ -1,4 +1,4 @@
-import type { ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import { describe, expect, it } from "vitest";
 import { type PodClaim, type PodClaims, viewsOfClaims } from "./claim-view.ts";
 import { knownPins } from "./known-pins.ts";

@@ -1,4 +1,5 @@
-import type { NodeId, ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
+import type { NodeId } from "@pi-controller/schema";
 import { claimedDevice } from "../driver/names.ts";
 import type { ClusterNode } from "../ports.ts";
 

@@ -1,4 +1,4 @@
-import type { ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { QuotaObject } from "../contract/index.ts";
 import { claimUidOf } from "../controller/wanted.ts";
 import { claimedDevice } from "../driver/names.ts";

@@ -1,4 +1,4 @@
-import type { GpioMode, ReservationRecord } from "@pi-controller/schema";
+import type { GpioMode, ReservationRecord } from "@pi-controller/hardware/schemas";
 import { milliwattsOf } from "../contract/fields.ts";
 import type { GpioQuotaSpec, QuotaObject } from "../contract/index.ts";
 import { type Claim, powerOf } from "../controller/wanted.ts";

@@ -1,8 +1,9 @@
 import { randomUUID } from "node:crypto";
+import type { GpioValue, ReservationRecord } from "@pi-controller/hardware/schemas";
 import { KubeError, type KubeEvent, type KubeObject } from "@pi-controller/kube";
 import { type Random, seededRandom, silentLogger, sleep } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { type GpioValue, MeshError, type ReservationRecord } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { collectionPath } from "../contract/index.ts";
 import { PinReconciler, type PinReconcilerComponents } from "../controller/pin-reconciler.ts";
 import { DRIVER } from "../driver/names.ts";

@@ -1,5 +1,7 @@
 // What `pi-controller doctor`, `pictl doctor` and the node's page have in common.
-import { MeshError, pinTextSchema } from "@pi-controller/schema";
+
+import { pinTextSchema } from "@pi-controller/hardware/schemas";
+import { MeshError } from "@pi-controller/schema";
 import type { Check, Diagnosis } from "./doctor.ts";
 
 export const REPORT_FILE = "pi-controller-report.txt";

@@ -1,5 +1,6 @@
+import { pinTextSchema } from "@pi-controller/hardware/schemas";
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema, pinTextSchema } from "@pi-controller/schema";
+import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const checkSchema = z.object({

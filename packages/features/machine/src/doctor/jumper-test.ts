@@ -1,4 +1,5 @@
-import { fieldError, type GpioMode, type Level, type Pull } from "@pi-controller/schema";
+import type { GpioMode, Level, Pull } from "@pi-controller/hardware/schemas";
+import { fieldError } from "@pi-controller/schema";
 import type { Check, Jumper } from "../contract/index.ts";
 import { type Finding, failed, ok, skipped } from "./finding.ts";
 

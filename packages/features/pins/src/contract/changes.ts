@@ -1,6 +1,7 @@
+import { gpioChangeSchema, reservationIdSchema } from "@pi-controller/hardware/schemas";
 import { pollSchema, procedure } from "@pi-controller/procedures/contract";
-import { gpioChangeSchema, gpioStreamQuerySchema, reservationIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { gpioStreamQuerySchema } from "./schemas/changes.ts";
 
 const MAX_FOLLOWED = 100;
 

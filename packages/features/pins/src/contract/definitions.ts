@@ -1,5 +1,6 @@
+import { reservationIdSchema } from "@pi-controller/hardware/schemas";
 import type { Right } from "@pi-controller/procedures/contract";
-import { type ErrorCode, nodeIdSchema, reservationIdSchema, type Verb } from "@pi-controller/schema";
+import { type ErrorCode, nodeIdSchema, type Verb } from "@pi-controller/schema";
 
 export const nodeFields = { id: nodeIdSchema };
 export const reservationFields = { id: reservationIdSchema };

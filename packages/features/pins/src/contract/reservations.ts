@@ -1,15 +1,5 @@
+import { gpioViewSchema, nodeGpioSchema, reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { procedure } from "@pi-controller/procedures/contract";
-import {
-  gpioPageSchema,
-  gpioQuerySchema,
-  gpioViewSchema,
-  nodeGpioSchema,
-  releaseQuerySchema,
-  renewalSchema,
-  renewedSchema,
-  reservationRequestSchema,
-  transferSchema,
-} from "@pi-controller/schema";
 import * as z from "zod";
 import {
   hardwareErrors,
@@ -19,6 +9,14 @@ import {
   reservationFields,
   reservationRight,
 } from "./definitions.ts";
+import {
+  gpioPageSchema,
+  gpioQuerySchema,
+  releaseQuerySchema,
+  renewalSchema,
+  renewedSchema,
+  transferSchema,
+} from "./schemas/reservations.ts";
 
 const gpio = "/api/v1/gpio";
 

@@ -1,16 +1,15 @@
+import { gpioPolicySchema, gpioQuotaSchema } from "@pi-controller/hardware/schemas";
 import { procedure } from "@pi-controller/procedures/contract";
+import * as z from "zod";
+import { nodeFields } from "./definitions.ts";
 import {
   gpioPolicyBodySchema,
-  gpioPolicySchema,
   gpioQuotaBodySchema,
   gpioQuotaListSchema,
-  gpioQuotaSchema,
   gpioQuotaViewSchema,
   stopListSchema,
   stopRequestSchema,
-} from "@pi-controller/schema";
-import * as z from "zod";
-import { nodeFields } from "./definitions.ts";
+} from "./schemas/safety.ts";
 
 const stops = "/api/v1/gpio-stops";
 const stopOfNode = "/api/v1/nodes/{id}/gpio-stop";

@@ -1,14 +1,10 @@
-import { procedure } from "@pi-controller/procedures/contract";
 import {
   busResultSchema,
-  gpioBatchResultSchema,
-  gpioBatchSchema,
   gpioViewSchema,
-  gpioWriteSchema,
-  i2cScanSchema,
   i2cTransactionSchema,
   spiTransactionSchema,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import { procedure } from "@pi-controller/procedures/contract";
 import * as z from "zod";
 import {
   hardwareErrors,
@@ -18,6 +14,7 @@ import {
   reservationFields,
   reservationRight,
 } from "./definitions.ts";
+import { gpioBatchResultSchema, gpioBatchSchema, gpioWriteSchema, i2cScanSchema } from "./schemas/writes.ts";
 
 const gpio = "/api/v1/gpio";
 /** With a pin, or with a device on a bus. */

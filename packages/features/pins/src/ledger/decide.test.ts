@@ -1,4 +1,5 @@
-import type { MeshError, ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
+import type { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { claimsOf, entryOf, idOf, ledgerOf, modeOf, noLimits, recordOf } from "../testing/ledger.fixture.ts";
 import { decide, MOST_RESERVATIONS, MOST_WAITING_FOR_ONE } from "./decide.ts";

@@ -1,4 +1,5 @@
-import { type ErrorDetails, MeshError, type ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
+import { type ErrorDetails, MeshError } from "@pi-controller/schema";
 import {
   conflictOf,
   type Decision,

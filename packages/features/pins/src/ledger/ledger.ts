@@ -1,12 +1,12 @@
 import type {
   GpioMode,
   GpioQuota,
-  GpioQuotaView,
-  MeshError,
   PwmMode,
   ReservationId,
   ReservationRecord,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import type { MeshError } from "@pi-controller/schema";
+import type { GpioQuotaView } from "../contract/schemas/safety.ts";
 
 /**
  * What a reservation takes. Two claims on one key conflict unless both have the same `share`: all devices of a bus

@@ -1,4 +1,5 @@
-import { MeshError, type ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
+import { MeshError } from "@pi-controller/schema";
 import { type Entry, holdersInTheWay, type Ledger, type Limits, type Usage } from "./ledger.ts";
 
 export const noUsage: Usage = { pins: 0, pwm: 0, i2cDevices: 0, spiDevices: 0, powerMilliwatts: 0 };

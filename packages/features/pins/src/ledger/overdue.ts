@@ -1,4 +1,4 @@
-import type { ReservationId } from "@pi-controller/schema";
+import type { ReservationId } from "@pi-controller/hardware/schemas";
 import type { EndReason, Entry, Ledger } from "./ledger.ts";
 
 interface Deadline {

@@ -1,4 +1,5 @@
-import { type MeshError, parseInput, reservationRequestSchema } from "@pi-controller/schema";
+import { reservationRequestSchema } from "@pi-controller/hardware/schemas";
+import { type MeshError, parseInput } from "@pi-controller/schema";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { validateRequest } from "./validation.ts";

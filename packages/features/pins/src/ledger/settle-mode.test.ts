@@ -1,5 +1,5 @@
 import { headerOf } from "@pi-controller/hardware";
-import type { GpioMode } from "@pi-controller/schema";
+import type { GpioMode } from "@pi-controller/hardware/schemas";
 import { describe, expect, it } from "vitest";
 import { resourceRules } from "../resources/resource-rules.ts";
 import { claimsOf, entryOf, ledgerOf, modeOf } from "../testing/ledger.fixture.ts";

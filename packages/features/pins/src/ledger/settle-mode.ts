@@ -1,4 +1,4 @@
-import type { GpioMode } from "@pi-controller/schema";
+import type { GpioMode } from "@pi-controller/hardware/schemas";
 import { conflictOf, type Ledger, type PwmMethod, type ResourceRules } from "./ledger.ts";
 
 /**

@@ -1,4 +1,5 @@
-import { type FencingToken, fencingTokenSchema, fieldError } from "@pi-controller/schema";
+import { type FencingToken, fencingTokenSchema } from "@pi-controller/hardware/schemas";
+import { fieldError } from "@pi-controller/schema";
 
 export interface TokenParts {
   /** How many times this owner has started. */

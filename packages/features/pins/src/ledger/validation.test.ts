@@ -1,4 +1,5 @@
-import { type MeshError, reservationRequestSchema } from "@pi-controller/schema";
+import { reservationRequestSchema } from "@pi-controller/hardware/schemas";
+import type { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { modeOf } from "../testing/ledger.fixture.ts";
 import { keepOf, validateRequest, valueFits } from "./validation.ts";

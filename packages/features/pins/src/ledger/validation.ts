@@ -1,13 +1,10 @@
 import {
-  type FieldProblem,
-  fieldError,
   type GpioMode,
   type GpioValue,
   isDriven,
-  MeshError,
-  problemText,
   type ReservationRequest,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import { type FieldProblem, fieldError, MeshError, problemText } from "@pi-controller/schema";
 
 /** What `keep` comes to: kept, unless said otherwise, when it is driven and stands until it is released. */
 export function keepOf(request: Pick<ReservationRequest, "keep" | "mode" | "ttlMs">): boolean {

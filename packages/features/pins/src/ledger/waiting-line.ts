@@ -1,4 +1,4 @@
-import type { ReservationId, ReservationRecord } from "@pi-controller/schema";
+import type { ReservationId, ReservationRecord } from "@pi-controller/hardware/schemas";
 import { type Claim, conflictOf, type Entry, holdersInTheWay, type Ledger, type Limits } from "./ledger.ts";
 import { heldUpBy, limitsOnce } from "./limits.ts";
 

@@ -1,6 +1,7 @@
+import type { GpioChange } from "@pi-controller/hardware/schemas";
 import type { CallContext, Requester } from "@pi-controller/procedures";
 import type { Clock } from "@pi-controller/runtime";
-import { type Access, type GpioChange, MeshError } from "@pi-controller/schema";
+import { type Access, MeshError } from "@pi-controller/schema";
 import type { ChangeQuery } from "../use-cases.ts";
 
 /** The same context with less time. */

@@ -1,6 +1,7 @@
-import { type GpioStreamMessage, type GpioView, reservationRequestSchema } from "@pi-controller/schema";
+import { type GpioView, reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { watchPins } from "../contract/index.ts";
+import type { GpioStreamMessage } from "../contract/schemas/changes.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
 import { contextOf } from "../testing/test-users.ts";
 

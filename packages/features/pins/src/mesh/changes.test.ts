@@ -1,5 +1,5 @@
+import type { GpioChange } from "@pi-controller/hardware/schemas";
 import { encodeJson } from "@pi-controller/mesh";
-import type { GpioChange } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import type * as z from "zod";
 import { watchPins } from "../contract/index.ts";

@@ -1,15 +1,14 @@
-import type { CallContext } from "@pi-controller/procedures";
-import { RateLimiter } from "@pi-controller/runtime";
 import {
   type GpioView,
-  type GpioWrite,
   isDriven,
-  MeshError,
-  type NodeId,
   type ReservationId,
   type ReservationRecord,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import type { CallContext } from "@pi-controller/procedures";
+import { RateLimiter } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { desiredCollection, desiredDigest, reservationsCollection } from "../collections.ts";
+import type { GpioWrite } from "../contract/schemas/writes.ts";
 import { demandRight, isHolder } from "../owner/writing/guard.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
 

@@ -1,5 +1,5 @@
+import type { ReservationId } from "@pi-controller/hardware/schemas";
 import { pollFeed } from "@pi-controller/procedures";
-import type { ReservationId } from "@pi-controller/schema";
 import type { GpioUseCases } from "../use-cases.ts";
 import { wantedChanges } from "./call-context.ts";
 import { DesiredValues } from "./desired-values.ts";

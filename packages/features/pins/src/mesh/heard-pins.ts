@@ -1,11 +1,6 @@
+import type { Observed, ReservationId } from "@pi-controller/hardware/schemas";
 import { type Clock, RecentMap } from "@pi-controller/runtime";
-import {
-  type MembershipState,
-  type Observed,
-  type RemoteValue,
-  type ReservationId,
-  remoteValue,
-} from "@pi-controller/schema";
+import { type MembershipState, type RemoteValue, remoteValue } from "@pi-controller/schema";
 
 /** Some hundred bytes each. */
 const MAX_KEPT = 8_192;

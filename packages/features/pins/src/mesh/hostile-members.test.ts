@@ -1,8 +1,8 @@
 // What a member that runs other software than ours can put into documents and answers, and what comes of it.
 import type { ReadonlyDocument } from "@pi-controller/document";
+import { type GpioView, reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { type GpioView, reservationRequestSchema } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { desiredCollection, reservationsCollection, stopsCollection } from "../collections.ts";
 import { ownerPrefix, reservationIdOf } from "../reservation-id.ts";

@@ -1,4 +1,4 @@
-import { reservationRequestSchema } from "@pi-controller/schema";
+import { reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { afterEach, describe, expect, it } from "vitest";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
 import { contextOf } from "../testing/test-users.ts";

@@ -1,5 +1,6 @@
+import type { ReservationId } from "@pi-controller/hardware/schemas";
 import type { MeshNodes } from "@pi-controller/procedures";
-import { MeshError, type NodeId, type ReservationId } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { reservationsCollection } from "../collections.ts";
 import { ownersAmong } from "../reservation-id.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";

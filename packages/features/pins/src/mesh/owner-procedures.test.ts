@@ -1,5 +1,6 @@
+import { type EmergencyStop, reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
-import { type EmergencyStop, MeshError, reservationRequestSchema } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import type * as z from "zod";
 import { reservationIdOf } from "../reservation-id.ts";

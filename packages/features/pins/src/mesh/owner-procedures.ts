@@ -1,22 +1,19 @@
-import { type Implementation, implement, procedure } from "@pi-controller/procedures";
 import {
   busResultSchema,
   emergencyStopSchema,
   fencingTokenSchema,
   i2cTransactionSchema,
-  type NodeId,
   nodeGpioSchema,
-  nodeIdSchema,
-  renewalSchema,
-  renewedSchema,
   reservationIdSchema,
   reservationRequestSchema,
   spiTransactionSchema,
-  stopRequestSchema,
-  transferSchema,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import { type Implementation, implement, procedure } from "@pi-controller/procedures";
+import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { pinRight } from "../contract/definitions.ts";
+import { renewalSchema, renewedSchema, transferSchema } from "../contract/schemas/reservations.ts";
+import { stopRequestSchema } from "../contract/schemas/safety.ts";
 import {
   ownedReservationSchema,
   type PinOwner,

@@ -1,6 +1,7 @@
 import type { Procedures } from "@pi-controller/procedures";
-import { gpioBatchSchema, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
+import { gpioBatchSchema } from "../contract/schemas/writes.ts";
 import { contextOf } from "../testing/test-users.ts";
 import { writeBatch } from "./pin-writes.ts";
 

@@ -1,13 +1,7 @@
+import type { GpioView, ReservationId } from "@pi-controller/hardware/schemas";
 import { type CallContext, isAway } from "@pi-controller/procedures";
-import {
-  type GpioBatch,
-  type GpioBatchResult,
-  type GpioView,
-  type GpioWrite,
-  MeshError,
-  type NodeId,
-  type ReservationId,
-} from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { GpioBatch, GpioBatchResult, GpioWrite } from "../contract/schemas/writes.ts";
 import type { PinWrite, WriteResult } from "../owner/pin-owner.ts";
 import { remaining, withTimeout } from "./call-context.ts";
 import type { DesiredValues } from "./desired-values.ts";

@@ -1,18 +1,15 @@
 import { headerOf } from "@pi-controller/hardware";
-import { type CallContext, demand } from "@pi-controller/procedures";
 import {
-  fieldError,
-  type GpioPage,
-  type GpioQuery,
   type GpioView,
-  MeshError,
-  type NodeId,
   type Observed,
   type ReservationId,
   type ReservationRecord,
   reservationIdSchema,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import { type CallContext, demand } from "@pi-controller/procedures";
+import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import { reservationsCollection, reservationsIn } from "../collections.ts";
+import type { GpioPage, GpioQuery } from "../contract/schemas/reservations.ts";
 import type { OwnedReservation } from "../owner/pin-owner.ts";
 import { gpioOf, parseResource, resourceText } from "../resources/resource-text.ts";
 import { mayIn, remaining, withTimeout } from "./call-context.ts";

@@ -1,5 +1,5 @@
+import { type GpioView, reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import type { CallContext } from "@pi-controller/procedures";
-import { type GpioView, reservationRequestSchema } from "@pi-controller/schema";
 import { afterEach, describe, expect, it } from "vitest";
 import { desiredCollection } from "../collections.ts";
 import { reservationIdOf } from "../reservation-id.ts";

@@ -1,4 +1,4 @@
-import { reservationRequestSchema } from "@pi-controller/schema";
+import { reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { afterEach, describe, expect, it } from "vitest";
 import { quotasCollection, reservationsCollection } from "../collections.ts";
 import { recordOf, refusalOf } from "../testing/exchange.fixture.ts";

@@ -1,4 +1,4 @@
-import { type GpioView, reservationRequestSchema } from "@pi-controller/schema";
+import { type GpioView, reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { refusalOf } from "../testing/exchange.fixture.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";

@@ -1,7 +1,9 @@
 import { hash, randomUUID } from "node:crypto";
+import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import type { EmergencyStop, NodeId, StopList, StopRequest } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import { stopsIn } from "../collections.ts";
+import type { StopList, StopRequest } from "../contract/schemas/safety.ts";
 import type { GpioUseCases } from "../use-cases.ts";
 import { withTimeout } from "./call-context.ts";
 import { pinOwner } from "./owner-procedures.ts";

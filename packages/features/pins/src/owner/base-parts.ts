@@ -1,5 +1,6 @@
+import type { ReservationId } from "@pi-controller/hardware/schemas";
 import type { SerialQueue } from "@pi-controller/runtime";
-import type { MeshError, ReservationId } from "@pi-controller/schema";
+import type { MeshError } from "@pi-controller/schema";
 import type { Limits, ResourceRules } from "../ledger/ledger.ts";
 import type { PinOwnerComponents, PinOwnerOptions } from "./components.ts";
 import type { Tokens } from "./granting/tokens.ts";

@@ -1,18 +1,15 @@
+import type {
+  BusResult,
+  EmergencyStop,
+  I2cTransaction,
+  ReservationId,
+  ReservationRequest,
+  SpiTransaction,
+} from "@pi-controller/hardware/schemas";
 import { type CallOrigin, demand, Idempotency } from "@pi-controller/procedures";
-import {
-  type BusResult,
-  type EmergencyStop,
-  type I2cTransaction,
-  MeshError,
-  type Renewal,
-  type Renewed,
-  type ReservationId,
-  type ReservationRequest,
-  type SpiTransaction,
-  type StopRequest,
-  type Transfer,
-  type Verb,
-} from "@pi-controller/schema";
+import { MeshError, type Verb } from "@pi-controller/schema";
+import type { Renewal, Renewed, Transfer } from "../contract/schemas/reservations.ts";
+import type { StopRequest } from "../contract/schemas/safety.ts";
 import { reserve } from "./granting/granting.ts";
 import { release, renew, transfer } from "./leases/handover.ts";
 import type { OwnerParts } from "./parts.ts";

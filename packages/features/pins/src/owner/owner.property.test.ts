@@ -1,5 +1,5 @@
+import type { Level, OnExpire } from "@pi-controller/hardware/schemas";
 import { pick, type Random, randomInteger, seededRandom } from "@pi-controller/runtime";
-import type { Level, OnExpire } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { compareTokens } from "../ledger/token.ts";
 import { codeOf, OwnerFixture, originOf, wanted } from "../testing/owner.fixture.ts";

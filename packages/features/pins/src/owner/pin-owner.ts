@@ -1,26 +1,23 @@
-import type { CallOrigin } from "@pi-controller/procedures";
 import {
   type BusResult,
   type EmergencyStop,
-  errorCodeSchema,
   type FencingToken,
-  gpioBatchSchema,
   gpioViewSchema,
   type I2cTransaction,
   type NodeGpio,
   observedSchema,
-  type Renewal,
-  type Renewed,
   type ReservationId,
   type ReservationRequest,
   reservationIdSchema,
   reservationRecordSchema,
   type SpiTransaction,
-  type StopRequest,
-  type Transfer,
-  timestampSchema,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import type { CallOrigin } from "@pi-controller/procedures";
+import { errorCodeSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import type { Renewal, Renewed, Transfer } from "../contract/schemas/reservations.ts";
+import type { StopRequest } from "../contract/schemas/safety.ts";
+import { gpioBatchSchema } from "../contract/schemas/writes.ts";
 
 /** One of its reservations as the owner tells it. */
 export const ownedReservationSchema = z.object({

@@ -1,5 +1,5 @@
+import type { ReservationId } from "@pi-controller/hardware/schemas";
 import { RecentMap } from "@pi-controller/runtime";
-import type { ReservationId } from "@pi-controller/schema";
 import type { EndReason, Ledger } from "../ledger/ledger.ts";
 import type { Reservation } from "./reservation.ts";
 

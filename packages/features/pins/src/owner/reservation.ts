@@ -5,7 +5,7 @@ import {
   type Level,
   type Observed,
   type ReservationRecord,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
 import type { Claim, EndReason, Entry } from "../ledger/ledger.ts";
 import { gpioOf } from "../resources/resource-text.ts";
 

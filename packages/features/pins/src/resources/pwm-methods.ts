@@ -1,5 +1,6 @@
 import { type Header, interfaceSwitch, type PwmOutput } from "@pi-controller/hardware";
-import type { MeshError, PwmMode } from "@pi-controller/schema";
+import type { PwmMode } from "@pi-controller/hardware/schemas";
+import type { MeshError } from "@pi-controller/schema";
 import { refusal } from "./resource-text.ts";
 
 type Output = Pick<PwmOutput, "method" | "channel" | "minFrequencyHz" | "maxFrequencyHz">;

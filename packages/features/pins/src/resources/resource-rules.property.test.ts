@@ -1,5 +1,6 @@
 import { headerOf } from "@pi-controller/hardware";
-import { gpioResourceTextSchema, MeshError } from "@pi-controller/schema";
+import { gpioResourceTextSchema } from "@pi-controller/hardware/schemas";
+import { MeshError } from "@pi-controller/schema";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Claim, conflictOf } from "../ledger/ledger.ts";

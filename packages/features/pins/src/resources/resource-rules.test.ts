@@ -1,5 +1,6 @@
 import { headerOf, type PwmOutput } from "@pi-controller/hardware";
-import type { ErrorCode, GpioMode, MeshError } from "@pi-controller/schema";
+import type { GpioMode } from "@pi-controller/hardware/schemas";
+import type { ErrorCode, MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { claimsOf, modeOf } from "../testing/ledger.fixture.ts";
 import { type RuledBoard, resourceRules } from "./resource-rules.ts";

@@ -1,5 +1,6 @@
 import type { Header, PinHardware, PwmOutput } from "@pi-controller/hardware";
-import { type Board, fieldError, type GpioMode, type MeshError } from "@pi-controller/schema";
+import type { GpioMode } from "@pi-controller/hardware/schemas";
+import { type Board, fieldError, type MeshError } from "@pi-controller/schema";
 import type { Claim, ResourceRules } from "../ledger/ledger.ts";
 import { busPins, turnOff, turnOn } from "./bus-pins.ts";
 import { fixedPwmAt, pwmMethodsAt, usedByPwm } from "./pwm-methods.ts";

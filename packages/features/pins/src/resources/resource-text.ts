@@ -1,13 +1,11 @@
 import { type Header, parsePin } from "@pi-controller/hardware";
 import {
-  type ErrorCode,
   FIRST_I2C_ADDRESS,
-  fieldError,
   gpioResourceTextSchema,
   hexByte,
   LAST_I2C_ADDRESS,
-  MeshError,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import { type ErrorCode, fieldError, MeshError } from "@pi-controller/schema";
 
 /** What a resource is, from its text. */
 export type ParsedResource =

@@ -1,4 +1,5 @@
-import { type EmergencyStop, type GpioQuota, MeshError } from "@pi-controller/schema";
+import type { EmergencyStop, GpioQuota } from "@pi-controller/hardware/schemas";
+import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { policyCollection, quotasCollection, stopsCollection } from "../collections.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";

@@ -1,4 +1,10 @@
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
+import {
+  type EmergencyStop,
+  type GpioPolicy,
+  type GpioQuota,
+  gpioPolicySchema,
+} from "@pi-controller/hardware/schemas";
 import type { SelfReportSigner } from "@pi-controller/mesh";
 import type { CallContext, Requester, UserEvidence } from "@pi-controller/procedures";
 import {
@@ -10,14 +16,7 @@ import {
   Subscriptions,
   type Unsubscribe,
 } from "@pi-controller/runtime";
-import {
-  type EmergencyStop,
-  type GpioPolicy,
-  type GpioQuota,
-  gpioPolicySchema,
-  MeshError,
-  type NodeId,
-} from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { Lookout } from "../lookout.ts";
 import type { Seal } from "../owner/records/sealing.ts";
 import { firstReleaseSettings, observeFirstRelease, putForFirstRelease } from "./first-release-settings.ts";

@@ -1,15 +1,14 @@
 import { createHash } from "node:crypto";
 import { canonicalJson, defineCollection, type WritableDocument } from "@pi-controller/document";
 import {
-  type Access,
   type EmergencyStop,
   emergencyStopSchema,
   type GpioPolicy,
   type GpioQuota,
   gpioPolicySchema,
   gpioQuotaSchema,
-  nodeIdSchema,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
+import { type Access, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 /** Higher than anybody counts. */

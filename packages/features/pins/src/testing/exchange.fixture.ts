@@ -1,9 +1,10 @@
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import { AddressBook, decodeJson, encodeJson } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { type CallOrigin, Dispatcher, type MeshNodes } from "@pi-controller/procedures";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { type MembershipState, MeshError, type NodeId, type ReservationRecord } from "@pi-controller/schema";
+import { type MembershipState, MeshError, type NodeId } from "@pi-controller/schema";
 import { earlierPinMethods } from "../mesh/earlier-methods.ts";
 import { gpioUseCases } from "../mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "../mesh/owner-procedures.ts";

@@ -1,4 +1,4 @@
-import { type GpioMode, gpioModeSchema, type ReservationRecord } from "@pi-controller/schema";
+import { type GpioMode, gpioModeSchema, type ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { z } from "zod";
 import type { Claim, Entry, Ledger, Limits } from "../ledger/ledger.ts";
 import { noUsage } from "../ledger/limits.ts";

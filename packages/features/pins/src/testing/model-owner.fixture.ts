@@ -1,5 +1,5 @@
 import { headerOf } from "@pi-controller/hardware";
-import type { GpioMode, GpioQuota, ReservationId, ReservationRequest } from "@pi-controller/schema";
+import type { GpioMode, GpioQuota, ReservationId, ReservationRequest } from "@pi-controller/hardware/schemas";
 import { type Asked, decide } from "../ledger/decide.ts";
 import type { Decision, EndReason, Entry, Ledger, Limits, Usage } from "../ledger/ledger.ts";
 import { noUsage } from "../ledger/limits.ts";

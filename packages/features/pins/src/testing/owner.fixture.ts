@@ -5,18 +5,13 @@ import { join } from "node:path";
 import { Documents } from "@pi-controller/document";
 import { SimulatedDisk, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
 import { openPinHardware, type PinHardware, type PinSimulation } from "@pi-controller/hardware";
+import { type ReservationRequest, reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { AddressBook } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
 import type { CallOrigin, Requester } from "@pi-controller/procedures";
 import { type Logger, seededRandom, sleep } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import {
-  type Access,
-  type Board,
-  MeshError,
-  type ReservationRequest,
-  reservationRequestSchema,
-} from "@pi-controller/schema";
+import { type Access, type Board, MeshError } from "@pi-controller/schema";
 import type { PinOwnerComponents } from "../owner/components.ts";
 import { createPinOwner } from "../owner/create-pin-owner.ts";
 import type { OwnerService } from "../owner/owner-service.ts";

@@ -1,4 +1,4 @@
-import type { ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import { expect } from "vitest";
 import type { Entry, Ledger, Limits } from "../ledger/ledger.ts";
 import { overdue } from "../ledger/overdue.ts";

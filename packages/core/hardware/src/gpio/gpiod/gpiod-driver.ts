@@ -1,7 +1,8 @@
 import { closeSync } from "node:fs";
 import { Emitter, type Logger, type Unsubscribe } from "@pi-controller/runtime";
-import type { Board, Level } from "@pi-controller/schema";
+import type { Board } from "@pi-controller/schema";
 import type { PowerUpPulls } from "../../header/header.ts";
+import type { Level } from "../../schemas/pin.ts";
 import {
   allFeatures,
   type Edge,

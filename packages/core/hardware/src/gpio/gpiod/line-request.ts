@@ -1,5 +1,5 @@
-import type { Level } from "@pi-controller/schema";
 import type { PowerUpPulls } from "../../header/header.ts";
+import type { Level } from "../../schemas/pin.ts";
 import { idleInput, type LineConfig, type LineLevel } from "../gpio-driver.ts";
 import { type GpioKernel, gpiodError } from "./gpio-kernel.ts";
 import { type KeptLine, nameOfLines } from "./kept-lines.ts";

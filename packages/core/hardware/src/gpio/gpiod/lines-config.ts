@@ -1,5 +1,6 @@
-import { type Level, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import type { PowerUpPull } from "../../header/header.ts";
+import type { Level } from "../../schemas/pin.ts";
 import type { LineConfig } from "../gpio-driver.ts";
 import { attributeIds, type LineAttribute, type LinesConfig, lineFlags, MAX_ATTRIBUTES } from "./uapi.ts";
 

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@pi-controller/runtime";
-import type { Level } from "@pi-controller/schema";
+import type { Level } from "../../schemas/pin.ts";
 import type { Edge } from "../gpio-driver.ts";
 
 /** How many edges may wait to be fetched: a Linux line request keeps 1,024 at most (linux/gpio.h, event_buffer_size). */

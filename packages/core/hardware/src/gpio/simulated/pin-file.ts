@@ -1,4 +1,4 @@
-import type { Level } from "@pi-controller/schema";
+import type { Level } from "../../schemas/pin.ts";
 import {
   type WatchedFile,
   type WatchedFileComponents,

@@ -1,6 +1,7 @@
 import type { Clock, Unsubscribe } from "@pi-controller/runtime";
-import { type Level, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import type { PowerUpPulls } from "../../header/header.ts";
+import type { Level } from "../../schemas/pin.ts";
 import { setOrDelete, useUp } from "../../simulated/faults.ts";
 import {
   allFeatures,

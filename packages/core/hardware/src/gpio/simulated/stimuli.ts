@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@pi-controller/runtime";
-import type { Level } from "@pi-controller/schema";
+import type { Level } from "../../schemas/pin.ts";
 import { opposite } from "../gpio-driver.ts";
 
 interface Square {

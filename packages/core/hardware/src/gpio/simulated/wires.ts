@@ -1,4 +1,4 @@
-import type { Level, Pull } from "@pi-controller/schema";
+import type { Level, Pull } from "../../schemas/pin.ts";
 
 /** What a chip does at one of its pins. Levels are those of the wire. */
 export type Pad =

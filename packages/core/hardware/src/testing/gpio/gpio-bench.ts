@@ -1,8 +1,8 @@
-import type { Level } from "@pi-controller/schema";
 import { expect } from "vitest";
 import type { Edge, GpioDriver, GpioFeatures, LineConfig } from "../../gpio/gpio-driver.ts";
 import { type PowerUpPulls, powerUpPulls } from "../../header/header.ts";
 import { headerOf } from "../../header/header-of.ts";
+import type { Level } from "../../schemas/pin.ts";
 
 /** Of a Raspberry Pi. */
 export const piPulls: PowerUpPulls = powerUpPulls(headerOf({ family: "pi-4", gpioChips: [] }));

@@ -1,6 +1,7 @@
 import { canonicalJson } from "@pi-controller/document";
+import { isDriven, type ReservationRecord, type ReservationRequest } from "@pi-controller/hardware/schemas";
 import { type CallOrigin, otherRequest, requestKeyOf } from "@pi-controller/procedures";
-import { isDriven, MeshError, type ReservationRecord, type ReservationRequest } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { decide } from "../../ledger/decide.ts";
 import { settleMode } from "../../ledger/settle-mode.ts";
 import { keepOf, validateRequest } from "../../ledger/validation.ts";

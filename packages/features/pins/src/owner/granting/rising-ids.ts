@@ -1,4 +1,5 @@
-import type { NodeId, ReservationId } from "@pi-controller/schema";
+import type { ReservationId } from "@pi-controller/hardware/schemas";
+import type { NodeId } from "@pi-controller/schema";
 import { reservationIdOf } from "../../reservation-id.ts";
 import { ulidOf } from "../leases/lease-terms.ts";
 

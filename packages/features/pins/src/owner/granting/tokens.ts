@@ -1,4 +1,4 @@
-import type { FencingToken, ReservationRecord } from "@pi-controller/schema";
+import type { FencingToken, ReservationRecord } from "@pi-controller/hardware/schemas";
 import { parseToken, tokenOf } from "../../ledger/token.ts";
 
 /** Tokens that were given out one after another. */

@@ -1,4 +1,4 @@
-import type { GpioQuota } from "@pi-controller/schema";
+import type { GpioQuota } from "@pi-controller/hardware/schemas";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { author, codeOf, NODE, OwnerFixture, originOf, wanted } from "../../testing/owner.fixture.ts";
 

@@ -1,4 +1,4 @@
-import type { ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { EndReason } from "../../ledger/ledger.ts";
 import type { BaseParts } from "../base-parts.ts";
 import { eventDataOf } from "../reporting/events.ts";

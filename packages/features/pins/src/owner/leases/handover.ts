@@ -1,14 +1,7 @@
+import type { FencingToken, ReservationId, ReservationRecord } from "@pi-controller/hardware/schemas";
 import { type CallOrigin, requestKeyOf } from "@pi-controller/procedures";
-import {
-  type FencingToken,
-  fieldError,
-  MeshError,
-  type Renewal,
-  type Renewed,
-  type ReservationId,
-  type ReservationRecord,
-  type Transfer,
-} from "@pi-controller/schema";
+import { fieldError, MeshError } from "@pi-controller/schema";
+import type { Renewal, Renewed, Transfer } from "../../contract/schemas/reservations.ts";
 import type { OwnerParts } from "../parts.ts";
 import type { ReleaseOptions } from "../pin-owner.ts";
 import { eventDataOf } from "../reporting/events.ts";

@@ -1,5 +1,6 @@
+import { emergencyStopSchema } from "@pi-controller/hardware/schemas";
 import { decodePage, encodePage, type UnsyncedPage } from "@pi-controller/runtime";
-import { emergencyStopSchema, ulidSchema } from "@pi-controller/schema";
+import { ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 const leaseSchema = z.object({

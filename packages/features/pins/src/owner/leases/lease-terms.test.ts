@@ -1,4 +1,4 @@
-import { type ReservationRecord, reservationRecordSchema } from "@pi-controller/schema";
+import { type ReservationRecord, reservationRecordSchema } from "@pi-controller/hardware/schemas";
 import { describe, expect, it } from "vitest";
 import type { Leases } from "./lease-file.ts";
 import { markedAsEnded, termAtStart, waitAtStart } from "./lease-terms.ts";

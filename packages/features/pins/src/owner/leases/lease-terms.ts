@@ -1,4 +1,4 @@
-import type { ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { MachineTime } from "../components.ts";
 import type { Leases } from "./lease-file.ts";
 

@@ -1,5 +1,5 @@
 import type { Documents } from "@pi-controller/document";
-import type { ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { reservationsCollection, stopsCollection } from "../../collections.ts";
 import { OwnerFixture, originOf, testSeal } from "../../testing/owner.fixture.ts";

@@ -1,5 +1,5 @@
+import type { ReservationId, ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { Unsubscribe } from "@pi-controller/runtime";
-import type { ReservationId, ReservationRecord } from "@pi-controller/schema";
 import { reservationsCollection } from "../../collections.ts";
 import type { Leases } from "../leases/lease-file.ts";
 import type { OwnerParts } from "../parts.ts";

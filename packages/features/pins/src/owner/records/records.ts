@@ -1,5 +1,5 @@
 import type { Transaction, WritableDocument } from "@pi-controller/document";
-import type { ReservationId, ReservationRecord } from "@pi-controller/schema";
+import type { ReservationId, ReservationRecord } from "@pi-controller/hardware/schemas";
 import { reservationsCollection } from "../../collections.ts";
 import type { Reservation } from "../reservation.ts";
 import { type Genuine, type Seal, Sealed } from "./sealing.ts";

@@ -1,6 +1,7 @@
 import { timingSafeEqual } from "node:crypto";
 import type { CollectionDefinition, ReadonlyDocument } from "@pi-controller/document";
-import { type EmergencyStop, parseInput, type ReservationRecord } from "@pi-controller/schema";
+import type { EmergencyStop, ReservationRecord } from "@pi-controller/hardware/schemas";
+import { parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { reservationsCollection, stopsCollection } from "../../collections.ts";
 

@@ -1,5 +1,5 @@
+import type { GpioChange } from "@pi-controller/hardware/schemas";
 import { seededRandom } from "@pi-controller/runtime";
-import type { GpioChange } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { ChangeRing } from "./change-ring.ts";
 

@@ -1,6 +1,6 @@
+import type { GpioChange } from "@pi-controller/hardware/schemas";
 import type { Batch, Feed } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
-import type { GpioChange } from "@pi-controller/schema";
 
 export type ChangeBatch = Batch<GpioChange>;
 /** The last changes at this node's pins. A reader that missed some gets the last one of each pin among them. */

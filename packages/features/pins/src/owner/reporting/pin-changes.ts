@@ -1,6 +1,7 @@
 import type { Edge } from "@pi-controller/hardware";
+import type { GpioChange } from "@pi-controller/hardware/schemas";
 import type { Clock } from "@pi-controller/runtime";
-import type { GpioChange, NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import type { Registry } from "../registry.ts";
 import type { Reservation } from "../reservation.ts";
 import type { ChangeRing } from "./change-ring.ts";

@@ -1,5 +1,6 @@
 import type { PinHardware } from "@pi-controller/hardware";
-import type { EmergencyStop, HeaderPin, Level, MeshError, Observed } from "@pi-controller/schema";
+import type { EmergencyStop, HeaderPin, Level, Observed } from "@pi-controller/hardware/schemas";
+import type { MeshError } from "@pi-controller/schema";
 import { positionOf } from "../../ledger/waiting-line.ts";
 import { busPins } from "../../resources/bus-pins.ts";
 import type { OwnedReservation, OwnGpio } from "../pin-owner.ts";

@@ -1,4 +1,5 @@
-import { MeshError, type ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
+import { MeshError } from "@pi-controller/schema";
 import { type Claim, conflictOf, type EndReason, type ResourceRules } from "../../ledger/ledger.ts";
 import { compareTokens } from "../../ledger/token.ts";
 import { gpioOf } from "../../resources/resource-text.ts";

@@ -1,4 +1,4 @@
-import type { ReservationRecord } from "@pi-controller/schema";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import { bringUp } from "../granting/bring-up.ts";
 import { type Ending, finishAll } from "../leases/endings.ts";
 import type { Leases } from "../leases/lease-file.ts";

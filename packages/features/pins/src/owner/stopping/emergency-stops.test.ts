@@ -1,4 +1,4 @@
-import type { EmergencyStop, GpioPolicy } from "@pi-controller/schema";
+import type { EmergencyStop, GpioPolicy } from "@pi-controller/hardware/schemas";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { stopsCollection } from "../../collections.ts";
 import { author, codeOf, OwnerFixture, originOf, user } from "../../testing/owner.fixture.ts";

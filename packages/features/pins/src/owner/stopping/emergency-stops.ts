@@ -1,7 +1,9 @@
+import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import { type CallOrigin, demand, type Requester } from "@pi-controller/procedures";
 import type { Subscriptions } from "@pi-controller/runtime";
-import { type EmergencyStop, fieldError, type StopRequest } from "@pi-controller/schema";
+import { fieldError } from "@pi-controller/schema";
 import { stopsCollection } from "../../collections.ts";
+import type { StopRequest } from "../../contract/schemas/safety.ts";
 import type { AlarmKind } from "../components.ts";
 import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";

@@ -1,4 +1,4 @@
-import type { Level, ReservationRecord } from "@pi-controller/schema";
+import type { Level, ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { Reservation } from "../reservation.ts";
 
 /** Why a pin has to be safe: its lease is over, so that this node lets go of it, or all outputs are stopped. */

@@ -1,5 +1,5 @@
 import { idleInput, type LineConfig, type LineLevel } from "@pi-controller/hardware";
-import type { GpioMode, PwmMode } from "@pi-controller/schema";
+import type { GpioMode, PwmMode } from "@pi-controller/hardware/schemas";
 import { fixedPwmAt } from "../../resources/pwm-methods.ts";
 import type { BaseParts } from "../base-parts.ts";
 import type { Reservation } from "../reservation.ts";

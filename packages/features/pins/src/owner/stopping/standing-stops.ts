@@ -1,4 +1,5 @@
-import { type EmergencyStop, MeshError } from "@pi-controller/schema";
+import type { EmergencyStop } from "@pi-controller/hardware/schemas";
+import { MeshError } from "@pi-controller/schema";
 import type { PinOwnerComponents } from "../components.ts";
 import type { Sealed } from "../records/sealing.ts";
 

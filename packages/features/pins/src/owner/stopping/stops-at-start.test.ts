@@ -1,6 +1,6 @@
 import { idleInput } from "@pi-controller/hardware";
+import type { EmergencyStop, GpioPolicy } from "@pi-controller/hardware/schemas";
 import { sleep } from "@pi-controller/runtime";
-import type { EmergencyStop, GpioPolicy } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Setting, settingDigest, settingsCollection } from "../../settings/setting.ts";
 import { author, codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";

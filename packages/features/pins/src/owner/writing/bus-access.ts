@@ -1,6 +1,7 @@
+import type { ReservationId } from "@pi-controller/hardware/schemas";
 import type { CallOrigin } from "@pi-controller/procedures";
 import type { SerialQueue } from "@pi-controller/runtime";
-import { fieldError, MeshError, type ReservationId } from "@pi-controller/schema";
+import { fieldError, MeshError } from "@pi-controller/schema";
 import { ownerQueue } from "../owner-queue.ts";
 import type { OwnerParts } from "../parts.ts";
 import type { PinOwner } from "../pin-owner.ts";

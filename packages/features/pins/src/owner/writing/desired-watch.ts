@@ -1,5 +1,6 @@
+import type { DesiredRecord } from "@pi-controller/hardware/schemas";
 import { RecentMap, type Unsubscribe } from "@pi-controller/runtime";
-import { type DesiredRecord, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { desiredCollection, desiredDigest } from "../../collections.ts";
 import { Lookout } from "../../lookout.ts";
 import type { OwnerParts } from "../parts.ts";

@@ -1,4 +1,5 @@
-import { type DesiredRecord, type GpioValue, MeshError } from "@pi-controller/schema";
+import type { DesiredRecord, GpioValue } from "@pi-controller/hardware/schemas";
+import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { desiredCollection, desiredDigest } from "../../collections.ts";
 import { settingDigest, settingsCollection } from "../../settings/setting.ts";

@@ -1,11 +1,6 @@
+import type { FencingToken, ReservationId, ReservationRecord } from "@pi-controller/hardware/schemas";
 import { demand, type Requester } from "@pi-controller/procedures";
-import {
-  type FencingToken,
-  MeshError,
-  type ReservationId,
-  type ReservationRecord,
-  type Verb,
-} from "@pi-controller/schema";
+import { MeshError, type Verb } from "@pi-controller/schema";
 import type { Registry } from "../registry.ts";
 import type { Reservation } from "../reservation.ts";
 

@@ -1,4 +1,5 @@
-import { type I2cTransaction, type Rule, rulesAllow } from "@pi-controller/schema";
+import type { I2cTransaction } from "@pi-controller/hardware/schemas";
+import { type Rule, rulesAllow } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { codeOf, OwnerFixture, originOf, user } from "../../testing/owner.fixture.ts";
 import type { PinWrite } from "../pin-owner.ts";

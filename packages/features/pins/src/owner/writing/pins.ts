@@ -1,6 +1,7 @@
 import type { LineConfig, LineLevel, PwmSetting } from "@pi-controller/hardware";
+import type { GpioMode, GpioValue, InputMode, Level, PwmMode } from "@pi-controller/hardware/schemas";
 import { within } from "@pi-controller/procedures";
-import type { GpioMode, GpioValue, InputMode, Level, MeshError, PwmMode } from "@pi-controller/schema";
+import type { MeshError } from "@pi-controller/schema";
 import type { BaseParts } from "../base-parts.ts";
 import type { LineUse, Reservation } from "../reservation.ts";
 import { asHardwareError, isRequestsFault } from "./hardware-calls.ts";

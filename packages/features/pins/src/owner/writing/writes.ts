@@ -1,7 +1,8 @@
 import { canonicalJson } from "@pi-controller/document";
+import type { GpioValue } from "@pi-controller/hardware/schemas";
 import type { CallOrigin } from "@pi-controller/procedures";
 import { RateLimiter } from "@pi-controller/runtime";
-import { type GpioValue, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { valueFits } from "../../ledger/validation.ts";
 import type { OwnerParts } from "../parts.ts";
 import type { PinWrite, WriteResult } from "../pin-owner.ts";

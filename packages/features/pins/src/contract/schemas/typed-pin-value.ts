@@ -1,4 +1,4 @@
-import type { GpioValue } from "./gpio.ts";
+import type { GpioValue } from "@pi-controller/hardware/schemas";
 
 const LEVELS: Readonly<Record<string, "high" | "low">> = {
   high: "high",

@@ -1,0 +1,6 @@
+// `@pi-controller/hardware/schemas`: the pin vocabulary that drivers and several features share. Browser-safe.
+export * from "./bus.ts";
+export * from "./header.ts";
+export * from "./pin.ts";
+export * from "./reservation.ts";
+export * from "./safety.ts";

@@ -1,0 +1,55 @@
+import {
+  fencingTokenSchema,
+  gpioResourceTextSchema,
+  gpioViewSchema,
+  reservationIdSchema,
+  ttlMsSchema,
+} from "@pi-controller/hardware/schemas";
+import { namespaceSchema, nodeIdSchema, pageSchema, userNameSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+export const gpioQuerySchema = z.strictObject({
+  node: nodeIdSchema.optional(),
+  namespace: namespaceSchema.optional().describe("Namespace of the reservation"),
+  resource: gpioResourceTextSchema
+    .optional()
+    .describe("A pin or device, such as GPIO17, header:11, i2c-1:0x48 or spi-0.0"),
+  name: z.string().max(63).optional().describe("Name of the reservation, such as garden-pump"),
+  state: z.enum(["granted", "waiting"]).optional().describe("Only reservations in this state"),
+  limit: z.coerce.number().int().min(1).max(500).default(100).describe("Maximum number of entries"),
+  cursor: z.string().max(256).optional().describe("Continue after the page that returned this nextCursor"),
+});
+export type GpioQuery = z.infer<typeof gpioQuerySchema>;
+
+export const gpioPageSchema = pageSchema(gpioViewSchema);
+export type GpioPage = z.infer<typeof gpioPageSchema>;
+
+/** Body of `POST /api/v1/gpio/{id}/renew`; without `ttlMs` the term stays what it was. */
+export const renewalSchema = z.strictObject({
+  token: fencingTokenSchema,
+  ttlMs: ttlMsSchema.optional().describe("Length of the lease"),
+});
+export type Renewal = z.infer<typeof renewalSchema>;
+
+export const renewedSchema = z.object({
+  id: reservationIdSchema,
+  token: fencingTokenSchema,
+  remainingMs: z.number().nullable(),
+});
+export type Renewed = z.infer<typeof renewedSchema>;
+
+/** Body of `POST /api/v1/gpio/{id}/transfer`: the pin stays as it is, the old token is good for nothing. */
+export const transferSchema = z.strictObject({
+  token: fencingTokenSchema,
+  to: userNameSchema.describe("Name of the user who holds it from now on"),
+  purpose: z.string().max(200).optional().describe("What the pin is used for, for others to read"),
+});
+export type Transfer = z.infer<typeof transferSchema>;
+
+/** Query of `DELETE /api/v1/gpio/{id}`. */
+export const releaseQuerySchema = z.strictObject({
+  /** Not needed to give up a place in line. */
+  token: fencingTokenSchema.optional(),
+  force: z.enum(["true", "false"]).optional().describe("Release it even if somebody else holds it"),
+});
+export type ReleaseQuery = z.infer<typeof releaseQuerySchema>;

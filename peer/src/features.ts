@@ -9,7 +9,7 @@ import { kubernetesFeature } from "@pi-controller/kubernetes";
 import { logsFeature } from "@pi-controller/logs";
 import { doctorFeature, interfacesFeature, machineFeature } from "@pi-controller/machine";
 import { meshAddressFeature, releaseMeshAddress } from "@pi-controller/mesh-address";
-import { nodeProcedures } from "@pi-controller/nodes";
+import { nodesFeature } from "@pi-controller/nodes";
 import { operationProcedures } from "@pi-controller/operations";
 import { provisioningFeature } from "@pi-controller/provisioning";
 import { upgradesFeature } from "@pi-controller/upgrades";
@@ -77,7 +77,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       clusterPlace: () => clusters.place(),
       addressPeers: () => address.peers(),
     }),
-    { procedures: nodeProcedures({ ...context("peer"), nodes, events: eventLog, wear }) },
+    nodesFeature({ ...context("peer"), nodes, events: eventLog, wear }),
     {
       procedures: securityProcedures({
         security: security.useCases,

@@ -10,8 +10,8 @@ export interface GeneratedFile {
 }
 
 const CATALOG = "packages/catalog";
-/** The core packages that offer procedures to users, as features do. */
-const CORE_IN_CATALOG = ["packages/core/access", "packages/core/operations"];
+/** The core packages that have a manifest or a contract, as features do. */
+const CORE_IN_CATALOG = ["packages/core/access", "packages/core/operations", "packages/core/roster"];
 
 /** Each list of the catalog, with the entry point that it collects and the import clause for that. */
 const LISTS = [

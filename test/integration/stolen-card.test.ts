@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { multiaddr } from "@multiformats/multiaddr";
 import { makeJwt, signDelegation } from "@pi-controller/access/testing";
 import { temporaryKey } from "@pi-controller/mesh/libp2p";
-import { nodesCollection } from "@pi-controller/nodes";
+import { nodesCollection } from "@pi-controller/roster";
 import { systemClock } from "@pi-controller/runtime";
 import type { Jwt, SessionStatus } from "@pi-controller/schema";
 import {

@@ -7,10 +7,10 @@ import { manifest as kubernetes } from "@pi-controller/kubernetes/manifest";
 import { manifest as logs } from "@pi-controller/logs/manifest";
 import { manifest as machine } from "@pi-controller/machine/manifest";
 import { manifest as meshAddress } from "@pi-controller/mesh-address/manifest";
-import { manifest as nodes } from "@pi-controller/nodes/manifest";
 import { manifest as operations } from "@pi-controller/operations/manifest";
 import { manifest as pins } from "@pi-controller/pins/manifest";
 import { manifest as provisioning } from "@pi-controller/provisioning/manifest";
+import { manifest as roster } from "@pi-controller/roster/manifest";
 import { manifest as upgrades } from "@pi-controller/upgrades/manifest";
 
 export const manifests = {
@@ -22,9 +22,9 @@ export const manifests = {
   logs,
   machine,
   meshAddress,
-  nodes,
   operations,
   pins,
   provisioning,
+  roster,
   upgrades,
 } as const;

@@ -1,5 +1,5 @@
 import { type HostMesh, hostAnnouncer, type Mdns, pageAnnouncer } from "@pi-controller/mesh";
-import { announcementsCollection } from "@pi-controller/nodes";
+import { announcementsCollection } from "@pi-controller/roster";
 import type { Service } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { NodeNames } from "@pi-controller/trust";

@@ -1,6 +1,5 @@
 import { earlierAuditMethod } from "@pi-controller/access";
 import type { Feature, KnownNodes } from "@pi-controller/feature";
-import { selfRegistration } from "@pi-controller/nodes";
 import { createOperations, type Operations } from "@pi-controller/operations";
 import { createPins, earlierPinMethods, type MemberPins, type PinMachine } from "@pi-controller/pins";
 import {
@@ -10,6 +9,7 @@ import {
   type Procedures,
   type UserEvidence,
 } from "@pi-controller/procedures";
+import { selfRegistration } from "@pi-controller/roster";
 import type { Service } from "@pi-controller/runtime";
 import type { Board, EventData, EventType } from "@pi-controller/schema";
 import { type Trust, userByName } from "@pi-controller/trust";

@@ -1,5 +1,5 @@
 import type { AddressBook, Membership } from "@pi-controller/mesh";
-import type { NodeUseCases, Roster } from "@pi-controller/nodes";
+import type { NodeUseCases, Roster } from "@pi-controller/roster";
 import {
   createEnrolment,
   type Enrolment,

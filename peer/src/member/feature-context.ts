@@ -8,7 +8,7 @@ import { PackageSource } from "@pi-controller/hosts/package";
 import type { Api } from "@pi-controller/http";
 import type { IdentityFeature } from "@pi-controller/identity";
 import type { RecentLines } from "@pi-controller/logs";
-import { announcementsCollection, boardsCollection } from "@pi-controller/nodes";
+import { announcementsCollection, boardsCollection } from "@pi-controller/roster";
 import { ulidFactory } from "@pi-controller/runtime";
 import { matchesFilter } from "@pi-controller/telemetry";
 import type { Config } from "../config/config.ts";
@@ -62,6 +62,7 @@ export function openShared(member: Member) {
     newId: ulidFactory(component(name)),
     now: () => trust.now(),
     nodes,
+    roster: member.nodes,
     boardOf: (node) => documents.node(node).collection(boardsCollection).get(node)?.board,
     apiUrlsOf: (node) => documents.mesh.collection(announcementsCollection).get(node)?.apiUrls ?? [],
     documents,

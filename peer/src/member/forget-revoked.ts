@@ -1,5 +1,5 @@
 import type { Documents } from "@pi-controller/document";
-import { type NodeUseCases, nodesCollection } from "@pi-controller/nodes";
+import { type NodeUseCases, nodesCollection } from "@pi-controller/roster";
 import { backgroundService, type Logger, type Service } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";

@@ -19,7 +19,7 @@ import {
   type NodesComponents,
   type NodeUseCases,
   type Roster,
-} from "@pi-controller/nodes";
+} from "@pi-controller/roster";
 import type { Service, UnsyncedPage } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type EventLog, Events, MetricsExchange } from "@pi-controller/telemetry";

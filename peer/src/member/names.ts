@@ -1,7 +1,7 @@
 import type { Documents } from "@pi-controller/document";
 import type { Feature } from "@pi-controller/feature";
 import { machineNamesWatch } from "@pi-controller/hardware/names";
-import { nodesCollection, type Roster } from "@pi-controller/nodes";
+import { nodesCollection, type Roster } from "@pi-controller/roster";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type NodeNames, namesOfNode } from "@pi-controller/trust";

@@ -8,8 +8,8 @@ import {
 } from "@pi-controller/access";
 import type { Feature } from "@pi-controller/feature";
 import type { Network } from "@pi-controller/mesh";
-import { announcementsCollection } from "@pi-controller/nodes";
 import type { CallContext } from "@pi-controller/procedures";
+import { announcementsCollection } from "@pi-controller/roster";
 import { MESH_HOST_NAME, type NodeId } from "@pi-controller/schema";
 import {
   type ActingUser,

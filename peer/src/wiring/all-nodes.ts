@@ -1,4 +1,4 @@
-import type { NodeUseCases } from "@pi-controller/nodes";
+import type { NodeUseCases } from "@pi-controller/roster";
 import type { NodeView } from "@pi-controller/schema";
 
 /** The whole roster, as one page. */

@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
 import { addClusterNodes, listClusters, removeClusterNode } from "@pi-controller/clusters/contract";
-import { hostOf } from "@pi-controller/nodes";
 import type { CallContext } from "@pi-controller/procedures";
 import type {
   ClustersPort,
@@ -9,6 +8,7 @@ import type {
   MeshPort,
   ProvisioningPorts,
 } from "@pi-controller/provisioning";
+import { hostOf } from "@pi-controller/roster";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CertificateFacts } from "@pi-controller/trust";
 import type { Member } from "../member/feature-context.ts";

@@ -1,5 +1,5 @@
 // Simulates one mesh and prints what it measured as one line of JSON: `measure.ts PEERS`, with --expose-gc.
-import { announcementsCollection } from "@pi-controller/nodes";
+import { announcementsCollection } from "@pi-controller/roster";
 import type { NodeId } from "@pi-controller/schema";
 import { beDeterministic } from "../../simulation/world/determinism.ts";
 import type { SimulatedMachine } from "../../simulation/world/simulated-machine.ts";

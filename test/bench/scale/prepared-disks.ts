@@ -2,7 +2,7 @@ import { Documents } from "@pi-controller/document";
 import { type DiskSnapshot, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
 import { simulatedMachine } from "@pi-controller/hardware";
 import { AddressBook, discoveryTag } from "@pi-controller/mesh";
-import { selfRegistration } from "@pi-controller/nodes";
+import { selfRegistration } from "@pi-controller/roster";
 import { silentLogger } from "@pi-controller/runtime";
 import { MeshSecrets, secretRollover, Trust, TrustCarrier } from "@pi-controller/trust";
 import { mergeUpdates } from "yjs";

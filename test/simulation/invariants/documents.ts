@@ -1,4 +1,4 @@
-import { announcementsCollection, boardsCollection, nodesCollection } from "@pi-controller/nodes";
+import { announcementsCollection, boardsCollection, nodesCollection } from "@pi-controller/roster";
 import type { NodeId } from "@pi-controller/schema";
 import { countersCollection, type DocumentWrites } from "../workload/document-writes.ts";
 import type { RunningPeer } from "../world/compose-peer.ts";

@@ -1,4 +1,4 @@
-import { nodesCollection } from "@pi-controller/nodes";
+import { nodesCollection } from "@pi-controller/roster";
 import { runningMembers } from "../workload/people.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";

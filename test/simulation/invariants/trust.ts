@@ -1,4 +1,4 @@
-import { nodesCollection } from "@pi-controller/nodes";
+import { nodesCollection } from "@pi-controller/roster";
 import type { NodeId } from "@pi-controller/schema";
 import { countersCollection } from "../workload/document-writes.ts";
 import { type RunningMember, runningMembers } from "../workload/people.ts";

@@ -1,4 +1,4 @@
-import { nodesCollection } from "@pi-controller/nodes";
+import { nodesCollection } from "@pi-controller/roster";
 import { runningMembers } from "../workload/people.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";

@@ -13,8 +13,8 @@ import {
   openGater,
   type SelfReportSigner,
 } from "@pi-controller/mesh";
-import { announcementsCollection } from "@pi-controller/nodes";
 import { evidence } from "@pi-controller/pins/testing";
+import { announcementsCollection } from "@pi-controller/roster";
 import type { Clock, Service } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
 import { EventLog, publishIntervalMs } from "@pi-controller/telemetry";

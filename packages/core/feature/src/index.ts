@@ -8,6 +8,7 @@ import type { Operations, StepAction } from "@pi-controller/operations";
 import type { CallContext, Implementation, Procedures, Requester } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
+import type { NodeUseCases } from "@pi-controller/roster";
 import type { Clock, Logger, Random, Service, Unsubscribe } from "@pi-controller/runtime";
 import type { Access, Board, Health, MeshEvent, NodeId } from "@pi-controller/schema";
 import type { EventFilter, Events } from "@pi-controller/telemetry";
@@ -53,6 +54,8 @@ export interface FeatureContext<Settings = unknown> {
   readonly now: () => number;
 
   readonly nodes: KnownNodes;
+  /** All nodes with their labels, addresses and metrics, including machines that run no peer yet. */
+  readonly roster: NodeUseCases;
   /** Undefined until that node has described its board. */
   readonly boardOf: (node: NodeId) => Board | undefined;
   /** The URLs at which a node last said that its API answers. */

@@ -1,9 +1,10 @@
-export { announcementsCollection, boardsCollection, nodesCollection } from "./collections.ts";
-export { hostOf } from "./host-address.ts";
-export { createMeshWatch, type MeshWatch } from "./mesh-watch.ts";
-export type { RequestContext } from "./node-registry.ts";
-export { createNodes, type NodesComponents, type NodeUseCases, type Revised } from "./nodes.ts";
-export type { MembersPort } from "./ports.ts";
+// The API for nodes, their metrics and events. The rules behind it are in `core/roster`.
+import type { Feature } from "@pi-controller/feature";
+import { type NodeProceduresComponents, nodeProcedures } from "./procedures.ts";
+
 export { type NodeProceduresComponents, nodeProcedures, type ServedNodes } from "./procedures.ts";
-export { createRoster, type Roster } from "./roster.ts";
-export { selfRegistration } from "./self-registration.ts";
+
+/** Lets users list, register, change and remove nodes, and read their metrics and events. */
+export function nodesFeature(components: NodeProceduresComponents): Feature {
+  return { procedures: nodeProcedures(components) };
+}

@@ -1,12 +1,12 @@
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import type { NodeUseCases, Revised } from "@pi-controller/roster";
 import type { Clock } from "@pi-controller/runtime";
 import type { NodeWear } from "@pi-controller/schema";
 import { type EventLog, eventFilter } from "@pi-controller/telemetry";
 import * as contract from "./contract/index.ts";
-import type { NodeUseCases, Revised } from "./nodes.ts";
 
 /** Admission and revocation are asked for elsewhere, and reach the roster through the use cases of enrolment. */
-export type ServedNodes = Omit<NodeUseCases, "admit" | "forget" | "merge">;
+export type ServedNodes = Omit<NodeUseCases, "admit" | "all" | "forget" | "merge">;
 
 export interface NodeProceduresComponents {
   readonly nodes: ServedNodes;

@@ -1,6 +1,6 @@
 import type { Mutation } from "../mutation.ts";
 
-const folder = "packages/features/nodes/src";
+const folder = "packages/core/roster/src";
 
 export const nodesMutations: readonly Mutation[] = [
   {

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { Revised } from "@pi-controller/nodes";
+import type { Revised } from "@pi-controller/roster";
 import { fieldError } from "@pi-controller/schema";
 
 interface EntityTag {

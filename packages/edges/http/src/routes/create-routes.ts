@@ -1,8 +1,8 @@
 import type { Gateway, SecurityUseCases } from "@pi-controller/access";
-import type { NodeUseCases } from "@pi-controller/nodes";
 import type { Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
+import type { NodeUseCases } from "@pi-controller/roster";
 import type { Health } from "@pi-controller/schema";
 import type { Caller } from "../access/caller.ts";
 import { cookieNames } from "../access/cookies.ts";

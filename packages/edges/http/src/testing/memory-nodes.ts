@@ -1,4 +1,5 @@
-import type { RequestContext, Revised, ServedNodes } from "@pi-controller/nodes";
+import type { ServedNodes } from "@pi-controller/nodes";
+import type { RequestContext, Revised } from "@pi-controller/roster";
 import {
   type Labels,
   labelsSchema,

@@ -49,6 +49,8 @@ export interface Revised<T> {
 /** What any edge (REST, gRPC, CLI, ...) can do with nodes. All rules are behind this, none in the edges. */
 export interface NodeUseCases extends Pick<NodeRegistry, "remove" | "admit" | "merge" | "forget"> {
   list(query: NodeQuery): NodePage;
+  /** Every node, sorted by name. */
+  all(): readonly NodeView[];
   /** @throws MeshError NOT_FOUND */
   get(id: NodeId): Revised<NodeView>;
   /**
@@ -89,6 +91,7 @@ export function createNodes(components: NodesComponents, options: NodesOptions):
     merge: (machine, member, context) => registry.merge(machine, member, context),
     forget: (id, context) => registry.forget(id, context),
     list: (query) => listNodes(views.all(), query),
+    all: () => listNodes(views.all(), { limit: Number.POSITIVE_INFINITY, sort: "name" }).items,
     get: (id) => revised(registry.get(id)),
     async register(registration, context) {
       const { record, created } = await registry.register(registration, context);

@@ -32,15 +32,17 @@ export function useIdentity(): Identity {
   return useProvided(IdentityContext, "the identity's context");
 }
 
-/** Whether the user may do something, by the rules that the peer told. */
-export function useMay(): (verb: Access["verb"], resource: Access["resource"], name?: string) => boolean {
+/** Checks whether the user has a permission. */
+export type May = (verb: Access["verb"], resource: Access["resource"], name?: string) => boolean;
+
+export function useMay(): May {
   const principal = useIdentity().principal.value;
   return (verb, resource, name) =>
     principal !== null && rulesAllow(principal.rules, accessOf(verb, resource, name));
 }
 
 /** The same, for what also takes the authority of the mesh, which the user's password unseals. */
-export function useMayWithAuthority(): ReturnType<typeof useMay> {
+export function useMayWithAuthority(): May {
   const principal = useIdentity().principal.value;
   return (verb, resource, name) =>
     principal !== null && canWithAuthority(principal, accessOf(verb, resource, name));

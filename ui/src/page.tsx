@@ -3,13 +3,12 @@ import { createClient } from "@pi-controller/client";
 import { render } from "preact";
 import { Boot } from "./boot.tsx";
 import { ClientContext, IdentityContext } from "./context.ts";
+import { allFeatures } from "./features/all-features.ts";
 import { AnswerWatch } from "./identity/answer-watch.ts";
 import { browserTabChannel, Identity } from "./identity/identity.ts";
 import { resumeAfterProvider } from "./login/return-path.ts";
-import { followLocation, forgetFragment, ownUrl, path } from "./route/location.ts";
+import { followLocation, ownUrl, path } from "./route/location.ts";
 import { watchAddressForCode } from "./setup/code-in-address.ts";
-import { STOP_PATH } from "./stops/stop-elsewhere.ts";
-import { StopPage } from "./stops/stop-page.tsx";
 import { browserClock, tabVisibility } from "./time/page-clock.ts";
 
 // Before anything else is done: a set-up code must not stay in the address bar, nor in the history.
@@ -28,11 +27,11 @@ const identity = new Identity({
 const root = document.getElementById("app");
 // What stands there for browsers that do not come this far.
 root?.replaceChildren();
-if (path.value === STOP_PATH) {
-  const fragment = window.location.hash;
-  // It speaks for its user: it must not stay in the address bar, nor in the history.
-  forgetFragment();
-  if (root !== null) render(<StopPage fragment={fragment} />, root);
+const standalone = allFeatures.find(
+  ({ standalonePage }) => standalonePage?.path === path.value,
+)?.standalonePage;
+if (root !== null && standalone !== undefined) {
+  render(standalone.render(), root);
 } else if (root !== null) {
   followLocation();
   resumeAfterProvider();

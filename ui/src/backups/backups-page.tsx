@@ -1,4 +1,4 @@
-import "../style/backups.css";
+import "./backups.css";
 import {
   type BackupList,
   type BackupSchedule,

@@ -8,6 +8,7 @@ import { restoreCluster } from "@pi-controller/clusters/contract";
 import { useState } from "preact/hooks";
 import { ChangeDialog } from "../clusters/change-dialog.tsx";
 import { NodeChoice } from "../clusters/node-choice.tsx";
+import { clusterPath } from "../clusters/paths.ts";
 import { SimulatedTag } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
@@ -20,7 +21,6 @@ import { Field, FileField } from "../forms/fields.tsx";
 import { UploadDialog } from "../forms/files.tsx";
 import type { DialogCallbacks } from "../forms/form.tsx";
 import { navigate, ownUrl } from "../route/location.ts";
-import { clusterPath } from "../route/route.ts";
 import { useNodes } from "../session/session-context.ts";
 import { type BackupsProperties, DeleteBackupDialog, TrialState } from "./panel-parts.tsx";
 

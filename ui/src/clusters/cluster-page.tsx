@@ -1,4 +1,4 @@
-import "../style/clusters.css";
+import "./clusters.css";
 import {
   type ClusterChange,
   type ClusterNodeView,
@@ -21,9 +21,9 @@ import { Ago, FromNow } from "../components/time.tsx";
 import { useClient, useMay, usePinRights } from "../context.ts";
 import { saveText } from "../forms/files.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { nodePath } from "../nodes/paths.ts";
 import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useChangeKey, useLatestOperation } from "../operations/use-operation.ts";
-import { nodePath } from "../route/route.ts";
 import { type Loaded, useLoaded } from "../session/session-context.ts";
 import { AddNodesDialog, RemovalDialog, UpgradeDialog } from "./change-dialog.tsx";
 import { ClusterPinsPanel } from "./cluster-pins-panel.tsx";

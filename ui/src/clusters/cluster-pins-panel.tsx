@@ -12,7 +12,8 @@ import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { List, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
-import { nodePath, pinsPath } from "../route/route.ts";
+import { nodePath } from "../nodes/paths.ts";
+import { pinsPath } from "../pins/paths.ts";
 import { useChanges, useLoaded } from "../session/session-context.ts";
 import { ClusterBadge } from "./cluster-state.tsx";
 

@@ -1,13 +1,13 @@
-import "../style/clusters.css";
+import "./clusters.css";
 import { type ClusterView, listClusters } from "@pi-controller/clusters/contract";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { useMay } from "../context.ts";
 import { useChangeKey } from "../operations/use-operation.ts";
-import { clusterPath } from "../route/route.ts";
 import { useLoaded } from "../session/session-context.ts";
 import { ClusterState } from "./cluster-state.tsx";
+import { clusterPath } from "./paths.ts";
 import { ReleasesPanel } from "./releases-panel.tsx";
 
 /** All Kubernetes clusters of the mesh, and the way to a new one. */

@@ -1,4 +1,4 @@
-import "../style/clusters.css";
+import "./clusters.css";
 import {
   type ClusterCreation,
   type ClusterRole,
@@ -14,8 +14,8 @@ import { Checkbox, Field, SelectField, toggledIn, useDraft } from "../forms/fiel
 import { filledIn } from "../forms/filled-in.ts";
 import { Form } from "../forms/form.tsx";
 import { navigate } from "../route/location.ts";
-import { clusterPath } from "../route/route.ts";
 import { NodeChoice } from "./node-choice.tsx";
+import { clusterPath } from "./paths.ts";
 import { PlanView, usePlan } from "./plan-view.tsx";
 
 type Wanted = z.input<typeof clusterCreationSchema>;

@@ -50,7 +50,7 @@ export function NodeChoice({ chosen, cluster, onChange }: Properties) {
             <span>
               <b>{node.name}</b> <small>{refusal ?? describe(node)}</small>
             </span>
-            {node.membership.state !== "alive" && <StateBadge state={node.membership.state} />}
+            {node.membership.state !== "alive" && <StateBadge node={node} />}
           </label>
         );
       })}

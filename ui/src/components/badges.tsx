@@ -1,4 +1,5 @@
 import type { MembershipState, NodeView } from "@pi-controller/schema";
+import { useNodeStatus } from "../features/parts.tsx";
 import { useSession } from "../session/session-context.ts";
 import { Icon } from "./icon.tsx";
 
@@ -11,13 +12,19 @@ export const stateMeanings: Readonly<Record<MembershipState, string>> = {
   unknown: "not seen yet, or Pi-Controller is not running there",
 };
 
-/** A state by colour, sign and word. While the peer that told it is gone, it says what was. */
-export function StateBadge({ state }: { readonly state: MembershipState }) {
+/** A node's membership state, or the status that a feature reports instead. Says "was" while the peer is offline. */
+export function StateBadge({ node }: { readonly node: NodeView }) {
   const { lost } = useSession();
+  const { state } = node.membership;
+  const { label, look, description } = useNodeStatus(node) ?? {
+    label: lost.value && state !== "unknown" ? `was ${state}` : state,
+    look: state,
+    description: stateMeanings[state],
+  };
   return (
-    <span class={`badge badge-${state}`} title={stateMeanings[state]}>
-      <Icon name={state} />
-      {lost.value && state !== "unknown" ? `was ${state}` : state}
+    <span class={`badge badge-${look}`} title={description}>
+      <Icon name={look} />
+      {label}
     </span>
   );
 }

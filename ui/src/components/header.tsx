@@ -1,36 +1,15 @@
-import { useMay, usePinRights } from "../context.ts";
+import { usePrincipal } from "../context.ts";
+import type { Page } from "../features/define-feature.ts";
+import { Parts, useFeaturePages } from "../features/parts.tsx";
 import { formatDuration } from "../format/time.ts";
-import { route } from "../route/location.ts";
+import { mayOpen, pageLink } from "../route/route.ts";
 import { usePeerDisplayName, useSession } from "../session/session-context.ts";
-import { StopButton } from "../stops/stop-button.tsx";
 import { UserMenu } from "./user-menu.tsx";
 
-const pages = [
-  { path: "./", label: "Nodes", names: ["nodes", "node"], resource: "nodes", verb: "list" },
-  { path: "pins", label: "Pins", names: ["pins"], resource: "gpio", verb: "list" },
-  {
-    path: "clusters",
-    label: "Clusters",
-    names: ["clusters", "cluster", "new-cluster"],
-    resource: "clusters",
-    verb: "list",
-  },
-  { path: "events", label: "Events", names: ["events"], resource: "events", verb: "list" },
-  { path: "mesh", label: "Mesh", names: ["mesh"], resource: "mesh", verb: "get" },
-  { path: "backups", label: "Backups", names: ["backups"], resource: "backups", verb: "list" },
-  // Everybody has sessions of their own there.
-  { path: "security", label: "Security", names: ["security"], resource: null, verb: "get" },
-] as const;
-
-/** Who answers, and the way to the pages. */
-export function Header() {
-  const current = route.value.page;
-  const may = useMay();
-  const mayWithPins = usePinRights();
-  const shown = pages.filter(({ verb, resource }) => {
-    if (resource === "gpio") return mayWithPins(verb);
-    return resource === null || may(verb, resource);
-  });
+/** The navigation bar, the connection status and the user menu. */
+export function Header({ current }: { readonly current: Page | undefined }) {
+  const { rules } = usePrincipal();
+  const pages = useFeaturePages().filter((page) => mayOpen(rules, page));
   return (
     <header class="top">
       <a class="brand" href="./" aria-label="Pi-Controller, all nodes">
@@ -38,18 +17,14 @@ export function Header() {
         <span>Pi-Controller</span>
       </a>
       <nav aria-label="Pages">
-        {shown.map(({ path, label, names }) => (
-          <a
-            key={path}
-            href={path}
-            aria-current={names.some((name) => name === current) ? "page" : undefined}
-          >
-            {label}
+        {pages.map((page) => (
+          <a key={page.title} href={pageLink(page)} aria-current={page === current ? "page" : undefined}>
+            {page.title}
           </a>
         ))}
       </nav>
       <PeerPill />
-      <StopButton node={null} />
+      <Parts select={(feature) => feature.headerActions} properties={{}} />
       <UserMenu />
     </header>
   );

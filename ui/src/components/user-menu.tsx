@@ -7,7 +7,7 @@ import { CONFIRMED, FormDialog } from "../forms/form.tsx";
 import { NewPassword, newPasswordProblem } from "../forms/new-password.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { path } from "../route/location.ts";
-import { securityPath } from "../route/route.ts";
+import { securityPath } from "../security/paths.ts";
 import { Button } from "./button.tsx";
 import { DoneDialog } from "./dialog.tsx";
 import { Icon } from "./icon.tsx";

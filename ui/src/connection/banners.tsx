@@ -2,13 +2,11 @@ import { useRef } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import { Banner, ClockNotice, ReloadAdvice, StorageNotice } from "../components/notices.tsx";
+import { Parts } from "../features/parts.tsx";
 import { formatDuration } from "../format/time.ts";
 import { SessionEndBanner } from "../identity/session-end-banner.tsx";
-import { useHeldHere } from "../pins/held-here.ts";
 import { pageWithoutPrefix } from "../route/location.ts";
 import { useAge, useNameOf, useNodes, usePeerDisplayName, useSession } from "../session/session-context.ts";
-import { standingStops, stopAnnouncement, useStops } from "../stops/standing-stops.ts";
-import { StopBanner } from "../stops/stop-banner.tsx";
 import { DuplicateBanner } from "./duplicate-banner.tsx";
 import { otherPeers } from "./other-peers.ts";
 
@@ -16,7 +14,7 @@ import { otherPeers } from "./other-peers.ts";
 export function Banners() {
   return (
     <div class="banners">
-      <StopBanner />
+      <Parts select={(feature) => feature.banners} properties={{}} />
       <DuplicateBanner />
       <LostBanner />
       <SessionEndBanner />
@@ -24,7 +22,6 @@ export function Banners() {
       <OrphanBanner />
       <StorageNotice />
       <TroubleBanner />
-      <LostLeasesBanner />
       <PartitionBanner />
       <VersionBanner />
     </div>
@@ -147,51 +144,8 @@ function VersionBanner() {
   );
 }
 
-/** Says that leases ended that this page was renewing, on whatever page that is noticed. */
-function LostLeasesBanner() {
-  const held = useHeldHere();
-  const losses = held.losses.value;
-  if (losses.length === 0) return null;
-  return (
-    <Banner kind="warning" label="Lost reservations" role="alert">
-      <div>
-        {losses.map(({ id, resource, nodeName, reason }) => (
-          <p key={id}>
-            <strong>
-              You lost the reservation of {resource} on {nodeName}:
-            </strong>{" "}
-            {reason}
-          </p>
-        ))}
-      </div>
-      <Button text="Dismiss" onClick={() => held.forgetLosses()} />
-    </Banner>
-  );
-}
-
 /** Tells screen readers of what the banners say; their ticking seconds would never let them rest. */
 export function Announcer() {
-  return (
-    <>
-      <PeerAnnouncer />
-      <StopAnnouncer />
-    </>
-  );
-}
-
-function StopAnnouncer() {
-  const list = useStops().value;
-  const stood = useRef(false);
-  const text = list === null ? "" : stopAnnouncement(standingStops(list));
-  if (text !== "") stood.current = true;
-  return (
-    <p class="visually-hidden" role="alert" aria-live="assertive">
-      {text !== "" ? text : stood.current ? "All emergency stops are cleared." : ""}
-    </p>
-  );
-}
-
-function PeerAnnouncer() {
   const { connection } = useSession();
   const name = usePeerDisplayName();
   const { phase, reconnects } = connection.value;

@@ -5,7 +5,7 @@ import { Icon, type IconLook } from "../components/icon.tsx";
 import { TimeOfDay } from "../components/time.tsx";
 import { formatTime } from "../format/time.ts";
 import { filledIn } from "../forms/filled-in.ts";
-import { nodePath } from "../route/route.ts";
+import { nodePath } from "../nodes/paths.ts";
 import { shortId, useNameOf, usePages, useSession } from "../session/session-context.ts";
 import { type EventFilter, type FeedItem, itemId, matchesEvent, mergeTimeline } from "./event-feed.ts";
 import { describeEvent, type Severity, subjectOf } from "./event-text.ts";

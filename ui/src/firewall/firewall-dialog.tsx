@@ -1,3 +1,4 @@
+import "./firewall.css";
 import type { Client } from "@pi-controller/client";
 import {
   confirmFirewall,

@@ -5,18 +5,20 @@ import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { NodeName } from "../components/node-name.tsx";
 import { useClient, useMay } from "../context.ts";
+import type { NodeProperties } from "../features/define-feature.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
 import { FirewallDialog, problemOf, settingsOfAll } from "./firewall-dialog.tsx";
 
-export function FirewallPanel({ node }: { readonly node?: string }) {
+/** The firewall of one node, or of all nodes if none is given. */
+export function FirewallPanel({ node }: Partial<NodeProperties>) {
   const loaded = useLoaded((client, call) => client.call(listFirewalls, {}, call));
   return (
     <section class="panel" aria-label="Firewall">
       <LoadedContent loaded={loaded}>
         {({ items }) => (
           <Firewalls
-            items={items.filter(({ id }) => node === undefined || id === node)}
+            items={items.filter(({ id }) => node === undefined || id === node.id)}
             everywhere={node === undefined}
             reload={loaded.reload}
           />

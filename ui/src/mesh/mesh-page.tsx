@@ -1,3 +1,4 @@
+import "./mesh.css";
 import { type MeshView, membershipStateSchema } from "@pi-controller/schema";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
@@ -5,20 +6,16 @@ import { NotHeardYet } from "../components/loaded-content.tsx";
 import { NodeName } from "../components/node-name.tsx";
 import { CodeList, type Fact, Facts, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
-import { useMay } from "../context.ts";
-import { FirewallPanel } from "../firewall/firewall-panel.tsx";
+import { Parts } from "../features/parts.tsx";
 import { compareText } from "../format/names.ts";
 import { formatBytes, formatMilliseconds } from "../format/quantity.ts";
 import { formatMoment } from "../format/time.ts";
-import { nodePath } from "../route/route.ts";
+import { nodePath } from "../nodes/paths.ts";
 import { useNameOf, useSession } from "../session/session-context.ts";
-import { UpgradesPanel } from "../upgrades/upgrades-panel.tsx";
-import { AddressPanel } from "./address-panel.tsx";
 import { LeavePanel } from "./leave-panel.tsx";
 
 export function MeshPage() {
   const { mesh } = useSession();
-  const may = useMay();
   const view = mesh.value?.value;
   if (view === undefined) return <NotHeardYet />;
   return (
@@ -36,9 +33,7 @@ export function MeshPage() {
           <Facts facts={stateFacts(view)} />
         </Panel>
       </div>
-      {may("list", "upgrades") && <UpgradesPanel />}
-      <AddressPanel />
-      {may("list", "firewall") && <FirewallPanel />}
+      <Parts select={(feature) => feature.meshPanels} properties={{}} />
       <Connections view={view} />
       <Discovery view={view} />
       <LeavePanel />

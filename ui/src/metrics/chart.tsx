@@ -1,4 +1,3 @@
-import { signal } from "@preact/signals";
 import { useEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import { rangeText } from "./series.ts";
@@ -32,7 +31,7 @@ export function Chart({ title, shape, times, lines, live, window: shownWindow }:
   const data = [times, ...lines.map(({ values }) => values)] as unknown as uPlot.AlignedData;
   const latestData = useRef(data);
   latestData.current = data;
-  const dark = darkScheme.value;
+  const dark = useDarkScheme();
   const lineCount = lines.length;
 
   useEffect(() => {
@@ -166,11 +165,14 @@ function clockText(seconds: number): string {
   return rest === "00" ? `${hours}:${minutes}` : `${hours}:${minutes}:${rest}`;
 }
 
-const preference = window.matchMedia("(prefers-color-scheme: dark)");
-
-/** Whether the page is dark: what is drawn on a canvas must be drawn again when that changes. */
-const darkScheme = signal(preference.matches);
-
-preference.addEventListener("change", ({ matches }) => {
-  darkScheme.value = matches;
-});
+/** Whether the dark colour scheme is active. CSS cannot restyle a canvas, so the chart is redrawn when it changes. */
+function useDarkScheme(): boolean {
+  const [preference] = useState(() => window.matchMedia("(prefers-color-scheme: dark)"));
+  const [isDark, setDark] = useState(preference.matches);
+  useEffect(() => {
+    const update = () => setDark(preference.matches);
+    preference.addEventListener("change", update);
+    return () => preference.removeEventListener("change", update);
+  }, [preference]);
+  return isDark;
+}

@@ -1,3 +1,4 @@
+import "./metrics.css";
 import { getNodeMetrics } from "@pi-controller/nodes/contract";
 import {
   MeshError,

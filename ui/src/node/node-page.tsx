@@ -3,27 +3,16 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { Labels, SimulatedTag, StateBadge, stateMeanings } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
 import { NotHeardYet } from "../components/loaded-content.tsx";
-import { BackLink, lazyPage } from "../components/pages.tsx";
-import { Panel } from "../components/panel.tsx";
+import { BackLink } from "../components/pages.tsx";
 import { Ago } from "../components/time.tsx";
-import { useMay, useMayWithAuthority, usePinRights } from "../context.ts";
-import { EventList, useEventLog } from "../events/event-log.tsx";
+import { useMay, useMayWithAuthority } from "../context.ts";
+import { Parts } from "../features/parts.tsx";
 import { formatDuration } from "../format/time.ts";
-import { MetricsPanel } from "../metrics/metrics-panel.tsx";
+import { nodePath } from "../nodes/paths.ts";
 import { navigate } from "../route/location.ts";
-import { nodePath } from "../route/route.ts";
 import { useAge, useSession } from "../session/session-context.ts";
 import { EditDialog } from "./edit-dialog.tsx";
-import { MachinePanel, useRestart } from "./machine-panel.tsx";
-import { NodeFacts, PinsPanel, WearPanel } from "./node-facts.tsx";
 import { RemoveDialog, RevokeDialog } from "./removal-dialogs.tsx";
-
-/** Most nodes run a peer, and need none of it. */
-const InstallationPanel = lazyPage(async () => (await import("./installation-panel.tsx")).InstallationPanel);
-const FirewallPanel = lazyPage(async () => (await import("../firewall/firewall-panel.tsx")).FirewallPanel);
-const InterfacesPanel = lazyPage(async () => (await import("./interfaces-panel.tsx")).InterfacesPanel);
-const DoctorPanel = lazyPage(async () => (await import("./doctor-panel.tsx")).DoctorPanel);
-const LogPanel = lazyPage(async () => (await import("./log-panel.tsx")).LogPanel);
 
 /** Everything about one node. */
 export function NodePage({ id }: { readonly id: string }) {
@@ -69,9 +58,7 @@ function useSuccessor(
 function NodeDetails({ node }: { readonly node: NodeView }) {
   const { lost } = useSession();
   const [open, setOpen] = useState<"edit" | "remove" | "revoke" | null>(null);
-  const restart = useRestart(node);
   const may = useMay();
-  const maySeePins = usePinRights()("list") && node.kind === "peer";
   // A peer has keys: to take it out of the roster is not enough, it must be cut off.
   const mayRevoke = useMayWithAuthority()("revoke", "nodes", node.id) && node.kind === "peer";
   const mayRemove = node.kind === "manual" && may("delete", "nodes", node.id);
@@ -81,11 +68,7 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
       <div class="title">
         <h1>{node.displayName ?? node.name}</h1>
         {node.displayName !== undefined && <span class="muted">{node.name}</span>}
-        {restart?.underWay ? (
-          <span class="tag">restarting…</span>
-        ) : (
-          <StateBadge state={node.membership.state} />
-        )}
+        <StateBadge node={node} />
         {node.board?.simulated && <SimulatedTag />}
         {node.self && <span class="tag">this node</span>}
         <Labels labels={{ ...node.labels, ...node.labelTexts }} />
@@ -114,20 +97,7 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
         </div>
       </div>
       <Standing node={node} />
-      {node.kind === "manual" ? (
-        <InstallationPanel node={node} />
-      ) : (
-        may("get", "metrics", node.id) && <MetricsPanel node={node} />
-      )}
-      {maySeePins && <PinsPanel node={node} />}
-      {node.kind === "peer" && may("get", "metrics", node.id) && <WearPanel id={node.id} />}
-      {node.kind === "peer" && <InterfacesPanel node={node} />}
-      {node.kind === "peer" && <MachinePanel node={node} />}
-      {node.kind === "peer" && may("get", "metrics", node.id) && <DoctorPanel key={node.id} node={node} />}
-      <NodeFacts node={node} />
-      {node.kind === "peer" && may("list", "firewall") && <FirewallPanel node={node.id} />}
-      {may("list", "events") && <NodeEvents id={node.id} />}
-      {node.kind === "peer" && may("get", "logs", node.id) && <NodeLog node={node} />}
+      <Parts select={(feature) => feature.nodePanels} properties={{ node }} />
       {open === "edit" && <EditDialog id={node.id} onClose={close} />}
       {open === "remove" && <RemoveDialog node={node} onClose={close} />}
       {open === "revoke" && <RevokeDialog node={node} onClose={close} />}
@@ -152,29 +122,4 @@ function Standing({ node }: { readonly node: NodeView }) {
 
 function capitalized(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
-}
-
-/** Its node is asked for it every two seconds, so only for people who want to see it. */
-function NodeLog({ node }: { readonly node: NodeView }) {
-  const [isOpen, setOpen] = useState(false);
-  if (isOpen) return <LogPanel node={node} />;
-  return (
-    <section class="panel" aria-label="Log">
-      <div class="panel-title">
-        <h2>Log</h2>
-        <Button text="Show the log" onClick={() => setOpen(true)} />
-      </div>
-    </section>
-  );
-}
-
-function NodeEvents({ id }: { readonly id: string }) {
-  const log = useEventLog({ type: "", node: id, correlation: "" }, 20);
-  return (
-    <Panel title="Events" label="Events of this node">
-      <EventList items={log.items} ofOneNode />
-      {log.problem !== null && <p class="problem">{log.problem}</p>}
-      {log.more && <Button text="Show older events" look="quiet" onClick={log.loadMore} />}
-    </Panel>
-  );
 }

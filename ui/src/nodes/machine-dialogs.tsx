@@ -12,8 +12,8 @@ import { filledIn } from "../forms/filled-in.ts";
 import { Form, FormDialog } from "../forms/form.tsx";
 import { LabelEditor, type LabelRow, labelsOf, repeatedKeys } from "../forms/label-editor.tsx";
 import { navigate } from "../route/location.ts";
-import { nodePath } from "../route/route.ts";
 import { useLoaded, useSession } from "../session/session-context.ts";
+import { nodePath } from "./paths.ts";
 
 /** Asks where a machine is and tells the peer of it. A member that answers there is connected to. */
 export function RegisterDialog({ onClose }: { readonly onClose: () => void }) {

@@ -8,7 +8,6 @@ import { formatBytes, formatCelsius, formatPercent } from "../format/quantity.ts
 import { formatClockError } from "../format/time.ts";
 import { choicesOf, Select } from "../forms/fields.tsx";
 import { replaceQuery } from "../route/location.ts";
-import { nodePath } from "../route/route.ts";
 import {
   countStates,
   formatNodeOrder,
@@ -17,6 +16,7 @@ import {
   type NodeOrder,
   nodeColumns,
 } from "./node-list.ts";
+import { nodePath } from "./paths.ts";
 
 /** What the columns are called. */
 const columnLabels: Readonly<Record<NodeColumn, string>> = {
@@ -85,7 +85,7 @@ function NodeRow({ node }: { readonly node: NodeView }) {
         <Labels labels={{ ...node.labels, ...node.labelTexts }} />
       </td>
       <td role="cell" class="cell-state">
-        <StateBadge state={node.membership.state} />{" "}
+        <StateBadge node={node} />{" "}
         {node.clockBehindByMs !== undefined && (
           <span class="tag">clock {formatClockError(node.clockBehindByMs)}</span>
         )}

@@ -1,10 +1,12 @@
+import "./nodes.css";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { NotHeardYet } from "../components/loaded-content.tsx";
 import { List } from "../components/panel.tsx";
 import { useMay, useMayWithAuthority } from "../context.ts";
+import { Parts } from "../features/parts.tsx";
 import { query } from "../route/location.ts";
-import { securityPath } from "../route/route.ts";
+import { securityPath } from "../security/paths.ts";
 import { useSession } from "../session/session-context.ts";
 import { FindMachinesDialog, RegisterDialog } from "./machine-dialogs.tsx";
 import { matchesFilter, parseNodeOrder, parseState, sortNodes } from "./node-list.ts";
@@ -33,6 +35,7 @@ export function NodesPage() {
       <div class="title">
         <h1>Nodes</h1>
         <div class="title-actions">
+          <Parts select={(feature) => feature.nodeListActions} properties={{}} />
           {may("create", "nodes") && (
             <>
               <Button text="Find Raspberry Pis" disabled={lost.value} onClick={() => setOpen("find")} />

@@ -9,7 +9,7 @@ import { Ago } from "../components/time.tsx";
 import { useClient, useMay, useMayWithAuthority } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
 import { Form } from "../forms/form.tsx";
-import { securityPath } from "../route/route.ts";
+import { securityPath } from "../security/paths.ts";
 import { type Loaded, useLoaded, useSession } from "../session/session-context.ts";
 import { Address, ApproveDialog } from "./approve-dialog.tsx";
 

@@ -1,5 +1,5 @@
 import { cancelOperation } from "@pi-controller/operations/contract";
-import "../style/operations.css";
+import "./operations.css";
 import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";

@@ -44,7 +44,7 @@ export function HeaderSection() {
           choices={node === undefined ? [[id, shortId(id)], ...choices] : choices}
           onChange={(chosen) => replaceQuery({ node: chosen, resource: null })}
         />
-        {node !== undefined && <StateBadge state={node.membership.state} />}
+        {node !== undefined && <StateBadge node={node} />}
         <StopButton node={{ id, name: nameOf(id) }} />
       </div>
       {/* A key of its own: nothing of one node's pins must stay when another's are shown. */}

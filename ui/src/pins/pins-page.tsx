@@ -1,10 +1,10 @@
-import "../style/pins.css";
+import "./pins.css";
 import { type Tab, TabbedPage } from "../components/pages.tsx";
 import { useMay } from "../context.ts";
-import { type PinsSection, pinsPath, pinsSections } from "../route/route.ts";
 import { HeaderSection } from "./header-section.tsx";
 import { PolicySection } from "./limits/policy-section.tsx";
 import { QuotasSection } from "./limits/quotas-section.tsx";
+import { type PinsSection, pinsPath, pinsSections } from "./paths.ts";
 import { ReservationsSection } from "./reservations-section.tsx";
 
 const tabs: Readonly<Record<PinsSection, Tab>> = {

@@ -1,11 +1,11 @@
 import { GUEST_CLUSTER, shownHolder } from "@pi-controller/kubernetes/contract";
 import { type GpioView, isDriven } from "@pi-controller/pins/contract";
+import { clusterPath } from "../clusters/paths.ts";
 import { Meter } from "../components/measurements.tsx";
 import { Facts } from "../components/panel.tsx";
 import { Ago, FromNow } from "../components/time.tsx";
 import { useMay } from "../context.ts";
 import { formatAgo } from "../format/time.ts";
-import { clusterPath } from "../route/route.ts";
 import { useAge } from "../session/session-context.ts";
 import { useSecond } from "../time/page-clock.ts";
 import { type PinSignal, signalOf, signalText } from "./pin-signal.ts";

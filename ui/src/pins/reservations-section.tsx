@@ -7,7 +7,6 @@ import { Section } from "../components/panel.tsx";
 import { usePrincipal } from "../context.ts";
 import { ALL, asChoices, fieldsOf, InlineSelect } from "../forms/fields.tsx";
 import { query, replaceQuery } from "../route/location.ts";
-import { pinsPath } from "../route/route.ts";
 import {
   useChanges,
   useDisplayNames,
@@ -17,6 +16,7 @@ import {
   useSession,
 } from "../session/session-context.ts";
 import { useSecond } from "../time/page-clock.ts";
+import { pinsPath } from "./paths.ts";
 import { HolderName, ObservedValue } from "./reservation-facts.tsx";
 import {
   isHolder,

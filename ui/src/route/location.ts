@@ -1,5 +1,5 @@
 import { computed, signal } from "@preact/signals";
-import { isPage, parseRoute } from "./route.ts";
+import { isPage } from "./route.ts";
 
 const href = signal(window.location.href);
 const url = computed(() => new URL(href.value));
@@ -23,8 +23,6 @@ export const pageWithoutPrefix = computed(() => {
   page.pathname = path.value;
   return page;
 });
-
-export const route = computed(() => parseRoute(path.value));
 
 export const query = computed(() => url.value.searchParams);
 

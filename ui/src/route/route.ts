@@ -1,84 +1,56 @@
-/** The parts of the security area, in the order in which they stand. */
-export const securitySections = [
-  "overview",
-  "join-tokens",
-  "users",
-  "roles",
-  "sessions",
-  "api-tokens",
-  "certificates",
-  "client-certificates",
-  "audit",
-] as const;
-export type SecuritySection = (typeof securitySections)[number];
+import { type Rule, rulesAllow } from "@pi-controller/schema";
+import type { Page, Route } from "../features/define-feature.ts";
 
-/** The parts of the pages about pins, in the order in which they stand. */
-export const pinsSections = ["pins", "reservations", "limits"] as const;
-export type PinsSection = (typeof pinsSections)[number];
-
-/** Pages whose name alone is their path. */
-const plainPages = ["nodes", "events", "mesh", "clusters", "new-cluster", "backups"] as const;
-
-type Route =
-  | { readonly page: (typeof plainPages)[number] }
-  | { readonly page: "node"; readonly id: string }
-  | { readonly page: "cluster"; readonly id: string }
-  | { readonly page: "pins"; readonly section: PinsSection }
-  | { readonly page: "security"; readonly section: SecuritySection }
-  | { readonly page: "missing"; readonly path: string };
-
-export function parseRoute(path: string): Route {
-  const parts = path.split("/").filter(Boolean);
-  const [first, second] = parts;
-  if (parts.length === 0) return { page: "nodes" };
-  const page = plainPages.find((name) => name === first);
-  if (parts.length === 1 && page !== undefined) return { page };
-  if (parts.length === 2 && (first === "nodes" || first === "clusters") && second !== undefined) {
-    const id = decode(second);
-    if (id !== null) return { page: first === "nodes" ? "node" : "cluster", id };
-  }
-  if (first === "security" && parts.length <= 2) {
-    const section = securitySections.find((name) => name === (second ?? "overview"));
-    if (section !== undefined) return { page: "security", section };
-  }
-  if (first === "pins" && parts.length <= 2) {
-    const section = pinsSections.find((name) => name === (second ?? "pins"));
-    if (section !== undefined && second !== "pins") return { page: "pins", section };
-  }
-  return { page: "missing", path };
+export interface RouteMatch {
+  readonly page: Page;
+  readonly route: Route;
+  /** The decoded `:id` segment, or "" if the route has none. */
+  readonly id: string;
 }
 
-function decode(part: string): string | null {
+/** Finds the route for a path, ignoring empty segments. Returns null if no page has one. */
+export function matchRoute(pages: readonly Page[], path: string): RouteMatch | null {
+  for (const page of pages) {
+    for (const route of page.routes) {
+      const id = matchSegments(segmentsOf(route.path), segmentsOf(path));
+      if (id !== null) return { page, route, id };
+    }
+  }
+  return null;
+}
+
+function segmentsOf(path: string): readonly string[] {
+  return path.split("/").filter(Boolean);
+}
+
+/** Returns the value of `:id`, "" for a match without one, or null for no match. */
+function matchSegments(pattern: readonly string[], segments: readonly string[]): string | null {
+  if (pattern.length !== segments.length) return null;
+  if (!pattern.every((part, index) => part === ":id" || part === segments[index])) return null;
+  return decode(segments[pattern.indexOf(":id")] ?? "");
+}
+
+function decode(segment: string): string | null {
   try {
-    return decodeURIComponent(part);
+    return decodeURIComponent(segment);
   } catch (error) {
-    // A path typed by hand may hold a lone `%`.
+    // A path typed by hand may contain a lone `%`.
     if (error instanceof URIError) return null;
     throw error;
   }
 }
 
-/** The path of a node's own page. As all paths in links it has no `/` before it: a proxy may serve the UI under a path. */
-export function nodePath(id: string): string {
-  return `nodes/${encodeURIComponent(id)}`;
+/** Whether a user with these rules may open the page. */
+export function mayOpen(rules: readonly Rule[], { needs }: Page): boolean {
+  return needs === undefined || rulesAllow(rules, needs);
 }
 
-export function clusterPath(id: string): string {
-  return `clusters/${encodeURIComponent(id)}`;
+/** The link to a page's first route. Links have no leading `/`, because a proxy may serve the UI under a path. */
+export function pageLink({ routes: [{ path }] }: Page): string {
+  return path === "" ? "./" : path;
 }
 
-export function securityPath(section: SecuritySection): string {
-  return section === "overview" ? "security" : `security/${section}`;
-}
-
-/** The path of a part of the pages about pins; with the header of that node, and a resource of it chosen. */
-export function pinsPath(section: PinsSection, chosen: { node?: string; resource?: string } = {}): string {
-  const path = section === "pins" ? "pins" : `pins/${section}`;
-  const query = new URLSearchParams(chosen).toString();
-  return query === "" ? path : `${path}?${query}`;
-}
-
-/** Is it a path that this UI has a page for, and not a file or an answer of the API? */
+/** Whether a path belongs to the UI, and not to a file or the API. */
 export function isPage(path: string): boolean {
   return !path.startsWith("/api/") && !/\.[a-z0-9]+$/i.test(path);
 }

@@ -2,7 +2,7 @@ import { Fingerprint } from "../components/badges.tsx";
 import { Facts, List, Panel } from "../components/panel.tsx";
 import { FromNow } from "../components/time.tsx";
 import { useIdentity, useMayWithAuthority, usePrincipal } from "../context.ts";
-import { securityPath } from "../route/route.ts";
+import { securityPath } from "./paths.ts";
 import { ruleText } from "./roles/rules.ts";
 import { shownSections } from "./sections.ts";
 

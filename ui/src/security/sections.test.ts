@@ -1,6 +1,6 @@
 import { builtInRoles, type PrincipalView, type Rule, resources } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { securitySections } from "../route/route.ts";
+import { securitySections } from "./paths.ts";
 import { shownSections } from "./sections.ts";
 
 const principalOf = (rules: readonly unknown[]): PrincipalView => ({

@@ -1,5 +1,5 @@
 import { type PrincipalView, type Resource, rulesAllow } from "@pi-controller/schema";
-import { type SecuritySection, securitySections } from "../route/route.ts";
+import { type SecuritySection, securitySections } from "./paths.ts";
 
 /** Where everybody sees at least what is their own, or what is public. */
 const everybodys: readonly SecuritySection[] = [

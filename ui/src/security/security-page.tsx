@@ -1,12 +1,13 @@
+import "./security.css";
 import { type Tab, TabbedPage } from "../components/pages.tsx";
 import { usePrincipal } from "../context.ts";
-import { type SecuritySection, securityPath } from "../route/route.ts";
 import { ApiTokensSection } from "./api-tokens-section.tsx";
 import { AuditSection } from "./audit/audit-section.tsx";
 import { CertificatesSection } from "./certificates/certificates-section.tsx";
 import { ClientCertificatesSection } from "./certificates/client-certificates-section.tsx";
 import { JoinTokensSection } from "./join-tokens-section.tsx";
 import { Overview } from "./overview.tsx";
+import { type SecuritySection, securityPath } from "./paths.ts";
 import { RolesSection } from "./roles/roles-section.tsx";
 import { shownSections } from "./sections.ts";
 import { SessionsSection } from "./sessions-section.tsx";

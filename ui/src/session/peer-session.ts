@@ -39,14 +39,6 @@ interface Heard<Value> {
   readonly heardAt: number;
 }
 
-/** A restart that a node's machine has accepted. */
-export interface AcceptedRestart {
-  /** By this page's monotonic clock. */
-  readonly atMs: number;
-  /** Of the peer that is to end. */
-  readonly bootEpoch: number;
-}
-
 const REFRESH_MS = 2000;
 /** Several events about one change come close together: one refresh for all of them. */
 const EVENT_DEBOUNCE_MS = 150;
@@ -79,8 +71,6 @@ export class PeerSession {
   readonly names = computed(
     () => new Map((this.nodes.value?.value ?? []).map((node) => [node.id, shownName(node)])),
   );
-  /** Those that were asked for on this page, by node; see `useRestart`. */
-  readonly restarts = signal<ReadonlyMap<string, AcceptedRestart>>(new Map());
   readonly lost = computed(() => this.connection.value.phase === "lost");
   /** The peer's wall clock, by which all that it reports is dated. */
   readonly peerClock = computed<PeerClock | null>(() => {
@@ -157,11 +147,6 @@ export class PeerSession {
     const others = known.value.filter(({ id }) => id !== node.id);
     this.nodes.value = { value: [...others, node], heardAt: known.heardAt };
     this.#schedule(0);
-  }
-
-  noteRestart({ id, membership }: NodeView): void {
-    const restart = { atMs: this.monotonic(), bootEpoch: membership.bootEpoch };
-    this.restarts.value = new Map(this.restarts.value).set(id, restart);
   }
 
   #onVisibility(): void {

@@ -1,6 +1,6 @@
 import { clearStop, clearStopOfAll } from "@pi-controller/pins/contract";
 import type { NodeView } from "@pi-controller/schema";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Banner } from "../components/notices.tsx";
 import { Moment } from "../components/time.tsx";
@@ -9,7 +9,7 @@ import { shownName } from "../format/names.ts";
 import { formatAgo, formatMoment } from "../format/time.ts";
 import { FormDialog } from "../forms/form.tsx";
 import { useAge, useDisplayNames, useNameOf, useSession } from "../session/session-context.ts";
-import { type StandingStop, standingStops, stopCause, useStops } from "./standing-stops.ts";
+import { type StandingStop, standingStops, stopAnnouncement, stopCause, useStops } from "./standing-stops.ts";
 
 /** On every page while any emergency stop stands: whose outputs are off, who stopped them, when and why. */
 export function StopBanner() {
@@ -108,5 +108,18 @@ function ClearStopDialog({ stop, onClose }: ClearStopProperties) {
       </p>
       <p>Outputs stay in their safe state until they are set again. Programs may do so immediately.</p>
     </FormDialog>
+  );
+}
+
+/** Announces emergency stops to screen readers. The banner itself cannot, because its age changes every second. */
+export function StopAnnouncer() {
+  const list = useStops().value;
+  const stood = useRef(false);
+  const text = list === null ? "" : stopAnnouncement(standingStops(list));
+  if (text !== "") stood.current = true;
+  return (
+    <p class="visually-hidden" role="alert" aria-live="assertive">
+      {text !== "" ? text : stood.current ? "All emergency stops are cleared." : ""}
+    </p>
   );
 }

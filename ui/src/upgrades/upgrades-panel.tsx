@@ -1,5 +1,3 @@
-import { NodeName } from "../components/node-name.tsx";
-import "../style/clusters.css";
 import { parseInput } from "@pi-controller/schema";
 import {
   deletePackages,
@@ -14,6 +12,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { NodeName } from "../components/node-name.tsx";
 import { Panel } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
@@ -21,9 +20,9 @@ import { FieldFrame } from "../forms/fields.tsx";
 import { UploadDialog } from "../forms/files.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { nodePath } from "../nodes/paths.ts";
 import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useChangeKey, useLatestOperation } from "../operations/use-operation.ts";
-import { nodePath } from "../route/route.ts";
 import { useLoaded, useSession } from "../session/session-context.ts";
 import {
   newerVersionFor,

@@ -1,3 +1,4 @@
+import "./logs.css";
 import {
   type LogEntry,
   type LogLevel,

@@ -1,3 +1,4 @@
+import "./provisioning.css";
 import { type Provisioning, provisionNode } from "@pi-controller/provisioning/contract";
 import type { NodeView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";

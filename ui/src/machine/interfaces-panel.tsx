@@ -12,7 +12,7 @@ import { Panel } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
-import { useRestart } from "./machine-panel.tsx";
+import { useRestart } from "./restarts.tsx";
 
 const labelOf = ({ name }: InterfaceState) => headerInterfaces[name].label;
 const pinsOf = ({ name }: InterfaceState) =>

@@ -1,0 +1,13 @@
+import { lazyPage } from "../components/pages.tsx";
+import type { UiFeature } from "../features/define-feature.ts";
+
+const BackupsPage = lazyPage(async () => (await import("./backups-page.tsx")).BackupsPage);
+
+export const feature: UiFeature = {
+  page: {
+    title: "Backups",
+    order: 60,
+    needs: { verb: "list", resource: "backups" },
+    routes: [{ path: "backups", render: () => <BackupsPage /> }],
+  },
+};

@@ -1,0 +1,19 @@
+import { lazyPage } from "../components/pages.tsx";
+import type { UiFeature } from "../features/define-feature.ts";
+
+const ClustersPage = lazyPage(async () => (await import("./clusters-page.tsx")).ClustersPage);
+const ClusterPage = lazyPage(async () => (await import("./cluster-page.tsx")).ClusterPage);
+const CreateClusterPage = lazyPage(async () => (await import("./create-cluster-page.tsx")).CreateClusterPage);
+
+export const feature: UiFeature = {
+  page: {
+    title: "Clusters",
+    order: 30,
+    needs: { verb: "list", resource: "clusters" },
+    routes: [
+      { path: "clusters", render: () => <ClustersPage /> },
+      { path: "clusters/:id", title: "Cluster", render: (id) => <ClusterPage key={id} id={id} /> },
+      { path: "new-cluster", title: "Create cluster", render: () => <CreateClusterPage /> },
+    ],
+  },
+};

@@ -1,0 +1,3 @@
+export function clusterPath(id: string): string {
+  return `clusters/${encodeURIComponent(id)}`;
+}

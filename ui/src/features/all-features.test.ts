@@ -1,0 +1,51 @@
+import { beforeAll, describe, expect, it, vi } from "vitest";
+import { clusterPath } from "../clusters/paths.ts";
+import { nodePath } from "../nodes/paths.ts";
+import { pinsPath } from "../pins/paths.ts";
+import { matchRoute } from "../route/route.ts";
+import { securityPath } from "../security/paths.ts";
+import type { Page } from "./define-feature.ts";
+
+let pages: readonly Page[];
+
+beforeAll(async () => {
+  // location.ts reads the address bar when it is imported.
+  vi.stubGlobal("window", { location: { href: "http://localhost/" } });
+  vi.stubGlobal("document", { baseURI: "http://localhost/" });
+  await import("../route/location.ts").finally(() => vi.unstubAllGlobals());
+  const { allFeatures } = await import("./all-features.ts");
+  pages = allFeatures.flatMap(({ page }) => page ?? []);
+});
+
+describe("the routes of all features", () => {
+  it.each([
+    ["/", "Nodes", "", ""],
+    ["/nodes/", "Nodes", "nodes", ""],
+    ["/events", "Events", "events", ""],
+    ["/mesh", "Mesh", "mesh", ""],
+    ["/backups", "Backups", "backups", ""],
+    [nodePath("12D3KooW"), "Nodes", "nodes/:id", "12D3KooW"],
+    ["/security", "Security", "security", ""],
+    [securityPath("join-tokens"), "Security", "security/join-tokens", ""],
+    [pinsPath("pins"), "Pins", "pins", ""],
+    [pinsPath("reservations"), "Pins", "pins/reservations", ""],
+    ["/pins/limits/", "Pins", "pins/limits", ""],
+    ["/clusters", "Clusters", "clusters", ""],
+    ["/new-cluster", "Clusters", "new-cluster", ""],
+    [clusterPath("my home"), "Clusters", "clusters/:id", "my home"],
+  ])("%s opens %s", (path, title, route, id) => {
+    expect(matchRoute(pages, path)).toMatchObject({ page: { title }, route: { path: route }, id });
+  });
+
+  it.each(["/security/nonsense", "/security/users/ann", "/pins/pins", "/nodes/a/b", "/nodes/%", "/cluster"])(
+    "%s is not found",
+    (path) => {
+      expect(matchRoute(pages, path)).toBeNull();
+    },
+  );
+
+  it("has no path twice", () => {
+    const paths = pages.flatMap(({ routes }) => routes.map(({ path }) => path));
+    expect(paths).toEqual([...new Set(paths)]);
+  });
+});

@@ -1,0 +1,13 @@
+import type { UiFeature } from "../features/define-feature.ts";
+import { FirewallPanel } from "./firewall-panel.tsx";
+
+export const feature: UiFeature = {
+  nodePanels: [
+    {
+      order: 80,
+      when: ({ may, node }) => node.kind === "peer" && may("list", "firewall"),
+      component: FirewallPanel,
+    },
+  ],
+  meshPanels: [{ order: 30, when: ({ may }) => may("list", "firewall"), component: FirewallPanel }],
+};

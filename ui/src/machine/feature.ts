@@ -1,0 +1,21 @@
+import { lazyPage } from "../components/pages.tsx";
+import type { UiFeature } from "../features/define-feature.ts";
+import { MachinePanel } from "./machine-panel.tsx";
+import { RestartsProvider, useRestartStatus } from "./restarts.tsx";
+
+const InterfacesPanel = lazyPage(async () => (await import("./interfaces-panel.tsx")).InterfacesPanel);
+const DoctorPanel = lazyPage(async () => (await import("./doctor-panel.tsx")).DoctorPanel);
+
+export const feature: UiFeature = {
+  nodePanels: [
+    { order: 40, when: ({ node }) => node.kind === "peer", component: InterfacesPanel },
+    { order: 50, when: ({ node }) => node.kind === "peer", component: MachinePanel },
+    {
+      order: 60,
+      when: ({ may, node }) => node.kind === "peer" && may("get", "metrics", node.id),
+      component: DoctorPanel,
+    },
+  ],
+  Provider: RestartsProvider,
+  useNodeStatus: useRestartStatus,
+};

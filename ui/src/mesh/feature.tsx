@@ -1,0 +1,11 @@
+import type { UiFeature } from "../features/define-feature.ts";
+import { MeshPage } from "./mesh-page.tsx";
+
+export const feature: UiFeature = {
+  page: {
+    title: "Mesh",
+    order: 50,
+    needs: { verb: "get", resource: "mesh" },
+    routes: [{ path: "mesh", render: () => <MeshPage /> }],
+  },
+};

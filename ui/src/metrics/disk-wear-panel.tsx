@@ -1,0 +1,33 @@
+import { getNodeWear } from "@pi-controller/nodes/contract";
+import { formatDiskBytes, type NodeWear } from "@pi-controller/schema";
+import { type Fact, Facts, Panel } from "../components/panel.tsx";
+import type { NodeProperties } from "../features/define-feature.ts";
+import { useLoaded } from "../session/session-context.ts";
+
+/** How the node's disk wears out. Nothing while the node cannot be asked: its state says so. */
+export function DiskWearPanel({ node: { id } }: NodeProperties) {
+  const { value } = useLoaded((client, call) => client.call(getNodeWear, { id }, call), [id]);
+  if (value === null) return null;
+  const isAlarming = value.state === "near-end" || value.state === "wears-fast";
+  return (
+    <Panel title="Wear of the disk">
+      <p class={isAlarming ? "warning" : undefined}>{value.summary}</p>
+      <Facts facts={wearFacts(value)} />
+    </Panel>
+  );
+}
+
+function wearFacts({ dailyBytes, usedPercent, writtenBytes }: NodeWear): readonly Fact[] {
+  const perDay = (bytes: number | null) =>
+    bytes === null ? "not known yet" : `${formatDiskBytes(bytes)} a day`;
+  return [
+    dailyBytes !== null && ["Pi-Controller", perDay(dailyBytes.peer)],
+    dailyBytes !== null && ["K3s and pods", perDay(dailyBytes.k3s)],
+    dailyBytes !== null && ["All else", perDay(dailyBytes.others)],
+    writtenBytes !== null && ["Written so far", formatDiskBytes(writtenBytes)],
+    usedPercent !== null && [
+      "Life used",
+      usedPercent > 100 ? "all of it" : `${usedPercent - 10} to ${usedPercent} %`,
+    ],
+  ];
+}

@@ -1,0 +1,13 @@
+import type { NodeProperties, Permissions, UiFeature } from "../features/define-feature.ts";
+import { DiskWearPanel } from "./disk-wear-panel.tsx";
+import { MetricsPanel } from "./metrics-panel.tsx";
+
+const hasMetrics = ({ may, node }: Permissions & NodeProperties) =>
+  node.kind === "peer" && may("get", "metrics", node.id);
+
+export const feature: UiFeature = {
+  nodePanels: [
+    { order: 10, when: hasMetrics, component: MetricsPanel },
+    { order: 30, when: hasMetrics, component: DiskWearPanel },
+  ],
+};

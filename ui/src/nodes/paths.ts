@@ -1,0 +1,3 @@
+export function nodePath(id: string): string {
+  return `nodes/${encodeURIComponent(id)}`;
+}

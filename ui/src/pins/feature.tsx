@@ -1,0 +1,31 @@
+import { lazyPage } from "../components/pages.tsx";
+import { mayWithPins } from "../context.ts";
+import type { UiFeature } from "../features/define-feature.ts";
+import { HeldHereProvider, LostReservationsBanner } from "./held-here-parts.tsx";
+import { NodePinsPanel } from "./node-pins-panel.tsx";
+import { type PinsSection, pinsPath } from "./paths.ts";
+
+const PinsPage = lazyPage(async () => (await import("./pins-page.tsx")).PinsPage);
+
+const tab = (section: PinsSection) => ({
+  path: pinsPath(section),
+  render: () => <PinsPage section={section} />,
+});
+
+export const feature: UiFeature = {
+  page: {
+    title: "Pins",
+    order: 20,
+    needs: { verb: "list", resource: "gpio", namespace: { any: true } },
+    routes: [tab("pins"), tab("reservations"), tab("limits")],
+  },
+  nodePanels: [
+    {
+      order: 20,
+      when: ({ node, rules }) => node.kind === "peer" && mayWithPins(rules, "list"),
+      component: NodePinsPanel,
+    },
+  ],
+  banners: [{ order: 20, component: LostReservationsBanner }],
+  Provider: HeldHereProvider,
+};

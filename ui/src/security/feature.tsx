@@ -1,0 +1,20 @@
+import { lazyPage } from "../components/pages.tsx";
+import type { UiFeature } from "../features/define-feature.ts";
+import { securitySections } from "./paths.ts";
+
+const SecurityPage = lazyPage(async () => (await import("./security-page.tsx")).SecurityPage);
+
+export const feature: UiFeature = {
+  // It needs no permission: every user can see their own sessions there.
+  page: {
+    title: "Security",
+    order: 70,
+    routes: [
+      { path: "security", render: () => <SecurityPage section="overview" /> },
+      ...securitySections.map((section) => ({
+        path: `security/${section}`,
+        render: () => <SecurityPage section={section} />,
+      })),
+    ],
+  },
+};

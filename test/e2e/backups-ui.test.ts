@@ -26,7 +26,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     const dialog = page.getByRole("dialog", { name: "Add a backup target" });
     await dialog.getByLabel("Kind").selectOption("ssh");
     await dialog.getByLabel("Log in with").selectOption("key");
-    await dialog.getByRole("textbox", { name: "Passphrase of the key" }).waitFor();
+    await dialog.getByRole("textbox", { name: "Key passphrase" }).waitFor();
     await expectFits(page, "backups-target");
     await expectAccessible(page, "adding a backup target");
 
@@ -95,10 +95,10 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await download.saveAs(file);
     expect(readFileSync(file, "utf8")).toContain("BEGIN AGE ENCRYPTED FILE");
 
-    await page.getByRole("button", { name: "Restore a part" }).click();
-    const part = page.getByRole("dialog", { name: "Restore a part" });
-    await part.getByLabel("What to restore").selectOption({ label: "Names and labels of nodes" });
-    await part.getByLabel("Key of the emergency kit").fill(/AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "");
+    await page.getByRole("button", { name: "Partial restore" }).click();
+    const part = page.getByRole("dialog", { name: "Partial restore" });
+    await part.getByLabel("What to restore").selectOption({ label: "Node names and labels" });
+    await part.getByLabel("Emergency kit key").fill(/AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "");
     await first.send("PUT", `/api/v1/nodes/${await nodeOf(first)}`, { labels: { shelf: "upper" } });
     await part.getByRole("button", { name: "Show what would change" }).click();
     await part.getByText("labels: none, now shelf=upper").waitFor();
@@ -108,12 +108,12 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await part.getByText("done. labels: none").waitFor();
     await part.getByRole("button", { name: "Close" }).last().click();
 
-    await page.getByRole("button", { name: "Upload a backup of a cluster" }).click();
-    const upload = page.getByRole("dialog", { name: "Upload a backup of a cluster" });
+    await page.getByRole("button", { name: "Upload a cluster backup" }).click();
+    const upload = page.getByRole("dialog", { name: "Upload a cluster backup" });
     await expectFits(page, "backups-upload");
     await expectAccessible(page, "uploading a backup of a cluster");
     await upload.getByRole("button", { name: "Cancel" }).click();
-    await page.getByRole("button", { name: "Upload a backup of a cluster" }).click();
+    await page.getByRole("button", { name: "Upload a cluster backup" }).click();
     // That of the mesh, without its armour: what is in it no node can tell.
     const sealed = Buffer.from(readFileSync(file, "utf8").replaceAll(/-----.*-----|\s/g, ""), "base64");
     const name = "pi-controller-01JBAAAAAAAAAAAAAAAAAAAAAA-lab.age";
@@ -145,18 +145,18 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     const form = setup.getByRole("region", { name: "Or restore a mesh from a backup" });
     await form.getByRole("textbox", { name: "Set-up code" }).fill(await setupCodeIn(dataDirectory));
     await form.getByLabel("Backup", { exact: true }).setInputFiles(file);
-    await form.getByLabel("Key of the emergency kit").fill("AGE-SECRET-KEY-1TYPING");
+    await form.getByLabel("Emergency kit key").fill("AGE-SECRET-KEY-1TYPING");
     await form.getByRole("textbox", { name: "Password", exact: true }).fill(first.access.password);
     await form.getByRole("button", { name: "Restore mesh" }).click();
     await form.getByText("must begin with AGE-SECRET-KEY-1").waitFor();
     await expectFits(setup, "setup-restore");
     await expectAccessible(setup, "the form that restores");
-    await form.getByLabel("Key of the emergency kit").fill(/AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "");
+    await form.getByLabel("Emergency kit key").fill(/AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "");
     await form.getByRole("button", { name: "Restore mesh" }).click();
     // Not even the only node of a backup is replaced unasked.
     await setup.getByRole("button", { name: "Replace", exact: true }).click({ timeout: 60_000 });
     const replacement = setup.getByRole("dialog", { name: "Replace pi-a" });
-    await replacement.getByLabel("Machine that takes its place").selectOption({ label: "fresh" });
+    await replacement.getByLabel("Replacement machine").selectOption({ label: "fresh" });
     await replacement.getByRole("button", { name: "Replace", exact: true }).click();
     await setup.getByRole("link", { name: "pi-a" }).first().waitFor({ timeout: 60_000 });
   }, 240_000);

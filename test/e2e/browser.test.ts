@@ -31,7 +31,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
 
     await page.getByRole("link", { name: "pi-b", exact: true }).click();
     await page.getByRole("heading", { level: 1, name: "pi-b" }).waitFor();
-    await page.getByRole("region", { name: "Measurements" }).getByRole("img").first().waitFor();
+    await page.getByRole("region", { name: "Metrics" }).getByRole("img").first().waitFor();
     await page.getByRole("button", { name: "Edit" }).click();
     await page.getByRole("textbox", { name: "Name", exact: true }).fill("kitchen");
     await page.getByRole("button", { name: "Save" }).click();
@@ -45,7 +45,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
     await dialog.getByRole("button", { name: "Restart" }).click();
     await machine.getByText("Restarting…", { exact: true }).waitFor();
 
-    await page.getByRole("button", { name: "Show the log" }).click();
+    await page.getByRole("button", { name: "Show log" }).click();
     const log = page.getByRole("region", { name: "Log" });
     await log.getByText("peer Serving http").waitFor();
     await log.getByRole("combobox", { name: "Show" }).selectOption("errors");
@@ -56,7 +56,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI", () => {
     await log.getByRole("button", { name: "Pause" }).click();
     await log.getByRole("button", { name: "Resume" }).waitFor();
     await expectFits(page, "log");
-    await log.getByRole("combobox", { name: "Of" }).selectOption("K3s");
+    await log.getByRole("combobox", { name: "Source" }).selectOption("K3s");
     await log.getByRole("button", { name: "Resume" }).click();
     await log.getByText("K3s is not installed").waitFor();
 

@@ -49,7 +49,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ku
     const row = (name: string) => pins().getByRole("row", { name: new RegExp(`^${name} `) });
 
     it("says how to begin with the first one", async () => {
-      const manifest = pins().getByRole("textbox", { name: "Manifest of a GPIOPin" });
+      const manifest = pins().getByRole("textbox", { name: "GPIOPin manifest" });
       await manifest.waitFor();
       await expectFits(page, "cluster-pins-none");
       await expectAccessible(page, "a cluster without pins");

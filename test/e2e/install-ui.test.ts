@@ -35,8 +35,8 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ss
       await port.fill(String(machine.port));
       const key = dialog.getByText(/^SHA256:/);
       await key.waitFor();
-      await dialog.getByRole("textbox", { name: "User on that machine" }).fill("mona");
-      await dialog.getByLabel("Password of mona", { exact: true }).fill(PASSWORD);
+      await dialog.getByRole("textbox", { name: "SSH user" }).fill("mona");
+      await dialog.getByLabel("Password for mona", { exact: true }).fill(PASSWORD);
       await dialog.getByLabel("Your password", { exact: true }).fill(peer.access.password);
       const install = dialog.getByRole("button", { name: "Install", exact: true });
       expect(await install.isDisabled()).toBe(true);

@@ -31,7 +31,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the login page", () => {
     await expectFits(page, "terminal-login");
     await dialog.getByRole("textbox", { name: "Your password" }).fill(peer.access.password);
     await dialog.getByRole("button", { name: "Log in", exact: true }).click();
-    await dialog.getByText("The terminal goes on by itself").waitFor();
+    await dialog.getByText("You can return to the terminal").waitFor();
     const { body: state } = await peer.request(`/api/v1/terminal-logins/${id}`);
     expect(state).toMatchObject({ token: { userName: peer.access.userName } });
     expect(complaints).toEqual([]);

@@ -247,7 +247,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await page.getByText("Enter bytes in hexadecimal").waitFor();
     await page.getByLabel("Bytes, in hexadecimal").fill("60");
     await page.getByRole("button", { name: "Send" }).click();
-    const answers = page.getByRole("list", { name: "Answers, newest first" });
+    const answers = page.getByRole("list", { name: "Responses, newest first" });
     await answers.getByText("wrote 1 to 0x01").waitFor();
     await page.getByLabel("Transaction", { exact: true }).selectOption("read-register");
     await page.getByRole("button", { name: "Send" }).click();

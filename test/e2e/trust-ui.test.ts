@@ -147,7 +147,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     }
     await page.getByRole("link", { name: "pi-a", exact: true }).click();
     await page.getByRole("heading", { level: 1, name: "pi-a" }).waitFor();
-    await page.getByRole("region", { name: "Measurements" }).waitFor();
+    await page.getByRole("region", { name: "Metrics" }).waitFor();
     for (const name of ["Edit", "Revoke", "Remove"]) {
       expect(await page.getByRole("button", { name }).count(), name).toBe(0);
     }
@@ -187,7 +187,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     for (const verb of ["get", "list", "update"]) {
       await rule.getByRole("group", { name: "Actions" }).getByLabel(verb, { exact: true }).check();
     }
-    await rule.getByRole("group", { name: "with" }).getByLabel("nodes", { exact: true }).check();
+    await rule.getByRole("group", { name: "Resources" }).getByLabel("nodes", { exact: true }).check();
     await expectFits(admin, "role-new");
     await confirm(dialog, "Save");
     await rowWith(admin, "gardener").waitFor();

@@ -21,7 +21,7 @@ describe.skipIf(skipWithout(capabilities.browser))("upgrades in the web UI", () 
     await first.send("PUT", `/api/v1/nodes/${(await first.mesh()).node}`, { displayName: "Garage Pi" });
     const browser = await launchBrowser(cleanup);
     const { page, complaints } = await openLoggedIn(cleanup, browser, `${first.url}/mesh`, first.access);
-    const versions = page.getByRole("table", { name: "Versions of the nodes" });
+    const versions = page.getByRole("table", { name: "Node versions" });
     await versions.getByRole("rowheader", { name: "pi-b" }).waitFor();
     await page.getByRole("banner").getByText("Garage Pi").waitFor();
     await expectFits(page, "upgrades-none");
@@ -63,7 +63,7 @@ describe.skipIf(skipWithout(capabilities.browser))("upgrades in the web UI", () 
     await dialog.getByText("All 4 steps").waitFor();
     await expectFits(page, "systems-plan");
     await expectAccessible(page, "the plan of an upgrade of systems");
-    await dialog.getByLabel("Release of Debian").fill("trixie");
+    await dialog.getByLabel("Debian release").fill("trixie");
     await password.fill(first.access.password);
     await dialog.getByRole("button", { name: "Upgrade", exact: true }).click();
     await dialog.waitFor({ state: "detached" });

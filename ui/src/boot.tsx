@@ -4,18 +4,18 @@ import { ReloadAdvice } from "./components/notices.tsx";
 import { lazyPage, StartPage } from "./components/pages.tsx";
 import { useIdentity } from "./context.ts";
 import type { Phase } from "./identity/phase.ts";
-import { FarewellPage } from "./login/farewell-page.tsx";
+import { DeparturePage } from "./login/departure-page.tsx";
 import { LoginPage } from "./login/login-page.tsx";
 import { SignedIn } from "./signed-in.tsx";
 
 const SetupArea = lazyPage(async () => (await import("./setup/setup-area.tsx")).SetupArea);
 
-const titles: Readonly<Record<Exclude<Phase, "known">, string>> = {
-  asking: "Connecting",
+const titles: Readonly<Record<Exclude<Phase, "signed-in">, string>> = {
+  connecting: "Connecting",
   unclaimed: "Set up",
   claiming: "Creating the mesh",
   login: "Log in",
-  farewell: "No longer in the mesh",
+  departed: "No longer in the mesh",
 };
 
 /** Set-up, login or the application: whatever the peer says is first. */
@@ -25,14 +25,14 @@ export function Boot() {
   useFocusOnPhase(phase);
   const nodeName = identity.status.value?.nodeName;
   useEffect(() => {
-    if (phase === "known") return;
+    if (phase === "signed-in") return;
     document.title = [titles[phase], nodeName, "Pi-Controller"].filter(Boolean).join(" · ");
   }, [phase, nodeName]);
-  if (phase === "known") return <SignedIn key={identity.key.value} />;
+  if (phase === "signed-in") return <SignedIn key={identity.key.value} />;
   if (phase === "login") return <LoginPage />;
-  if (phase === "farewell") return <FarewellPage />;
+  if (phase === "departed") return <DeparturePage />;
   if (phase === "unclaimed" || phase === "claiming") return <SetupArea claiming={phase === "claiming"} />;
-  return <AskingPage />;
+  return <ConnectingPage />;
 }
 
 /** A screen reader goes on at what took the place of the page before, unless that has put the focus somewhere. */
@@ -41,12 +41,12 @@ function useFocusOnPhase(phase: Phase): void {
   useEffect(() => {
     const from = before.current;
     before.current = phase;
-    if (from === phase || from === "asking" || document.activeElement !== document.body) return;
+    if (from === phase || from === "connecting" || document.activeElement !== document.body) return;
     document.getElementById("main")?.focus({ preventScroll: true });
   }, [phase]);
 }
 
-function AskingPage() {
+function ConnectingPage() {
   const identity = useIdentity();
   const problem = identity.problem.value;
   const silent = problem?.code === "UNAVAILABLE" || problem?.code === "DEADLINE_EXCEEDED";
@@ -57,7 +57,7 @@ function AskingPage() {
         <>
           <p role="status">{problem.message}. Retrying automatically.</p>
           <ReloadAdvice />
-          <Button text="Retry now" onClick={() => void identity.ask()} />
+          <Button text="Retry now" onClick={() => void identity.refresh()} />
         </>
       )}
     </StartPage>

@@ -15,7 +15,7 @@ import { useSecond } from "./time/page-clock.ts";
 /** What a provider around the component has given. @throws MeshError INTERNAL where there is none */
 export function useProvided<Value>(context: Context<Value | null>, what: string): Value {
   const value = useContext(context);
-  if (value === null) throw new MeshError("INTERNAL", `A component stands outside of ${what}`);
+  if (value === null) throw new MeshError("INTERNAL", `A component is rendered outside ${what}`);
   return value;
 }
 
@@ -51,7 +51,7 @@ export function useMayWithAuthority(): May {
 /** The user. For pages that only somebody who is logged in sees. */
 export function usePrincipal(): PrincipalView {
   const principal = useIdentity().principal.value;
-  if (principal === null) throw new MeshError("INTERNAL", "This page is for somebody who is logged in");
+  if (principal === null) throw new MeshError("INTERNAL", "This page requires a logged-in user");
   return principal;
 }
 

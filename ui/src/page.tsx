@@ -4,21 +4,21 @@ import { render } from "preact";
 import { Boot } from "./boot.tsx";
 import { ClientContext, IdentityContext } from "./context.ts";
 import { allFeatures } from "./features/all-features.ts";
-import { AnswerWatch } from "./identity/answer-watch.ts";
 import { browserTabChannel, Identity } from "./identity/identity.ts";
+import { ResponseWatch } from "./identity/response-watch.ts";
 import { resumeAfterProvider } from "./login/return-path.ts";
 import { followLocation, ownUrl, path } from "./route/location.ts";
-import { watchAddressForCode } from "./setup/code-in-address.ts";
+import { watchUrlForCode } from "./setup/code-in-url.ts";
 import { browserClock, tabVisibility } from "./time/page-clock.ts";
 
 // Before anything else is done: a set-up code must not stay in the address bar, nor in the history.
-watchAddressForCode();
+watchUrlForCode();
 
-const answers = new AnswerWatch((input, init) => fetch(input, init));
-const client = createClient({ baseUrl: ownUrl, fetch: answers.fetch });
+const responses = new ResponseWatch((input, init) => fetch(input, init));
+const client = createClient({ baseUrl: ownUrl, fetch: responses.fetch });
 const identity = new Identity({
   client,
-  answers,
+  responses,
   clock: browserClock,
   visibility: tabVisibility,
   tabs: browserTabChannel(),

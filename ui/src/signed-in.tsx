@@ -13,9 +13,9 @@ export function SignedIn() {
   const identity = useIdentity();
   const may = useMay();
   const session = useMemo(() => {
-    const sight = { mesh: may("get", "mesh"), nodes: may("list", "nodes"), events: may("watch", "events") };
+    const access = { mesh: may("get", "mesh"), nodes: may("list", "nodes"), events: may("watch", "events") };
     const components = { client, clock: browserClock, visibility: tabVisibility, random: Math.random };
-    return new PeerSession(components, sight);
+    return new PeerSession(components, access);
   }, []);
   useEffect(() => {
     const online = () => session.refreshNow();
@@ -29,7 +29,7 @@ export function SignedIn() {
   const { state } = session.stream.value;
   // The stream ends at once with the session, where the next question would come later.
   useEffect(() => {
-    if (state === "closed") void identity.ask();
+    if (state === "closed") void identity.refresh();
   }, [state]);
   return (
     <SessionContext.Provider value={session}>

@@ -71,7 +71,7 @@ export function BackupsPage() {
 }
 
 function Summary({ list }: { readonly list: BackupList }) {
-  const proved = list.items.find(({ trial }) => trial.state === "passed");
+  const verified = list.items.find(({ trial }) => trial.state === "passed");
   if (list.problem !== null) {
     return (
       <p class="warning" role="status">
@@ -79,17 +79,17 @@ function Summary({ list }: { readonly list: BackupList }) {
       </p>
     );
   }
-  if (proved === undefined) return null;
+  if (verified === undefined) return null;
   return (
     <p>
-      The mesh was backed up <Ago timestamp={list.items[0]?.madeAt ?? null} />. A backup was last restored for
-      a trial <Ago timestamp={proved.trial.at} />, and all was there.
+      The mesh was last backed up <Ago timestamp={list.items[0]?.madeAt ?? null} />. The last successful test
+      restore was <Ago timestamp={verified.trial.at} />.
     </p>
   );
 }
 
 interface Opened {
-  readonly act: "delete" | "restore";
+  readonly action: "delete" | "restore";
   readonly backup: BackupView;
 }
 
@@ -107,26 +107,26 @@ function List({ list, onChange }: BackupsProperties) {
   return (
     <Panel title="Backups">
       <p class="muted">
-        Users, quotas, nodes, reservations and clusters. Three nodes have a copy of each. Download one now and
-        then, and keep it elsewhere.
+        A backup contains users, quotas, nodes, reservations and clusters. Three nodes keep a copy of each
+        one. Download one regularly and store it somewhere else.
       </p>
       <ListTable
         label="Backups"
         rows={list.items}
         keyOf={({ id }) => id}
-        empty={<p>No backups yet. The first one is made within a few minutes.</p>}
+        empty={<p>No backups yet. The first one is created within a few minutes.</p>}
         columns={[
-          { label: "Made", cell: ({ madeAt }) => <Ago timestamp={madeAt} /> },
-          { label: "Trial restore", cell: ({ trial }) => <TrialState trial={trial} /> },
+          { label: "Created", cell: ({ madeAt }) => <Ago timestamp={madeAt} /> },
+          { label: "Test restore", cell: ({ trial }) => <TrialState trial={trial} /> },
           { label: "By", cell: ({ by, nodeName }) => (by === null ? `schedule, on ${nodeName}` : by) },
           { label: "Size", cell: ({ bytes }) => formatBytes(bytes) },
           {
             label: "Copies",
-            cell: ({ holders }) => holders.map(({ name }) => name).join(", ") || "none in reach",
+            cell: ({ holders }) => holders.map(({ name }) => name).join(", ") || "none reachable",
           },
           {
-            label: "Opened by",
-            cell: ({ isOfPresentKit }) => (isOfPresentKit ? "the present kit" : "an earlier kit"),
+            label: "Emergency kit",
+            cell: ({ isOfPresentKit }) => (isOfPresentKit ? "current" : "older"),
           },
         ]}
         actions={(backup) => (
@@ -139,16 +139,16 @@ function List({ list, onChange }: BackupsProperties) {
               />
             )}
             {may("update", "backups") && (
-              <Button text="Restore a part" onClick={() => setOpened({ act: "restore", backup })} />
+              <Button text="Partial restore" onClick={() => setOpened({ action: "restore", backup })} />
             )}
             {may("delete", "backups") && (
-              <Button text="Delete" onClick={() => setOpened({ act: "delete", backup })} />
+              <Button text="Delete" onClick={() => setOpened({ action: "delete", backup })} />
             )}
           </>
         )}
       />
-      {opened?.act === "restore" && <RestorePartDialog backup={opened.backup} onClose={close} />}
-      {opened?.act === "delete" && (
+      {opened?.action === "restore" && <RestorePartDialog backup={opened.backup} onClose={close} />}
+      {opened?.action === "delete" && (
         <DeleteBackupDialog id={opened.backup.id} what="this backup" onDone={onChange} onClose={close} />
       )}
       <SubmissionError of={submission} />
@@ -160,7 +160,7 @@ const intervals = [
   ["6", "every 6 hours"],
   ["24", "every day"],
   ["168", "every week"],
-  ["never", "only when asked"],
+  ["never", "only manually"],
 ] as const;
 const counts = ["7", "14", "30", "100"] as const;
 
@@ -178,14 +178,14 @@ function SchedulePanel({ list: { schedule }, onChange }: BackupsProperties) {
       <SelectField
         label="Back up"
         value={interval}
-        choices={withPresent(intervals, interval, `every ${interval} hours`)}
+        choices={withCurrent(intervals, interval, `every ${interval} hours`)}
         onChange={(text) => change({ everyHours: text === "never" ? null : Number(text) })}
         problem={submission.problemOf("everyHours")}
       />
       <SelectField
         label="Keep"
         value={String(schedule.keep)}
-        choices={withPresent(
+        choices={withCurrent(
           counts.map((count) => [count, `the last ${count} backups`] as const),
           String(schedule.keep),
           `the last ${schedule.keep} backups`,
@@ -199,7 +199,7 @@ function SchedulePanel({ list: { schedule }, onChange }: BackupsProperties) {
 }
 
 /** Programs may have set something that is not among the choices. */
-function withPresent(
+function withCurrent(
   choices: readonly (readonly [string, string])[],
   present: string,
   label: string,

@@ -25,8 +25,8 @@ import { useNodes } from "../session/session-context.ts";
 import { type BackupsProperties, DeleteBackupDialog, TrialState } from "./panel-parts.tsx";
 
 type Open =
-  | { readonly act: "upload" }
-  | { readonly act: "restore" | "delete"; readonly backup: ClusterBackupView };
+  | { readonly action: "upload" }
+  | { readonly action: "restore" | "delete"; readonly backup: ClusterBackupView };
 
 /** The browser gets the file by itself: it may be larger than the memory of a page. */
 const urlOf = (id: string) => ownUrl + downloadClusterBackup.http.path.replace("{id}", id);
@@ -43,14 +43,14 @@ export function ClusterBackupsPanel({ list, onChange }: BackupsProperties) {
   return (
     <Panel title="Clusters">
       <p class="muted">
-        All that is in Kubernetes, saved with each backup of the mesh, and copied to the targets below. Data
-        in volumes of pods is not among it.
+        All Kubernetes objects are saved with each mesh backup and copied to the backup targets below. Data in
+        pod volumes is not included.
       </p>
       <ListTable
-        label="Backups of clusters"
+        label="Cluster backups"
         rows={list.clusters}
         keyOf={({ id }) => id}
-        empty={<p>None yet. The next backup of the mesh has what is in its clusters.</p>}
+        empty={<p>No cluster backups yet. The next mesh backup includes all clusters.</p>}
         columns={[
           {
             label: "Cluster",
@@ -60,13 +60,13 @@ export function ClusterBackupsPanel({ list, onChange }: BackupsProperties) {
               </>
             ),
           },
-          { label: "Made", cell: ({ madeAt }) => <Ago timestamp={madeAt} /> },
+          { label: "Created", cell: ({ madeAt }) => <Ago timestamp={madeAt} /> },
           { label: "Check", cell: ({ trial }) => <TrialState trial={trial} /> },
           { label: "Objects", cell: ({ objects }) => objects ?? "" },
           { label: "Size", cell: ({ file }) => (file === null ? "" : formatBytes(file.bytes)) },
           {
             label: "Copies",
-            cell: ({ holders }) => holders.map(({ name }) => name).join(", ") || "none in reach",
+            cell: ({ holders }) => holders.map(({ name }) => name).join(", ") || "none reachable",
           },
         ]}
         actions={(backup) => (
@@ -77,20 +77,20 @@ export function ClusterBackupsPanel({ list, onChange }: BackupsProperties) {
               </a>
             )}
             {may("create", "clusters") && backup.file !== null && (
-              <Button text="Restore cluster" onClick={() => setOpen({ act: "restore", backup })} />
+              <Button text="Restore cluster" onClick={() => setOpen({ action: "restore", backup })} />
             )}
             {may("delete", "backups") && (
-              <Button text="Delete" onClick={() => setOpen({ act: "delete", backup })} />
+              <Button text="Delete" onClick={() => setOpen({ action: "delete", backup })} />
             )}
           </>
         )}
       />
       {may("create", "backups") && (
-        <Button text="Upload a backup of a cluster" onClick={() => setOpen({ act: "upload" })} />
+        <Button text="Upload a cluster backup" onClick={() => setOpen({ action: "upload" })} />
       )}
-      {open?.act === "upload" && <UploadClusterDialog onDone={onChange} onClose={close} />}
-      {open?.act === "restore" && <RestoreClusterDialog backup={open.backup} onClose={close} />}
-      {open?.act === "delete" && (
+      {open?.action === "upload" && <UploadClusterDialog onDone={onChange} onClose={close} />}
+      {open?.action === "restore" && <RestoreClusterDialog backup={open.backup} onClose={close} />}
+      {open?.action === "delete" && (
         <DeleteBackupDialog
           id={open.backup.id}
           what={`this backup of cluster ${open.backup.cluster}`}
@@ -127,9 +127,9 @@ function RestoreClusterDialog({ backup, onClose }: RestoreClusterProperties) {
       onStarted={() => navigate(clusterPath(cluster))}
       onClose={onClose}
     >
-      <p>As it was on {formatMoment(madeAt)}, on the nodes that you choose.</p>
+      <p>Restores the cluster as it was on {formatMoment(madeAt)}, on the nodes that you choose.</p>
       <Field
-        label="Key of the emergency kit"
+        label="Emergency kit key"
         value={kitKey}
         onInput={setKitKey}
         code
@@ -159,14 +159,14 @@ function UploadClusterDialog(dialog: DialogCallbacks) {
   };
   return (
     <UploadDialog
-      title="Upload a backup of a cluster"
+      title="Upload a cluster backup"
       disabled={file === null || !savedClusterIdSchema.safeParse(cluster).success}
       uploads={uploads}
       {...dialog}
     >
-      <p>For a mesh that you restored: the file is where the old mesh copied its backups to.</p>
+      <p>Use this after restoring a mesh. The file is on one of the old mesh’s backup targets.</p>
       <FileField label="File" hint="pi-controller-…-CLUSTER.age" name="backup" onChoose={choose} />
-      <Field label="Name of the cluster" value={cluster} onInput={setCluster} name="cluster" />
+      <Field label="Cluster name" value={cluster} onInput={setCluster} name="cluster" />
     </UploadDialog>
   );
 }

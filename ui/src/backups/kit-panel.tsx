@@ -18,13 +18,14 @@ export function KitPanel({ list: { kit }, onChange }: BackupsProperties) {
     <Panel title="Emergency kit">
       {kit === null ? (
         <p>
-          One page to print. Its key opens all backups, and is stored nowhere else: with the page and one
-          backup, you get your mesh back even if all nodes are lost and all passwords forgotten.
+          The emergency kit is a page to print. It holds the only copy of the key that decrypts your backups.
+          With the kit and one backup, you can restore your mesh even if you lose all nodes and forget all
+          passwords.
         </p>
       ) : (
         <p>
-          Created on {formatMoment(kit.createdAt)} by {kit.createdBy}. Is the page lost? Create a new kit now:
-          the mesh cannot show this one again.
+          Created on {formatMoment(kit.createdAt)} by {kit.createdBy}. If you have lost it, create a new kit
+          now. The existing one cannot be shown again.
         </p>
       )}
       {mayCreate && (
@@ -56,7 +57,7 @@ function CreateKitDialog({ isFirst, onDone, onClose }: DialogCallbacks & { reado
       onClose={onClose}
     >
       <p>Have a printer ready, or pen and paper: the page is shown only once.</p>
-      {!isFirst && <p>Backups from before still need the present kit. Keep it until they are gone.</p>}
+      {!isFirst && <p>Existing backups still need the current kit. Keep it until they have been deleted.</p>}
     </PasswordDialog>
   );
 }

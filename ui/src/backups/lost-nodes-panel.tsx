@@ -18,7 +18,7 @@ import type { BackupsProperties } from "./panel-parts.tsx";
 /** After a restore: nodes whose place no machine has taken yet. */
 export function LostNodesPanel({ list, onChange }: BackupsProperties) {
   const may = useMay();
-  const [open, setOpen] = useState<{ readonly node: LostNode; readonly act: "replace" | "forget" } | null>(
+  const [open, setOpen] = useState<{ readonly node: LostNode; readonly action: "replace" | "forget" } | null>(
     null,
   );
   const { lostNodes, restoredFrom } = list;
@@ -43,16 +43,16 @@ export function LostNodesPanel({ list, onChange }: BackupsProperties) {
         actions={(node) => (
           <>
             {may("update", "backups") && (
-              <Button text="Replace" onClick={() => setOpen({ node, act: "replace" })} />
+              <Button text="Replace" onClick={() => setOpen({ node, action: "replace" })} />
             )}
             {may("delete", "backups") && (
-              <Button text="Give up" onClick={() => setOpen({ node, act: "forget" })} />
+              <Button text="Forget" onClick={() => setOpen({ node, action: "forget" })} />
             )}
           </>
         )}
       />
-      {open?.act === "replace" && <ReplaceDialog node={open.node} onDone={onChange} onClose={close} />}
-      {open?.act === "forget" && <ForgetDialog node={open.node} onDone={onChange} onClose={close} />}
+      {open?.action === "replace" && <ReplaceDialog node={open.node} onDone={onChange} onClose={close} />}
+      {open?.action === "forget" && <ForgetDialog node={open.node} onDone={onChange} onClose={close} />}
     </Panel>
   );
 }
@@ -89,7 +89,7 @@ function ReplaceDialog({ node, onDone, onClose }: DialogProperties) {
       onClose={onClose}
     >
       <SelectField
-        label="Machine that takes its place"
+        label="Replacement machine"
         value={machine}
         onChange={setMachine}
         choices={[
@@ -99,13 +99,13 @@ function ReplaceDialog({ node, onDone, onClose }: DialogProperties) {
         name="node"
       />
       <p>
-        It is renamed to {name}. Its outputs are driven at once, with their initial values, so make sure that
-        it is wired like {name}.
+        The machine is renamed to {name}. Its outputs are set to their initial values immediately, so make
+        sure that it is wired like {name}.
       </p>
       {result !== null && (
         <div class="warning" role="status">
           <p>
-            <b>Some reservations could not be made:</b>
+            <b>Some reservations could not be restored:</b>
           </p>
           <List items={result.problems} />
         </div>
@@ -119,14 +119,14 @@ function ForgetDialog({ node, ...dialog }: DialogProperties) {
   const name = node.displayName ?? node.name;
   return (
     <FormDialog
-      title={`Give up ${name}?`}
-      action="Give up"
+      title={`Forget ${name}?`}
+      action="Forget node"
       busyText="Deleting…"
       danger
       onSubmit={() => client.call(forgetLostNode, { lostNode: node.name })}
       {...dialog}
     >
-      <p>Its name, labels and {node.reservations} reservations are then only in the backup.</p>
+      <p>Its name, labels and {node.reservations} reservations will then exist only in the backup.</p>
     </FormDialog>
   );
 }

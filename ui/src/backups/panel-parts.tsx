@@ -3,7 +3,7 @@ import { Ago } from "../components/time.tsx";
 import { useClient } from "../context.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 
-const words = { running: "running…", passed: "passed", failed: "failed", skipped: "not tried" } as const;
+const words = { running: "running…", passed: "passed", failed: "failed", skipped: "skipped" } as const;
 
 /** Whether a backup was restored into a throw-away peer, and when. */
 export function TrialState({ trial }: { readonly trial: Trial }) {
@@ -36,7 +36,7 @@ export function DeleteBackupDialog({ id, what, ...dialog }: DeleteBackupProperti
       onSubmit={() => client.call(deleteBackup, { id })}
       {...dialog}
     >
-      <p>It is deleted from all nodes and all backup targets. Files that you downloaded stay.</p>
+      <p>It is deleted from all nodes and all backup targets. Files that you downloaded are not affected.</p>
     </FormDialog>
   );
 }

@@ -13,8 +13,8 @@ import { filledIn } from "../forms/filled-in.ts";
 import { FormDialog } from "../forms/form.tsx";
 
 const parts = [
-  ["settings", "Quotas and the policy for pins"],
-  ["nodes", "Names and labels of nodes"],
+  ["settings", "Pin quotas and safety policy"],
+  ["nodes", "Node names and labels"],
   ["users", "Users and roles"],
 ] as const satisfies readonly (readonly [BackupPart, string])[];
 
@@ -34,9 +34,9 @@ export function RestorePartDialog({ backup, onClose }: Properties) {
   const [password, setPassword] = useState("");
   const [newPassword, setNewPassword] = useState("");
   const [result, setResult] = useState<PartRestoreResult | null>(null);
-  const [left, setLeft] = useState<readonly string[]>([]);
+  const [excluded, setExcluded] = useState<readonly string[]>([]);
   const planned = (result?.changes ?? []).filter(({ state }) => state === "planned");
-  const chosen = [...new Set(planned.map(({ name }) => name))].filter((name) => !left.includes(name));
+  const chosen = [...new Set(planned.map(({ name }) => name))].filter((name) => !excluded.includes(name));
   const isPlan = planned.length > 0;
   const ask = async (dryRun: boolean) => {
     const request = {
@@ -47,16 +47,16 @@ export function RestorePartDialog({ backup, onClose }: Properties) {
     const input = parseInput(restoreBackupPart.input, request, "restore");
     setResult(await client.call(restoreBackupPart, input, { timeoutMs: WITHIN_MS }));
   };
-  const startAnew =
+  const resettingPlan =
     <T,>(set: (value: T) => void) =>
     (value: T) => {
       set(value);
       setResult(null);
-      setLeft([]);
+      setExcluded([]);
     };
   return (
     <FormDialog
-      title="Restore a part"
+      title="Partial restore"
       action={isPlan ? "Restore" : "Show what would change"}
       busyText={isPlan ? "Restoring…" : "Comparing…"}
       cancel={result === null || isPlan ? "Cancel" : "Close"}
@@ -66,12 +66,15 @@ export function RestorePartDialog({ backup, onClose }: Properties) {
       onSubmit={() => ask(!isPlan)}
       onClose={onClose}
     >
-      <p>As it was on {formatMoment(backup.madeAt)}. Everything else stays as it is.</p>
-      <SelectField label="What to restore" value={part} onChange={startAnew(setPart)} choices={parts} />
+      <p>
+        Restores one part of the backup from {formatMoment(backup.madeAt)}. Everything else is left
+        unchanged.
+      </p>
+      <SelectField label="What to restore" value={part} onChange={resettingPlan(setPart)} choices={parts} />
       <Field
-        label="Key of the emergency kit"
+        label="Emergency kit key"
         value={kitKey}
-        onInput={startAnew(setKitKey)}
+        onInput={resettingPlan(setKitKey)}
         code
         placeholder="AGE-SECRET-KEY-1…"
         name="kitKey"
@@ -80,7 +83,7 @@ export function RestorePartDialog({ backup, onClose }: Properties) {
         <>
           <ConfirmPassword value={password} onInput={setPassword} />
           <PasswordField
-            label="New password for users who were deleted"
+            label="New password for deleted users"
             value={newPassword}
             onInput={setNewPassword}
             kind="new-password"
@@ -90,13 +93,15 @@ export function RestorePartDialog({ backup, onClose }: Properties) {
       )}
       {result !== null && (
         <div role="status">
-          {result.changes.length === 0 && <p>All is as it was then: there is nothing to restore.</p>}
+          {result.changes.length === 0 && (
+            <p>Nothing has changed since this backup, so there is nothing to restore.</p>
+          )}
           {result.changes.map(({ change, name, problem, state }) =>
             state === "planned" ? (
               <Checkbox
                 key={name + change}
-                value={!left.includes(name)}
-                onChange={() => setLeft(toggledIn(left, name))}
+                value={!excluded.includes(name)}
+                onChange={() => setExcluded(toggledIn(excluded, name))}
               >
                 <b>{name}</b> <small>{change}</small>
               </Checkbox>

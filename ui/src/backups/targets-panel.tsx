@@ -28,11 +28,14 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
         rows={targets}
         keyOf={({ id }) => id}
         empty={
-          <p>None yet. Copy backups to a USB drive, a server or the cloud, in case you lose all nodes.</p>
+          <p>
+            No backup targets yet. Copy backups to a USB drive, a server or the cloud, in case you lose all
+            nodes.
+          </p>
         }
         columns={[
           { label: "Target", cell: ({ place }) => <b>{place}</b> },
-          { label: "By", cell: ({ nodeName }) => <span class="target-node">{nodeName}</span> },
+          { label: "Node", cell: ({ nodeName }) => <span class="target-node">{nodeName}</span> },
           {
             label: "Backups",
             cell: ({ copies, problem }) => (problem === null ? copies : `${copies} when last seen`),
@@ -53,7 +56,7 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
               text="Remove"
               of={target.place}
               disabled={submission.busy}
-              title="The copies stay where they are"
+              title="Existing copies are not deleted"
               onClick={() => void remove(target)}
             />
           )
@@ -68,7 +71,7 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
 
 const kinds = [
   ["folder", "Folder, such as a USB drive"],
-  ["ssh", "Server with SSH"],
+  ["ssh", "SSH server"],
   ["s3", "S3 storage"],
 ] as const;
 type Kind = (typeof kinds)[number][0];
@@ -77,9 +80,9 @@ const words = {
   folder: { place: "Folder", example: "/mnt/usb/backups", user: "", secret: "" },
   ssh: { place: "Host and folder", example: "nas.local/backups", user: "User name", secret: "SSH password" },
   s3: {
-    place: "Address of the bucket",
+    place: "Bucket URL",
     example: "https://s3.example.org/backups",
-    user: "Access key id",
+    user: "Access key ID",
     secret: "Secret access key",
   },
 } as const;
@@ -139,7 +142,7 @@ function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
   return (
     <FormDialog
       title="Add a backup target"
-      action={hostKey === null ? "Add" : "It is the same: add"}
+      action={hostKey === null ? "Add" : "Trust key and add"}
       busyText="Testing the target…"
       disabled={place.trim() === "" || (kind !== "folder" && !hasCredentials)}
       onSubmit={add}
@@ -147,7 +150,7 @@ function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
     >
       <SelectField label="Kind" value={kind} onChange={setKind} choices={kinds} />
       <SelectField
-        label="Node that copies there"
+        label="Copy from node"
         {...field("node")}
         choices={nodes.map((each) => [each.id, each.displayName ?? each.name] as const)}
         hint={
@@ -164,11 +167,7 @@ function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
           {usesKey && (
             <>
               <PemField label="Private key" {...field("privateKey")} />
-              <PasswordField
-                label="Passphrase of the key (if any)"
-                {...field("passphrase")}
-                kind="new-password"
-              />
+              <PasswordField label="Key passphrase (if any)" {...field("passphrase")} kind="new-password" />
             </>
           )}
           <PasswordField
@@ -181,8 +180,8 @@ function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
       {kind === "s3" && <Field label="Region (optional)" {...field("region")} placeholder="eu-central-1" />}
       {hostKey !== null && (
         <p class="warning" role="status">
-          The server has the host key <code>{hostKey}</code>. Compare it with what <code>ssh-keygen -l</code>{" "}
-          shows there.
+          The server’s host key is <code>{hostKey}</code>. Compare it with the output of{" "}
+          <code>ssh-keygen -l</code> on the server.
         </p>
       )}
     </FormDialog>

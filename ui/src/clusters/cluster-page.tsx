@@ -96,8 +96,8 @@ function Details({ cluster, latest, onChange }: Properties) {
         </div>
       </div>
       <p class="muted">{cluster.summary}</p>
-      <LatestOperation latest={latest} onChange={onChange} isTroubled={isTroubled(cluster)} />
-      <Panel title="Nodes" label="Nodes of the cluster">
+      <LatestOperation latest={latest} onChange={onChange} isUnhealthy={isUnhealthy(cluster)} />
+      <Panel title="Nodes" label="Cluster nodes">
         <Nodes
           cluster={cluster}
           onRemove={mayChange && !isBusy && cluster.nodes.length > 1 ? setOpen : undefined}
@@ -145,7 +145,7 @@ function hasStarted({ state }: ClusterView): boolean {
   return state !== "creating" && state !== "deleting" && state !== "failed";
 }
 
-function isTroubled({ state }: ClusterView): boolean {
+function isUnhealthy({ state }: ClusterView): boolean {
   return state === "degraded" || state === "unreachable" || state === "failed";
 }
 
@@ -157,7 +157,7 @@ interface NodesProperties {
 function Nodes({ cluster, onRemove }: NodesProperties) {
   return (
     <ListTable
-      label="Nodes of the cluster"
+      label="Cluster nodes"
       rows={cluster.nodes}
       keyOf={({ node }) => node}
       empty={<p>This cluster has no nodes left.</p>}

@@ -18,8 +18,8 @@ import { useChanges, useLoaded } from "../session/session-context.ts";
 import { ClusterBadge } from "./cluster-state.tsx";
 
 /** What waits for a pin is no event of the mesh: it is asked for again at each so many refreshes of the page. */
-const REFRESHES_PER_LOOK = 3;
-const MOST_AT_FIRST = 20;
+const POLL_EVERY_REFRESHES = 3;
+const INITIAL_ROWS = 20;
 
 const MANIFEST = `apiVersion: hardware.pi-controller.io/v1
 kind: GPIOPin
@@ -33,7 +33,7 @@ spec:
 /** What runs in a cluster and holds pins of its nodes, or waits for some. */
 export function ClusterPinsPanel({ cluster }: { readonly cluster: ClusterView }) {
   const { id } = cluster;
-  const changes = useChanges(({ type }) => type.startsWith("gpio."), REFRESHES_PER_LOOK);
+  const changes = useChanges(({ type }) => type.startsWith("gpio."), POLL_EVERY_REFRESHES);
   const loaded = useLoaded((client, call) => client.call(listClusterPins, { id }, call), [id, changes]);
   return (
     <Panel title="Pins">
@@ -56,7 +56,7 @@ function FirstPin() {
         Nothing in this cluster uses pins yet. To switch one on, save this as <code>lamp.yaml</code> and run{" "}
         <code>kubectl apply -f lamp.yaml</code>:
       </p>
-      <CopyField label="Manifest of a GPIOPin" text={MANIFEST} autoFocus={false} />
+      <CopyField label="GPIOPin manifest" text={MANIFEST} autoFocus={false} />
     </>
   );
 }
@@ -64,11 +64,11 @@ function FirstPin() {
 function Pins({ cluster, pins }: { readonly cluster: ClusterView; readonly pins: ClusterPins }) {
   const { items, total } = pins;
   const [showsAll, setShowsAll] = useState(false);
-  const shown = showsAll ? items : items.slice(0, MOST_AT_FIRST);
+  const shown = showsAll ? items : items.slice(0, INITIAL_ROWS);
   return (
     <>
       <ListTable
-        label="Pins of the cluster"
+        label="Cluster pins"
         rows={shown}
         keyOf={({ kind, name, namespace }) => `${kind} ${namespace}/${name}`}
         columns={[
@@ -123,7 +123,7 @@ function Pins({ cluster, pins }: { readonly cluster: ClusterView; readonly pins:
 }
 
 function Resources({ pin: { node, resources, state } }: { readonly pin: ClusterPin }) {
-  if (resources.length === 0) return <span class="muted">any that fits</span>;
+  if (resources.length === 0) return <span class="muted">any suitable pin</span>;
   return (
     <>
       {resources.map((resource, index) => (
@@ -157,7 +157,7 @@ function Quotas({ quotas }: { readonly quotas: readonly ClusterPinQuota[] }) {
     <>
       <h3>Quotas</h3>
       <ListTable
-        label="Quotas of the cluster"
+        label="Cluster quotas"
         rows={quotas}
         keyOf={({ name, namespace }) => `${namespace}/${name}`}
         columns={[

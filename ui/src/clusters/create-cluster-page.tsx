@@ -40,13 +40,13 @@ export function CreateClusterPage() {
   const [{ id, version, backend }, field] = useDraft({ id: "home", version: "", backend: "vxlan" });
   const [chosen, setChosen] = useState<readonly string[]>([]);
   const [roles, setRoles] = useState<ReadonlyMap<string, ClusterRole>>(new Map());
-  const [left, setLeft] = useState<readonly string[]>([]);
+  const [disabled, setDisabled] = useState<readonly string[]>([]);
   const wanted = {
     id: id.trim(),
     nodes: chosen.map((node) => ({ node, ...filledIn({ role: roles.get(node) }) })),
     ...filledIn({ version: version.trim() }),
     network: { flannelBackend: backend },
-    disable: left,
+    disable: disabled,
   } as Wanted;
   const isComplete = chosen.length > 0 && clusterCreationSchema.safeParse(wanted).success;
   const plan = usePlan(isComplete ? wanted : undefined, (peer, input, call) =>
@@ -92,8 +92,8 @@ export function CreateClusterPage() {
                 {components.map(([name, label]) => (
                   <Checkbox
                     key={name}
-                    value={!left.includes(name)}
-                    onChange={() => setLeft(toggledIn(left, name))}
+                    value={!disabled.includes(name)}
+                    onChange={() => setDisabled(toggledIn(disabled, name))}
                   >
                     {label}
                   </Checkbox>

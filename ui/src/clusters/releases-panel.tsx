@@ -75,7 +75,7 @@ function Releases({ list, onChange }: Properties) {
             {!release.confirmed && mayAdd && (
               <Button
                 text="Confirm"
-                title="The user who added these files no longer has the right to, so nodes do not install them"
+                title="The user who added these files no longer has permission to, so nodes will not install them"
                 onClick={() => void confirm(release)}
               />
             )}
@@ -102,7 +102,7 @@ function Releases({ list, onChange }: Properties) {
       {open === "upload" && <UploadReleaseDialog onDone={onChange} onClose={() => setOpen(null)} />}
       {open !== null && typeof open === "object" && (
         <FormDialog
-          title={`Delete the files of K3s ${open.version}?`}
+          title={`Delete the K3s ${open.version} files?`}
           action="Delete files"
           busyText="Deleting…"
           danger

@@ -5,9 +5,9 @@ import { Icon } from "./icon.tsx";
 
 /** What each state means, shown on hover and on the node's page. */
 export const stateMeanings: Readonly<Record<MembershipState, string>> = {
-  alive: "answers",
-  suspect: "did not respond just now; other nodes are checking",
-  dead: "no longer responds",
+  alive: "responding",
+  suspect: "missed a health check; other nodes are checking it",
+  dead: "not responding",
   left: "was shut down",
   unknown: "not seen yet, or Pi-Controller is not running there",
 };

@@ -43,6 +43,6 @@ export function Problem({
 }
 
 /** In the place of a page whose content the session has not heard yet. */
-export function NotHeardYet() {
+export function NoDataYet() {
   return <p class="empty">{useSession().lost.value ? "No data yet." : "Loading…"}</p>;
 }

@@ -66,8 +66,8 @@ export function throttlingFlags(throttling: KnownFlags): readonly Flag[] {
     throttled && { text: "throttled", now: true },
     throttling.frequencyCapped && { text: "frequency capped", now: true },
     throttling.softTemperatureLimit && { text: "near its temperature limit", now: true },
-    underVoltageOccurred && !underVoltage && { text: "under-voltage since start", now: false },
-    throttledOccurred && !throttled && { text: "throttled since start", now: false },
+    underVoltageOccurred && !underVoltage && { text: "under-voltage since boot", now: false },
+    throttledOccurred && !throttled && { text: "throttled since boot", now: false },
   ].filter((flag) => typeof flag === "object");
 }
 

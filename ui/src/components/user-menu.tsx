@@ -98,7 +98,7 @@ function ChangePasswordDialog({ onClose }: { readonly onClose: () => void }) {
     const request = parseInput(passwordChangeSchema, { password, newPassword: entry.password }, "password");
     await client.call(changePassword, request, CONFIRMED);
     setDone(true);
-    await identity.ask();
+    await identity.refresh();
   };
   if (done) {
     return (

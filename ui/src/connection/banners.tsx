@@ -21,7 +21,7 @@ export function Banners() {
       <ClockNotice />
       <OrphanBanner />
       <StorageNotice />
-      <TroubleBanner />
+      <LoadErrorBanner />
       <PartitionBanner />
       <VersionBanner />
     </div>
@@ -37,7 +37,8 @@ function LostBanner() {
   const name = usePeerDisplayName();
   if (phase !== "lost") return null;
   const now = session.now.value;
-  const silent = lastAnswerAt === null ? "" : `, last heard ${formatDuration(now - lastAnswerAt)} ago`;
+  const lastResponse =
+    lastAnswerAt === null ? "" : `, last response ${formatDuration(now - lastAnswerAt)} ago`;
   const shown = lastAnswerAt === null ? "" : "; showing the last known state";
   // Rounded up: "in 0 s" would be now.
   const retry = retryAt === null ? "trying now" : `retrying in ${formatDuration(retryAt - now + 999)}`;
@@ -46,7 +47,7 @@ function LostBanner() {
       <div>
         <p>
           <strong>
-            {name} is not responding{silent}
+            {name} is not responding{lastResponse}
           </strong>
           {shown}; {retry}.
         </p>
@@ -95,13 +96,13 @@ function OrphanBanner() {
   );
 }
 
-function TroubleBanner() {
-  const { trouble } = useSession();
-  if (trouble.value === null) return null;
+function LoadErrorBanner() {
+  const { loadError } = useSession();
+  if (loadError.value === null) return null;
   return (
     <Banner kind="warning" label="Problem" role="status">
       <p>
-        <strong>This node could not load some data:</strong> {trouble.value}
+        <strong>This node could not load some data:</strong> {loadError.value}
       </p>
     </Banner>
   );

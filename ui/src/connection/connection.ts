@@ -64,6 +64,6 @@ export function retryDelayMs(failures: number, chance: number): number {
 }
 
 /** Does the error mean that the peer itself did not answer, or cannot now? */
-export function isSilent(error: unknown): boolean {
+export function isUnreachable(error: unknown): boolean {
   return error instanceof MeshError && ["UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"].includes(error.code);
 }

@@ -22,14 +22,14 @@ export function DuplicateBanner() {
   const duplicated = (nodes.value?.value ?? []).filter(({ machines }) => machines !== undefined);
   if (duplicated.length === 0 && choice === null) return null;
   return (
-    <Banner kind="stop" label="One identity on two machines">
+    <Banner kind="stop" label="Duplicate node identity">
       <div>
         {duplicated.map((node) => (
           <div key={node.id}>
             <p>
-              <strong>Two machines run as {node.name}</strong>, for example because its memory card was
-              copied. The outputs of both are in their safe state until an admin chooses which machine to keep
-              as {node.name}.
+              <strong>Two machines are running as {node.name}</strong>, for example because its memory card
+              was copied. The outputs of both are in their safe state until an admin chooses which machine to
+              keep as {node.name}.
             </p>
             {(node.machines ?? []).map((machine) => (
               <div key={machine.run} class="stop-line">

@@ -1,7 +1,7 @@
 import { MeshError, type NodeView } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { nodeOf } from "../testing/samples.ts";
-import { actOnOneself, otherPeers } from "./other-peers.ts";
+import { otherPeers, removeOwnNode } from "./other-peers.ts";
 
 const page = new URL("http://192.168.1.20:8080/nodes/abc?x=1");
 const inState = (name: string, state: NodeView["membership"]["state"], apiUrls: string[]) =>
@@ -49,14 +49,14 @@ describe("otherPeers", () => {
   });
 });
 
-describe("actOnOneself", () => {
+describe("removeOwnNode", () => {
   it("says where to look when the node falls silent before it has answered", async () => {
-    const act = () => Promise.reject(new MeshError("UNAVAILABLE", "The peer at pi-a cannot be reached"));
-    await expect(actOnOneself("pi-a", act)).rejects.toThrow(/cannot be reached.*Check on another node/);
+    const request = () => Promise.reject(new MeshError("UNAVAILABLE", "The peer at pi-a cannot be reached"));
+    await expect(removeOwnNode("pi-a", request)).rejects.toThrow(/cannot be reached.*Check on another node/);
   });
 
   it("leaves a refusal as it is", async () => {
     const refusal = new MeshError("UNAUTHENTICATED", "The password is wrong");
-    await expect(actOnOneself("pi-a", () => Promise.reject(refusal))).rejects.toBe(refusal);
+    await expect(removeOwnNode("pi-a", () => Promise.reject(refusal))).rejects.toBe(refusal);
   });
 });

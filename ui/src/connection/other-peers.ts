@@ -1,5 +1,5 @@
 import { MeshError, type NodeView } from "@pi-controller/schema";
-import type { Farewell } from "../identity/phase.ts";
+import type { Departure } from "../identity/phase.ts";
 
 /** A way to the same page at another peer. */
 export interface OtherPeer {
@@ -68,12 +68,16 @@ function isLoopback({ hostname }: URL): boolean {
  *
  * @param nodes what was known last
  */
-export function farewellOf(kind: Farewell["kind"], nodeName: string, nodes: readonly NodeView[]): Farewell {
+export function departureOf(
+  kind: Departure["kind"],
+  nodeName: string,
+  nodes: readonly NodeView[],
+): Departure {
   const start = new URL("/", window.location.href);
   return { kind, nodeName, others: otherPeers(nodes, start).map(({ name, url }) => ({ name, url })) };
 }
 
-const silences: readonly string[] = ["UNAVAILABLE", "DEADLINE_EXCEEDED"];
+const UNREACHABLE_CODES: readonly string[] = ["UNAVAILABLE", "DEADLINE_EXCEEDED"];
 
 /**
  * Waits for the act by which the node that answers is cut off. It may fall silent before it has answered, and then
@@ -81,12 +85,12 @@ const silences: readonly string[] = ["UNAVAILABLE", "DEADLINE_EXCEEDED"];
  *
  * @throws MeshError as the act does; of a silence it says where to look
  */
-export async function actOnOneself(nodeName: string, act: () => Promise<unknown>): Promise<void> {
+export async function removeOwnNode(nodeName: string, request: () => Promise<unknown>): Promise<void> {
   try {
-    await act();
+    await request();
   } catch (error) {
-    if (!(error instanceof MeshError) || !silences.includes(error.code)) throw error;
-    const where = `${nodeName} stopped responding during this. Check on another node whether it is still in the mesh.`;
+    if (!(error instanceof MeshError) || !UNREACHABLE_CODES.includes(error.code)) throw error;
+    const where = `${nodeName} stopped responding before it confirmed. Check on another node whether it is still in the mesh.`;
     throw new MeshError(error.code, `${error.message}. ${where}`, { ...error.details, cause: error });
   }
 }

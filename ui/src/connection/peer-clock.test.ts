@@ -3,7 +3,7 @@ import { ageOf } from "./peer-clock.ts";
 
 describe("ageOf", () => {
   // A Pi that started in 1970 because it has not heard from a time server yet.
-  const clock = { toldMs: 60_000, heardAt: 1000 };
+  const clock = { reportedMs: 60_000, receivedAt: 1000 };
 
   it("reckons by the clock of the peer and goes on between answers", () => {
     expect(ageOf("1970-01-01T00:00:48.000Z", clock, 1000)).toBe(12_000);

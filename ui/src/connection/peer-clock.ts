@@ -4,14 +4,14 @@
  */
 export interface PeerClock {
   /** Their wall clock when they told, in ms since 1970. */
-  readonly toldMs: number;
+  readonly reportedMs: number;
   /** This page's monotonic time at that moment, in ms. */
-  readonly heardAt: number;
+  readonly receivedAt: number;
 }
 
 /** Their wall clock now, in ms since 1970. */
 export function peerTime(clock: PeerClock, now: number): number {
-  return clock.toldMs + (now - clock.heardAt);
+  return clock.reportedMs + (now - clock.receivedAt);
 }
 
 /** How long ago a timestamp of theirs was, in ms, never negative; null for null. */

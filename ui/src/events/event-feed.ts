@@ -40,7 +40,7 @@ const gapTexts: Readonly<Record<StreamGap["reason"], (gap: StreamGap) => string>
     `${count ?? "Some"} events were skipped: they arrived faster than this page could show them.`,
   expired: () => "The connection was lost for so long that the node no longer has all events from that time.",
   "other-log": () =>
-    "The node started a new event log. Events from the time without a connection may be missing.",
+    "The node started a new event log. Events from while this page was disconnected may be missing.",
 };
 
 function addItem(feed: EventFeed, item: FeedItem): EventFeed {

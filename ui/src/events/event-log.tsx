@@ -93,7 +93,7 @@ function EventRow({ event, linked }: { readonly event: MeshEvent; readonly linke
         <Icon {...icons[severity]} />{" "}
         {linked ? <a href={nodePath(event.node)}>{subject}</a> : <b>{subject}</b>} {text}
       </p>
-      <code title={`${witness}Correlation id: ${event.correlationId}`}>{event.type}</code>
+      <code title={`${witness}Correlation ID: ${event.correlationId}`}>{event.type}</code>
     </li>
   );
 }

@@ -57,20 +57,20 @@ export function FirewallDialog({ settings: before, nodes, everywhere, onDone, on
   };
   return (
     <FormDialog
-      title={everywhere ? "Firewall of all nodes" : `Firewall of ${nodes[0]?.name}`}
-      action={previews === null ? "Show the rules" : "Turn on"}
-      busyText={previews === null ? "Looking…" : "Trying whether this page still gets through…"}
+      title={everywhere ? "Firewall for all nodes" : `Firewall for ${nodes[0]?.name}`}
+      action={previews === null ? "Preview rules" : "Turn on"}
+      busyText={previews === null ? "Loading…" : "Checking that this page still has access…"}
       wide
       onSubmit={previews === null ? show : turnOn}
       onClose={onClose}
     >
       <p>
-        Only what the {everywhere ? "nodes use" : "node uses"} stays open. If this page does not get through
-        any more, the rules are taken back within a minute.
+        Only the ports that the {everywhere ? "nodes use" : "node uses"} stay open. If the rules lock this
+        page out, they are rolled back within a minute.
       </p>
       <Field
-        label="Further ports that stay open"
-        hint="Such as 443/tcp or 6000-6010/udp, with commas between them"
+        label="Additional open ports"
+        hint="Separated by commas, such as 443/tcp, 6000-6010/udp"
         value={portsText}
         onInput={(text) => {
           setPortsText(text);
@@ -85,7 +85,7 @@ export function FirewallDialog({ settings: before, nodes, everywhere, onDone, on
           setPreviews(null);
         }}
       >
-        Everybody reaches the NodePorts of Kubernetes
+        Open Kubernetes NodePorts to everyone
       </Checkbox>
       {previews?.map((preview) => (
         <Preview key={preview.name} {...preview} />
@@ -94,7 +94,7 @@ export function FirewallDialog({ settings: before, nodes, everywhere, onDone, on
   );
 }
 
-const LOCKED_OUT = "This page did not get through any more, so the rules were taken back";
+const LOCKED_OUT = "The rules locked this page out, so they were rolled back";
 
 /** What did not work, node by node. */
 export function problemOf(results: readonly FirewallResult[]): MeshError {
@@ -111,10 +111,10 @@ function Preview({ closes, name, openings, rules }: NamedPreview) {
   return (
     <div class="stack" role="status">
       {closes.length === 0 ? (
-        <p>Nothing that runs on {name} now is closed.</p>
+        <p>No running service on {name} will be blocked.</p>
       ) : (
         <p class="warning">
-          Closed on {name}:{" "}
+          Will be blocked on {name}:{" "}
           {closes
             .map(({ port, program, protocol }) => `${port}/${protocol} (${program ?? "unknown"})`)
             .join(", ")}
@@ -129,7 +129,7 @@ function Preview({ closes, name, openings, rules }: NamedPreview) {
         ))}
       </ul>
       <details>
-        <summary>The rules of {name}</summary>
+        <summary>Rules for {name}</summary>
         <pre class="firewall-rules">{rules}</pre>
       </details>
     </div>
@@ -138,7 +138,7 @@ function Preview({ closes, name, openings, rules }: NamedPreview) {
 
 const EVERY_MS = 1_000;
 /** A firewall drops packets silently, so a page that is locked out only notices by waiting. */
-const ANSWERS_WITHIN_MS = 4_000;
+const RESPONSE_TIMEOUT_MS = 4_000;
 
 /**
  * Confirms a firewall for as long as nodes try it: each time over another connection, as the node closes those that were
@@ -156,13 +156,13 @@ async function confirmWhileReachable(
   let last: readonly FirewallResult[] | undefined;
   while (browserClock.monotonic() < endMs) {
     try {
-      const { items } = await client.call(confirmFirewall, { nodes }, { timeoutMs: ANSWERS_WITHIN_MS });
+      const { items } = await client.call(confirmFirewall, { nodes }, { timeoutMs: RESPONSE_TIMEOUT_MS });
       last = items;
       if (items.every(({ state }) => state !== "trying")) return items;
     } catch (error) {
-      const isUnreached =
+      const isUnreachable =
         error instanceof MeshError && ["UNAVAILABLE", "DEADLINE_EXCEEDED"].includes(error.code);
-      if (!isUnreached) throw error;
+      if (!isUnreachable) throw error;
     }
     await new Promise((resolve) => setTimeout(resolve, EVERY_MS));
   }

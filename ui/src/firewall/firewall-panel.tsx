@@ -97,7 +97,7 @@ function Firewalls({ items, everywhere, reload }: Properties) {
 }
 
 function stateText({ settings, simulated, state }: NodeFirewall): string {
-  if (state === "unknown") return "Not known yet";
+  if (state === "unknown") return "Unknown";
   if (settings === null) return "Off";
   const on = simulated ? "On (simulated: nothing is filtered)" : "On";
   return settings.ports.length === 0 ? on : `${on}; also open: ${settings.ports.join(", ")}`;

@@ -2,8 +2,8 @@ import { createClient } from "@pi-controller/client";
 import { MeshError, type PrincipalView, type SessionStatus } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../testing/fake-peer.ts";
-import { AnswerWatch } from "./answer-watch.ts";
 import { Identity, type TabMessage } from "./identity.ts";
+import { ResponseWatch } from "./response-watch.ts";
 
 const ann: PrincipalView = {
   userId: "u1",
@@ -52,10 +52,10 @@ function world(initial: SessionStatus) {
     }
     return Response.json(peer.status, { headers });
   };
-  const answers = new AnswerWatch(((url: URL, init?: RequestInit) =>
+  const responses = new ResponseWatch(((url: URL, init?: RequestInit) =>
     Promise.resolve().then(() => answer(init?.method ?? "GET", url.pathname))) as typeof fetch);
   const clock = new ManualClock();
-  const client = createClient({ baseUrl: "http://pi-a", fetch: answers.fetch, clock });
+  const client = createClient({ baseUrl: "http://pi-a", fetch: responses.fetch, clock });
   const posted: TabMessage[] = [];
   const tabs = {
     hear: (() => {}) as (message: TabMessage) => void,
@@ -65,7 +65,7 @@ function world(initial: SessionStatus) {
     },
   };
   const visibility = { visible: () => true, onChange: () => () => {} };
-  const identity = new Identity({ client, answers, clock, visibility, tabs, random: () => 0.5 });
+  const identity = new Identity({ client, responses, clock, visibility, tabs, random: () => 0.5 });
   identity.start();
   return { peer, identity, clock, client, posted, tabs };
 }
@@ -75,10 +75,10 @@ describe("Identity", () => {
     for (const [status, phase] of [
       [unclaimed, "unclaimed"],
       [member, "login"],
-      [{ ...member, principal: ann }, "known"],
+      [{ ...member, principal: ann }, "signed-in"],
     ] as const) {
       const { identity, clock } = world(status);
-      expect(identity.phase.value).toBe("asking");
+      expect(identity.phase.value).toBe("connecting");
       await clock.advance(0);
       expect(identity.phase.value).toBe(phase);
     }
@@ -88,7 +88,7 @@ describe("Identity", () => {
     const { peer, identity, clock } = world(member);
     peer.away = true;
     await clock.advance(0);
-    expect(identity.phase.value).toBe("asking");
+    expect(identity.phase.value).toBe("connecting");
     expect(identity.problem.value?.code).toBe("UNAVAILABLE");
     peer.away = false;
     await clock.advance(1000);
@@ -119,7 +119,7 @@ describe("Identity", () => {
     const { peer, identity, clock, posted, tabs } = world(member);
     await clock.advance(0);
     await identity.login({ userName: "ann", password: PASSWORD });
-    expect(identity.phase.value).toBe("known");
+    expect(identity.phase.value).toBe("signed-in");
     await identity.logout();
     expect(identity.ended.value).toBe("logged-out");
     expect(posted).toEqual(["logged-in", "logged-out"]);
@@ -127,10 +127,10 @@ describe("Identity", () => {
     peer.status = { ...member, principal: ann };
     tabs.hear("logged-in");
     await clock.advance(0);
-    expect(identity.phase.value).toBe("known");
+    expect(identity.phase.value).toBe("signed-in");
     tabs.hear("logged-out");
     await clock.advance(0);
-    expect(identity.phase.value).toBe("known");
+    expect(identity.phase.value).toBe("signed-in");
     peer.status = member;
     tabs.hear("logged-out");
     await clock.advance(0);
@@ -158,7 +158,7 @@ describe("Identity", () => {
     peer.status = member;
     await clock.advance(2000);
     await claimed;
-    expect(identity.phase.value).toBe("known");
+    expect(identity.phase.value).toBe("signed-in");
   });
 
   it("leaves the login to its page when it fails after a set-up", async () => {
@@ -183,14 +183,14 @@ describe("Identity", () => {
     expect(identity.formerMesh.value).toBe("home");
   });
 
-  it("asks nothing more after a farewell", async () => {
+  it("asks nothing more after a departure", async () => {
     const { peer, identity, clock } = world({ ...member, principal: ann });
     await clock.advance(0);
-    identity.bidFarewell({ kind: "revoked", nodeName: "pi-a", others: [] });
+    identity.recordDeparture({ kind: "revoked", nodeName: "pi-a", others: [] });
     const { asked } = peer;
     await clock.advance(600_000);
     expect(peer.asked).toBe(asked);
-    expect(identity.phase.value).toBe("farewell");
+    expect(identity.phase.value).toBe("departed");
   });
 
   it("reckons time by the peer's clock, and by what that is behind", async () => {

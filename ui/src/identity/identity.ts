@@ -10,12 +10,12 @@ import { computed, signal } from "@preact/signals";
 import { retryDelayMs } from "../connection/connection.ts";
 import { type PeerClock, peerTime } from "../connection/peer-clock.ts";
 import type { PageClock, Visibility } from "../time/page-clock.ts";
-import type { AnswerNote, AnswerWatch } from "./answer-watch.ts";
-import { type EndReason, endReasonOf, type Farewell, phaseOf, principalKey } from "./phase.ts";
+import { type Departure, type EndReason, endReasonOf, phaseOf, principalKey } from "./phase.ts";
+import type { ResponseInfo, ResponseWatch } from "./response-watch.ts";
 
 interface Components {
   readonly client: Pick<Client, "restore" | "session" | "setup">;
-  readonly answers: Pick<AnswerWatch, "observe">;
+  readonly responses: Pick<ResponseWatch, "observe">;
   readonly clock: PageClock;
   readonly visibility: Visibility;
   readonly tabs: TabChannel;
@@ -23,15 +23,15 @@ interface Components {
 }
 
 /** An unclaimed node may be admitted from another one at any moment. */
-const UNCLAIMED_ASK_MS = 3000;
+const UNCLAIMED_POLL_MS = 3000;
 /** The node that was just claimed starts its mesh. */
-const CLAIMING_ASK_MS = 1000;
+const CLAIMING_POLL_MS = 1000;
 /** Roles may change, and a session may be ended elsewhere, while nothing else is asked. */
-const KNOWN_ASK_MS = 60_000;
+const KNOWN_POLL_MS = 60_000;
 /** Checking a password costs a Pi Zero seconds, and others may be in front. */
 const PASSWORD_TIMEOUT_MS = 60_000;
 /** Refusals come in groups: the page asks for several things at once. */
-const REFUSED_ASK_MS = 10_000;
+const REFUSED_POLL_MS = 10_000;
 
 /**
  * Who uses this page, as the peer knows it: asked first of all, and again whenever something hints that it has
@@ -41,7 +41,7 @@ export class Identity {
   readonly status = signal<SessionStatus | null>(null);
   readonly problem = signal<MeshError | null>(null);
   readonly claiming = signal(false);
-  readonly farewell = signal<Farewell | null>(null);
+  readonly departure = signal<Departure | null>(null);
   /** Why the login page is shown to somebody who was logged in. */
   readonly ended = signal<EndReason | null>(null);
   /** The mesh that this node belonged to when the page was opened, and does no more; null when there is none. */
@@ -51,18 +51,18 @@ export class Identity {
   /** The peer's wall clock, from the date of its answers. */
   readonly peerClock = signal<PeerClock | null>(null);
   readonly phase = computed(() =>
-    phaseOf({ status: this.status.value, claiming: this.claiming.value, farewell: this.farewell.value }),
+    phaseOf({ status: this.status.value, claiming: this.claiming.value, departure: this.departure.value }),
   );
   readonly key = computed(() => principalKey(this.status.value));
   readonly principal = computed(() => this.status.value?.principal ?? null);
 
   readonly #components: Components;
   #timer: { cancel(): void } | undefined;
-  #asking: Promise<void> | undefined;
+  #refreshing: Promise<void> | undefined;
   #failures = 0;
-  #askedAt = Number.NEGATIVE_INFINITY;
+  #refreshedAt = Number.NEGATIVE_INFINITY;
   /** What was said of the end of the session before the peer confirms it. */
-  #told: EndReason | null = null;
+  #expectedEndReason: EndReason | null = null;
 
   constructor(components: Components) {
     this.#components = components;
@@ -70,26 +70,26 @@ export class Identity {
 
   /** Asks the peer, and goes on to notice changes. */
   start(): void {
-    const { answers, tabs, visibility } = this.#components;
-    answers.observe((note) => this.#note(note));
+    const { responses, tabs, visibility } = this.#components;
+    responses.observe((note) => this.#note(note));
     tabs.onMessage((message) => {
-      this.#told = message === "logged-out" ? "elsewhere" : null;
-      void this.ask();
+      this.#expectedEndReason = message === "logged-out" ? "elsewhere" : null;
+      void this.refresh();
     });
     visibility.onChange(() => {
-      if (visibility.visible()) void this.ask();
+      if (visibility.visible()) void this.refresh();
     });
-    void this.ask();
+    void this.refresh();
   }
 
   /** Asks who one is; several who ask at once share the answer. Never throws: `problem` says why it failed. */
-  async ask(): Promise<void> {
-    if (this.farewell.value !== null) return;
-    this.#asking ??= this.#ask().finally(() => {
-      this.#asking = undefined;
+  async refresh(): Promise<void> {
+    if (this.departure.value !== null) return;
+    this.#refreshing ??= this.#refresh().finally(() => {
+      this.#refreshing = undefined;
       this.#schedule();
     });
-    await this.#asking;
+    await this.#refreshing;
   }
 
   /**
@@ -101,7 +101,7 @@ export class Identity {
     this.lastUserName.value = request.userName;
     this.ended.value = null;
     this.#components.tabs.post("logged-in");
-    await this.#askAnew();
+    await this.#refreshAgain();
     if (this.problem.value !== null || this.principal.value !== null) return;
     throw new MeshError(
       "FAILED_PRECONDITION",
@@ -113,9 +113,9 @@ export class Identity {
   async logout(): Promise<void> {
     this.lastUserName.value = this.principal.value?.userName ?? "";
     await this.#components.client.session.logout();
-    this.#told = "logged-out";
+    this.#expectedEndReason = "logged-out";
     this.#components.tabs.post("logged-out");
-    await this.#askAnew();
+    await this.#refreshAgain();
   }
 
   /**
@@ -141,8 +141,8 @@ export class Identity {
     this.lastUserName.value = login.userName;
     this.claiming.value = true;
     while (this.status.value?.state !== "member") {
-      await this.#wait(CLAIMING_ASK_MS);
-      await this.ask();
+      await this.#wait(CLAIMING_POLL_MS);
+      await this.refresh();
     }
     try {
       await this.login({ userName: login.userName, password: login.password });
@@ -154,8 +154,8 @@ export class Identity {
   }
 
   /** This node is about to belong to the mesh no more: says so from now on, and asks it nothing. */
-  bidFarewell(farewell: Farewell): void {
-    this.farewell.value = farewell;
+  recordDeparture(departure: Departure): void {
+    this.departure.value = departure;
     this.#timer?.cancel();
   }
 
@@ -166,15 +166,15 @@ export class Identity {
     return peerTime(clock, this.#components.clock.monotonic()) + (this.status.value?.clock?.behindByMs ?? 0);
   }
 
-  async #askAnew(): Promise<void> {
+  async #refreshAgain(): Promise<void> {
     // An answer that was under way may be from before.
-    await this.#asking;
-    await this.ask();
+    await this.#refreshing;
+    await this.refresh();
   }
 
-  async #ask(): Promise<void> {
+  async #refresh(): Promise<void> {
     const { client, clock } = this.#components;
-    this.#askedAt = clock.monotonic();
+    this.#refreshedAt = clock.monotonic();
     try {
       const status = await client.session.status();
       this.#failures = 0;
@@ -191,46 +191,46 @@ export class Identity {
     const before = this.status.value;
     if (status.state === "unclaimed" && before?.state === "member")
       this.formerMesh.value = before.meshDisplayName ?? before.meshName;
-    const reason = endReasonOf(before, status, this.#told);
+    const reason = endReasonOf(before, status, this.#expectedEndReason);
     if (reason !== null) {
       this.ended.value = reason;
       this.lastUserName.value = this.principal.value?.userName ?? this.lastUserName.value;
     }
     if (status.principal !== null) this.ended.value = null;
-    this.#told = null;
+    this.#expectedEndReason = null;
     this.status.value = status;
   }
 
-  #note({ status, method, path, peerTimeMs }: AnswerNote): void {
+  #note({ status, method, path, peerTimeMs }: ResponseInfo): void {
     if (peerTimeMs !== null) {
-      this.peerClock.value = { toldMs: peerTimeMs, heardAt: this.#components.clock.monotonic() };
+      this.peerClock.value = { reportedMs: peerTimeMs, receivedAt: this.#components.clock.monotonic() };
     }
     // The answer to a login says nothing of the session that there is. A proxy may have a path before ours.
     if (path.endsWith("/api/v1/session") && method !== "DELETE") return;
-    const sinceAsked = this.#components.clock.monotonic() - this.#askedAt;
+    const sinceRefreshMs = this.#components.clock.monotonic() - this.#refreshedAt;
     // A wrong password is a 401 too: only the peer knows whether the session still is one.
-    if (status === 401 && this.principal.value !== null) void this.ask();
-    if (status === 403 && sinceAsked > REFUSED_ASK_MS) void this.ask();
+    if (status === 401 && this.principal.value !== null) void this.refresh();
+    if (status === 403 && sinceRefreshMs > REFUSED_POLL_MS) void this.refresh();
   }
 
   #schedule(): void {
     this.#timer?.cancel();
-    const delayMs = this.#nextAskMs();
+    const delayMs = this.#nextRefreshMs();
     if (delayMs === null) return;
     this.#timer = this.#components.clock.setTimer(() => {
-      if (this.#components.visibility.visible()) void this.ask();
+      if (this.#components.visibility.visible()) void this.refresh();
     }, delayMs);
   }
 
-  #nextAskMs(): number | null {
+  #nextRefreshMs(): number | null {
     const phase = this.phase.value;
-    if (phase === "farewell" || phase === "claiming") return null;
-    if (phase === "asking") {
+    if (phase === "departed" || phase === "claiming") return null;
+    if (phase === "connecting") {
       const usualMs = retryDelayMs(Math.max(1, this.#failures), this.#components.random());
       return Math.max(usualMs, this.problem.value?.details.retryAfterMs ?? 0);
     }
-    if (phase === "unclaimed") return UNCLAIMED_ASK_MS;
-    return KNOWN_ASK_MS;
+    if (phase === "unclaimed") return UNCLAIMED_POLL_MS;
+    return KNOWN_POLL_MS;
   }
 
   #wait(durationMs: number): Promise<void> {

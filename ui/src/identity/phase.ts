@@ -1,7 +1,7 @@
 import type { SessionStatus } from "@pi-controller/schema";
 
 /** What happened to the node that served this page, so that there is nothing left to ask it. */
-export interface Farewell {
+export interface Departure {
   readonly kind: "revoked" | "left";
   readonly nodeName: string;
   /** Other nodes where one can go on. */
@@ -12,23 +12,23 @@ export interface Farewell {
 export type EndReason = "logged-out" | "elsewhere" | "expired";
 
 /** What a page knows of who uses it. */
-interface Known {
+interface IdentityState {
   readonly status: SessionStatus | null;
   /** A mesh is being made, up to when its first user is logged in. */
   readonly claiming: boolean;
-  readonly farewell: Farewell | null;
+  readonly departure: Departure | null;
 }
 
 /** What there is to show. */
-export type Phase = "asking" | "unclaimed" | "claiming" | "login" | "known" | "farewell";
+export type Phase = "connecting" | "unclaimed" | "claiming" | "login" | "signed-in" | "departed";
 
 /** Pure: what to show first, from what is known. */
-export function phaseOf({ status, claiming, farewell }: Known): Phase {
-  if (farewell !== null) return "farewell";
+export function phaseOf({ status, claiming, departure }: IdentityState): Phase {
+  if (departure !== null) return "departed";
   if (claiming) return "claiming";
-  if (status === null) return "asking";
+  if (status === null) return "connecting";
   if (status.state === "unclaimed") return "unclaimed";
-  return status.principal === null ? "login" : "known";
+  return status.principal === null ? "login" : "signed-in";
 }
 
 /**
@@ -39,11 +39,11 @@ export function phaseOf({ status, claiming, farewell }: Known): Phase {
 export function endReasonOf(
   before: SessionStatus | null,
   after: SessionStatus,
-  told: EndReason | null,
+  expected: EndReason | null,
 ): EndReason | null {
   const was = before?.principal ?? null;
   if (was === null || after.principal !== null) return null;
-  return told ?? "expired";
+  return expected ?? "expired";
 }
 
 /** What tells one user, or one set of rights, from another: a page must keep nothing of the one before. */

@@ -16,7 +16,7 @@ export function SessionEndBanner() {
   const asked = useRef("");
   useEffect(() => {
     const state = `${kind} ${over}`;
-    if (kind !== null && asked.current !== state) void identity.ask();
+    if (kind !== null && asked.current !== state) void identity.refresh();
     asked.current = state;
   }, [kind, over]);
   if (end === null || over) return null;

@@ -13,7 +13,7 @@ function CollapsedLogPanel({ node }: NodeProperties) {
     <section class="panel" aria-label="Log">
       <div class="panel-title">
         <h2>Log</h2>
-        <Button text="Show the log" onClick={() => setOpen(true)} />
+        <Button text="Show log" onClick={() => setOpen(true)} />
       </div>
     </section>
   );

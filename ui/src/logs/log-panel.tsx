@@ -15,7 +15,7 @@ import { choicesOf, InlineSelect, useDraft } from "../forms/fields.tsx";
 
 const levels = choicesOf<LogLevel>({
   debug: "everything",
-  info: "information and above",
+  info: "info and above",
   warn: "warnings and errors",
   error: "errors",
 });
@@ -38,13 +38,13 @@ export function LogPanel({ node }: { readonly node: NodeView }) {
         />
       </div>
       <div class="toolbar">
-        <InlineSelect label="Of" {...field("source")} choices={sources} />
+        <InlineSelect label="Source" {...field("source")} choices={sources} />
         <InlineSelect label="Show" {...field("level")} choices={levels} />
         <label>
-          With{" "}
+          Search{" "}
           <input
             type="search"
-            placeholder="part of the text"
+            placeholder="text to find"
             maxLength={200}
             value={filter.search}
             onInput={({ currentTarget }) => setFilter({ ...filter, search: currentTarget.value })}
@@ -59,7 +59,7 @@ export function LogPanel({ node }: { readonly node: NodeView }) {
 
 /** Newest first, as events are: nothing has to be scrolled to see what happens now. */
 function LogLines({ entries, isLoading }: Omit<NodeLog, "problem">) {
-  if (entries.length === 0) return <p class="muted">{isLoading ? "Loading…" : "Nothing yet."}</p>;
+  if (entries.length === 0) return <p class="muted">{isLoading ? "Loading…" : "No log entries yet."}</p>;
   return (
     // Can be scrolled with the keyboard alone.
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions have to take the focus

@@ -47,7 +47,7 @@ export function DoctorPanel({ node: { id } }: { readonly node: NodeView }) {
           }
         />
       </div>
-      <SubmissionError of={submission} what="The checks could not be run" />
+      <SubmissionError of={submission} what="Could not run the checks" />
       {diagnosis === null ? (
         <p class="muted">Checks the hardware, system and network, and shows how to fix each problem.</p>
       ) : (

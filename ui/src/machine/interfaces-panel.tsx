@@ -46,9 +46,9 @@ export function InterfacesPanel({ node }: { readonly node: NodeView }) {
   );
   return (
     <Panel title="Interfaces">
-      {value.simulated && <p class="muted">Simulated: these switches do not change the board's buses.</p>}
+      {value.simulated && <p class="muted">Simulated: these switches do not change the board’s buses.</p>}
       <ListTable
-        label="Interfaces of the GPIO header"
+        label="GPIO header interfaces"
         columns={[
           { label: "Interface", cell: labelOf },
           { label: "State", cell: stateText },

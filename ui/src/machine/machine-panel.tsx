@@ -36,7 +36,7 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
         <h2>Machine</h2>
         {mayChange && value.available && (
           <Button
-            text={isWanted ? "End protection" : "Protect from power cuts"}
+            text={isWanted ? "Turn off protection" : "Protect from power cuts"}
             disabled={isDisabled}
             onClick={() => setOpen("protection")}
           />
@@ -48,12 +48,16 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
           {restart.text}
         </p>
       )}
-      {value.available && <Standing protection={value} />}
+      {value.available && <ProtectionStatus protection={value} />}
       {mayChange && value.obstacle !== undefined && <p>{value.obstacle}</p>}
       {open === "protection" && (
         <PasswordDialog
-          title={isWanted ? `End the protection of ${node.name}?` : `Protect ${node.name} from power cuts?`}
-          action={isWanted ? "End protection" : "Protect"}
+          title={
+            isWanted
+              ? `Turn off power-cut protection for ${node.name}?`
+              : `Protect ${node.name} from power cuts?`
+          }
+          action={isWanted ? "Turn off protection" : "Protect"}
           busyText="Working…"
           autoFocus
           onSubmit={(password) =>
@@ -63,14 +67,12 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
           onClose={close}
         >
           {isWanted ? (
-            <p>
-              From its next start on, the system partition can be written again. Data stay where they are.
-            </p>
+            <p>After the next restart, the system partition is writable again. No data is moved.</p>
           ) : (
             <p>
-              From its next start on, the system partition is only read, so that power cuts cannot damage it.
-              That start makes a data partition: <b>leave the power on</b> until the node is back, which takes
-              some minutes.
+              After the next restart, the system partition is read-only, so that power cuts cannot damage it.
+              That restart creates a data partition and takes several minutes: <b>leave the power on</b> until
+              the node is back.
             </p>
           )}
         </PasswordDialog>
@@ -86,17 +88,17 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
           onClose={close}
         >
           <p>
-            All that runs on this machine ends, and <b>its pins become inputs</b>: what they drive is on its
-            own until the node is back.
+            All programs on this machine stop, and <b>its pins become inputs</b>. Connected devices are not
+            controlled until the node is back.
           </p>
-          {node.self && <p>This page is served by {node.name}. It comes back by itself.</p>}
+          {node.self && <p>This page is served by {node.name}. It reconnects automatically.</p>}
         </PasswordDialog>
       )}
     </section>
   );
 }
 
-function Standing({ protection }: { readonly protection: NodeProtection }) {
+function ProtectionStatus({ protection }: { readonly protection: NodeProtection }) {
   const { afterRestart, problem } = protection;
   if (problem !== null && afterRestart) {
     return <p class="warning">The system partition is not protected from power cuts: {problem}.</p>;
@@ -104,10 +106,10 @@ function Standing({ protection }: { readonly protection: NodeProtection }) {
   return (
     <p>
       {protection.protected
-        ? "Power cuts cannot damage the system partition: it is only read."
+        ? "Power cuts cannot damage the system partition: it is read-only."
         : "Power cuts can damage the system partition."}
       {protection.protected !== afterRestart && (
-        <b> {afterRestart ? "It is protected" : "It can be written"} once the machine has restarted.</b>
+        <b> {afterRestart ? "It will be protected" : "It will be writable"} after the next restart.</b>
       )}
     </p>
   );

@@ -18,7 +18,7 @@ import { useTimeout } from "../time/page-clock.ts";
 /** The kernel asks for two seconds whether somebody has the address, and then root's helper starts. */
 const CHECKED = { timeoutMs: 20_000 };
 
-const ASK_AGAIN_MS = 3_000;
+const RETRY_MS = 3_000;
 
 /** One address for the mesh, at which a node answers that is on. */
 export function AddressPanel() {
@@ -29,7 +29,7 @@ export function AddressPanel() {
   const submission = useSubmission(loaded.reload);
   // Each node says within seconds what its part is.
   const isSettling = loaded.value?.nodes.some(({ state }) => state === "unknown") === true;
-  useTimeout(loaded.reload, isSettling ? ASK_AGAIN_MS : null, [loaded.value]);
+  useTimeout(loaded.reload, isSettling ? RETRY_MS : null, [loaded.value]);
   const [isOpen, setOpen] = useState(false);
   const remove = () => submission.run(() => client.call(removeMeshAddress, {}));
   const address = loaded.value?.address ?? null;
@@ -39,7 +39,7 @@ export function AddressPanel() {
         <h2>Virtual address</h2>
         {mayChange && (
           <Button
-            text={address === null ? "Choose" : "Change"}
+            text={address === null ? "Set address" : "Change"}
             disabled={lost.value}
             onClick={() => setOpen(true)}
           />
@@ -58,25 +58,26 @@ export function AddressPanel() {
 }
 
 const states = {
-  "has-it": "has it",
-  ready: "would take over",
-  off: "does not take part",
-  unknown: "not known",
+  "has-it": "active",
+  ready: "standby",
+  off: "not participating",
+  unknown: "unknown",
 };
 
-function partText(name: string, { problem, simulated, state }: MeshAddress["nodes"][number]): string {
+function nodeText(name: string, { problem, simulated, state }: MeshAddress["nodes"][number]): string {
   return `${name}${simulated ? " (simulated)" : ""}: ${states[state]}${problem === null ? "" : `. ${problem}`}`;
 }
 
 function Nodes({ value: { address, nodes } }: { readonly value: MeshAddress }) {
   const nameOf = useNameOf();
-  if (address === null) return <p class="muted">None. With one, a node that is on always answers there.</p>;
+  if (address === null)
+    return <p class="muted">Not set. A virtual address always reaches a node that is running.</p>;
   return (
     <>
       <p>
         <code>{address}</code>
       </p>
-      <List look="bullets" items={nodes.map((node) => partText(nameOf(node.id), node))} />
+      <List look="bullets" items={nodes.map((node) => nodeText(nameOf(node.id), node))} />
     </>
   );
 }
@@ -94,16 +95,19 @@ function AddressDialog({ present, onSet, onClose }: DialogProperties) {
     <FormDialog
       title="Virtual address"
       action="Save"
-      busyText="Looking whether it is free…"
+      busyText="Checking that it is free…"
       disabled={address.trim() === ""}
       onSubmit={() => client.call(setMeshAddress, { address: address.trim() }, CHECKED)}
       onDone={onSet}
       onClose={onClose}
     >
-      <p>The nodes take turns at it. Each one needs keepalived: sudo apt install keepalived</p>
+      <p>
+        One node holds the address, and another takes over if it fails. Each node needs keepalived:{" "}
+        <code>sudo apt install keepalived</code>
+      </p>
       <Field
         label="Address"
-        hint="A free one in your network that the router gives to nobody, such as 192.168.1.50"
+        hint="An unused address on your network, outside the router’s DHCP range, such as 192.168.1.50"
         {...field("address")}
         autoFocus
         code

@@ -3,7 +3,7 @@ import { confirmationSchema, parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Panel } from "../components/panel.tsx";
-import { actOnOneself, farewellOf } from "../connection/other-peers.ts";
+import { departureOf, removeOwnNode } from "../connection/other-peers.ts";
 import { useClient, useIdentity, useMayWithAuthority } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
@@ -38,8 +38,8 @@ function LeaveDialog({ onClose }: { readonly onClose: () => void }) {
   const others = nodes.filter((node) => !node.self && node.kind === "peer");
   const leave = async (password: string) => {
     const confirmation = parseInput(confirmationSchema, { password }, "confirmation");
-    await actOnOneself(name, () => client.call(leaveMesh, confirmation, CONFIRMED_AT_OTHER_NODE));
-    identity.bidFarewell(farewellOf("left", name, nodes));
+    await removeOwnNode(name, () => client.call(leaveMesh, confirmation, CONFIRMED_AT_OTHER_NODE));
+    identity.recordDeparture(departureOf("left", name, nodes));
   };
   return (
     <PasswordDialog

@@ -2,7 +2,7 @@ import "./mesh.css";
 import { type MeshView, membershipStateSchema } from "@pi-controller/schema";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
-import { NotHeardYet } from "../components/loaded-content.tsx";
+import { NoDataYet } from "../components/loaded-content.tsx";
 import { NodeName } from "../components/node-name.tsx";
 import { CodeList, type Fact, Facts, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
@@ -17,7 +17,7 @@ import { LeavePanel } from "./leave-panel.tsx";
 export function MeshPage() {
   const { mesh } = useSession();
   const view = mesh.value?.value;
-  if (view === undefined) return <NotHeardYet />;
+  if (view === undefined) return <NoDataYet />;
   return (
     <>
       <div class="title">
@@ -49,7 +49,7 @@ function peerFacts(view: MeshView): readonly Fact[] {
         <NodeName id={view.node} name={view.name} />
       </a>,
     ],
-    ["Id", <code key="id">{view.node}</code>],
+    ["ID", <code key="id">{view.node}</code>],
     ["Version", view.version],
     ["Started", <Ago key="started" timestamp={view.startedAt} />],
     ["Boot epoch", String(view.bootEpoch)],
@@ -71,7 +71,7 @@ function stateFacts(view: MeshView): readonly Fact[] {
     ["Mesh document", formatBytes(view.document.meshBytes)],
     // The mesh document is one of those counted.
     ["Node documents", `${formatBytes(view.document.nodeBytes)} in ${view.document.documents - 1}`],
-    ["Synced with other nodes", view.document.synced ? "yes, since it started" : "not since it started"],
+    ["Synced with other nodes", view.document.synced ? "yes" : "not since this node started"],
     ["Writes", view.document.refusal === null ? "saved" : `refused: ${view.document.refusal}`],
   ];
 }

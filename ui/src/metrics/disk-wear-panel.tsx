@@ -10,7 +10,7 @@ export function DiskWearPanel({ node: { id } }: NodeProperties) {
   if (value === null) return null;
   const isAlarming = value.state === "near-end" || value.state === "wears-fast";
   return (
-    <Panel title="Wear of the disk">
+    <Panel title="Disk wear">
       <p class={isAlarming ? "warning" : undefined}>{value.summary}</p>
       <Facts facts={wearFacts(value)} />
     </Panel>
@@ -23,11 +23,11 @@ function wearFacts({ dailyBytes, usedPercent, writtenBytes }: NodeWear): readonl
   return [
     dailyBytes !== null && ["Pi-Controller", perDay(dailyBytes.peer)],
     dailyBytes !== null && ["K3s and pods", perDay(dailyBytes.k3s)],
-    dailyBytes !== null && ["All else", perDay(dailyBytes.others)],
-    writtenBytes !== null && ["Written so far", formatDiskBytes(writtenBytes)],
+    dailyBytes !== null && ["Other programs", perDay(dailyBytes.others)],
+    writtenBytes !== null && ["Total written", formatDiskBytes(writtenBytes)],
     usedPercent !== null && [
       "Life used",
-      usedPercent > 100 ? "all of it" : `${usedPercent - 10} to ${usedPercent} %`,
+      usedPercent > 100 ? "over 100 %" : `${usedPercent - 10} to ${usedPercent} %`,
     ],
   ];
 }

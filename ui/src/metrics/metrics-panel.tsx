@@ -79,15 +79,15 @@ export function MetricsPanel({ node }: { readonly node: NodeView }) {
     window: [from / 1000, to / 1000] as const,
   };
   return (
-    <section class="panel" aria-label="Measurements">
+    <section class="panel" aria-label="Metrics">
       <div class="panel-title">
-        <h2>Measurements</h2>
+        <h2>Metrics</h2>
         <InlineSelect label="Show" value={minutes} choices={spans} onChange={setMinutes} />
       </div>
       <CurrentValues node={node} />
       {history.problem !== null && <p class="problem">Could not load the history: {history.problem}</p>}
       {history.loaded && samples.length === 0 ? (
-        <p class="muted">No measurements from this node yet.</p>
+        <p class="muted">No metrics from this node yet.</p>
       ) : (
         <div class="charts">
           {charts.map((chart) => (
@@ -118,13 +118,13 @@ function CurrentValues({ node }: { readonly node: NodeView }) {
       look="tiles"
       facts={[
         ["CPU", value((sample) => sample.cpuUsage, formatPercent)],
-        ["Load, 1 5 15 min", value((sample) => sample.load, loadText)],
+        ["Load (1, 5, 15 min)", value((sample) => sample.load, loadText)],
         ["Temperature", value((sample) => sample.temperatureCelsius, formatCelsius)],
         ["Memory", value((sample) => [sample.memoryUsedBytes, sample.memoryTotalBytes] as const, ofTotal)],
         ["Disk", value(disk, ofTotal)],
-        ["Running for", value((sample) => sample.uptimeSeconds * 1000, formatDuration)],
-        ["Peer’s memory", value((sample) => sample.processMemoryBytes, formatBytes)],
-        ["Power and heat", <PowerState key="power" node={node} />],
+        ["Uptime", value((sample) => sample.uptimeSeconds * 1000, formatDuration)],
+        ["Pi-Controller memory", value((sample) => sample.processMemoryBytes, formatBytes)],
+        ["Power and throttling", <PowerState key="power" node={node} />],
       ]}
     />
   );
@@ -142,7 +142,7 @@ function PowerState({ node }: { readonly node: NodeView }) {
       format={(flags) =>
         throttlingFlags(flags)
           .map(({ text }) => text)
-          .join(", ") || (flags.throttled === undefined ? "voltage good, heat unknown" : "good")
+          .join(", ") || (flags.throttled === undefined ? "voltage OK, throttling unknown" : "OK")
       }
     />
   );
@@ -209,6 +209,6 @@ function useMetricsHistory(id: NodeId): MetricsHistory {
   return history;
 }
 
-function clockOf({ asOf, ageMs }: NodeMetrics["last"], heardAt: number): PeerClock | null {
-  return asOf === null || ageMs === null ? null : { toldMs: Date.parse(asOf) + ageMs, heardAt };
+function clockOf({ asOf, ageMs }: NodeMetrics["last"], receivedAt: number): PeerClock | null {
+  return asOf === null || ageMs === null ? null : { reportedMs: Date.parse(asOf) + ageMs, receivedAt };
 }

@@ -30,7 +30,7 @@ export function EditDialog({ id, onClose }: Properties) {
   const submission = useSubmission();
   const [revision, setRevision] = useState<string | null>(null);
   const [draft, field, setDraft] = useDraft<Draft>({ name: "", displayName: "", rows: [] });
-  const [overtaken, setOvertaken] = useState<Draft | null>(null);
+  const [unsaved, setUnsaved] = useState<Draft | null>(null);
 
   const fill = async () => {
     const { value, revision: current } = await session.client.callWithRevision(getNode, { id });
@@ -45,12 +45,12 @@ export function EditDialog({ id, onClose }: Properties) {
     const update = parseInput(nodeUpdateSchema, { ...names, labels: labelsOf(draft.rows) }, "change");
     try {
       const value = await session.client.call(updateNode, { ...update, id }, { ifMatch: revision });
-      session.noteNode(value);
+      session.applyNode(value);
       onClose();
     } catch (error) {
       if (!(error instanceof MeshError) || error.code !== "FAILED_PRECONDITION") throw error;
       await fill();
-      setOvertaken(draft);
+      setUnsaved(draft);
     }
   };
 
@@ -64,7 +64,7 @@ export function EditDialog({ id, onClose }: Properties) {
       onSubmit={save}
       onClose={onClose}
     >
-      {overtaken !== null && (
+      {unsaved !== null && (
         <div class="warning with-remedy" role="alert">
           <p>
             <b>Someone else changed this node in the meantime, so your changes were not saved.</b> The form
@@ -73,8 +73,8 @@ export function EditDialog({ id, onClose }: Properties) {
           <Button
             text="Restore my changes"
             onClick={() => {
-              setDraft(overtaken);
-              setOvertaken(null);
+              setDraft(unsaved);
+              setUnsaved(null);
             }}
           />
         </div>

@@ -25,12 +25,12 @@ function nodeFacts(node: NodeView): readonly Fact[] {
   const { membership } = node;
   const peer = node.kind === "peer";
   return [
-    ["Id", <code key="id">{node.id}</code>],
-    ["Kind", peer ? "peer" : "registered by hand"],
+    ["ID", <code key="id">{node.id}</code>],
+    ["Kind", peer ? "peer" : "registered manually"],
     peer && ["Version", node.version ?? "unknown"],
     peer && ["Boot epoch", `${membership.bootEpoch} (increases with every start)`],
     peer && ["Incarnation", `${membership.incarnation} (increases when it refutes a suspicion)`],
-    peer && ["Private keys", node.keysInTpm === true ? "in the TPM of the machine" : "on its disk"],
+    peer && ["Private keys", node.keysInTpm === true ? "in the TPM" : "on disk"],
     node.clockBehindByMs !== undefined && [
       "Clock",
       `${formatClockError(node.clockBehindByMs)}: it needs a time server`,
@@ -40,7 +40,7 @@ function nodeFacts(node: NodeView): readonly Fact[] {
     peer && ["Mesh addresses", list(node.addresses)],
     peer && ["API", list(node.apiUrls)],
     ["Joined", formatMoment(node.createdAt)],
-    ["Changed", formatMoment(node.updatedAt)],
+    ["Updated", formatMoment(node.updatedAt)],
   ];
 }
 

@@ -2,7 +2,7 @@ import type { NodeView } from "@pi-controller/schema";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Labels, SimulatedTag, StateBadge, stateMeanings } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
-import { NotHeardYet } from "../components/loaded-content.tsx";
+import { NoDataYet } from "../components/loaded-content.tsx";
 import { BackLink } from "../components/pages.tsx";
 import { Ago } from "../components/time.tsx";
 import { useMay, useMayWithAuthority } from "../context.ts";
@@ -29,7 +29,7 @@ export function NodePage({ id }: { readonly id: string }) {
       {node !== undefined ? (
         <NodeDetails node={node} />
       ) : known === null ? (
-        <NotHeardYet />
+        <NoDataYet />
       ) : (
         <section class="empty">
           <h1>Node not found</h1>
@@ -96,7 +96,7 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
           )}
         </div>
       </div>
-      <Standing node={node} />
+      <MembershipSummary node={node} />
       <Parts select={(feature) => feature.nodePanels} properties={{ node }} />
       {open === "edit" && <EditDialog id={node.id} onClose={close} />}
       {open === "remove" && <RemoveDialog node={node} onClose={close} />}
@@ -105,17 +105,17 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
   );
 }
 
-function Standing({ node }: { readonly node: NodeView }) {
+function MembershipSummary({ node }: { readonly node: NodeView }) {
   const { lost } = useSession();
   const { state, since } = node.membership;
   const ageMs = useAge(since);
-  const standing = lost.value
+  const summary = lost.value
     ? `Was ${state} at the last update`
     : capitalized(node.kind === "manual" ? "Pi-Controller is not running there" : stateMeanings[state]) +
       (ageMs === null ? "" : `; ${state} for ${formatDuration(ageMs)}`);
   return (
     <p class="muted">
-      {standing}; last seen <Ago timestamp={node.lastSeen} />
+      {summary}; last seen <Ago timestamp={node.lastSeen} />
     </p>
   );
 }

@@ -3,7 +3,7 @@ import { removeNode } from "@pi-controller/nodes/contract";
 import { type NodeView, parseInput, revocationRequestSchema } from "@pi-controller/schema";
 import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
-import { actOnOneself, farewellOf } from "../connection/other-peers.ts";
+import { departureOf, removeOwnNode } from "../connection/other-peers.ts";
 import { useClient, useIdentity } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
@@ -58,13 +58,13 @@ export function RevokeDialog({ node, onClose }: Properties) {
   const revoke = async (password: string) => {
     const request = { ...filledIn({ reason: reason.trim() }), password };
     const parsed = parseInput(revocationRequestSchema, request, "revocation");
-    const act = () => client.call(revokeNode, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
+    const send = () => client.call(revokeNode, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
     if (node.self) {
-      await actOnOneself(node.name, act);
-      identity.bidFarewell(farewellOf("revoked", node.name, session.nodes.value?.value ?? []));
+      await removeOwnNode(node.name, send);
+      identity.recordDeparture(departureOf("revoked", node.name, session.nodes.value?.value ?? []));
       return;
     }
-    await act();
+    await send();
     session.refreshNow();
     onClose();
     navigate("./");

@@ -73,7 +73,7 @@ export function ApproveDialog({ node, onClose }: Properties) {
         value={code}
         onInput={setCode}
         autoFocus
-        hint="You find it on the card’s printed label, on the node’s console, and in its log."
+        hint="You can find it on the card’s printed label, on the node’s console, and in its log."
       />
       <Field label="Name" value={name} onInput={setName} name="name" />
       <LabelEditor rows={rows} onChange={setRows} />

@@ -35,7 +35,7 @@ export function RegisterDialog({ onClose }: { readonly onClose: () => void }) {
       // The peer dials the address first, and waits for the node that answers to join.
       { timeoutMs: 30_000 },
     );
-    session.noteNode(value);
+    session.applyNode(value);
     onClose();
     navigate(nodePath(value.id));
   };
@@ -88,7 +88,7 @@ export function FindMachinesDialog({ onClose }: { readonly onClose: () => void }
     try {
       const registration = { address, macAddress, ...(name === null ? {} : { name }) };
       const value = await client.call(registerNode, registration, { timeoutMs: REGISTER_TIMEOUT_MS });
-      session.noteNode(value);
+      session.applyNode(value);
       onClose();
       navigate(`${nodePath(value.id)}?install`);
     } catch (error) {
@@ -146,7 +146,7 @@ export function FindMachinesDialog({ onClose }: { readonly onClose: () => void }
             value={range}
             onInput={setTyped}
             placeholder="192.168.1.0/24"
-            hint="Each address is tried once, from this node."
+            hint="This node probes each address once."
             name="range"
           />
         </Form>

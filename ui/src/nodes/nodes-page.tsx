@@ -1,7 +1,7 @@
 import "./nodes.css";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
-import { NotHeardYet } from "../components/loaded-content.tsx";
+import { NoDataYet } from "../components/loaded-content.tsx";
 import { List } from "../components/panel.tsx";
 import { useMay, useMayWithAuthority } from "../context.ts";
 import { Parts } from "../features/parts.tsx";
@@ -54,7 +54,7 @@ export function NodesPage() {
         </div>
       </div>
       {all === undefined ? (
-        <NotHeardYet />
+        <NoDataYet />
       ) : (
         <>
           <PendingPanel />

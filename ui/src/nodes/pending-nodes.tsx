@@ -79,7 +79,7 @@ export function AddNodeDialog({ onClose }: { readonly onClose: () => void }) {
         <section aria-label="Look up by address">
           <Form
             action="Look up"
-            busyText="Looking…"
+            busyText="Looking up…"
             disabled={address.trim() === ""}
             onSubmit={lookUp}
             secondary={<Button text="Close" onClick={onClose} />}

@@ -10,7 +10,7 @@ import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { FormDialog } from "../forms/form.tsx";
 import { type Loaded, useAge } from "../session/session-context.ts";
-import { isNews, type NodeProgress, progressOfNodes } from "./progress.ts";
+import { isWorthShowing, type NodeProgress, progressOfNodes } from "./progress.ts";
 
 const stateTexts: Readonly<Record<OperationView["state"], string>> = {
   planned: "Planned",
@@ -140,14 +140,14 @@ interface LatestOperationProperties {
   /** Told when the user has changed something about it. */
   readonly onChange?: () => void;
   /** Whether the subject is unhealthy now. */
-  readonly isTroubled?: boolean;
+  readonly isUnhealthy?: boolean;
 }
 
 /** What is being done to something, or how that ended lately; nothing when that is old. */
-export function LatestOperation({ latest, onChange, isTroubled }: LatestOperationProperties) {
+export function LatestOperation({ latest, onChange, isUnhealthy }: LatestOperationProperties) {
   const endedAgoMs = useAge(latest.value?.endedAt ?? null);
   if (latest.value === null && latest.error === null) return null;
-  if (latest.value !== null && !isNews(latest.value, endedAgoMs, isTroubled)) return null;
+  if (latest.value !== null && !isWorthShowing(latest.value, endedAgoMs, isUnhealthy)) return null;
   return (
     <LoadedContent loaded={latest}>
       {(operation) =>

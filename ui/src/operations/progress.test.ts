@@ -1,6 +1,6 @@
 import type { OperationStepView } from "@pi-controller/operations/contract";
 import { describe, expect, it } from "vitest";
-import { isNews, progressOfNodes } from "./progress.ts";
+import { isWorthShowing, progressOfNodes } from "./progress.ts";
 
 function step(id: string, node: string, state: OperationStepView["state"]): OperationStepView {
   return {
@@ -44,15 +44,15 @@ describe("the progress of nodes", () => {
 });
 
 it("shows what runs, what was done just now, and for longer what failed", () => {
-  expect(isNews({ state: "running" }, null)).toBe(true);
-  expect(isNews({ state: "done" }, 20_000)).toBe(true);
-  expect(isNews({ state: "done" }, 120_000)).toBe(false);
-  expect(isNews({ state: "failed" }, 120_000)).toBe(true);
-  expect(isNews({ state: "cancelled" }, 7_200_000)).toBe(false);
+  expect(isWorthShowing({ state: "running" }, null)).toBe(true);
+  expect(isWorthShowing({ state: "done" }, 20_000)).toBe(true);
+  expect(isWorthShowing({ state: "done" }, 120_000)).toBe(false);
+  expect(isWorthShowing({ state: "failed" }, 120_000)).toBe(true);
+  expect(isWorthShowing({ state: "cancelled" }, 7_200_000)).toBe(false);
 });
 
 it("hides a success, but no failure, while the subject is unhealthy", () => {
-  expect(isNews({ state: "done" }, 1_000, true)).toBe(false);
-  expect(isNews({ state: "failed" }, 1_000, true)).toBe(true);
-  expect(isNews({ state: "running" }, null, true)).toBe(true);
+  expect(isWorthShowing({ state: "done" }, 1_000, true)).toBe(false);
+  expect(isWorthShowing({ state: "failed" }, 1_000, true)).toBe(true);
+  expect(isWorthShowing({ state: "running" }, null, true)).toBe(true);
 });

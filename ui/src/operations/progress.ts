@@ -37,14 +37,14 @@ const FAILED_MS = 3_600_000;
  * Whether people still want to see an operation.
  *
  * @param endedAgoMs null while it runs
- * @param isTroubled whether its subject is unhealthy now, in which case an earlier success would mislead
+ * @param isUnhealthy whether its subject is unhealthy now, in which case an earlier success would mislead
  */
-export function isNews(
+export function isWorthShowing(
   { state }: Pick<OperationView, "state">,
   endedAgoMs: number | null,
-  isTroubled = false,
+  isUnhealthy = false,
 ): boolean {
-  if (state === "done" && isTroubled) return false;
+  if (state === "done" && isUnhealthy) return false;
   if (endedAgoMs === null) return true;
   return endedAgoMs < (state === "done" ? DONE_MS : FAILED_MS);
 }

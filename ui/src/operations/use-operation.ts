@@ -6,7 +6,7 @@ import { type Loaded, useChanges, useLoaded } from "../session/session-context.t
 import { useSecond } from "../time/page-clock.ts";
 
 /** While something runs its steps are asked for so often; events bring most of it sooner. */
-const ASK_EVERY_MS = 2_000;
+const POLL_EVERY_MS = 2_000;
 
 /** Changes when something of the operations or clusters may have changed: on events, and now and then. */
 export function useChangeKey(): string {
@@ -19,7 +19,7 @@ export function useLatestOperation(subject: string): Loaded<OperationView | null
   const changeKey = useChangeKey();
   const second = useSecond();
   const [isRunning, setIsRunning] = useState(false);
-  const round = isRunning ? Math.floor(second / ASK_EVERY_MS) : 0;
+  const round = isRunning ? Math.floor(second / POLL_EVERY_MS) : 0;
   return useLoaded<OperationView | null>(
     async (client, call) => {
       if (!maySee) return null;

@@ -25,18 +25,18 @@ const APPLY_WITHIN_CHOICES_MS = [60_000, APPLY_WITHIN_MS, 3_600_000, 86_400_000]
 
 export function DrivePanel({ view, signal, isStopped }: Properties) {
   // The owner does not answer: what is written is kept for it.
-  const isAway = usePins().interrupted;
+  const isOffline = usePins().interrupted;
   const { lost } = useSession();
   const mayWrite = usePinRights()("update", view.namespace);
   const [applyWithinMs, setApplyWithinMs] = useState(APPLY_WITHIN_MS);
-  const writer = usePinWriter(view, isAway ? applyWithinMs : null);
+  const writer = usePinWriter(view, isOffline ? applyWithinMs : null);
   const { mode, resource } = view;
   if (view.token === null || !mayWrite || (mode.kind !== "output" && mode.kind !== "pwm")) return null;
-  const disabled = lost.value || (isStopped && !isAway);
+  const disabled = lost.value || (isStopped && !isOffline);
   const level = signal.status === "current" ? signal.level : null;
   return (
     <div class="drive">
-      {isAway && !lost.value && (
+      {isOffline && !lost.value && (
         <SelectField
           label={`${view.nodeName} is offline. Save new values for it`}
           value={String(applyWithinMs)}

@@ -1,9 +1,9 @@
 import { lazyPage } from "../components/pages.tsx";
 import { mayWithPins } from "../context.ts";
 import type { UiFeature } from "../features/define-feature.ts";
-import { HeldHereProvider, LostReservationsBanner } from "./held-here-parts.tsx";
 import { NodePinsPanel } from "./node-pins-panel.tsx";
 import { type PinsSection, pinsPath } from "./paths.ts";
+import { LostReservationsBanner, TabLeasesProvider } from "./tab-leases-parts.tsx";
 
 const PinsPage = lazyPage(async () => (await import("./pins-page.tsx")).PinsPage);
 
@@ -27,5 +27,5 @@ export const feature: UiFeature = {
     },
   ],
   banners: [{ order: 20, component: LostReservationsBanner }],
-  Provider: HeldHereProvider,
+  Provider: TabLeasesProvider,
 };

@@ -32,17 +32,17 @@ export function neighbour(header: readonly HeaderPin[], position: number, key: s
   return found ?? null;
 }
 
-type PlaceLook = "power3" | "power5" | "ground" | "reserved" | "bus" | "free" | "mine" | "held";
+type PositionLook = "power3" | "power5" | "ground" | "reserved" | "bus" | "free" | "mine" | "held";
 
-interface PlaceState {
-  readonly look: PlaceLook;
+interface PositionState {
+  readonly look: PositionLook;
   /** What stands beside its name, as `yours: garden-pump`; empty for a free one. */
   readonly note: string;
   /** The sign in the dot: `H`, `L`, `%`, `?`; empty where nothing is known of a level. */
   readonly sign: string;
   readonly level: "high" | "low" | null;
   /** What the sign says, in words, for people who cannot see the drawing. */
-  readonly said: string;
+  readonly spokenText: string;
 }
 
 const kindLooks = { "3v3": "power3", "5v": "power5", ground: "ground" } as const;
@@ -52,22 +52,22 @@ const kindLooks = { "3v3": "power3", "5v": "power5", ground: "ground" } as const
  * @param mine whether that is the user's own
  * @param signal what is at it; null for what nobody holds
  */
-export function placeState(
+export function positionState(
   pin: HeaderPin,
   view: Pick<GpioView, "name" | "holder" | "purpose"> | null,
   mine: boolean,
   signal: PinSignal | null,
-): PlaceState {
+): PositionState {
   const look = lookOf(pin, view !== null, mine);
   const note = noteOf(pin, view, mine, look);
   const sign = signal === null ? "" : signOf(signal);
   const level = signal?.status === "current" ? signal.level : null;
   const text = signal === null ? null : signalText(signal);
-  const said = signal?.status === "unknown" ? lastText(text) : (text ?? "");
-  return { look, note, sign, level, said };
+  const spokenText = signal?.status === "unknown" ? lastText(text) : (text ?? "");
+  return { look, note, sign, level, spokenText };
 }
 
-function lookOf(pin: HeaderPin, isHeld: boolean, mine: boolean): PlaceLook {
+function lookOf(pin: HeaderPin, isHeld: boolean, mine: boolean): PositionLook {
   if (pin.kind !== "gpio") return kindLooks[pin.kind];
   if (isHeld) return mine ? "mine" : "held";
   if (pin.reservation !== null) return "held";
@@ -79,14 +79,14 @@ function noteOf(
   pin: HeaderPin,
   view: Pick<GpioView, "name" | "holder" | "purpose"> | null,
   mine: boolean,
-  look: PlaceLook,
+  look: PositionLook,
 ): string {
   if (view !== null) {
     const shown = shownHolder(view);
     const who = mine ? "yours" : shown.who;
     return shown.name === undefined ? who : `${who}: ${shown.name}`;
   }
-  if (look === "held") return "held";
+  if (look === "held") return "reserved";
   if (look === "reserved") return "board";
   return look === "bus" ? (pin.bus ?? "") : "";
 }

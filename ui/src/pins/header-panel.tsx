@@ -3,7 +3,7 @@ import { useRef, useState } from "preact/hooks";
 import { Panel } from "../components/panel.tsx";
 import { usePrincipal } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
-import { headerRows, neighbour, pinName, placeState } from "./header-layout.ts";
+import { headerRows, neighbour, pinName, positionState } from "./header-layout.ts";
 import { signalOf } from "./pin-signal.ts";
 import { pinResource } from "./resource.ts";
 import { isHolder } from "./selection.ts";
@@ -13,10 +13,10 @@ import { usePins } from "./use-node-pins.ts";
 export function HeaderPanel() {
   const { node, chosen } = usePins();
   const grid = useRef<HTMLOListElement>(null);
-  const [looked, setLooked] = useState<HeaderPin | null>(null);
+  const [highlighted, setHighlighted] = useState<HeaderPin | null>(null);
   const first = node.header.find(({ kind }) => kind === "gpio");
   const chosenPin = node.header.find(({ gpio }) => gpio !== null && pinResource(gpio) === chosen);
-  const reachable = looked ?? chosenPin ?? first;
+  const reachable = highlighted ?? chosenPin ?? first;
   const walk = (event: KeyboardEvent, position: number) => {
     const next = neighbour(node.header, position, event.key);
     if (next === null) return;
@@ -27,18 +27,18 @@ export function HeaderPanel() {
     <section class="panel header-panel" aria-label={`Header of ${node.nodeName}`}>
       <h2>40-pin header</h2>
       <p class="hint pin-caption">
-        {looked === null ? "Choose a pin to view or use it." : captionOf(looked)}
+        {highlighted === null ? "Choose a pin to view or use it." : captionOf(highlighted)}
       </p>
       <ol class="header-grid" ref={grid} aria-label="Pins by position">
         {headerRows(node.header)
           .flat()
           .map((pin) => (
-            <PinPlace
+            <HeaderPosition
               key={pin.position}
               pin={pin}
               isChosen={pin === chosenPin}
               isReachable={pin.position === reachable?.position}
-              onLook={setLooked}
+              onHighlight={setHighlighted}
               onKey={walk}
             />
           ))}
@@ -77,24 +77,24 @@ function Legend() {
   );
 }
 
-interface PinPlaceProperties {
+interface HeaderPositionProperties {
   readonly pin: HeaderPin;
   readonly isChosen: boolean;
   /** Whether the tab key leads here; the arrow keys lead on. */
   readonly isReachable: boolean;
-  readonly onLook: (pin: HeaderPin | null) => void;
+  readonly onHighlight: (pin: HeaderPin | null) => void;
   readonly onKey: (event: KeyboardEvent, position: number) => void;
 }
 
 /** One place of the header: a button for a GPIO, as there is nothing to do with power and ground. */
-function PinPlace({ pin, isChosen, isReachable, onLook, onKey }: PinPlaceProperties) {
+function HeaderPosition({ pin, isChosen, isReachable, onHighlight, onKey }: HeaderPositionProperties) {
   const { views, live, interrupted, choose } = usePins();
   const principal = usePrincipal();
   const { gpio } = pin;
   const view = views.find((each) => gpio !== null && each.gpio === gpio && each.state === "granted") ?? null;
   const mine = view !== null && isHolder(principal, view.holder);
   const signal = view === null || gpio === null ? null : signalOf(view, live.last.get(gpio), interrupted);
-  const state = placeState(pin, view, mine, signal);
+  const state = positionState(pin, view, mine, signal);
   const side = pin.position % 2 === 1 ? "left" : "right";
   const content = (
     <>
@@ -109,7 +109,7 @@ function PinPlace({ pin, isChosen, isReachable, onLook, onKey }: PinPlacePropert
       <span class={`pin-dot pin-${state.look}${state.level === null ? "" : ` pin-level-${state.level}`}`}>
         {state.sign}
       </span>{" "}
-      <span class="visually-hidden">{state.said}</span>
+      <span class="visually-hidden">{state.spokenText}</span>
     </>
   );
   if (gpio === null) {
@@ -127,8 +127,8 @@ function PinPlace({ pin, isChosen, isReachable, onLook, onKey }: PinPlacePropert
         aria-pressed={isChosen}
         tabIndex={isReachable ? 0 : -1}
         data-position={pin.position}
-        onFocus={() => onLook(pin)}
-        onPointerEnter={() => onLook(pin)}
+        onFocus={() => onHighlight(pin)}
+        onPointerEnter={() => onHighlight(pin)}
         onKeyDown={(event) => onKey(event, pin.position)}
         onClick={() => choose(pinResource(gpio))}
       >

@@ -2,7 +2,7 @@ import type { NodeGpio } from "@pi-controller/pins/contract";
 import type { NodeId } from "@pi-controller/schema";
 import { StateBadge } from "../components/badges.tsx";
 import { Icon } from "../components/icon.tsx";
-import { LoadedContent, NotHeardYet, Problem } from "../components/loaded-content.tsx";
+import { LoadedContent, NoDataYet, Problem } from "../components/loaded-content.tsx";
 import { Facts, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useMay } from "../context.ts";
@@ -25,7 +25,7 @@ export function HeaderSection() {
   const known = useNodes();
   const id = chosenNode(query.value.get("node"), known);
   if (id === null) {
-    if (maySeeNodes) return <NotHeardYet />;
+    if (maySeeNodes) return <NoDataYet />;
     return (
       <p class="empty">
         You don’t have access to the list of nodes. Choose a pin under Reservations instead.

@@ -16,7 +16,7 @@ import { filledIn } from "../forms/filled-in.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
-import { useHeldHere } from "./held-here.ts";
+import { useTabLeases } from "./tab-leases.ts";
 import { endTexts } from "./texts.ts";
 import { usePins } from "./use-node-pins.ts";
 
@@ -24,7 +24,7 @@ import { usePins } from "./use-node-pins.ts";
 export function ReservationActions({ view, mine }: { readonly view: GpioView; readonly mine: boolean }) {
   const { reload } = usePins();
   const { client, lost } = useSession();
-  const held = useHeldHere();
+  const held = useTabLeases();
   const may = usePinRights();
   const submission = useSubmission();
   const [open, setOpen] = useState<"transfer" | "force" | null>(null);
@@ -49,7 +49,7 @@ export function ReservationActions({ view, mine }: { readonly view: GpioView; re
           />
         )}
         {mine && isGranted && may("update", view.namespace) && (
-          <Button text="Hand over" disabled={lost.value} onClick={() => setOpen("transfer")} />
+          <Button text="Transfer" disabled={lost.value} onClick={() => setOpen("transfer")} />
         )}
         {!mine && may("revoke", view.namespace) && (
           <Button text="Force release" look="danger" disabled={lost.value} onClick={() => setOpen("force")} />
@@ -68,7 +68,7 @@ interface DialogProperties extends DialogCallbacks {
 /** Hands a reservation over to another user; the pin stays as it is. */
 function TransferDialog({ view, ...dialog }: DialogProperties) {
   const { client } = useSession();
-  const held = useHeldHere();
+  const held = useTabLeases();
   const [draft, field] = useDraft({ to: "", purpose: "" });
   const transfer = async () => {
     const { id, token } = view;
@@ -80,9 +80,9 @@ function TransferDialog({ view, ...dialog }: DialogProperties) {
   };
   return (
     <FormDialog
-      title={`Hand ${view.resource} over`}
-      action="Hand over"
-      busyText="Handing over…"
+      title={`Transfer ${view.resource}`}
+      action="Transfer"
+      busyText="Transferring…"
       disabled={draft.to.trim() === ""}
       onSubmit={transfer}
       {...dialog}
@@ -116,7 +116,7 @@ function ForceReleaseDialog({ view, ...dialog }: DialogProperties) {
       ) : (
         <>
           <p class="warning">
-            {who} loses {resource} of {view.nodeName} immediately, even in the middle of a task: their next
+            {who} loses {resource} on {view.nodeName} immediately, even in the middle of a task: their next
             write is refused.
           </p>
           {isDriven(mode) && (

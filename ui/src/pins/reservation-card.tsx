@@ -4,14 +4,14 @@ import { Button } from "../components/button.tsx";
 import { usePrincipal } from "../context.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
-import { isStopped, useStops } from "../stops/standing-stops.ts";
+import { isStopped, useStops } from "../stops/active-stops.ts";
 import { BusForm } from "./buses/bus-form.tsx";
 import { DrivePanel } from "./drive-panel.tsx";
-import { useHeldHere } from "./held-here.ts";
 import { signalOf } from "./pin-signal.ts";
 import { ReservationActions } from "./reservation-actions.tsx";
 import { HolderName, ReservationFacts, SignalValue } from "./reservation-facts.tsx";
 import { isHolder } from "./selection.ts";
+import { useTabLeases } from "./tab-leases.ts";
 import { endTexts, formatTerm } from "./texts.ts";
 import { usePins } from "./use-node-pins.ts";
 
@@ -24,7 +24,7 @@ export function ReservationCard({ view }: { readonly view: GpioView }) {
   const observed = view.observed.value ?? view.observed.lastValue;
   const fault = observed?.fault ?? null;
   const stops = useStops().value;
-  const stopStands = stops !== null && isStopped(stops, view.node);
+  const isStopActive = stops !== null && isStopped(stops, view.node);
   const isPin = view.gpio !== null;
   const { cluster, name } = shownHolder(view);
   if (view.state === "waiting") {
@@ -42,7 +42,7 @@ export function ReservationCard({ view }: { readonly view: GpioView }) {
   return (
     <div class="reservation">
       <p>
-        <span class={`badge badge-${mine ? "alive" : "unknown"}`}>{mine ? "yours" : "held"}</span>{" "}
+        <span class={`badge badge-${mine ? "alive" : "unknown"}`}>{mine ? "yours" : "reserved"}</span>{" "}
         {!mine && (
           <b>
             <HolderName view={view} />
@@ -62,12 +62,12 @@ export function ReservationCard({ view }: { readonly view: GpioView }) {
       )}
       {observed?.stopped === true && (
         <p class="warning">
-          {stopStands
+          {isStopActive
             ? "An emergency stop keeps this pin in its safe state. Clear the stop, then set the pin again."
             : "This pin is in its safe state after an emergency stop. Set it again to use it."}
         </p>
       )}
-      {mine && isPin && <DrivePanel view={view} signal={signal} isStopped={stopStands} />}
+      {mine && isPin && <DrivePanel view={view} signal={signal} isStopped={isStopActive} />}
       {mine && !isPin && <BusForm view={view} />}
       {mine && <LeaseControl view={view} />}
       <ReservationFacts view={view} />
@@ -79,7 +79,7 @@ export function ReservationCard({ view }: { readonly view: GpioView }) {
 /** Who renews the lease of a reservation of one's own, and what comes of it when nobody does. */
 function LeaseControl({ view }: { readonly view: GpioView }) {
   const { lost } = useSession();
-  const held = useHeldHere();
+  const held = useTabLeases();
   const submission = useSubmission();
   if (view.ttlMs === null) return null;
   const state = held.kept.value.get(view.id);

@@ -14,7 +14,7 @@ import { usePins } from "./use-node-pins.ts";
 
 /** On which terms somebody has a reservation or waits for one. */
 export function ReservationFacts({ view }: { readonly view: GpioView }) {
-  const leftMs = remainingMs(view, usePins().heardAt ?? 0, useSecond());
+  const leftMs = remainingMs(view, usePins().receivedAt ?? 0, useSecond());
   const { mode, onExpire, watchdogMs, pending } = view;
   return (
     <Facts
@@ -46,7 +46,7 @@ export function ReservationFacts({ view }: { readonly view: GpioView }) {
           </span>,
         ],
         view.token !== null && ["Token", <code key="token">{view.token}</code>],
-        ["Id", <code key="id">{view.id}</code>],
+        ["ID", <code key="id">{view.id}</code>],
       ]}
     />
   );

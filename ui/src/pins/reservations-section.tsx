@@ -28,30 +28,30 @@ import {
 } from "./selection.ts";
 import { modeText, remainingMs, remainingText, valueText } from "./texts.ts";
 
-const MOST_SHOWN = 500;
-const REFRESHES_PER_LOOK = 3;
+const MAX_SHOWN = 500;
+const POLL_EVERY_REFRESHES = 3;
 
 /** Who holds what, on all nodes. */
 export function ReservationsSection() {
   const session = useSession();
   const named = useDisplayNames();
   const filter = parseReservationFilter(query.value);
-  const changes = useChanges(({ type }) => type.startsWith("gpio."), REFRESHES_PER_LOOK);
+  const changes = useChanges(({ type }) => type.startsWith("gpio."), POLL_EVERY_REFRESHES);
   const loaded = useLoaded(
     async (client, call) => {
       const page = await client.call(
         listReservations,
-        { ...reservationQuery(filter), limit: MOST_SHOWN },
+        { ...reservationQuery(filter), limit: MAX_SHOWN },
         call,
       );
-      return { ...page, heardAt: session.monotonic() };
+      return { ...page, receivedAt: session.monotonic() };
     },
     [filter.node, filter.namespace, filter.state, changes],
   );
   return (
     <Section title="Reservations" lead="All reserved pins and devices, and who is waiting for them.">
       <LoadedContent loaded={loaded}>
-        {({ items, total, heardAt }) => (
+        {({ items, total, receivedAt }) => (
           <>
             <ReservationToolbar filter={filter} views={items} />
             {total > items.length && (
@@ -59,7 +59,7 @@ export function ReservationsSection() {
                 Showing {items.length} of {total}. Filter by node or namespace to see the others.
               </p>
             )}
-            <ReservationTable views={sortReservations(items.map(named))} heardAt={heardAt} />
+            <ReservationTable views={sortReservations(items.map(named))} receivedAt={receivedAt} />
           </>
         )}
       </LoadedContent>
@@ -69,10 +69,10 @@ export function ReservationsSection() {
 
 interface Properties {
   readonly views: readonly GpioView[];
-  readonly heardAt: number;
+  readonly receivedAt: number;
 }
 
-function ReservationTable({ views, heardAt }: Properties) {
+function ReservationTable({ views, receivedAt }: Properties) {
   const principal = usePrincipal();
   const now = useSecond();
   return (
@@ -102,14 +102,17 @@ function ReservationTable({ views, heardAt }: Properties) {
         },
         { label: "Namespace", cell: ({ namespace }) => namespace },
         { label: "Mode", cell: ({ mode }) => modeText(mode) },
-        { label: "State", cell: (view) => <Standing view={view} leftMs={remainingMs(view, heardAt, now)} /> },
+        {
+          label: "State",
+          cell: (view) => <ReservationState view={view} leftMs={remainingMs(view, receivedAt, now)} />,
+        },
         { label: "Value", cell: (view) => <Observed view={view} /> },
       ]}
     />
   );
 }
 
-function Standing({ view, leftMs }: { readonly view: GpioView; readonly leftMs: number | null }) {
+function ReservationState({ view, leftMs }: { readonly view: GpioView; readonly leftMs: number | null }) {
   if (view.state === "waiting") {
     return (
       <>
@@ -163,7 +166,7 @@ function ReservationToolbar({ filter, views }: ReservationToolbarProperties) {
       <InlineSelect
         label="State"
         {...field("state")}
-        choices={[ALL, ["granted", "holds"], ["waiting", "waits"]]}
+        choices={[ALL, ["granted", "reserved"], ["waiting", "waiting"]]}
       />
     </div>
   );

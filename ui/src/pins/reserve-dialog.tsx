@@ -4,10 +4,10 @@ import { asChoices, Checkbox, Field, type fieldsOf, SelectField, useDraft } from
 import { FormDialog } from "../forms/form.tsx";
 import { useProblems, useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
-import { useHeldHere } from "./held-here.ts";
 import { formatFrequency } from "./pin-signal.ts";
 import { emptyDraft, frequencyFor, type ReservationDraft, requestOf } from "./reservation-draft.ts";
 import { kindOf } from "./resource.ts";
+import { useTabLeases } from "./tab-leases.ts";
 import { formatTerm, onExpireText } from "./texts.ts";
 import { usePins } from "./use-node-pins.ts";
 
@@ -27,7 +27,7 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
   const { node, reload } = usePins();
   const pwm = node.pwm.filter(({ gpio }) => gpio === pin?.gpio);
   const { client } = useSession();
-  const held = useHeldHere();
+  const held = useTabLeases();
   const submission = useSubmission();
   const [draft, field] = useDraft({
     ...emptyDraft,
@@ -43,7 +43,7 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
   const isDriven = kind === "output" || kind === "pwm";
   return (
     <FormDialog
-      title={isTaken ? `Wait for ${resource} of ${node.nodeName}` : `Reserve ${resource} of ${node.nodeName}`}
+      title={isTaken ? `Wait for ${resource} on ${node.nodeName}` : `Reserve ${resource} on ${node.nodeName}`}
       action={isTaken ? "Join queue" : "Reserve"}
       busyText="Reserving…"
       submission={submission}
@@ -71,7 +71,7 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
       <Field label="Purpose (optional)" {...field("purpose")} placeholder="Waters the tomatoes" />
       <LeaseFields field={field} draft={draft} isDriven={isDriven} powerUpPull={pin?.powerUpPull} />
       {isTaken && (
-        <Field label="Wait at most, in seconds" {...field("waitSeconds", "waitMs")} inputMode="numeric" />
+        <Field label="Maximum wait, in seconds" {...field("waitSeconds", "waitMs")} inputMode="numeric" />
       )}
       <MoreFields field={field} isTaken={isTaken} isDriven={isDriven} />
     </FormDialog>
@@ -263,7 +263,7 @@ function MoreFields({ field, isTaken, isDriven }: MoreFieldsProperties) {
         <Checkbox {...field("preempt")}>Take it from a user with a lower priority, if they allow it</Checkbox>
         {!isTaken && (
           <Field
-            label="If it is in use, wait in the queue, in seconds"
+            label="Maximum wait if it is in use, in seconds"
             {...field("waitSeconds", "waitMs")}
             inputMode="numeric"
             hint="0 means do not wait."
@@ -277,7 +277,7 @@ function MoreFields({ field, isTaken, isDriven }: MoreFieldsProperties) {
         />
         {isDriven && (
           <SelectField
-            label="After a restart of the node"
+            label="After the node restarts"
             {...field("keep")}
             choices={[
               ["auto", "restore the last value, if it has no lease"],

@@ -40,7 +40,7 @@ export function ResourceDetails() {
 }
 
 function Reservations({ pin, resource }: { readonly pin: HeaderPin | null; readonly resource: string }) {
-  const { node, views, heardAt } = usePins();
+  const { node, views, receivedAt } = usePins();
   const about = views.filter((view) => view.resource === resource);
   const { lost } = useSession();
   const principal = usePrincipal();
@@ -62,9 +62,9 @@ function Reservations({ pin, resource }: { readonly pin: HeaderPin | null; reado
         <ReservationCard key={view.id} view={view} />
       ))}
       {holder === undefined && isTaken && (
-        <p class="muted">Reserved. You don’t have access to see by whom.</p>
+        <p class="muted">Reserved. You don’t have permission to see who holds it.</p>
       )}
-      {!isTaken && refusal === null && waiting.length === 0 && heardAt !== null && <p>Not reserved.</p>}
+      {!isTaken && refusal === null && waiting.length === 0 && receivedAt !== null && <p>Not reserved.</p>}
       {refusal !== null && <p class="notice">{refusal}</p>}
       {mayReserve && refusal === null && !isMine && canServe && (
         <Button

@@ -101,15 +101,15 @@ function listed(parts: readonly string[]): string {
  * What is left of a lease, by the owner's word and the time that has passed here since; null when it has no end, or
  * when its owner has not said.
  *
- * @param heardAt monotonic time in ms at which the owner's answer came
+ * @param receivedAt monotonic time in ms at which the owner's answer came
  * @param now monotonic time in ms
  */
 export function remainingMs(
   { remainingMs }: Pick<GpioView, "remainingMs">,
-  heardAt: number,
+  receivedAt: number,
   now: number,
 ): number | null {
-  return remainingMs === null ? null : Math.max(0, remainingMs - Math.max(0, now - heardAt));
+  return remainingMs === null ? null : Math.max(0, remainingMs - Math.max(0, now - receivedAt));
 }
 
 /** As `Expires in 12 s unless renewed`, `Until released`. */

@@ -21,7 +21,7 @@ interface NodePins {
   /** Its reservations. */
   readonly views: readonly GpioView[];
   /** This page's monotonic time in ms when they were told; null until they are. */
-  readonly heardAt: number | null;
+  readonly receivedAt: number | null;
   /** Why they could not be read. */
   readonly problem: string | undefined;
   readonly live: LiveLevels;
@@ -40,8 +40,8 @@ export function usePins(): NodePins {
 }
 
 /** Leases are asked for again at each so many refreshes of the page, beside at every event about pins. */
-const REFRESHES_PER_LOOK = 3;
-const MOST_VIEWS = 500;
+const POLL_EVERY_REFRESHES = 3;
+const MAX_VIEWS = 500;
 
 /** Asks for the header and the reservations of a node, and follows what happens at its pins. */
 export function useNodePins(node: NodeId): Omit<Loaded<NodePins>, "replace"> {
@@ -50,18 +50,18 @@ export function useNodePins(node: NodeId): Omit<Loaded<NodePins>, "replace"> {
   const named = useDisplayNames();
   const changes = useChanges(
     (one) => one.node === node && (one.type.startsWith("gpio.") || one.type.startsWith("cluster.node.")),
-    REFRESHES_PER_LOOK,
+    POLL_EVERY_REFRESHES,
   );
   const dependencies = [node, changes, live.gaps, live.interrupted];
   const described = useLoaded((client, call) => client.call(showPins, { id: node }, call), dependencies);
   const views = useLoaded(async (client, call) => {
-    const { items } = await client.call(listReservations, { node, limit: MOST_VIEWS }, call);
-    return { items, heardAt: session.monotonic() };
+    const { items } = await client.call(listReservations, { node, limit: MAX_VIEWS }, call);
+    return { items, receivedAt: session.monotonic() };
   }, dependencies);
   const value: NodePins | null = described.value && {
     node: named(described.value),
     views: views.value?.items.map(named) ?? [],
-    heardAt: views.value?.heardAt ?? null,
+    receivedAt: views.value?.receivedAt ?? null,
     problem: views.error?.message,
     live,
     interrupted: live.interrupted !== null || described.value.status === "unknown" || session.lost.value,

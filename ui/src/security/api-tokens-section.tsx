@@ -170,7 +170,7 @@ function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
           ["limited", "Only some of yours"],
         ]}
       />
-      {limited && <RuleEditor legend="The token" drafts={drafts} onChange={setDrafts} name="scope" />}
+      {limited && <RuleEditor legend="Token permissions" drafts={drafts} onChange={setDrafts} name="scope" />}
     </PasswordDialog>
   );
 }
@@ -202,7 +202,7 @@ function TerminalLoginDialog({ onDone, onClose }: DialogCallbacks) {
   if (isDone) {
     return (
       <DoneDialog title="Logged in" onClose={onClose}>
-        The terminal goes on by itself. To end its login, revoke its API token.
+        You can return to the terminal. To log it out, revoke its API token.
       </DoneDialog>
     );
   }
@@ -211,7 +211,7 @@ function TerminalLoginDialog({ onDone, onClose }: DialogCallbacks) {
       <FormDialog
         title="Log in a terminal"
         action="Continue"
-        busyText="Looking…"
+        busyText="Checking…"
         disabled={code.trim() === ""}
         onSubmit={async () => setFound(await client.call(findTerminalLogin, { code }))}
         onClose={onClose}
@@ -240,12 +240,12 @@ function TerminalLoginDialog({ onDone, onClose }: DialogCallbacks) {
       onClose={onClose}
     >
       <p>
-        <b>{found.name}</b> at <code>{found.address}</code> will be able to do all that you may, for{" "}
+        <b>{found.name}</b> at <code>{found.address}</code> will have all your permissions for{" "}
         {found.expiresInDays} days.
       </p>
       {!found.isSameAddress && (
         <p class="problem">
-          It is not the computer that you are looking at now. If somebody else sent you this code, cancel.
+          This request comes from a different computer. If someone else sent you this code, cancel.
         </p>
       )}
       <ConfirmPassword value={password} onInput={setPassword} />

@@ -162,8 +162,8 @@ function CreatedDialog({ token, onClose }: { readonly token: NewJoinToken; reado
         <>
           <h3>Install with one line</h3>
           <p>
-            Run this on a Raspberry Pi with a 64-bit Raspberry Pi OS. It takes Pi-Controller from this node,
-            and joins by itself.
+            Run this on a Raspberry Pi with a 64-bit Raspberry Pi OS. It downloads Pi-Controller from this
+            node and joins the mesh automatically.
           </p>
           <CopyField label="Command" text={installCommand(installation, token.token)} autoFocus={false} />
         </>

@@ -2,7 +2,7 @@ import { type PrincipalView, type Resource, rulesAllow } from "@pi-controller/sc
 import { type SecuritySection, securitySections } from "./paths.ts";
 
 /** Where everybody sees at least what is their own, or what is public. */
-const everybodys: readonly SecuritySection[] = [
+const openToAllUsers: readonly SecuritySection[] = [
   "overview",
   "sessions",
   "api-tokens",
@@ -14,7 +14,7 @@ const everybodys: readonly SecuritySection[] = [
 export function shownSections(principal: PrincipalView): readonly SecuritySection[] {
   return securitySections.filter(
     (section) =>
-      everybodys.includes(section) ||
+      openToAllUsers.includes(section) ||
       rulesAllow(principal.rules, { verb: "list", resource: section as Resource }),
   );
 }

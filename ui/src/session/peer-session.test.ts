@@ -2,10 +2,10 @@ import { createClient } from "@pi-controller/client";
 import { describe, expect, it } from "vitest";
 import { FakePeer, ManualClock } from "../testing/fake-peer.ts";
 import { eventOf, nodeOf } from "../testing/samples.ts";
-import { PeerSession, type Sight } from "./peer-session.ts";
+import { PeerSession, type SessionAccess } from "./peer-session.ts";
 
 /** A session over the real client, with the wire and the clock in the test's hands. */
-function sessionWith(peer: FakePeer, sight: Sight = { mesh: true, nodes: true, events: true }) {
+function sessionWith(peer: FakePeer, access: SessionAccess = { mesh: true, nodes: true, events: true }) {
   const clock = new ManualClock();
   const visibility = {
     shown: true,
@@ -23,7 +23,7 @@ function sessionWith(peer: FakePeer, sight: Sight = { mesh: true, nodes: true, e
     clock,
     random: { next: () => 0.5 },
   });
-  const session = new PeerSession({ client, clock, visibility, random: () => 0.5 }, sight);
+  const session = new PeerSession({ client, clock, visibility, random: () => 0.5 }, access);
   const show = (shown: boolean) => {
     visibility.shown = shown;
     visibility.changed();
@@ -94,7 +94,7 @@ describe("PeerSession", () => {
     peer.refuseWith(429, 30);
     await clock.advance(2000);
     expect(session.lost.value).toBe(false);
-    expect(session.trouble.value).toContain("429");
+    expect(session.loadError.value).toContain("429");
     const calls = peer.listCalls;
     await clock.advance(29_000);
     expect(peer.listCalls).toBe(calls);

@@ -11,7 +11,7 @@ import { computed, signal } from "@preact/signals";
 import {
   type ConnectionChange,
   initialConnection,
-  isSilent,
+  isUnreachable,
   nextConnection,
 } from "../connection/connection.ts";
 import type { PeerClock } from "../connection/peer-clock.ts";
@@ -27,16 +27,16 @@ interface Components {
 }
 
 /** What the user may see of the mesh: the rest is not asked for. */
-export interface Sight {
+export interface SessionAccess {
   readonly mesh: boolean;
   readonly nodes: boolean;
   readonly events: boolean;
 }
 
 /** Something the peer told, with this page's monotonic time when it did. */
-interface Heard<Value> {
+interface Received<Value> {
   readonly value: Value;
-  readonly heardAt: number;
+  readonly receivedAt: number;
 }
 
 const REFRESH_MS = 2000;
@@ -55,12 +55,12 @@ const TICK_MS = 1000;
 export class PeerSession {
   readonly client: Client;
   readonly connection = signal(initialConnection);
-  readonly nodes = signal<Heard<readonly NodeView[]> | null>(null);
-  readonly mesh = signal<Heard<MeshView> | null>(null);
+  readonly nodes = signal<Received<readonly NodeView[]> | null>(null);
+  readonly mesh = signal<Received<MeshView> | null>(null);
   readonly feed = signal(emptyFeed);
   readonly stream = signal<StreamStatus>({ state: "connecting", attempt: 1 });
   /** What the peer answered instead of what it was asked for; null while all is well. */
-  readonly trouble = signal<string | null>(null);
+  readonly loadError = signal<string | null>(null);
   /** Monotonic time in ms, to the second: what shows an age depends on it. */
   readonly now = signal(0);
   /** Grows with every refresh that succeeded, for pages that fetch more than this. */
@@ -75,32 +75,32 @@ export class PeerSession {
   /** The peer's wall clock, by which all that it reports is dated. */
   readonly peerClock = computed<PeerClock | null>(() => {
     const mesh = this.mesh.value;
-    return mesh === null ? null : { toldMs: Date.parse(mesh.value.asOf), heardAt: mesh.heardAt };
+    return mesh === null ? null : { reportedMs: Date.parse(mesh.value.asOf), receivedAt: mesh.receivedAt };
   });
 
   readonly #components: Components;
-  readonly #sight: Sight;
+  readonly #access: SessionAccess;
   #stream: EventStream | undefined;
   #timer: { cancel(): void } | undefined;
   #timerDueAt = Number.POSITIVE_INFINITY;
   #tick: { cancel(): void } | undefined;
   /** How long the peer wants to be left alone, in ms, as it is asked too much. */
-  #askedToWaitMs = 0;
+  #retryAfterMs = 0;
   #refreshing = false;
   #refreshAgain = false;
   #running = false;
   #stopWatching: (() => void) | undefined;
 
-  constructor(components: Components, sight: Sight) {
+  constructor(components: Components, access: SessionAccess) {
     this.#components = components;
-    this.#sight = sight;
+    this.#access = access;
     this.client = components.client;
   }
 
   /** Starts to ask the peer and to follow its events. */
   start(): void {
     this.#running = true;
-    if (this.#sight.events) this.#stream = this.#openStream();
+    if (this.#access.events) this.#stream = this.#openStream();
     this.#stopWatching = this.#components.visibility.onChange(() => this.#onVisibility());
     this.#onVisibility();
   }
@@ -141,11 +141,11 @@ export class PeerSession {
   }
 
   /** Takes over what the answer to a write has told, so that it shows without waiting for a refresh. */
-  noteNode(node: NodeView): void {
+  applyNode(node: NodeView): void {
     const known = this.nodes.value;
     if (known === null) return;
     const others = known.value.filter(({ id }) => id !== node.id);
-    this.nodes.value = { value: [...others, node], heardAt: known.heardAt };
+    this.nodes.value = { value: [...others, node], receivedAt: known.receivedAt };
     this.#schedule(0);
   }
 
@@ -201,44 +201,44 @@ export class PeerSession {
     const startedAt = clock.monotonic();
     try {
       const call = { timeoutMs: REQUEST_TIMEOUT_MS };
-      const { mesh: seesMesh, nodes: seesNodes } = this.#sight;
+      const { mesh: seesMesh, nodes: seesNodes } = this.#access;
       const [mesh, nodes] = await Promise.all([
         seesMesh ? this.client.call(getMesh, {}, call) : null,
         seesNodes ? fetchNodes(this.client, REQUEST_TIMEOUT_MS) : null,
         // Whether the peer is there at all, anybody may ask.
         seesMesh || seesNodes ? null : this.client.session.status(call),
       ]);
-      this.#hear(mesh, nodes);
+      this.#onResponse(mesh, nodes);
     } catch (error) {
-      this.#refuse(error);
+      this.#onFailure(error);
     } finally {
       this.#refreshing = false;
     }
     this.#schedule(this.#nextDelayMs(clock.monotonic() - startedAt));
   }
 
-  #hear(mesh: MeshView | null, nodes: readonly NodeView[] | null): void {
-    const heardAt = this.#components.clock.monotonic();
+  #onResponse(mesh: MeshView | null, nodes: readonly NodeView[] | null): void {
+    const receivedAt = this.#components.clock.monotonic();
     const wasLost = this.lost.value;
-    this.mesh.value = mesh === null ? null : { value: mesh, heardAt };
-    this.nodes.value = nodes === null ? null : { value: nodes, heardAt };
-    this.now.value = heardAt;
-    this.trouble.value = null;
-    this.#askedToWaitMs = 0;
-    this.#change({ kind: "answered", now: heardAt });
+    this.mesh.value = mesh === null ? null : { value: mesh, receivedAt };
+    this.nodes.value = nodes === null ? null : { value: nodes, receivedAt };
+    this.now.value = receivedAt;
+    this.loadError.value = null;
+    this.#retryAfterMs = 0;
+    this.#change({ kind: "answered", now: receivedAt });
     this.refreshes.value += 1;
     if (wasLost) this.#stream?.retryNow();
   }
 
-  #refuse(error: unknown): void {
+  #onFailure(error: unknown): void {
     const now = this.#components.clock.monotonic();
     const reason = error instanceof Error ? error.message : String(error);
-    if (isSilent(error)) {
+    if (isUnreachable(error)) {
       this.#change({ kind: "failed", now, reason, chance: this.#components.random() });
       return;
     }
-    this.trouble.value = reason;
-    this.#askedToWaitMs = error instanceof MeshError ? (error.details.retryAfterMs ?? 0) : 0;
+    this.loadError.value = reason;
+    this.#retryAfterMs = error instanceof MeshError ? (error.details.retryAfterMs ?? 0) : 0;
     this.#change({ kind: "answered", now });
   }
 
@@ -247,7 +247,7 @@ export class PeerSession {
     if (phase === "lost" && retryAt !== null)
       return Math.max(0, retryAt - this.#components.clock.monotonic());
     const usualMs = this.#refreshAgain ? EVENT_DEBOUNCE_MS : Math.max(REFRESH_MS, tookMs * REST_FACTOR);
-    return Math.max(usualMs, this.#askedToWaitMs);
+    return Math.max(usualMs, this.#retryAfterMs);
   }
 
   #change(change: ConnectionChange): void {

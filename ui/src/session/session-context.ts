@@ -24,9 +24,11 @@ export function useAge(timestamp: string | null): number | null {
 /** How long ago the peer heard the metrics of a node, in ms by now; null when it never did. */
 export function useMetricsAge(node: NodeView): number | null {
   const session = useSession();
-  const heardAt = session.nodes.value?.heardAt;
+  const receivedAt = session.nodes.value?.receivedAt;
   const { ageMs } = node.metrics;
-  return ageMs === null || heardAt === undefined ? null : ageMs + Math.max(0, session.now.value - heardAt);
+  return ageMs === null || receivedAt === undefined
+    ? null
+    : ageMs + Math.max(0, session.now.value - receivedAt);
 }
 
 /** The nodes of the mesh as they were heard last; none before that, and for a user who may not see them. */

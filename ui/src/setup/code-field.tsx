@@ -50,7 +50,7 @@ interface CameraScannerProperties {
 }
 
 /** Looks often enough that one need not hold still, and seldom enough for an old phone. */
-const LOOK_EVERY_MS = 200;
+const SCAN_EVERY_MS = 200;
 
 /** Shows what the camera sees until there is a set-up code in it. The picture never leaves the page. */
 function CameraScanner({ onCode, onClose }: CameraScannerProperties) {
@@ -61,7 +61,7 @@ function CameraScanner({ onCode, onClose }: CameraScannerProperties) {
     const stopped = new AbortController();
     const element = video.current;
     if (element !== null) {
-      scan(element, stopped.signal, { onCode, onStranger: () => setSeen(true) }).catch((error: unknown) => {
+      scan(element, stopped.signal, { onCode, onOtherCode: () => setSeen(true) }).catch((error: unknown) => {
         if (!stopped.signal.aborted) setProblem(problemText(error));
       });
     }
@@ -88,12 +88,12 @@ function CameraScanner({ onCode, onClose }: CameraScannerProperties) {
 
 interface Findings {
   readonly onCode: (code: string) => void;
-  readonly onStranger: () => void;
+  readonly onOtherCode: () => void;
 }
 
 async function scan(video: HTMLVideoElement, signal: AbortSignal, findings: Findings): Promise<void> {
   const detector = await qrDetector();
-  if (detector === null) throw new DOMException("no reader of QR codes", "NotSupportedError");
+  if (detector === null) throw new DOMException("No QR code detector", "NotSupportedError");
   const stream = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment" } });
   const stop = () => {
     for (const track of stream.getTracks()) track.stop();
@@ -110,9 +110,9 @@ async function scan(video: HTMLVideoElement, signal: AbortSignal, findings: Find
         findings.onCode(entered.code);
         return;
       }
-      findings.onStranger();
+      findings.onOtherCode();
     }
-    await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+    await new Promise((resolve) => setTimeout(resolve, SCAN_EVERY_MS));
   }
 }
 

@@ -14,14 +14,14 @@ import { useSubmission } from "../forms/submission.tsx";
 import { navigate } from "../route/location.ts";
 import { browserClock } from "../time/page-clock.ts";
 import { CodeField } from "./code-field.tsx";
-import { codeInAddress } from "./code-in-address.ts";
+import { codeInUrl } from "./code-in-url.ts";
 import { readSetupCode } from "./setup-code.ts";
 
 /** Makes a mesh: the code proves that one holds the node, the rest is what the mesh and its first admin are called. */
 export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
   const identity = useIdentity();
   const submission = useSubmission();
-  const [code, setCode] = useState(codeInAddress.value);
+  const [code, setCode] = useState(codeInUrl.value);
   const [{ meshName, nodeName, userName }, field] = useDraft({
     meshName: "Home",
     nodeName: status.nodeName,
@@ -32,8 +32,8 @@ export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
   const locked = useLocked(lockedUntil);
   const entered = readSetupCode(code);
   useEffect(() => {
-    if (codeInAddress.value !== "") setCode(codeInAddress.value);
-  }, [codeInAddress.value]);
+    if (codeInUrl.value !== "") setCode(codeInUrl.value);
+  }, [codeInUrl.value]);
 
   const create = async () => {
     const request = {
@@ -61,7 +61,7 @@ export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
         value={code}
         onInput={setCode}
         autoFocus={code === ""}
-        hint="You find it on the card’s printed label, on the node’s console, and in its log. It proves that this Raspberry Pi is yours."
+        hint="You can find it on the card’s printed label, on the node’s console, and in its log. It proves that this Raspberry Pi is yours."
       />
       <Field
         label="Mesh name"
@@ -101,7 +101,7 @@ function useLockFromStatus(status: SessionStatus): number | null {
 /** Makes a mesh of a backup, with what is on the emergency kit. */
 export function RestoreForm() {
   const identity = useIdentity();
-  const [code, setCode] = useState(codeInAddress.value);
+  const [code, setCode] = useState(codeInUrl.value);
   const [file, setFile] = useState<File | null>(null);
   const [{ key, userName, password }, field] = useDraft({ key: "", userName: "admin", password: "" });
   const [isForgotten, setForgotten] = useState(false);
@@ -127,17 +127,17 @@ export function RestoreForm() {
       disabled={entered.state !== "complete" || file === null || key.trim() === "" || !hasPassword}
       onSubmit={restore}
     >
-      <CodeField value={code} onInput={setCode} hint="Of this node." />
+      <CodeField value={code} onInput={setCode} hint="The set-up code of this node." />
       <FileField
         label="Backup"
-        hint="A file that ends in .age, as you downloaded it from the page Backups."
+        hint="An .age file downloaded from the Backups page."
         name="backup"
         onChoose={setFile}
       />
-      <Field label="Key of the emergency kit" {...field("key")} code placeholder="AGE-SECRET-KEY-1…" />
-      <Field label="Admin of the mesh" {...field("userName")} autoComplete="username" />
+      <Field label="Emergency kit key" {...field("key")} code placeholder="AGE-SECRET-KEY-1…" />
+      <Field label="Admin user name" {...field("userName")} autoComplete="username" />
       <Checkbox value={isForgotten} onChange={setForgotten}>
-        The password is forgotten: choose a new one
+        I forgot the password and want to set a new one
       </Checkbox>
       {isForgotten ? (
         <NewPassword label="New password" entry={entry} onChange={setEntry} context={[userName]} />

@@ -73,7 +73,7 @@ function SetupPage() {
       </section>
       <section class="panel" aria-labelledby="restore-a-mesh">
         <h2 id="restore-a-mesh">Or restore a mesh from a backup</h2>
-        <p>For when all nodes of a mesh are lost. You need a backup and the emergency kit.</p>
+        <p>Use this if you have lost all nodes of a mesh. You need a backup and the emergency kit.</p>
         <details onToggle={() => setWantsRestore(true)}>
           <summary>Restore from a backup</summary>
           {wantsRestore && <RestoreForm />}
@@ -84,9 +84,9 @@ function SetupPage() {
 }
 
 /** After this time something else than starting is the matter. */
-const UNUSUAL_MS = 15_000;
+const SLOW_MS = 15_000;
 /** Over TLS a node that is out of reach has most likely just a new certificate, which no script may look at. */
-const UNUSUAL_SILENCE_MS = 4_000;
+const SLOW_WHEN_UNREACHABLE_MS = 4_000;
 
 /** Shows that the mesh is made and that the node is about to serve it. */
 function ClaimingPage() {
@@ -94,8 +94,8 @@ function ClaimingPage() {
   const now = useSecond();
   const [since] = useState(() => browserClock.monotonic());
   const waitedMs = now - since;
-  const answers = identity.problem.value === null;
-  const unusualMs = !answers && window.location.protocol === "https:" ? UNUSUAL_SILENCE_MS : UNUSUAL_MS;
+  const isReachable = identity.problem.value === null;
+  const slowMs = !isReachable && window.location.protocol === "https:" ? SLOW_WHEN_UNREACHABLE_MS : SLOW_MS;
   const member = identity.status.value?.state === "member";
   return (
     <StartPage title="Creating the mesh">
@@ -113,10 +113,12 @@ function ClaimingPage() {
           {member ? "The node is ready. Logging you in." : "Waiting for the node."}
         </p>
       </section>
-      {waitedMs > unusualMs && !member && (
+      {waitedMs > slowMs && !member && (
         <section class="panel" role="status">
           <p>
-            <b>{answers ? "This is taking longer than expected." : "The browser cannot reach the node."}</b>
+            <b>
+              {isReachable ? "This is taking longer than expected." : "The browser cannot reach the node."}
+            </b>
           </p>
           <p>
             The node now has a certificate of its new mesh, which this browser does not trust yet. Reload the

@@ -17,12 +17,12 @@ type EnteredCode =
 export function readSetupCode(text: string): EnteredCode {
   const digits = Array.from(plainDigits(text));
   if (digits.length === 0) return { state: "empty" };
-  const stranger = digits.find((digit) => !DIGIT.test(digit));
-  if (stranger !== undefined) {
+  const invalid = digits.find((digit) => !DIGIT.test(digit));
+  if (invalid !== undefined) {
     return {
       state: "incomplete",
       digits: digits.length,
-      problem: `Set-up codes do not contain “${stranger}”`,
+      problem: `Set-up codes do not contain “${invalid}”`,
     };
   }
   if (digits.length === SETUP_CODE_DIGITS) return { state: "complete", code: groupDigits(digits.join("")) };

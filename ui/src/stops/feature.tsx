@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useMay, usePrincipal } from "../context.ts";
 import type { UiFeature } from "../features/define-feature.ts";
 import { forgetFragment } from "../route/location.ts";
-import { StopsContext, useLoadedStops } from "./standing-stops.ts";
+import { StopsContext, useLoadedStops } from "./active-stops.ts";
 import { StopAnnouncer, StopBanner } from "./stop-banner.tsx";
 import { StopButton } from "./stop-button.tsx";
 import { STOP_PATH, StopPassContext, useRenewedStopPass } from "./stop-elsewhere.ts";

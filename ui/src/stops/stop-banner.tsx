@@ -9,7 +9,7 @@ import { shownName } from "../format/names.ts";
 import { formatAgo, formatMoment } from "../format/time.ts";
 import { FormDialog } from "../forms/form.tsx";
 import { useAge, useDisplayNames, useNameOf, useSession } from "../session/session-context.ts";
-import { type StandingStop, standingStops, stopAnnouncement, stopCause, useStops } from "./standing-stops.ts";
+import { type ActiveStop, activeStops, stopAnnouncement, stopCause, useStops } from "./active-stops.ts";
 
 /** On every page while any emergency stop stands: whose outputs are off, who stopped them, when and why. */
 export function StopBanner() {
@@ -18,13 +18,14 @@ export function StopBanner() {
   const named = useDisplayNames();
   const mayClear = useMay()("delete", "gpio-stops");
   const list = useStops().value;
-  const [clearing, setClearing] = useState<StandingStop | null>(null);
-  const stops = list === null ? [] : standingStops(list).map(named);
-  const away = list === null || list.mesh.length === 0 ? [] : awayNames(nodes.value?.value ?? []);
-  const unconfirmed = (list?.unconfirmed ?? []).map(nameOf).filter((name) => !away.includes(name));
+  const [clearing, setClearing] = useState<ActiveStop | null>(null);
+  const stops = list === null ? [] : activeStops(list).map(named);
+  const unreachable =
+    list === null || list.mesh.length === 0 ? [] : unreachableNames(nodes.value?.value ?? []);
+  const unconfirmed = (list?.unconfirmed ?? []).map(nameOf).filter((name) => !unreachable.includes(name));
   if (stops.length === 0 && clearing === null) return null;
   // Those of one place are cleared together.
-  const isFirst = ({ node }: StandingStop, index: number) =>
+  const isFirst = ({ node }: ActiveStop, index: number) =>
     stops.findIndex((other) => other.node === node) === index;
   return (
     <Banner kind="stop" label="Emergency stop">
@@ -47,10 +48,10 @@ export function StopBanner() {
             on.
           </p>
         )}
-        {away.length > 0 && (
+        {unreachable.length > 0 && (
           <p>
-            <strong>Unreachable: {away.join(", ")}.</strong> The state of their outputs is unknown. They stop
-            as soon as they reconnect.
+            <strong>Unreachable: {unreachable.join(", ")}.</strong> The state of their outputs is unknown.
+            They stop as soon as they reconnect.
           </p>
         )}
         {lost.value && <p>This is the last known state: the node is not responding.</p>}
@@ -61,14 +62,14 @@ export function StopBanner() {
 }
 
 /** Peers that cannot have heard of a stop that was set by now. */
-function awayNames(nodes: readonly NodeView[]): readonly string[] {
+function unreachableNames(nodes: readonly NodeView[]): readonly string[] {
   return nodes
     .filter(({ kind, membership }) => kind === "peer" && membership.state !== "alive")
     .map(shownName)
     .sort();
 }
 
-function StopText({ stop }: { readonly stop: StandingStop }) {
+function StopText({ stop }: { readonly stop: ActiveStop }) {
   const ageMs = useAge(stop.since);
   return (
     <p>
@@ -81,7 +82,7 @@ function StopText({ stop }: { readonly stop: StandingStop }) {
 }
 
 interface ClearStopProperties {
-  readonly stop: StandingStop;
+  readonly stop: ActiveStop;
   readonly onClose: () => void;
 }
 
@@ -114,12 +115,12 @@ function ClearStopDialog({ stop, onClose }: ClearStopProperties) {
 /** Announces emergency stops to screen readers. The banner itself cannot, because its age changes every second. */
 export function StopAnnouncer() {
   const list = useStops().value;
-  const stood = useRef(false);
-  const text = list === null ? "" : stopAnnouncement(standingStops(list));
-  if (text !== "") stood.current = true;
+  const wasActive = useRef(false);
+  const text = list === null ? "" : stopAnnouncement(activeStops(list));
+  if (text !== "") wasActive.current = true;
   return (
     <p class="visually-hidden" role="alert" aria-live="assertive">
-      {text !== "" ? text : stood.current ? "All emergency stops are cleared." : ""}
+      {text !== "" ? text : wasActive.current ? "All emergency stops are cleared." : ""}
     </p>
   );
 }

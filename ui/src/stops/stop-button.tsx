@@ -6,7 +6,7 @@ import { useMay } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
 import { useSession } from "../session/session-context.ts";
-import { useStops } from "./standing-stops.ts";
+import { useStops } from "./active-stops.ts";
 import { StopPassContext, stopAnywhere, stopLink } from "./stop-elsewhere.ts";
 
 interface Properties {

@@ -5,7 +5,7 @@ import { stopAllPins, stopPins } from "@pi-controller/pins/contract";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { createContext } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { isSilent } from "../connection/connection.ts";
+import { isUnreachable } from "../connection/connection.ts";
 import type { OtherPeer } from "../connection/other-peers.ts";
 import { useClient } from "../context.ts";
 
@@ -47,20 +47,20 @@ export async function stopAnywhere(
 ): Promise<StopList> {
   const idempotencyKey = `stop-${crypto.randomUUID()}`;
   const stop = (client: Pick<Client, "call">) => stopOutputs(client, wanted, { idempotencyKey });
-  const ofOwn = stop(own);
-  const isSettled = ofOwn.then(
+  const viaOwn = stop(own);
+  const isSettled = viaOwn.then(
     () => "answered" as const,
-    (error: unknown) => (isSilent(error) ? "silent" : "answered"),
+    (error: unknown) => (isUnreachable(error) ? "silent" : "answered"),
   );
   const isLate = new Promise<"late">((resolve) => void setTimeout(() => resolve("late"), OWN_PEER_MS));
   if (pass === null || others.length === 0 || (await Promise.race([isSettled, isLate])) === "answered")
-    return ofOwn;
-  const ofOthers = others.map(({ url }) => stop(clientWith(new URL(url).origin, pass)));
+    return viaOwn;
+  const viaOthers = others.map(({ url }) => stop(clientWith(new URL(url).origin, pass)));
   try {
-    return await Promise.any([ofOwn, ...ofOthers]);
+    return await Promise.any([viaOwn, ...viaOthers]);
   } catch (error) {
     const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [error];
-    throw errors.find((one) => !isSilent(one)) ?? silence();
+    throw errors.find((one) => !isUnreachable(one)) ?? noNodeReachable();
   }
 }
 
@@ -75,20 +75,20 @@ export function clientWith(baseUrl: string, pass: string): Client {
 
 /** What the page at `STOP_PATH` is told: after the `#`, which no browser sends and no server logs. */
 export function stopLink({ url }: OtherPeer, pass: string, node: NodeId | null): string {
-  const told = new URLSearchParams({ pass, ...(node !== null && { node }) });
-  return `${new URL(url).origin}${STOP_PATH}#${told}`;
+  const parameters = new URLSearchParams({ pass, ...(node !== null && { node }) });
+  return `${new URL(url).origin}${STOP_PATH}#${parameters}`;
 }
 
 /** @returns undefined for a fragment that is none of these */
 export function readStopLink(
   fragment: string,
 ): { readonly pass: string; readonly node: NodeId | null } | undefined {
-  const told = new URLSearchParams(fragment.replace(/^#/, ""));
-  const pass = told.get("pass");
-  return pass === null ? undefined : { pass, node: told.get("node") };
+  const parameters = new URLSearchParams(fragment.replace(/^#/, ""));
+  const pass = parameters.get("pass");
+  return pass === null ? undefined : { pass, node: parameters.get("node") };
 }
 
-function silence(): MeshError {
+function noNodeReachable(): MeshError {
   return new MeshError(
     "UNAVAILABLE",
     "This page cannot reach any node. Open the stop page of one of the nodes below",

@@ -48,11 +48,11 @@ export function StopPage({ fragment }: { readonly fragment: string }) {
 }
 
 async function stopAs(fragment: string): Promise<Outcome> {
-  const told = readStopLink(fragment);
-  if (told === undefined)
+  const link = readStopLink(fragment);
+  if (link === undefined)
     return { problem: "This page only works when opened from the page of another node." };
   try {
-    return { stopped: await stopOutputs(clientWith(ownUrl, told.pass), { node: told.node, reason: "" }) };
+    return { stopped: await stopOutputs(clientWith(ownUrl, link.pass), { node: link.node, reason: "" }) };
   } catch (error) {
     return { problem: error instanceof MeshError ? error.message : String(error) };
   }

@@ -45,7 +45,7 @@ export function SystemsPanel({ latest, onStarted }: Properties) {
           return (
             <>
               <ListTable
-                label="Systems of the nodes"
+                label="Node operating systems"
                 rows={items}
                 keyOf={({ id }) => id}
                 columns={[
@@ -114,19 +114,19 @@ function SystemUpgradeDialog({
       {...dialog}
     >
       <p>
-        Each node makes the newer system beside the one that runs, and restarts with it. If a node does not
-        come back with it, that node and all others return to the system they have now.
+        Each node installs the new system next to the running one, then restarts into it. If any node fails to
+        come back, all nodes roll back to their current system.
       </p>
       <SelectField
         label="Nodes"
         value={node}
         onChange={setNode}
-        choices={[[ALL, "All that can be upgraded"], ...nodes.map(({ id, name }) => [id, name] as const)]}
+        choices={[[ALL, "All upgradable nodes"], ...nodes.map(({ id, name }) => [id, name] as const)]}
       />
       <Field
-        label="Release of Debian"
+        label="Debian release"
         name="release"
-        hint="As trixie. Leave it empty for newer packages of the same one"
+        hint="Such as trixie. Leave it empty to update the packages of the current release."
         value={release}
         onInput={setRelease}
       />

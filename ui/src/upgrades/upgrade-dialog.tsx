@@ -72,8 +72,8 @@ export function UpgradeDialog({ versions, ...dialog }: UpgradeProperties) {
       {...dialog}
     >
       <p>
-        Nodes are upgraded one after the other. If the new version does not work on one of them, that node and
-        all others go back to the version they have now.
+        Nodes are upgraded one at a time. If the new version fails on any of them, all nodes roll back to
+        their current version.
       </p>
       {versions.length > 1 && (
         <SelectField label="Version" value={version} onChange={setVersion} choices={asChoices(versions)} />

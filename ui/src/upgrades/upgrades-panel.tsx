@@ -1,36 +1,16 @@
-import { parseInput } from "@pi-controller/schema";
-import {
-  deletePackages,
-  listUpgrades,
-  type NodeVersionView,
-  sharePackage,
-  UPGRADE_SUBJECT,
-  type UpgradeList,
-  uploadPackage,
-} from "@pi-controller/upgrades/contract";
+import { listUpgrades, UPGRADE_SUBJECT, type UpgradeList } from "@pi-controller/upgrades/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
-import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { NodeName } from "../components/node-name.tsx";
 import { Panel } from "../components/panel.tsx";
-import { useClient, useMay } from "../context.ts";
-import { formatBytes } from "../format/quantity.ts";
-import { FieldFrame } from "../forms/fields.tsx";
-import { UploadDialog } from "../forms/files.tsx";
-import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { useMay } from "../context.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
-import { nodePath } from "../nodes/paths.ts";
 import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useChangeKey, useLatestOperation } from "../operations/use-operation.ts";
 import { useLoaded, useSession } from "../session/session-context.ts";
-import {
-  newerVersionFor,
-  type PackageVersion,
-  packageVersionsOf,
-  SIMULATED_NOTE,
-  sharableNodes,
-} from "./package-versions.ts";
+import { NodeVersionTable } from "./node-version-table.tsx";
+import { packageVersionsOf } from "./package-versions.ts";
+import { PackageTable, UploadPackageDialog } from "./packages.tsx";
 import { SystemsPanel } from "./systems-panel.tsx";
 import { type UpgradeCallbacks, UpgradeDialog } from "./upgrade-dialog.tsx";
 
@@ -46,7 +26,7 @@ export function UpgradesPanel() {
   return (
     <>
       <LatestOperation latest={latest} onChange={loaded.reload} />
-      <Panel title="Versions of Pi-Controller" label="Versions">
+      <Panel title="Pi-Controller versions" label="Versions">
         <LoadedContent loaded={loaded}>
           {(list) => (
             <Versions list={list} isRunning={isRunning} onChange={loaded.reload} onStarted={latest.replace} />
@@ -66,86 +46,27 @@ interface Properties {
 }
 
 function Versions({ list, isRunning, onChange, onStarted }: Properties) {
-  const client = useClient();
   const { lost } = useSession();
-  const submission = useSubmission(onChange);
-  const [open, setOpen] = useState<"upload" | "upgrade" | PackageVersion | null>(null);
-  const may = useMay();
-  const mayUpgrade = may("create", "upgrades");
+  const mayUpgrade = useMay()("create", "upgrades");
+  const sharing = useSubmission(onChange);
+  const [open, setOpen] = useState<"upload" | "upgrade" | null>(null);
   const packages = packageVersionsOf(list);
-  const newest = packages.find(({ isConfirmed }) => isConfirmed)?.version;
-  const sharable = mayUpgrade && list.sharing?.state !== "running" ? sharableNodes(list) : [];
-  const share = ({ id }: NodeVersionView) => void submission.run(() => client.call(sharePackage, { id }));
-  const shareButton = (node: NodeVersionView) =>
-    sharable.includes(node) && (
-      <Button
-        text={`Share ${node.version}`}
-        disabled={submission.busy || lost.value}
-        onClick={() => share(node)}
-      />
-    );
+  const installable = packages.filter(({ isConfirmed }) => isConfirmed).map(({ version }) => version);
+  const close = () => setOpen(null);
   return (
     <>
-      <ListTable
-        label="Versions of the nodes"
-        rows={list.items}
-        keyOf={({ id }) => id}
-        columns={[
-          {
-            label: "Node",
-            cell: ({ id, name }) => (
-              <a href={nodePath(id)}>
-                <NodeName id={id} name={name} />
-              </a>
-            ),
-          },
-          { label: "Version", cell: ({ version }) => version ?? "unknown" },
-          {
-            label: "Note",
-            cell: (node) => {
-              const note = noteOn(node, list);
-              return note !== null && <small>{note}</small>;
-            },
-          },
-        ]}
-        actions={sharable.length === 0 ? undefined : shareButton}
-      />
+      <NodeVersionTable list={list} sharing={sharing} />
       <h3>Packages</h3>
-      <ListTable
-        label="Packages"
-        rows={packages}
-        keyOf={({ version }) => version}
-        empty={
-          <p>
-            No packages yet. Upload one for each architecture that your nodes have: the nodes copy them from
-            each other, even without internet.
-          </p>
-        }
-        columns={[
-          { label: "Version", cell: ({ version }) => <b>{version}</b> },
-          { label: "Architecture", cell: ({ architectures }) => architectures.join(", ") },
-          { label: "Size", cell: ({ bytes }) => formatBytes(bytes) },
-          {
-            label: "Note",
-            cell: ({ isConfirmed }) =>
-              !isConfirmed && <small>Its uploader may not upgrade nodes any more: upload it again</small>,
-          },
-        ]}
-        actions={(chosen) =>
-          may("delete", "upgrades", chosen.version) && (
-            <Button text="Delete" of={chosen.version} onClick={() => setOpen(chosen)} />
-          )
-        }
-      />
+      <PackageTable packages={packages} onChange={onChange} />
       {list.sharing !== null && (
         <p class={list.sharing.state === "failed" ? "problem" : "muted"} role="status">
-          {list.sharing.reason ?? "A node is packing its version. That can take some minutes."}
+          {list.sharing.reason ?? "A node is packaging its version. This can take several minutes."}
         </p>
       )}
-      <SubmissionError of={submission} />
+      <SubmissionError of={sharing} />
       {mayUpgrade && (
         <div class="toolbar">
-          {newest !== undefined && (
+          {installable.length > 0 && (
             <Button
               text="Upgrade…"
               look="primary"
@@ -156,69 +77,8 @@ function Versions({ list, isRunning, onChange, onStarted }: Properties) {
           <Button text="Upload a package" disabled={lost.value} onClick={() => setOpen("upload")} />
         </div>
       )}
-      {open === "upload" && <UploadPackageDialog onDone={onChange} onClose={() => setOpen(null)} />}
-      {open === "upgrade" && (
-        <UpgradeDialog
-          versions={packages.filter(({ isConfirmed }) => isConfirmed).map(({ version }) => version)}
-          onStarted={onStarted}
-          onClose={() => setOpen(null)}
-        />
-      )}
-      {open !== null && typeof open === "object" && (
-        <FormDialog
-          title={`Delete the packages of ${open.version}?`}
-          action="Delete packages"
-          busyText="Deleting…"
-          danger
-          onSubmit={() => client.call(deletePackages, { version: open.version })}
-          onDone={onChange}
-          onClose={() => setOpen(null)}
-        >
-          <p>They are deleted from all nodes. Nodes that run this version keep it.</p>
-        </FormDialog>
-      )}
+      {open === "upload" && <UploadPackageDialog onDone={onChange} onClose={close} />}
+      {open === "upgrade" && <UpgradeDialog versions={installable} onStarted={onStarted} onClose={close} />}
     </>
-  );
-}
-
-function noteOn(node: NodeVersionView, list: UpgradeList): string | null {
-  if (node.obstacle !== null) return node.obstacle;
-  if (node.simulated) return SIMULATED_NOTE;
-  if (!node.isAlive) return "Offline";
-  const newer = newerVersionFor(node, list);
-  return newer === undefined ? null : `Can be upgraded to ${newer}`;
-}
-
-/** Brings packages into the mesh from the computer that shows this page. */
-function UploadPackageDialog(dialog: DialogCallbacks) {
-  const [files, setFiles] = useState<readonly File[]>([]);
-  const uploads = () =>
-    files.map((file) => {
-      const { fileName } = parseInput(uploadPackage.input, { fileName: file.name }, "file");
-      return { file, path: uploadPackage.http.path.replace("{fileName}", encodeURIComponent(fileName)) };
-    });
-  return (
-    <UploadDialog
-      title="Upload packages of Pi-Controller"
-      disabled={files.length === 0}
-      uploads={uploads}
-      {...dialog}
-    >
-      <p>
-        Choose the Debian package for each architecture that your nodes have, such as
-        pi-controller_0.2.0_arm64.deb. Nothing is installed yet.
-      </p>
-      <FieldFrame label="Files" name="fileName">
-        {(attributes) => (
-          <input
-            {...attributes}
-            type="file"
-            accept=".deb"
-            multiple
-            onChange={(event) => setFiles([...(event.currentTarget.files ?? [])])}
-          />
-        )}
-      </FieldFrame>
-    </UploadDialog>
   );
 }

@@ -28,7 +28,7 @@ interface ExchangeProperties {
   readonly onExchanged: (result: Exchanged) => void;
 }
 
-const MOST_SHOWN = 6;
+const MAX_SHOWN = 6;
 
 /** Talks to a device on a bus that the user holds. */
 export function BusForm({ view }: { readonly view: GpioView }) {
@@ -42,10 +42,10 @@ export function BusForm({ view }: { readonly view: GpioView }) {
       <Form
         view={view}
         token={token}
-        onExchanged={(result) => setResults((before) => [result, ...before].slice(0, MOST_SHOWN))}
+        onExchanged={(result) => setResults((before) => [result, ...before].slice(0, MAX_SHOWN))}
       />
       {results.length > 0 && (
-        <ol class="exchanges" aria-label="Answers, newest first" aria-live="polite">
+        <ol class="exchanges" aria-label="Responses, newest first" aria-live="polite">
           {results.map(({ what, bytes }, index) => (
             <li key={results.length - index}>
               <small>{what}</small>

@@ -9,7 +9,7 @@ import { numberIn } from "../../forms/filled-in.ts";
 import { Form } from "../../forms/form.tsx";
 import { useLoaded, useSession } from "../../session/session-context.ts";
 
-const actTexts = { nothing: "Do nothing", stop: "Stop its outputs" } as const;
+const actionTexts = { nothing: "Do nothing", stop: "Stop its outputs" } as const;
 const clearTexts = {
   "by-hand": "Someone clears it",
   "with-the-alarm": "The alarm ends",
@@ -39,8 +39,8 @@ function PolicyFacts({ policy }: { readonly policy: GpioPolicy }) {
   return (
     <Facts
       facts={[
-        ["Under-voltage", actTexts[policy.onUnderVoltage]],
-        ["Overheating", actTexts[policy.onOverTemperature]],
+        ["Under-voltage", actionTexts[policy.onUnderVoltage]],
+        ["Overheating", actionTexts[policy.onOverTemperature]],
         ["Stop lasts until", clearTexts[policy.clear]],
         [
           "Power budget per board",
@@ -70,17 +70,17 @@ function PolicyForm({ policy, onSaved }: Properties) {
     onSaved(await client.call(setPinPolicy, parseInput(gpioPolicySchema, body, "policy")));
     setSaved(true);
   };
-  const acts = choicesOf(actTexts);
+  const actions = choicesOf(actionTexts);
   return (
     <div class="policy">
       <Form action="Save" busyText="Saving…" onSubmit={save}>
         <SelectField
           label="On under-voltage"
           {...field("onUnderVoltage")}
-          choices={acts}
+          choices={actions}
           hint="Switching off loads can keep the board running."
         />
-        <SelectField label="On overheating" {...field("onOverTemperature")} choices={acts} />
+        <SelectField label="On overheating" {...field("onOverTemperature")} choices={actions} />
         <SelectField label="Stop lasts until" {...field("clear")} choices={choicesOf(clearTexts)} />
         <Field
           label="Power budget per board, in mW"

@@ -96,8 +96,8 @@ function Certificates({ loaded }: { readonly loaded: Loaded<CertificateList> }) 
 }
 
 const kinds: Readonly<Record<CertificateView["kind"], string>> = {
-  root: "Root of the mesh",
-  "node-authority": "Authority",
+  root: "Mesh root certificate",
+  "node-authority": "Certificate authority",
   leaf: "Server certificate",
   "self-signed": "Self-signed (temporary)",
 };

@@ -137,7 +137,7 @@ function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
         below: <code class="block">{COMMAND}</code>
       </p>
       <Field label="Name" {...field("name")} autoFocus placeholder="backup machine" />
-      <SelectField label="Used as" {...field("userId")} choices={users} />
+      <SelectField label="User" {...field("userId")} choices={users} />
       <PemField
         label="Certificate request (client.csr)"
         {...field("request")}

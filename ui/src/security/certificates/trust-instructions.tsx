@@ -59,8 +59,7 @@ const steps: Readonly<Record<Platform, ComponentChildren>> = {
     <>
       <li>Download root.crt and open it. Choose Install Certificate, then Current User.</li>
       <li>
-        Choose “Place all certificates in the following store”, and there “Trusted Root Certification
-        Authorities”.
+        Choose “Place all certificates in the following store”, then “Trusted Root Certification Authorities”.
       </li>
       <li>Compare the thumbprint in the warning, confirm, and restart the browser.</li>
     </>
@@ -92,7 +91,7 @@ const steps: Readonly<Record<Platform, ComponentChildren>> = {
   linux: (
     <>
       <li>
-        For curl and the like, on Debian and Ubuntu:{" "}
+        For curl and similar tools, on Debian and Ubuntu:{" "}
         <code class="block">
           sudo cp pi-controller-root.pem /usr/local/share/ca-certificates/pi-controller.crt && sudo
           update-ca-certificates

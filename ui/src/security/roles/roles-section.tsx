@@ -128,7 +128,7 @@ function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
     >
       {role === "new" && <Field label="Name" {...field("name")} autoFocus placeholder="gardener" />}
       <Field label="Description (optional)" {...field("description")} />
-      <RuleEditor legend="Users with this role" drafts={drafts} onChange={setDrafts} name="rules" />
+      <RuleEditor legend="Permissions" drafts={drafts} onChange={setDrafts} name="rules" />
     </PasswordDialog>
   );
 }

@@ -59,9 +59,9 @@ function RuleDraftEditor({ draft, title, problem, onChange, onRemove }: RuleProp
         </button>
       </div>
       <Choices legend="Actions" words={verbs} all="all actions" {...field("verbs")} />
-      <Choices legend="with" words={resources} all="everything" {...field("resources")} />
+      <Choices legend="Resources" words={resources} all="everything" {...field("resources")} />
       <div class="rule-limits">
-        <Field label="Only these ids (optional)" {...field("names")} placeholder="all" code />
+        <Field label="Only these IDs (optional)" {...field("names")} placeholder="all" code />
         <Field label="Only in namespaces (optional)" {...field("namespaces")} placeholder="all" code />
       </div>
       <Problem text={problem} />

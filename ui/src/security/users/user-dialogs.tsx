@@ -47,7 +47,7 @@ export function CreateUserDialog(dialog: DialogCallbacks) {
       <Field label="Full name (optional)" {...field("displayName")} />
       <RoleChoice chosen={roles} onChange={setRoles} />
       <NewPassword label="Initial password" entry={entry} onChange={setEntry} context={[draft.name]} />
-      <p class="hint">Tell it to the user in person. They should change it after their first login.</p>
+      <p class="hint">Give it to the user in person. They should change it after their first login.</p>
       {provider !== null && (
         <Field
           label={`Subject at ${provider.label} (optional)`}

@@ -22,7 +22,7 @@ export function UsersSection() {
   const saved = () => {
     loaded.reload();
     // One's own roles may be among what has changed.
-    void identity.ask();
+    void identity.refresh();
   };
   return (
     <Section

@@ -4,7 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../testing/fake-peer.ts";
 import { viewOf } from "../testing/pin-samples.ts";
-import { HeldHere, tabMemory } from "./held-here.ts";
+import { TabLeases, tabStorage } from "./tab-leases.ts";
 
 const terms = { node: "12D3KooWtest0001", resource: "GPIO18", mode: { kind: "output" } } as const;
 
@@ -35,11 +35,11 @@ function page(first: Partial<GpioView> = {}) {
   const storage = new Map<string, string>();
   /** Another page in the same tab. */
   const open = (userName = "ada") => {
-    const memory = tabMemory(userName, {
+    const memory = tabStorage(userName, {
       getItem: (key) => storage.get(key) ?? null,
       setItem: (key, value) => void storage.set(key, value),
     });
-    return new HeldHere({ client: { gpio: gpio as Client["gpio"] }, clock, memory });
+    return new TabLeases({ client: { gpio: gpio as Client["gpio"] }, clock, memory });
   };
   const held = open();
   const count = (name: string) => calls.filter((call) => call === name).length;
@@ -73,7 +73,7 @@ describe("reservations that a page holds", () => {
     expect(held.losses.value).toMatchObject([
       { resource: "GPIO18", nodeName: "pi-a", reason: "The reservation has ended: forced" },
     ]);
-    held.forgetLosses();
+    held.dismissLosses();
     expect(held.losses.value).toEqual([]);
   });
 

@@ -4,14 +4,14 @@ import { Button } from "../components/button.tsx";
 import { Banner } from "../components/notices.tsx";
 import { useClient, usePrincipal } from "../context.ts";
 import { browserClock } from "../time/page-clock.ts";
-import { HeldHere, HeldHereContext, tabMemory, useHeldHere } from "./held-here.ts";
+import { TabLeases, TabLeasesContext, tabStorage, useTabLeases } from "./tab-leases.ts";
 
 /** Keeps renewing this tab's reservations, whichever page is open. */
-export function HeldHereProvider({ children }: { readonly children: ComponentChildren }) {
+export function TabLeasesProvider({ children }: { readonly children: ComponentChildren }) {
   const client = useClient();
   const { userName } = usePrincipal();
   const held = useMemo(
-    () => new HeldHere({ client, clock: browserClock, memory: tabMemory(userName, window.sessionStorage) }),
+    () => new TabLeases({ client, clock: browserClock, memory: tabStorage(userName, window.sessionStorage) }),
     [],
   );
   useEffect(() => {
@@ -26,12 +26,12 @@ export function HeldHereProvider({ children }: { readonly children: ComponentChi
       held.stop();
     };
   }, [held]);
-  return <HeldHereContext.Provider value={held}>{children}</HeldHereContext.Provider>;
+  return <TabLeasesContext.Provider value={held}>{children}</TabLeasesContext.Provider>;
 }
 
 /** Says that leases ended that this page was renewing, on whatever page that is noticed. */
 export function LostReservationsBanner() {
-  const held = useHeldHere();
+  const held = useTabLeases();
   const losses = held.losses.value;
   if (losses.length === 0) return null;
   return (
@@ -46,7 +46,7 @@ export function LostReservationsBanner() {
           </p>
         ))}
       </div>
-      <Button text="Dismiss" onClick={() => held.forgetLosses()} />
+      <Button text="Dismiss" onClick={() => held.dismissLosses()} />
     </Banner>
   );
 }

@@ -7,19 +7,19 @@ import { useMay, useProvided } from "../context.ts";
 import { type Loaded, useChanges, useLoaded } from "../session/session-context.ts";
 
 /** An emergency stop that stands, with whose outputs are off. */
-export interface StandingStop extends EmergencyStop {
+export interface ActiveStop extends EmergencyStop {
   /** Null: all nodes. */
   readonly node: NodeId | null;
   readonly nodeName: string | null;
 }
 
 /** All that stand, those of the whole mesh first, then the oldest first. */
-export function standingStops({ mesh, nodes }: StopList): readonly StandingStop[] {
+export function activeStops({ mesh, nodes }: StopList): readonly ActiveStop[] {
   const ofMesh = mesh.map((stop) => ({ ...stop, node: null, nodeName: null }));
   const ofNodes = nodes.flatMap(({ node, nodeName, stops }) =>
     stops.map((stop) => ({ ...stop, node, nodeName })),
   );
-  const byAge = (one: StandingStop, other: StandingStop) => Date.parse(one.since) - Date.parse(other.since);
+  const byAge = (one: ActiveStop, other: ActiveStop) => Date.parse(one.since) - Date.parse(other.since);
   return [...ofMesh.sort(byAge), ...ofNodes.sort(byAge)];
 }
 
@@ -35,7 +35,7 @@ export function stopCause({ cause, by }: Pick<EmergencyStop, "cause" | "by">): s
 }
 
 /** What a screen reader is told when stops begin or end. */
-export function stopAnnouncement(stops: readonly StandingStop[]): string {
+export function stopAnnouncement(stops: readonly ActiveStop[]): string {
   if (stops.length === 0) return "";
   const texts = stops.map(
     (stop) =>
@@ -53,7 +53,7 @@ export function useStops(): Loaded<StopList> {
 }
 
 /** Asked at each so many refreshes of the page, beside at every event about stops. */
-const REFRESHES_PER_LOOK = 2;
+const POLL_EVERY_REFRESHES = 2;
 const NO_STOPS: StopList = { mesh: [], nodes: [], unconfirmed: [] };
 
 /**
@@ -62,7 +62,7 @@ const NO_STOPS: StopList = { mesh: [], nodes: [], unconfirmed: [] };
  */
 export function useLoadedStops(): Loaded<StopList> {
   const maySee = useMay()("list", "gpio-stops");
-  const changes = useChanges(({ type }) => type.startsWith("gpio.stop."), REFRESHES_PER_LOOK);
+  const changes = useChanges(({ type }) => type.startsWith("gpio.stop."), POLL_EVERY_REFRESHES);
   const unconfirmed = useRef<readonly NodeId[]>([]);
   const loaded = useLoaded(
     async (client, call) => (maySee ? client.call(listStops, {}, call) : NO_STOPS),

@@ -5,17 +5,17 @@ import { useIdentity } from "../context.ts";
 import { ownUrl } from "../route/location.ts";
 
 /** Says what happened to the node that this page came from, once it has left the mesh or was put out of it. */
-export function FarewellPage() {
-  const farewell = useIdentity().farewell.value;
-  if (farewell === null) return null;
-  const { kind, nodeName, others } = farewell;
+export function DeparturePage() {
+  const departure = useIdentity().departure.value;
+  if (departure === null) return null;
+  const { kind, nodeName, others } = departure;
   return (
     <StartPage title={kind === "revoked" ? `${nodeName} was revoked` : `${nodeName} has left the mesh`}>
       <section class="panel" role="status">
         <p>
           {kind === "revoked"
             ? "You revoked the node that served this page. The other nodes no longer accept it, and your session on it has ended."
-            : "It has told the other nodes, and erased its keys and its data about the mesh. Your session on it has ended."}
+            : "It has notified the other nodes, and erased its keys and its data about the mesh. Your session on it has ended."}
         </p>
         <p>
           {kind === "revoked"

@@ -1,6 +1,6 @@
 import type { EmergencyStop, StopList } from "@pi-controller/pins/contract";
 import { describe, expect, it } from "vitest";
-import { isStopped, standingStops, stopAnnouncement, stopCause } from "./standing-stops.ts";
+import { activeStops, isStopped, stopAnnouncement, stopCause } from "./active-stops.ts";
 
 const stopAt = (id: string, minute: number, changes: Partial<EmergencyStop> = {}): EmergencyStop => ({
   id,
@@ -19,9 +19,9 @@ const list: StopList = {
   unconfirmed: [],
 };
 
-describe("standingStops", () => {
+describe("activeStops", () => {
   it("has those of all nodes first, then the oldest", () => {
-    expect(standingStops(list).map(({ id }) => id)).toEqual(["m1", "m2", "a", "b"]);
+    expect(activeStops(list).map(({ id }) => id)).toEqual(["m1", "m2", "a", "b"]);
   });
 });
 
@@ -45,7 +45,7 @@ describe("stopCause", () => {
 
 describe("stopAnnouncement", () => {
   it("tells each stop with its reason, and nothing when none stands", () => {
-    expect(stopAnnouncement(standingStops({ ...list, mesh: [] }))).toBe(
+    expect(stopAnnouncement(activeStops({ ...list, mesh: [] }))).toBe(
       "Emergency stop of pi-a by ann: smoke. Emergency stop of pi-b by under-voltage.",
     );
     expect(stopAnnouncement([])).toBe("");

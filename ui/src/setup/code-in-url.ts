@@ -3,13 +3,13 @@ import { forgetFragment } from "../route/location.ts";
 import { codeOfFragment } from "./setup-code.ts";
 
 /** The set-up code that came with the page's address; empty when there was none. */
-export const codeInAddress = signal("");
+export const codeInUrl = signal("");
 
 /**
  * Takes a set-up code out of the address bar, where the link on a flashed card's label has put it, at once and
  * whenever one is put there.
  */
-export function watchAddressForCode(): void {
+export function watchUrlForCode(): void {
   take();
   window.addEventListener("hashchange", take);
 }
@@ -17,6 +17,6 @@ export function watchAddressForCode(): void {
 function take(): void {
   const code = codeOfFragment(window.location.hash);
   if (code === null) return;
-  codeInAddress.value = code;
+  codeInUrl.value = code;
   forgetFragment();
 }

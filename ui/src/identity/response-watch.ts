@@ -1,5 +1,5 @@
 /** What an answer of the peer tells beside its content. */
-export interface AnswerNote {
+export interface ResponseInfo {
   readonly status: number;
   readonly method: string;
   readonly path: string;
@@ -11,9 +11,9 @@ export interface AnswerNote {
  * A `fetch` that lets one observer see each answer's status and date, so that a session that ended is noticed
  * wherever it shows first.
  */
-export class AnswerWatch {
+export class ResponseWatch {
   readonly #fetch: typeof fetch;
-  #observer: ((note: AnswerNote) => void) | undefined;
+  #observer: ((note: ResponseInfo) => void) | undefined;
 
   constructor(fetch: typeof globalThis.fetch) {
     this.#fetch = fetch;
@@ -34,7 +34,7 @@ export class AnswerWatch {
   };
 
   /** Calls back at every answer from now on; one observer at a time. */
-  observe(observer: (note: AnswerNote) => void): void {
+  observe(observer: (note: ResponseInfo) => void): void {
     this.#observer = observer;
   }
 }

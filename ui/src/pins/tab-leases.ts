@@ -16,7 +16,7 @@ import { useProvided } from "../context.ts";
 interface Components {
   readonly client: Pick<Client, "gpio">;
   readonly clock: ClientClock;
-  readonly memory: HeldMemory;
+  readonly memory: LeaseStorage;
 }
 
 /** A lease that ended though this page renewed it. */
@@ -28,14 +28,18 @@ interface LostLease extends Remembered {
 type KeptState = "renewing" | "waiting" | "taking";
 
 /** How often an owner that is out of reach is tried again. */
-const ASK_AGAIN_MS = 1_000;
-const OUT_OF_REACH: ReadonlySet<string> = new Set(["UNAVAILABLE", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED"]);
+const RETRY_MS = 1_000;
+const UNREACHABLE_CODES: ReadonlySet<string> = new Set([
+  "UNAVAILABLE",
+  "DEADLINE_EXCEEDED",
+  "RESOURCE_EXHAUSTED",
+]);
 
 /**
  * The reservations whose leases this page renews, for as long as it is open. A page that is loaded anew in the same tab goes
  * on with those that still stand; one that is closed, or whose machine is gone, lets the owners end them.
  */
-export class HeldHere {
+export class TabLeases {
   /** What is kept, by the reservation's id. */
   readonly kept = signal<ReadonlyMap<ReservationId, KeptState>>(new Map());
   /** What was lost and not yet read by anybody. */
@@ -45,7 +49,7 @@ export class HeldHere {
   readonly #held = new Map<ReservationId, HeldReservation>();
   /** Of those that wait: ends the waiting. */
   readonly #waiting = new Map<ReservationId, AbortController>();
-  readonly #memory: HeldMemory;
+  readonly #memory: LeaseStorage;
   /** What the next page in this tab is to go on with. */
   readonly #remembered = new Map<ReservationId, Remembered>();
   #stopped = false;
@@ -74,14 +78,14 @@ export class HeldHere {
         if (view.state === "granted") return await this.keep(view);
         this.#mark(one.id, "waiting");
       } catch (error) {
-        if (!(error instanceof MeshError && OUT_OF_REACH.has(error.code))) {
+        if (!(error instanceof MeshError && UNREACHABLE_CODES.has(error.code))) {
           this.#mark(one.id, null);
           return this.#note(one, error);
         }
         this.#remember(one);
         this.#mark(one.id, "taking");
       }
-      await new Promise<void>((resolve) => void this.#clock.setTimer(resolve, ASK_AGAIN_MS));
+      await new Promise<void>((resolve) => void this.#clock.setTimer(resolve, RETRY_MS));
     }
   }
 
@@ -149,7 +153,7 @@ export class HeldHere {
   }
 
   /** Somebody has read what was lost. */
-  forgetLosses(): void {
+  dismissLosses(): void {
     this.losses.value = [];
   }
 
@@ -203,11 +207,11 @@ export class HeldHere {
   }
 }
 
-export const HeldHereContext = createContext<HeldHere | null>(null);
+export const TabLeasesContext = createContext<TabLeases | null>(null);
 
 /** The reservations that this page renews. */
-export function useHeldHere(): HeldHere {
-  return useProvided(HeldHereContext, "a user's session");
+export function useTabLeases(): TabLeases {
+  return useProvided(TabLeasesContext, "a user's session");
 }
 
 /** A reservation that a page renews, or waits for. */
@@ -215,7 +219,7 @@ const rememberedSchema = z.object({ id: reservationIdSchema, resource: z.string(
 type Remembered = z.infer<typeof rememberedSchema>;
 
 /** What outlives a page, for the next one in the same tab. */
-interface HeldMemory {
+interface LeaseStorage {
   read(): readonly Remembered[];
   write(held: readonly Remembered[]): void;
 }
@@ -224,7 +228,7 @@ const KEY = "held-reservations";
 const storedSchema = z.object({ userName: z.string(), held: z.array(rememberedSchema).max(1_000) });
 
 /** In the tab's own storage, which ends with the tab; what another user left there is nobody's. */
-export function tabMemory(userName: string, storage: Pick<Storage, "getItem" | "setItem">): HeldMemory {
+export function tabStorage(userName: string, storage: Pick<Storage, "getItem" | "setItem">): LeaseStorage {
   return {
     read() {
       try {

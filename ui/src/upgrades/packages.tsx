@@ -1,0 +1,102 @@
+import { parseInput } from "@pi-controller/schema";
+import { deletePackages, uploadPackage } from "@pi-controller/upgrades/contract";
+import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
+import { ListTable } from "../components/list-table.tsx";
+import { useClient, useMay } from "../context.ts";
+import { formatBytes } from "../format/quantity.ts";
+import { FieldFrame } from "../forms/fields.tsx";
+import { UploadDialog } from "../forms/files.tsx";
+import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import type { PackageVersion } from "./package-versions.ts";
+
+interface Properties {
+  readonly packages: readonly PackageVersion[];
+  readonly onChange: () => void;
+}
+
+/** The Pi-Controller packages stored in the mesh, by version. */
+export function PackageTable({ packages, onChange }: Properties) {
+  const client = useClient();
+  const may = useMay();
+  const [deleting, setDeleting] = useState<PackageVersion | null>(null);
+  return (
+    <>
+      <ListTable
+        label="Packages"
+        rows={packages}
+        keyOf={({ version }) => version}
+        empty={
+          <p>
+            No packages yet. Upload one for each architecture that your nodes have: the nodes copy them from
+            each other, even without internet.
+          </p>
+        }
+        columns={[
+          { label: "Version", cell: ({ version }) => <b>{version}</b> },
+          { label: "Architecture", cell: ({ architectures }) => architectures.join(", ") },
+          { label: "Size", cell: ({ bytes }) => formatBytes(bytes) },
+          {
+            label: "Note",
+            cell: ({ isConfirmed }) =>
+              !isConfirmed && (
+                <small>Its uploader no longer has permission to upgrade nodes. Upload it again.</small>
+              ),
+          },
+        ]}
+        actions={(chosen) =>
+          may("delete", "upgrades", chosen.version) && (
+            <Button text="Delete" of={chosen.version} onClick={() => setDeleting(chosen)} />
+          )
+        }
+      />
+      {deleting !== null && (
+        <FormDialog
+          title={`Delete the ${deleting.version} packages?`}
+          action="Delete packages"
+          busyText="Deleting…"
+          danger
+          onSubmit={() => client.call(deletePackages, { version: deleting.version })}
+          onDone={onChange}
+          onClose={() => setDeleting(null)}
+        >
+          <p>They are deleted from all nodes. Nodes that run this version keep it.</p>
+        </FormDialog>
+      )}
+    </>
+  );
+}
+
+/** Brings packages into the mesh from the computer that shows this page. */
+export function UploadPackageDialog(dialog: DialogCallbacks) {
+  const [files, setFiles] = useState<readonly File[]>([]);
+  const uploads = () =>
+    files.map((file) => {
+      const { fileName } = parseInput(uploadPackage.input, { fileName: file.name }, "file");
+      return { file, path: uploadPackage.http.path.replace("{fileName}", encodeURIComponent(fileName)) };
+    });
+  return (
+    <UploadDialog
+      title="Upload Pi-Controller packages"
+      disabled={files.length === 0}
+      uploads={uploads}
+      {...dialog}
+    >
+      <p>
+        Choose the Debian package for each architecture that your nodes have, such as
+        pi-controller_0.2.0_arm64.deb. Nothing is installed yet.
+      </p>
+      <FieldFrame label="Files" name="fileName">
+        {(attributes) => (
+          <input
+            {...attributes}
+            type="file"
+            accept=".deb"
+            multiple
+            onChange={(event) => setFiles([...(event.currentTarget.files ?? [])])}
+          />
+        )}
+      </FieldFrame>
+    </UploadDialog>
+  );
+}

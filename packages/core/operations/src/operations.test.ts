@@ -3,7 +3,13 @@ import { randomInteger } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
 import { electCoordinator } from "./coordinator/decisions.ts";
 import { operationView } from "./operation-view.ts";
-import { outcomesCollection, partKey, runsCollection, type StepOutcome } from "./records.ts";
+import {
+  type OperationRun,
+  outcomesCollection,
+  partKey,
+  runsCollection,
+  type StepOutcome,
+} from "./records.ts";
 import { contextOf, OperationsWorld, planOf } from "./testing/operations.fixture.ts";
 import type { OperationPlan } from "./use-cases.ts";
 import { STEP_METHOD } from "./wire.ts";
@@ -102,6 +108,23 @@ describe("an operation", () => {
     );
     await world.finish(world.begin(coordinator));
     await world.until("it is done", () => world.of(left).get(id).state === "done");
+    expect(world.violations).toEqual([]);
+  });
+
+  it("names its real coordinator again after a concurrent claim with the same or a lower term has won the merge", async () => {
+    const world = await new OperationsWorld(3).start();
+    world.makingMs = () => 60_000;
+    const [a, b] = world.machines.map(({ id }) => id) as [string, string];
+    const { id } = await world.finish(world.of(0).start(planOf([{ id: a }]), contextOf()));
+    await world.until("it runs", () => world.of(0).get(id).steps[0]?.state === "running");
+    const runs = processOf(world, 0).documents.mesh.collection(runsCollection);
+    for (const behind of [0, 1]) {
+      const run = runs.get(id) as OperationRun;
+      const claim = { ...run, term: run.term - behind, coordinator: run.coordinator === a ? b : a };
+      await world.finish(runs.put(id, claim));
+      await world.until("it is corrected", () => world.of(0).get(id).coordinator === run.coordinator, 10_000);
+    }
+    await world.until("it is done", () => world.of(0).get(id).state === "done");
     expect(world.violations).toEqual([]);
   });
 

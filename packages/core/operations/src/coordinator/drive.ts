@@ -87,7 +87,7 @@ export class Drive {
   }
 
   /**
-   * @returns when the operation has ended; else the higher term that a node has told of, or the document
+   * @returns undefined when the operation has ended; otherwise the term of a competing coordinator
    * @throws the signal's reason; MeshError when this peer cannot write
    */
   async run(signal: AbortSignal): Promise<number | undefined> {
@@ -101,7 +101,7 @@ export class Drive {
         this.#news = Promise.withResolvers();
         const moves = nextMoves(await this.#facts());
         signal.throwIfAborted();
-        const higherTerm = this.#higherTerm ?? this.#successorsTerm();
+        const higherTerm = this.#higherTerm ?? this.#contestedTerm();
         if (higherTerm !== undefined) return higherTerm;
         if (moves.end !== null) {
           await this.#end(moves);
@@ -130,10 +130,17 @@ export class Drive {
     });
   }
 
-  /** After this peer had stood still somebody else may have taken over, whose term the nodes follow. */
-  #successorsTerm(): number | undefined {
-    const { term = 0 } = this.#components.store.run(this.#operation.id) ?? {};
-    return term > this.#term && this.#isBelievable(term) ? term : undefined;
+  /**
+   * Another peer may have taken over while this one was paused. Or two took over at once, and the merge kept the other's claim,
+   * whatever its term.
+   *
+   * @returns the term that this peer must exceed to coordinate again; undefined while the record names this peer and term
+   */
+  #contestedTerm(): number | undefined {
+    const run = this.#components.store.run(this.#operation.id);
+    if (run === undefined || !this.#isBelievable(run.term)) return undefined;
+    const isOwnClaim = run.coordinator === this.#options.self && run.term === this.#term;
+    return isOwnClaim ? undefined : Math.max(run.term, this.#term);
   }
 
   /** Whether a term can be real: see `highestTerm`. */

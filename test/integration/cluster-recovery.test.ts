@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { addClusterNodes, upgradeCluster } from "@pi-controller/clusters";
 import { removalNoticesCollection } from "@pi-controller/clusters/testing";
 import { parseKubeconfig } from "@pi-controller/kube";
+import { sleep } from "@pi-controller/runtime";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
 import {
@@ -49,6 +50,26 @@ describe("a node that was removed while offline", () => {
     );
     expect(mesh.mesh.collection(removalNoticesCollection).get(node)).toBeDefined();
     expect(await nodeStates(mesh)).toEqual(["pi-a ready", "pi-b ready"]);
+  }, 180_000);
+});
+
+describe("a server that is being removed", () => {
+  it("does not join etcd again, however long its uninstallation is delayed", async () => {
+    const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {} } });
+    await createHome(mesh, { servers: ["pi-a", "pi-b"] });
+    const { host } = mesh.machine("pi-b");
+    let beforeUninstalling: unknown;
+    mesh.operations.onStep = async (id) => {
+      if (id !== "remove.pi-b") return;
+      await waitFor("K3s has exited", async () => (await host.k3s()).state !== "running", PATIENTLY);
+      mesh.clock.hurry(60);
+      await sleep(mesh.clock, 60_000);
+      mesh.clock.hurry(1);
+      beforeUninstalling = await host.k3s();
+    };
+    await removeFromHome(mesh, "pi-b");
+    expect(beforeUninstalling).toMatchObject({ state: "failed", restarts: 0 });
+    expect(await nodeStates(mesh)).toEqual(["pi-a ready"]);
   }, 180_000);
 });
 

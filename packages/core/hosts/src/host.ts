@@ -68,6 +68,8 @@ export interface Host {
   stopK3s(): Promise<void>;
   /** Has systemd restart the service, which then happens whatever becomes of the caller. Does not wait for it. */
   restartK3s(): Promise<void>;
+  /** Sets whether systemd starts K3s at boot and restarts it when it exits. Neither starts nor stops it now. */
+  setK3sAutoStart(isOn: boolean): Promise<void>;
   /** Stops the service and its pods, and keeps it from starting at boot, until `startK3s`. Its files and data stay. */
   disableK3s(): Promise<void>;
   /**

@@ -31,7 +31,7 @@ import { signRemovalNotice } from "./removal-notices.ts";
 import { chooseRanges, remarksOnRanges } from "./survey/address-ranges.ts";
 import { type Candidate, type ChosenRole, chooseRoles } from "./survey/choose-roles.ts";
 import { CLOCK_TOLERANCE_MS } from "./survey/find-obstacles.ts";
-import { findVolumes, readVolumes } from "./survey/find-volumes.ts";
+import { findVolumes, isFromOlderPeer, readVolumes } from "./survey/find-volumes.ts";
 import { checkNewClusterVersion } from "./survey/k3s-version.ts";
 import { believedTime, planNodes } from "./survey/plan-nodes.ts";
 
@@ -229,8 +229,17 @@ function removeClusterNodeProcedure(components: ChangeComponents): Implementatio
     }
     const needsNotice = !leaving.isAlive && !dryRun;
     const notice = needsNotice ? await signRemovalNotice(directory.recordOf(node), context) : undefined;
-    const plan = planRemoval({ record, members, leaving, drainTimeoutMs, deleteVolumes, notice });
     const volumes = await volumesOn(components, onlineNodes([leaving]), { id, deleteVolumes }, context);
+    const isOlderPeer = volumes.some(isFromOlderPeer);
+    const plan = planRemoval({
+      record,
+      members,
+      leaving,
+      drainTimeoutMs,
+      deleteVolumes,
+      isOlderPeer,
+      notice,
+    });
     return carryOut(components, { record, nodes: [], plan, volumes }, dryRun, context);
   });
 }

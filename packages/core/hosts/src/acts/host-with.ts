@@ -34,7 +34,15 @@ import { offerDevices } from "./pod-devices.ts";
 import { removeK3s } from "./remove-k3s.ts";
 import { runChecked } from "./run-checked.ts";
 import { readServiceLog } from "./service-log.ts";
-import { configureK3s, disableK3s, installK3s, restartK3s, startK3s, stopK3s } from "./set-up-k3s.ts";
+import {
+  configureK3s,
+  disableK3s,
+  installK3s,
+  restartK3s,
+  setK3sAutoStart,
+  startK3s,
+  stopK3s,
+} from "./set-up-k3s.ts";
 import { shareAddress, sharesAddress } from "./shared-address.ts";
 import { protectSystem, systemProtection } from "./system-protection.ts";
 import { installedPeer, PEER_UPGRADE, upgradePeer } from "./upgrade-peer.ts";
@@ -76,6 +84,7 @@ export function hostWith(access: RootAccess, changes = new SerialQueue()): Host 
     startK3s: () => change(() => startK3s(access)),
     stopK3s: () => change(() => stopK3s(access)),
     restartK3s: () => change(() => restartK3s(access)),
+    setK3sAutoStart: checkedChange(setK3sAutoStart, z.boolean(), "automatic start of K3s"),
     disableK3s: () => change(() => disableK3s(access)),
     removeK3s: () => change(() => removeK3s(access)),
     k3sVolumes: () => listVolumes(access),

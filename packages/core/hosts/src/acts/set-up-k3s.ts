@@ -103,7 +103,7 @@ function serverSettings(configuration: K3sConfiguration): Readonly<Record<string
  * The systemd unit, with the settings that K3s needs: it starts containers, so it is the one to look after their cgroups
  * (`Delegate`), and they outlive it (`KillMode`). Both roles report when they are ready (`Type`).
  */
-export function unitText(role: K3sConfiguration["role"]): string {
+export function unitText(role: K3sConfiguration["role"], restart: "always" | "no" = "always"): string {
   return `${UNIT_MARK}
 [Unit]
 Description=Kubernetes (K3s ${role})
@@ -122,7 +122,7 @@ LimitNPROC=infinity
 LimitCORE=infinity
 TasksMax=infinity
 TimeoutStartSec=0
-Restart=always
+Restart=${restart}
 RestartSec=5s
 
 [Install]
@@ -152,9 +152,18 @@ export async function restartK3s(access: RootAccess): Promise<void> {
   await runChecked(access, "systemctl", ["restart", "--no-block", unit]);
 }
 
+export async function setK3sAutoStart(access: RootAccess, isOn: boolean): Promise<void> {
+  const unit = await configuredUnit(access);
+  const role = unit === unitOf("server") ? "server" : "agent";
+  await access.write(`${UNIT_FOLDER}/${unit}`, unitText(role, isOn ? "always" : "no"), 0o644);
+  await runChecked(access, "systemctl", ["daemon-reload"]);
+  await runChecked(access, "systemctl", [isOn ? "enable" : "disable", unit]);
+}
+
 export async function disableK3s(access: RootAccess): Promise<void> {
-  await runChecked(access, "systemctl", ["disable", "--now", await configuredUnit(access)], {
-    timeoutMs: STOP_WITHIN_MS,
-  });
+  const unit = await configuredUnit(access);
+  await runChecked(access, "systemctl", ["disable", "--now", unit], { timeoutMs: STOP_WITHIN_MS });
+  // A unit that had already exited would otherwise stay "failed".
+  await access.run("systemctl", ["reset-failed", unit]);
   await clearLeftovers(access);
 }

@@ -28,6 +28,7 @@ export const acts = [
   "startK3s",
   "stopK3s",
   "restartK3s",
+  "setK3sAutoStart",
   "disableK3s",
   "removeK3s",
   "k3sVolumes",

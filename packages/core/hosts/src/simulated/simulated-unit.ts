@@ -96,7 +96,8 @@ export class SimulatedUnit {
         if (signal.aborted) return;
         logger.warn({ command, exitCode }, "A program of the simulated machine has ended");
         this.#write(`Main process exited, code=exited, status=${exitCode}`);
-        if (settingOf(unit, "Restart") !== "always") {
+        // The unit may have been changed while the program ran.
+        if (settingOf(await this.#components.readUnit(), "Restart") !== "always") {
           this.#failed = exitCode !== 0;
           return;
         }

@@ -241,6 +241,21 @@ export function describeHostContract(name: string, make: () => Promise<HostUnder
       await host.removeK3s();
     });
 
+    it("restarts K3s after a crash only while its automatic start is on", async () => {
+      await host.installK3s(machine.files);
+      await host.configureK3s({ ...firstServer(), token: "wrong" });
+      await host.setK3sAutoStart(false);
+      await host.startK3s();
+      await reaches("failed");
+      await host.disableK3s();
+      expect(await host.k3s()).toMatchObject({ state: "stopped", restarts: 0 });
+
+      await host.setK3sAutoStart(true);
+      await host.startK3s();
+      await expect.poll(async () => (await host.k3s()).restarts, { timeout: WITHIN_MS }).toBeGreaterThan(0);
+      await host.removeK3s();
+    });
+
     it("does not call an agent running before a server has accepted it, also after a crash", async () => {
       const agent = {
         ...firstServer(),

@@ -111,17 +111,27 @@ describe("a plan to add nodes", () => {
 });
 
 describe("a plan to take a node out", () => {
-  const remove = (spec: string, name: string) => {
+  const remove = (spec: string, name: string, isOlderPeer = false) => {
     const members = clusterMembers(spec);
     const leaving = members.find((it) => it.name === name) as ClusterMember;
-    return planRemoval({ record, members, leaving, drainTimeoutMs: 1, deleteVolumes: false });
+    return planRemoval({ record, members, leaving, drainTimeoutMs: 1, deleteVolumes: false, isOlderPeer });
   };
 
   it("moves its pods first, has a server forget it, and then removes K3s", () => {
     const plan = remove("sssa", "pi-1");
-    expect(waves(plan)).toEqual([["drain.pi-1"], ["forget.pi-1"], ["remove.pi-1"]]);
-    expect(plan.steps.map(({ node }) => node)).toEqual(["node-2-0000", "node-2-0000", "node-1-0000"]);
+    expect(waves(plan)).toEqual([["drain.pi-1"], ["retire.pi-1"], ["forget.pi-1"], ["remove.pi-1"]]);
+    expect(plan.steps.map(({ node }) => node)).toEqual([
+      "node-2-0000",
+      "node-1-0000",
+      "node-2-0000",
+      "node-1-0000",
+    ]);
     expect(plan.remarks[0]).toContain("2 servers survive the loss of neither");
+  });
+
+  it("does not retire an agent, or a server whose peer does not know that step", () => {
+    expect(waves(remove("sssa", "pi-4"))).toEqual([["drain.pi-4"], ["forget.pi-4"], ["remove.pi-4"]]);
+    expect(waves(remove("sssa", "pi-1", true))).toEqual([["drain.pi-1"], ["forget.pi-1"], ["remove.pi-1"]]);
   });
 
   it("only forgets a node that is away", () => {

@@ -11,6 +11,8 @@ export interface RemovalPlanOptions {
   readonly leaving: ClusterMember;
   readonly drainTimeoutMs: number;
   readonly deleteVolumes: boolean;
+  /** Whether the leaving node runs a release that cannot keep its K3s from restarting. */
+  readonly isOlderPeer?: boolean;
   /** For a node that is offline: tells it of its removal when it is back. */
   readonly notice?: RemovalNotice | undefined;
 }
@@ -26,13 +28,15 @@ export function planRemoval(options: RemovalPlanOptions): OperationPlan {
   const { name, kubeName, role, isAlive } = leaving;
   const server = serverThatStays(id, members, leaving);
   const drain = drainStep(leaving, server, { timeoutMs: drainTimeoutMs, loneMayStay: false }, []);
+  const mustRetire = role === "server" && options.isOlderPeer !== true;
+  const preparations = mustRetire ? [drain, retireStep(leaving, [drain.id])] : [drain];
   const forget: PlannedStep = {
     id: `forget.${kubeName}`,
     node: server.node,
     action: "clusters.forget-node",
     input: { kubeName, role, ...(notice === undefined ? {} : { notice }) },
     title: `Remove ${name} from Kubernetes`,
-    after: isAlive ? [drain.id] : [],
+    after: isAlive ? preparations.map((step) => step.id) : [],
   };
   const removals = removalSteps([leaving], { cluster: { id, uid }, deleteVolumes }, [forget.id]);
   const servers = serversOf(members).length;
@@ -40,7 +44,7 @@ export function planRemoval(options: RemovalPlanOptions): OperationPlan {
     kind: "clusters.remove-node",
     title: `Remove ${name} from cluster ${id}`,
     subject: { type: "cluster", id },
-    steps: isAlive ? [drain, forget, ...removals] : [forget],
+    steps: isAlive ? [...preparations, forget, ...removals] : [forget],
     remarks: [
       ...(isAlive ? [] : remarksOnOfflineNode(leaving)),
       ...(role === "server" ? remarksOnServers(servers - 1, members.length - 1) : []),
@@ -48,6 +52,11 @@ export function planRemoval(options: RemovalPlanOptions): OperationPlan {
     access: { verb: "update", resource: "clusters", name: id },
     onFailure: "undo",
   };
+}
+
+function retireStep({ kubeName, name, node }: ClusterMember, after: readonly string[]): PlannedStep {
+  const title = `Keep K3s from restarting on ${name}`;
+  return { id: `retire.${kubeName}`, node, action: "clusters.retire-server", input: {}, title, after };
 }
 
 function remarksOnOfflineNode({ name, role }: ClusterMember): readonly string[] {

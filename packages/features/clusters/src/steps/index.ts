@@ -4,7 +4,7 @@ import { enterCluster, forgetCluster, noteChange } from "./change-record.ts";
 import { moveToEtcd, saveSnapshot } from "./datastore.ts";
 import { checkBackup, restoreCluster, startCluster } from "./first-server.ts";
 import { joinCluster } from "./join-cluster.ts";
-import { drainNode, forgetNode, removeNode, undrainNode } from "./leave-cluster.ts";
+import { drainNode, forgetNode, removeNode, retireServer, undrainNode } from "./leave-cluster.ts";
 import { fetchFiles, prepareNode } from "./prepare-node.ts";
 import { K3sOfNode, type NodeComponents } from "./run-k3s.ts";
 import { upgradeNode } from "./upgrade-node.ts";
@@ -26,6 +26,7 @@ export function clusterSteps(components: NodeComponents): readonly StepAction[] 
     undrainNode,
     awaitReady,
     upgradeNode,
+    retireServer,
     forgetNode,
     removeNode,
     forgetCluster,

@@ -55,6 +55,8 @@ export function joinCluster({ host, k3s, own }: StepComponents) {
 
   async function haveForgotten(record: KubeNodeRecord, servers: readonly NodeId[], context: StepContext) {
     const { cluster, kubeName, role } = record;
+    // Otherwise a server would restart and join again as soon as it is out: see `retireServer`.
+    if ((await host.k3s()).role === "server") await host.setK3sAutoStart(false);
     const advice = "Make sure that its servers are on and ready, then remove the node.";
     await waitUntil(context, FORGET_WITHIN_MS, advice, async () => {
       const answer = await askFirst(context, servers, questions.forgetNode, { cluster, kubeName, role });

@@ -91,6 +91,24 @@ async function waitUntilNotReady(kube: KubeClient, kubeName: string, context: St
   }
 }
 
+/**
+ * Keeps this server from joining etcd again while it is being removed. K3s exits when its etcd member is removed, and joins as a new
+ * member at its next start. Uninstalling it then would leave a vote behind that never answers, which a cluster of two does not survive.
+ */
+export function retireServer({ host }: StepComponents) {
+  return stepAction({
+    name: "clusters.retire-server",
+    input: z.object({}),
+    run: () => host.setK3sAutoStart(false),
+    async undo() {
+      // A later step may have uninstalled it.
+      if ((await host.k3s()).role === null) return;
+      await host.setK3sAutoStart(true);
+      await host.startK3s();
+    },
+  });
+}
+
 /** Takes a node out of etcd and out of Kubernetes, in this order. Runs at another server. */
 export function forgetNode({ documents, host }: StepComponents) {
   return stepAction({

@@ -53,6 +53,11 @@ export async function findVolumes(
   return (await Promise.all(lists)).flat();
 }
 
+/** Whether this is the placeholder that `findVolumes` lists for a peer that is too old to list its volumes. */
+export function isFromOlderPeer({ path }: PlannedVolume): boolean {
+  return path === K3S_VOLUMES_FOLDER;
+}
+
 /** @returns `namespace/name` for a folder called `VOLUME_NAMESPACE_NAME`; Kubernetes allows no underscore in these names */
 function claimOf(path: string): string | null {
   const [, namespace, name] = /\/pvc-[^_/]+_([^_/]+)_([^_/]+)$/.exec(path) ?? [];

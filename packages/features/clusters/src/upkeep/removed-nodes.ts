@@ -48,6 +48,7 @@ async function giveUpVote(
   { dataIdentity, kubeName }: KubeNodeRecord,
   signal: AbortSignal,
 ): Promise<void> {
+  await host.setK3sAutoStart(false);
   const deadlineMs = clock.monotonic() + LEAVE_ETCD_WITHIN_MS;
   const isMember = () =>
     withKube(host, async (kube) => {

@@ -3,7 +3,7 @@ import { build, type Plugin } from "esbuild";
 import { repositoryRoot } from "./processes.ts";
 
 /** What runs as root, each in one small file: the helper starts whenever the peer wants something of it, card.mjs before the peer. */
-const programs = { helper: "packages/core/hosts/src/helper/main.ts", card: "peer/src/card/main.ts" } as const;
+const programs = { helper: "peer/src/helper/main.ts", card: "peer/src/card/main.ts" } as const;
 
 /** Leaves out what nothing is used of, even if its package does not say that this does no harm. */
 const onlyWhatIsUsed: Plugin = {

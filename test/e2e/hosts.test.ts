@@ -1,14 +1,17 @@
-import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { hostWith, K3S_VOLUMES_FOLDER } from "@pi-controller/hosts";
-import { HELPER_SOCKET, helperHost } from "@pi-controller/hosts/helper";
+import { directClient, hostActions, K3S_VOLUMES_FOLDER, type RootClientFactory } from "@pi-controller/hosts";
+import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
 import { fetchHostKey, SshConnection, sshAccess } from "@pi-controller/hosts/ssh";
 import {
-  describeHostContract,
-  type HostUnderTest,
+  type ContractSuite,
+  describeContract,
+  hostContractSuite,
+  type MachineUnderTest,
   writeK3sFiles,
   writePeerPackage,
 } from "@pi-controller/hosts/testing";
+import { SerialQueue } from "@pi-controller/runtime";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { buildHelper } from "../../scripts/build-helper.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
@@ -36,21 +39,24 @@ ExecStart=${PROGRAM}/node --eval '\
   net.createServer((socket) => socket.end(String(process.pid))).listen(path + "/registration.sock")'
 Restart=always
 `;
+const featureSuites = globSync("packages/features/*/src/root/contract-suite.ts", { cwd: repositoryRoot })
+  .toSorted()
+  .map(async (path) => {
+    const { contractSuite }: { contractSuite: ContractSuite } = await import(join(repositoryRoot, path));
+    return { name: path.split("/")[2], suite: contractSuite };
+  });
+const suites = [{ name: "hosts", suite: hostContractSuite }, ...(await Promise.all(featureSuites))];
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine with systemd", () => {
   let machine: Machine;
-  let files: Pick<HostUnderTest, "files" | "newerFiles" | "peerPackage">;
+  let files: ReturnType<typeof writeK3sFiles>;
   let sshPort: number;
 
   beforeAll(async () => {
     const directory = cleanup.temporaryDirectory();
-    files = {
-      files: writeK3sFiles(directory, "v1.37.1+k3s1"),
-      newerFiles: writeK3sFiles(directory, "v1.37.2+k3s1"),
-      peerPackage: writePeerPackage(directory, { version: "0.2.0", processor: process.arch }),
-    };
+    files = writeK3sFiles(directory, "v1.37.1+k3s1");
     const { path: firstPackage } = writePeerPackage(directory, { version: "0.1.0", processor: process.arch });
     machine = await (await MachineLan.start(cleanup)).boot("pi-a");
     // All of the package that the helper needs; the rest of it takes longer to install than all tests here.
@@ -78,16 +84,11 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
     sshPort = await relayTo(cleanup, machine.host, 22);
   }, SYSTEM_WITHIN_MS);
 
-  const underTest = (host: HostUnderTest["host"], stop = () => {}): HostUnderTest => ({
-    ...files,
-    host,
+  const underTest = (rootClient: RootClientFactory, stop = () => {}): MachineUnderTest => ({
+    rootClient,
     simulated: false,
     address: machine.host.address,
-    save(content) {
-      const path = join(cleanup.temporaryDirectory(), "saved");
-      writeFileSync(path, content);
-      return path;
-    },
+    directory: cleanup.temporaryDirectory(),
     existing: async (paths) => paths.filter((path) => existsSync(machine.path(path))),
     async put(path, text) {
       mkdirSync(dirname(machine.path(path)), { recursive: true });
@@ -120,20 +121,30 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
     return SshConnection.open(target, { password }, await fetchHostKey(target));
   };
 
-  describeHostContract("the root helper", async () => {
-    await withFirstPackage();
-    return underTest(helperHost({ socket: machine.path(HELPER_SOCKET), access: ownView }));
-  });
+  const throughHelper: RootClientFactory = (set) =>
+    helperClient(set, { socket: machine.path(HELPER_SOCKET), access: ownView });
 
-  describeHostContract("a machine by SSH", async () => {
-    await withFirstPackage();
-    const connection = await login("pi");
-    return underTest(hostWith(await sshAccess(connection)), () => connection.close());
+  describe.each(suites)("the actions of $name", ({ suite }) => {
+    describeContract("through the root helper", suite, async () => {
+      await withFirstPackage();
+      return underTest(throughHelper);
+    });
+
+    describeContract("over SSH", suite, async () => {
+      await withFirstPackage();
+      const connection = await login("pi");
+      const access = await sshAccess(connection);
+      const writes = new SerialQueue();
+      return underTest(
+        (set) => directClient(set, access, writes),
+        () => connection.close(),
+      );
+    });
   });
 
   it("brings the kubelet to the peer while that runs, and by a new socket after each start", async () => {
-    const host = helperHost({ socket: machine.path(HELPER_SOCKET), access: ownView });
-    await host.installK3s(files.files);
+    const host = throughHelper(hostActions);
+    await host.installK3s(files);
     await machine.run(["systemctl", "start", "pi-controller"]);
     await host.offerDevices(["gpio17"]);
     const socket = "/var/lib/kubelet/plugins_registry/pins.pi-controller.io-reg.sock";
@@ -160,7 +171,7 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
   }, 120_000);
 
   describe("what pods have left in the running system", () => {
-    const host = () => helperHost({ socket: machine.path(HELPER_SOCKET), access: ownView });
+    const host = () => throughHelper(hostActions);
     const shell = (script: string) => machine.run(["sh", "-ec", script]);
     const leftovers = () =>
       shell(`{ cat /proc/self/mounts; ls /run/netns; ip -brief link; iptables-save; } |
@@ -175,7 +186,7 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
         k3s: { state: "removed" },
         disk: { totalBytes: 8 * 2 ** 20 },
       });
-      await host().installK3s(files.files);
+      await host().installK3s(files);
       await shell(`mkdir ${K3S_VOLUMES_FOLDER} && mount -t tmpfs disk ${K3S_VOLUMES_FOLDER}
         mkdir -p ${VOLUME} "/var/lib/kubelet/pods/1/my volume" && echo rows > ${VOLUME}/table
         mount --bind ${VOLUME} "/var/lib/kubelet/pods/1/my volume"
@@ -209,7 +220,7 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
       await installWithPod();
       await machine.run(["/usr/local/bin/k3s-killall.sh"]);
       await expectOnlyOwnersThings();
-      expect((await host().k3s()).version).toBe(files.files.version);
+      expect((await host().k3s()).version).toBe(files.version);
     }, 120_000);
   });
 

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { type Clusters, clustersFeature, type K3sReleases } from "@pi-controller/clusters";
 import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext, SignatureCheck } from "@pi-controller/feature";
-import type { Host, K3sFiles } from "@pi-controller/hosts";
-import { simulatedHost, simulatedPlace } from "@pi-controller/hosts/simulated";
+import { type Host, hostActions, type K3sFiles } from "@pi-controller/hosts";
+import { SimulatedMachine } from "@pi-controller/hosts/simulated";
 import type { OperationPlan, Operations, OperationView } from "@pi-controller/operations";
 import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
 import { silentLogger, startAll, stopAll, systemClock, systemRandom } from "@pi-controller/runtime";
@@ -137,13 +137,14 @@ export class PlayedMesh {
   ) {
     const dataDirectory = join(directory, name);
     const board = boardOf(name, special);
-    const { host, service } = simulatedHost(
+    const service = new SimulatedMachine(
       { clock: systemClock(), logger: silentLogger, board: async () => board },
-      { dataDirectory, version: "0.1.0" },
+      { dataDirectory, version: "0.1.0", allowList: [hostActions] },
     );
-    const { address, faultFile, root } = simulatedPlace(dataDirectory);
+    const host = service.rootClient(hostActions);
+    const { address, faultFile, root } = service.place;
     prepareForStandIn(dataDirectory, variables);
-    await service.start(new AbortController().signal);
+    await service.start();
     cleanup.add(() => service.stop());
     const node = `node-${name}-0000`;
     const own = memoryDocument();

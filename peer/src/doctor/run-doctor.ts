@@ -1,8 +1,8 @@
 // `pi-controller doctor`: checks this machine, whether or not its peer is running or set up.
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { localAccess } from "@pi-controller/hosts";
-import { HELPER_SOCKET, helperHost } from "@pi-controller/hosts/helper";
+import { hostActions, localAccess } from "@pi-controller/hosts";
+import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
 import {
   type Check,
   type DoctorFlags,
@@ -31,7 +31,7 @@ export async function runDoctor(config: Config, { jumper, reportFile }: DoctorFl
       board,
       sample: await machine.sample(),
       nowMs: clock.now(),
-      host: helperHost(),
+      host: helperClient(hostActions),
       hasRootHelper: existsSync(HELPER_SOCKET),
       isCopied: undefined,
       isRunning: session !== undefined,

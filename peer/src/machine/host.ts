@@ -4,20 +4,24 @@ import {
   DEVICE_DRIVER,
   deviceSpecification,
   type Host,
+  hostActions,
   type PodDevices,
   podDevicesIn,
+  type RootClientFactory,
 } from "@pi-controller/hosts";
-import { HELPER_SOCKET, helperHost } from "@pi-controller/hosts/helper";
+import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
 import { podKubeconfig } from "@pi-controller/kubernetes";
 import type { Clock, Logger, Service } from "@pi-controller/runtime";
 import { type Board, MeshError } from "@pi-controller/schema";
 import type { Config } from "../config/config.ts";
+import { allowList } from "../helper/allow-list.ts";
 import { productVersion } from "../version.ts";
 import { isSimulated } from "./board.ts";
 
 /** This peer's access to privileged operations on its own machine. */
 export interface OwnHost {
   readonly host: Host;
+  readonly rootClient: RootClientFactory;
   /** Where Kubernetes finds this peer. */
   readonly podDevices: PodDevices;
   /** The services that `host` needs. */
@@ -49,15 +53,24 @@ export async function createHost(components: HostComponents, config: HostConfig)
 
 async function createOwnHost(components: HostComponents, config: HostConfig): Promise<OwnHost> {
   if (isSimulated(config)) {
-    const { simulatedHost } = await import("@pi-controller/hosts/simulated");
-    const options = { dataDirectory: config.dataDir, version: productVersion() };
-    const { host, service } = simulatedHost(components, options);
+    const { SimulatedMachine } = await import("@pi-controller/hosts/simulated");
+    const options = { dataDirectory: config.dataDir, version: productVersion(), allowList };
+    const machine = new SimulatedMachine(components, options);
+    const { rootClient } = machine;
     const podDevices = podDevicesIn(resolve(config.dataDir));
-    return { host, podDevices, services: [service], hasRoot: () => true, describe: () => "simulated" };
+    return {
+      host: rootClient(hostActions),
+      rootClient,
+      podDevices,
+      services: [machine],
+      hasRoot: () => true,
+      describe: () => "simulated",
+    };
   }
   const hasRoot = () => existsSync(HELPER_SOCKET);
   return {
-    host: helperHost(),
+    host: helperClient(hostActions),
+    rootClient: helperClient,
     podDevices: podDevicesIn(),
     services: [],
     hasRoot,

@@ -80,6 +80,7 @@ export function openShared(member: Member) {
     signatures: userSignatures(security.useCases, accepted),
     confirm: (password, call) => security.confirm(password, call),
     host: host.host,
+    rootClient: host.rootClient,
     hasRoot: () => host.hasRoot(),
     isSimulated: isSimulated(config),
     packages,

@@ -1,7 +1,7 @@
 import { networkInterfaces } from "node:os";
 import type { CleanupContext } from "@pi-controller/feature";
 import { machineNamesWatch } from "@pi-controller/hardware/names";
-import { helperHost } from "@pi-controller/hosts/helper";
+import { helperClient } from "@pi-controller/hosts/helper";
 import { createSetupApi } from "@pi-controller/http";
 import {
   AddressBook,
@@ -187,7 +187,7 @@ class UnclaimedStage implements Stage {
 
   #createCleanup(): Service {
     const { clock, logger } = this.#context.component("peer");
-    const context: CleanupContext = { host: helperHost(), logger };
+    const context: CleanupContext = { rootClient: helperClient, logger };
     // Loaded in the background, so that the set-up page does not wait for the code of all features.
     const load = async () =>
       (await import("../features.ts")).cleanups.map((cleanup) => () => cleanup(context));

@@ -1,7 +1,7 @@
 // What a feature is, and what the peer gives it. Types only.
 import type { Documents } from "@pi-controller/document";
 import type { FileStore } from "@pi-controller/files";
-import type { Host } from "@pi-controller/hosts";
+import type { Host, RootClientFactory } from "@pi-controller/hosts";
 import type { PackageSource } from "@pi-controller/hosts/package";
 import type { Gossip, Network } from "@pi-controller/mesh";
 import type { Operations, StepAction } from "@pi-controller/operations";
@@ -77,8 +77,10 @@ export interface FeatureContext<Settings = unknown> {
   /** @throws MeshError UNAUTHENTICATED when that is not the password of the user who asks */
   readonly confirm: (password: string, context: CallContext) => Promise<void>;
 
-  /** Root's work on this machine. */
+  /** The general root actions on this machine. */
   readonly host: Host;
+  /** Creates the client for a feature's own root actions, which must be on the helper's allow-list. */
+  readonly rootClient: RootClientFactory;
   /** Whether this peer can have its machine changed at all. */
   readonly hasRoot: () => boolean;
   /** Whether board and machine are simulated: then nothing on the real network may be asked. */
@@ -106,7 +108,7 @@ export interface FeatureEvents extends Pick<Events, "emit"> {
 export type Cleanup = (context: CleanupContext) => Promise<void>;
 
 /** What is left of a `FeatureContext` on a node that belongs to no mesh. */
-export type CleanupContext = Pick<FeatureContext, "host" | "logger">;
+export type CleanupContext = Pick<FeatureContext, "logger" | "rootClient">;
 
 /** The nodes that run a peer. */
 export interface KnownNodes {

@@ -1,5 +1,4 @@
-// What definitions for browsers need.
-export * from "./firewall-types.ts";
+// The browser-safe part of this package, for the contracts of features.
 export * from "./host-types.ts";
 export * from "./interfaces/interface-types.ts";
 export { comparePackageVersions } from "./package/compare-versions.ts";

@@ -187,7 +187,7 @@ export const deviceNameSchema = z
     /^(gpio\d{1,2}|i2c-\d{1,2}(-share\d{1,2})?|spi-\d{1,2}-\d)$/,
     "must be the name of a device, such as gpio17, i2c-1 or spi-0-0",
   );
-export const deviceNamesSchema = z.array(deviceNameSchema).max(200);
+export const deviceNamesSchema = z.array(deviceNameSchema).max(200).readonly();
 
 /** Where the peer has the sockets that Kubernetes comes to. */
 export interface PodDevices {
@@ -211,7 +211,7 @@ export const systemProtectionSchema = z.object({
 });
 export type SystemProtection = z.infer<typeof systemProtectionSchema>;
 
-export const portListSchema = z.array(z.int().min(1).max(65_535)).max(64);
+export const portListSchema = z.array(z.int().min(1).max(65_535)).max(64).readonly();
 
 const DAY_MS = 24 * 3_600_000;
 /** In ms. */
@@ -225,3 +225,16 @@ export const clockTimeSchema = z
   .number()
   .min(Date.UTC(2026, 0, 1), "must be a time after 2025")
   .max(Date.UTC(2050, 0, 1), "must be a time before 2050");
+
+/** Chosen by the caller to identify a change that the machine rolls back unless it is confirmed. */
+export const trialIdSchema = z
+  .string()
+  .regex(/^[0-9A-Za-z-]{1,64}$/, "must be 1 to 64 letters, digits and hyphens");
+
+/** A program that other machines can reach, unless a firewall blocks it. */
+export interface Listener {
+  readonly protocol: "tcp" | "udp";
+  readonly port: number;
+  /** Null if the kernel does not report it. */
+  readonly program: string | null;
+}

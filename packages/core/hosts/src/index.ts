@@ -1,14 +1,12 @@
-export { explainAptFailure, runApt } from "./acts/apt-failure.ts";
-export { isUnderWay } from "./acts/begun-upgrade.ts";
-export { firewallText } from "./acts/firewall.ts";
-export { hostWith } from "./acts/host-with.ts";
-export { memoryCgroupState } from "./acts/memory-cgroup.ts";
-export { findBusyPorts } from "./acts/network-facts.ts";
-export { DEVICE_DRIVER, DEVICE_KIND, deviceSpecification, podDevicesIn } from "./acts/pod-devices.ts";
-export { runChecked } from "./acts/run-checked.ts";
+export { explainAptFailure, runApt } from "./actions/apt-failure.ts";
+export { isUnderWay } from "./actions/begun-upgrade.ts";
+export { memoryCgroupState } from "./actions/memory-cgroup.ts";
+export { findBusyPorts } from "./actions/network-facts.ts";
+export { DEVICE_DRIVER, DEVICE_KIND, deviceSpecification, podDevicesIn } from "./actions/pod-devices.ts";
+export { runChecked } from "./actions/run-checked.ts";
+export * from "./actions/systemd.ts";
 export * from "./card-file.ts";
-export * from "./firewall-types.ts";
-export type { Host } from "./host.ts";
+export { type Host, hostActions } from "./host.ts";
 export * from "./host-types.ts";
 export * from "./interfaces/interface-types.ts";
 export { configureInterface } from "./interfaces/interfaces.ts";
@@ -17,5 +15,23 @@ export { localAccess } from "./local/local-access.ts";
 export { runProgram } from "./local/run-program.ts";
 export * from "./peer-types.ts";
 export * from "./protected-root.ts";
-export type { RootAccess, SourceFile } from "./root-access.ts";
+export {
+  NOT_FOUND_EXIT_CODE,
+  type ProgramResult,
+  type RootAccess,
+  type SourceFile,
+  type UnprivilegedAccess,
+} from "./root-access.ts";
+export {
+  defineRootActions,
+  directClient,
+  type PrivilegedAction,
+  type RootActionSet,
+  type RootClient,
+  type RootClientFactory,
+  rootAction,
+  type UnprivilegedAction,
+  unprivilegedAction,
+} from "./root-action.ts";
 export * from "./shared-address-types.ts";
+export { type MachineView, type Simulation, succeeded } from "./simulated/simulation.ts";

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { sourceFileSchema } from "./host-types.ts";
+import { sourceFileSchema, trialIdSchema } from "./host-types.ts";
 
 /** As Debian has them (deb-version(7)). */
 export const packageVersionSchema = z
@@ -27,13 +27,9 @@ export const upgradeStages = [
   "returned",
 ] as const;
 
-export const upgradeIdSchema = z
-  .string()
-  .regex(/^[0-9A-Za-z-]{1,64}$/, "must be 1 to 64 letters, digits and hyphens");
-
 /** An upgrade of Pi-Controller itself on one machine, as its root knows it. */
 export const begunUpgradeSchema = z.object({
-  id: upgradeIdSchema,
+  id: trialIdSchema,
   from: packageVersionSchema,
   to: packageVersionSchema,
   /** Whether the new peer has to find others of its mesh: the one before had some. */
@@ -67,7 +63,7 @@ export type InstalledPeer = z.infer<typeof installedPeerSchema>;
 
 const trialSchema = z.strictObject({
   /** Chosen by the caller, who finds the upgrade by it again. */
-  id: upgradeIdSchema,
+  id: trialIdSchema,
   /** The new peer has so long to show that it works, from its installation on. */
   withinMs: z.number().min(5_000, "must be at least 5 seconds").max(3_600_000, "must be at most an hour"),
   needsMesh: z.boolean(),

@@ -58,6 +58,9 @@ export interface RootAccess {
   copyIn(source: SourceFile, target: string, mode: number): Promise<void>;
 }
 
+/** The part of `RootAccess` that also works for an ordinary user. */
+export type UnprivilegedAccess = Pick<RootAccess, "run" | "read" | "exists">;
+
 export const NOT_FOUND_EXIT_CODE = 127;
 /** Of a file that is read as text. */
 export const MAX_TEXT_BYTES = 1_048_576;

@@ -12,7 +12,7 @@ describe("a node that has left its mesh", () => {
     ["asks nothing of root if it has no firewall", { kept: null, trying: null }, 0],
   ])("%s", async (_title, state, removals) => {
     const host = { firewall: async () => state, removeFirewall: vi.fn() };
-    await removeFirewall({ host, logger: silentLogger } as unknown as CleanupContext);
+    await removeFirewall({ rootClient: () => host, logger: silentLogger } as unknown as CleanupContext);
     expect(host.removeFirewall).toHaveBeenCalledTimes(removals);
   });
 });

@@ -13,6 +13,7 @@ it("changes the nodes that are on when none are named, and says of others that t
       isAlive: (id: string) => isOn[id] === true,
     },
     boardOf: (id: string) => ({ simulated: id === "pi-2" }),
+    rootClient: () => ({}),
     calls: { call: async () => "off" },
   };
   const { procedures = [] } = firewallFeature(components as unknown as FeatureContext, {} as FirewallPorts);

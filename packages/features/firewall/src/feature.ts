@@ -13,6 +13,7 @@ import {
 import { demandNewConnection, NotYet } from "./new-connection.ts";
 import { firewallsCollection, OwnFirewall } from "./own-firewall.ts";
 import { keepHere, removeHere, tryHere } from "./parts.ts";
+import { firewallActions } from "./root/index.ts";
 import type { ClusterPlace, UsedNetwork } from "./rules.ts";
 
 /** What the peer and its other features use of the network. */
@@ -42,7 +43,8 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
     cluster: clusterPlace(components, ports),
     addressPeers: ports.addressPeers(),
   });
-  const own = new OwnFirewall({ ...components, network }, nodes.self);
+  const root = components.rootClient(firewallActions);
+  const own = new OwnFirewall({ ...components, network, root }, nodes.self);
 
   const describe = (id: NodeId) => ({
     id,

@@ -1,9 +1,12 @@
 import { type Documents, defineCollection } from "@pi-controller/document";
-import { type FirewallSettings, firewallSettingsSchema, firewallText, type Host } from "@pi-controller/hosts";
+import type { Host } from "@pi-controller/hosts";
 import type { Clock, Logger, Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { FirewallPreview, FirewallResult } from "./contract/index.ts";
+import { type FirewallSettings, firewallSettingsSchema } from "./contract/rules.ts";
+import type { FirewallClient } from "./root/index.ts";
+import { firewallText } from "./root/nft-rules.ts";
 import { closedBy, rulesFor, type UsedNetwork } from "./rules.ts";
 import { RulesFollower } from "./rules-follower.ts";
 
@@ -19,10 +22,8 @@ export const firewallsCollection = defineCollection({
 });
 
 export interface OwnFirewallComponents {
-  readonly host: Pick<
-    Host,
-    "firewall" | "listeners" | "tryFirewall" | "keepFirewall" | "changeFirewall" | "removeFirewall"
-  >;
+  readonly host: Pick<Host, "listeners">;
+  readonly root: FirewallClient;
   /** Whether this peer can have its machine changed at all. */
   readonly hasRoot: () => boolean;
   readonly documents: Pick<Documents, "own">;
@@ -71,9 +72,9 @@ export class OwnFirewall implements Service {
   }
 
   async try(settings: FirewallSettings, withinMs: number): Promise<FirewallResult["state"]> {
-    const { clock, host, newId } = this.#components;
+    const { clock, newId, root } = this.#components;
     await this.#follower.listeners();
-    await host.tryFirewall({ id: newId(), rules: this.#rules(settings), withinMs });
+    await root.tryFirewall({ id: newId(), rules: this.#rules(settings), withinMs });
     this.triedMs = clock.monotonic();
     return "trying";
   }
@@ -87,19 +88,19 @@ export class OwnFirewall implements Service {
   }
 
   async #keep(): Promise<FirewallResult["state"]> {
-    const { host } = this.#components;
-    const { kept, trying } = await host.firewall();
+    const { root } = this.#components;
+    const { kept, trying } = await root.firewall();
     if (trying === null) {
       if (kept !== null) return "on";
       throw new MeshError("FAILED_PRECONDITION", "This node is trying no firewall, or has taken it back");
     }
-    await host.keepFirewall(trying);
+    await root.keepFirewall(trying);
     await this.#tell();
     return "on";
   }
 
   async remove(): Promise<FirewallResult["state"]> {
-    await this.#components.host.removeFirewall();
+    await this.#components.root.removeFirewall();
     this.#follower.forget();
     await this.#tell();
     return "off";
@@ -107,7 +108,7 @@ export class OwnFirewall implements Service {
 
   /** Whether rules are being tried. */
   async isTrying(): Promise<boolean> {
-    return (await this.#components.host.firewall()).trying !== null;
+    return (await this.#components.root.firewall()).trying !== null;
   }
 
   #rules(settings: FirewallSettings) {
@@ -116,8 +117,8 @@ export class OwnFirewall implements Service {
 
   /** Tells the others how it is, if that has changed. */
   async #tell(): Promise<void> {
-    const { documents, hasRoot, host } = this.#components;
-    const { kept } = await host.firewall();
+    const { documents, hasRoot, root } = this.#components;
+    const { kept } = await root.firewall();
     const record = {
       node: this.#self,
       settings: kept?.settings ?? null,

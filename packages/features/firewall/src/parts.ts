@@ -1,9 +1,10 @@
 // What nodes ask of each other on a user's behalf.
-import { firewallSettingsSchema } from "@pi-controller/hosts/contract";
+
 import { procedure } from "@pi-controller/procedures";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { firewallResultSchema } from "./contract/index.ts";
+import { firewallSettingsSchema } from "./contract/rules.ts";
 
 const update = { verb: "update", resource: "firewall" } as const;
 const at = ({ id }: { readonly id: string }) => id;

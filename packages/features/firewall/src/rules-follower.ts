@@ -1,8 +1,11 @@
-import type { FirewallRules, Host, Listener } from "@pi-controller/hosts";
+import type { Host, Listener } from "@pi-controller/hosts";
 import type { Clock, Logger, Service, Timer } from "@pi-controller/runtime";
+import type { FirewallRules } from "./contract/rules.ts";
+import type { FirewallClient } from "./root/index.ts";
 
 export interface RulesFollowerComponents {
-  readonly host: Pick<Host, "changeFirewall" | "firewall" | "listeners">;
+  readonly host: Pick<Host, "listeners">;
+  readonly root: Pick<FirewallClient, "changeFirewall" | "firewall">;
   /** What the rules should be now. */
   readonly rules: (kept: FirewallRules, sshPorts: readonly number[]) => FirewallRules;
   /** Called each time that the rules are as they should be. */
@@ -71,10 +74,10 @@ export class RulesFollower implements Service {
 
   /** Never rejects. */
   async #follow(): Promise<void> {
-    const { host, logger, onLooked } = this.#components;
+    const { root, logger, onLooked } = this.#components;
     let nextMs = FOLLOW_MS;
     try {
-      const { kept, trying } = await host.firewall();
+      const { kept, trying } = await root.firewall();
       if (kept !== null && trying === null) await this.#apply(kept);
       await onLooked();
       this.#isFailing = false;
@@ -87,13 +90,13 @@ export class RulesFollower implements Service {
   }
 
   async #apply(kept: FirewallRules): Promise<void> {
-    const { clock, host } = this.#components;
+    const { clock, root } = this.#components;
     if (this.#sshPorts === undefined) await this.listeners();
     const rules = this.#components.rules(kept, this.sshPorts);
     const text = JSON.stringify(rules);
     const nowMs = clock.monotonic();
     if (text === this.#applied && nowMs - this.#appliedMs < LOOK_AGAIN_MS) return;
-    await host.changeFirewall(rules);
+    await root.changeFirewall(rules);
     this.#applied = text;
     this.#appliedMs = nowMs;
   }

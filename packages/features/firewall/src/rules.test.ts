@@ -1,5 +1,6 @@
-import { type FirewallSettings, firewallText } from "@pi-controller/hosts";
 import { describe, expect, it } from "vitest";
+import type { FirewallSettings } from "./contract/rules.ts";
+import { firewallText } from "./root/nft-rules.ts";
 import { type ClusterPlace, closedBy, rulesFor, type UsedNetwork } from "./rules.ts";
 
 const alone: UsedNetwork = {

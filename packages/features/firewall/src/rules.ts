@@ -1,10 +1,5 @@
-import {
-  type FirewallRules,
-  type FirewallSettings,
-  type Listener,
-  type Opening,
-  portsOf,
-} from "@pi-controller/hosts/contract";
+import type { Listener } from "@pi-controller/hosts";
+import { type FirewallRules, type FirewallSettings, type Opening, portsOf } from "./contract/rules.ts";
 
 /** What a node uses of the network. */
 export interface UsedNetwork {

@@ -8,7 +8,7 @@ describe("a node that has left its mesh", () => {
     ["asks nothing of root if it shares no address", false, []],
   ])("%s", async (_title, isShared, calls) => {
     const host = { sharesAddress: async () => isShared, shareAddress: vi.fn() };
-    await releaseMeshAddress({ host } as unknown as CleanupContext);
+    await releaseMeshAddress({ rootClient: () => host } as unknown as CleanupContext);
     expect(host.shareAddress.mock.calls).toEqual(calls);
   });
 });

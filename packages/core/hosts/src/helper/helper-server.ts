@@ -2,34 +2,26 @@ import type { Server, Socket } from "node:net";
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import { hostWith } from "../acts/host-with.ts";
-import type { K3sConfiguration, K3sFiles } from "../host-types.ts";
 import type { OpenSource } from "../local/local-access.ts";
-import type { PeerUpgrade } from "../peer-types.ts";
 import type { RootAccess, SourceFile } from "../root-access.ts";
-import {
-  type Act,
-  type Answer,
-  acts,
-  MAX_LINE_BYTES,
-  MAX_UPLOAD_BYTES,
-  SocketReader,
-  uploads,
-} from "./protocol.ts";
+import { type PrivilegedAction, type RootActionSet, runAction } from "../root-action.ts";
+import { type Answer, type Failure, MAX_LINE_BYTES, MAX_UPLOAD_BYTES, SocketReader } from "./protocol.ts";
 
 export interface HelperServerComponents {
-  /** The machine, with files that come from where `openSource` says. */
+  /** The only actions that callers can run. */
+  readonly allowList: readonly RootActionSet[];
+  /** Creates the access to the machine for one request; `openSource` receives files from the caller. */
   readonly access: (openSource: OpenSource) => RootAccess;
-  /** Writes one line about each act. */
+  /** Writes one line about an action. */
   readonly journal: (line: string) => void;
-  /** Called whenever the last connection has ended. */
+  /** Called whenever the last connection has closed. */
   readonly onIdle: () => void;
 }
 
 export interface HelperServerOptions {
-  /** For a caller to say what it wants. */
+  /** How long a caller may take to send its request. */
   readonly requestWithinMs: number;
-  /** For all files of an act. */
+  /** How long a caller may take to send a file. */
   readonly uploadWithinMs: number;
   readonly maxConnections: number;
 }
@@ -40,108 +32,143 @@ export const helperServerOptions: HelperServerOptions = {
   maxConnections: 16,
 };
 
-const requestSchema = z.strictObject({ act: z.enum(acts), arguments: z.array(z.unknown()).max(1) });
+const requestSchema = z.strictObject({ act: z.string(), arguments: z.array(z.unknown()).max(1) });
 const uploadSchema = z.strictObject({ bytes: z.int().min(0).max(MAX_UPLOAD_BYTES) });
-/** Asked again and again: the journal has each of them once in the life of the helper. */
-const QUESTIONS: ReadonlySet<Act> = new Set([
-  "facts",
-  "readHotspotLeases",
-  "k3s",
-  "k3sVolumes",
-  "readLog",
-  "kubeconfig",
-  "nodeKubeconfig",
-  "listeners",
-  "readK3sSnapshot",
-]);
 
-/** Does the acts of a host for any process that may connect to the server. */
-export function serveHelper(
-  server: Server,
-  { access, journal, onIdle }: HelperServerComponents,
-  { requestWithinMs, uploadWithinMs, maxConnections }: HelperServerOptions = helperServerOptions,
-): { isIdle(): boolean } {
-  const changes = new SerialQueue();
-  const told = new Set<Act>();
-  let connections = 0;
-  server.on("connection", (socket) => {
-    connections++;
-    void converse(socket).finally(() => {
-      socket.destroy();
-      connections--;
-      if (connections === 0) onIdle();
+/** Runs the actions of an allow-list for every process that can connect. */
+export class HelperServer {
+  readonly #components: HelperServerComponents;
+  readonly #options: HelperServerOptions;
+  readonly #actions: ReadonlyMap<string, PrivilegedAction>;
+  readonly #writes = new SerialQueue();
+  /** Names of the actions that are in the journal already. */
+  readonly #journalled = new Set<string>();
+  #connections = 0;
+
+  /** @throws Error if two actions have the same name */
+  constructor(components: HelperServerComponents, options = helperServerOptions) {
+    this.#components = components;
+    this.#options = options;
+    this.#actions = privilegedActions(components.allowList);
+  }
+
+  get isIdle(): boolean {
+    return this.#connections === 0;
+  }
+
+  serve(server: Server): void {
+    server.on("connection", (socket) => {
+      this.#connections++;
+      void this.#answer(new Caller(socket, this.#options)).finally(() => {
+        socket.destroy();
+        this.#connections--;
+        if (this.isIdle) this.#components.onIdle();
+      });
     });
-  });
-  return { isIdle: () => connections === 0 };
+  }
 
   /** Never rejects. */
-  async function converse(socket: Socket): Promise<void> {
-    socket.on("error", () => undefined);
-    const reader = new SocketReader(socket);
-    let limit = setTimeout(() => socket.destroy(), requestWithinMs);
-    const say = (answer: Answer) => socket.write(`${JSON.stringify(answer)}\n`);
+  async #answer(caller: Caller): Promise<void> {
     try {
-      if (connections > maxConnections) {
-        throw new MeshError("RESOURCE_EXHAUSTED", "Too many acts are under way on this machine", {
+      if (this.#connections > this.#options.maxConnections) {
+        throw new MeshError("RESOURCE_EXHAUSTED", "Too many root actions are running on this machine", {
           retryAfterMs: 1_000,
         });
       }
-      const request = parseInput(requestSchema, await reader.json(MAX_LINE_BYTES), "request");
-      clearTimeout(limit);
-      const receive = async function* ({ path }: SourceFile) {
-        const send = parseInput(z.enum(uploads), path, "file to send");
-        limit = setTimeout(() => socket.destroy(), uploadWithinMs);
-        say({ send });
-        const { bytes } = parseInput(uploadSchema, await reader.json(MAX_LINE_BYTES), "file");
-        yield* reader.bytes(bytes);
-        clearTimeout(limit);
-      };
-      say({ result: (await doAct(request.act, request.arguments, receive)) ?? null });
+      const request = await caller.readRequest();
+      caller.send({ result: (await this.#run(request.act, request.arguments[0], caller)) ?? null });
     } catch (error) {
-      say({ error: failureOf(error) });
+      caller.send({ error: failureOf(error) });
     }
-    clearTimeout(limit);
-    socket.end();
-    limit = setTimeout(() => socket.destroy(), requestWithinMs);
-    await reader.discard().catch(() => undefined);
-    clearTimeout(limit);
+    await caller.close();
   }
 
-  async function doAct(act: Act, args: readonly unknown[], openSource: OpenSource): Promise<unknown> {
-    const host = hostWith(access(openSource), changes);
+  async #run(name: string, argument: unknown, caller: Caller): Promise<unknown> {
+    const action = this.#actions.get(name);
+    if (action === undefined) {
+      throw new MeshError("INVALID_ARGUMENT", "The root helper of this node has no such action", {
+        fields: [{ field: "act", message: "must be an action on the helper's allow-list" }],
+      });
+    }
+    const { journal } = this.#components;
+    const access = this.#components.access((file) => caller.receive(file, Object.values(action.uploads)));
     try {
-      const result = await (host[act] as (...args: readonly unknown[]) => Promise<unknown>)(...args);
-      if (!QUESTIONS.has(act) || !told.has(act)) journal(`${act}${detailsOf(act, args)}: done`);
-      told.add(act);
+      const result = await runAction(action, argument, { access, writes: this.#writes });
+      if (action.effect === "write" || !this.#journalled.has(name)) {
+        journal(`${`${name} ${action.summarize(argument)}`.trimEnd()}: done`);
+      }
+      this.#journalled.add(name);
       return result;
     } catch (error) {
-      // As JSON: what the caller has sent may be in it, line ends too.
-      journal(`${act}: refused or failed: ${JSON.stringify(String(error)).slice(0, 500)}`);
+      // Quoted as JSON, because the message may contain the caller's input, line breaks included.
+      journal(`${name}: refused or failed: ${JSON.stringify(String(error)).slice(0, 500)}`);
       throw error;
     }
   }
 }
 
-/** What an admin wants to know of an act that was done; no secrets. */
-function detailsOf(act: Act, [argument]: readonly unknown[]): string {
-  if (act === "installK3s") {
-    const { version, program } = argument as K3sFiles;
-    return ` ${version}, SHA-256 ${program.sha256}`;
+/** One connection to the helper. It is dropped whenever the caller keeps the helper waiting for too long. */
+class Caller {
+  readonly #socket: Socket;
+  readonly #reader: SocketReader;
+  readonly #options: HelperServerOptions;
+  #deadline: NodeJS.Timeout | undefined;
+
+  constructor(socket: Socket, options: HelperServerOptions) {
+    // Errors surface where the socket is read.
+    this.#socket = socket.on("error", () => undefined);
+    this.#reader = new SocketReader(socket);
+    this.#options = options;
   }
-  if (act === "upgradePeer") {
-    const { package: file, version } = argument as PeerUpgrade;
-    return ` ${version}, SHA-256 ${file.sha256}`;
+
+  async readRequest(): Promise<z.infer<typeof requestSchema>> {
+    this.#dropAfter(this.#options.requestWithinMs);
+    const request = parseInput(requestSchema, await this.#reader.json(MAX_LINE_BYTES), "request");
+    clearTimeout(this.#deadline);
+    return request;
   }
-  if (act === "configureK3s") {
-    const { role, joinUrl } = argument as K3sConfiguration;
-    return ` as ${role}${joinUrl === null ? "" : ` of ${joinUrl}`}`;
+
+  /** Requests a file. Its `path` must be one of `names`: the helper never opens a path that a caller has chosen. */
+  async *receive({ path }: SourceFile, names: readonly string[]): AsyncGenerator<Uint8Array> {
+    const name = parseInput(z.enum(names), path, "file to send");
+    this.#dropAfter(this.#options.uploadWithinMs);
+    this.send({ send: name });
+    const { bytes } = parseInput(uploadSchema, await this.#reader.json(MAX_LINE_BYTES), "file");
+    yield* this.#reader.bytes(bytes);
+    clearTimeout(this.#deadline);
   }
-  return typeof argument === "string" || typeof argument === "number" ? ` ${argument}` : "";
+
+  send(answer: Answer): void {
+    this.#socket.write(`${JSON.stringify(answer)}\n`);
+  }
+
+  /** Never rejects. */
+  async close(): Promise<void> {
+    this.#socket.end();
+    this.#dropAfter(this.#options.requestWithinMs);
+    await this.#reader.discard().catch(() => undefined);
+    clearTimeout(this.#deadline);
+  }
+
+  #dropAfter(delayMs: number): void {
+    clearTimeout(this.#deadline);
+    this.#deadline = setTimeout(() => this.#socket.destroy(), delayMs);
+  }
 }
 
-function failureOf(error: unknown) {
-  if (!(error instanceof MeshError))
-    return { code: "INTERNAL", message: "The helper failed; see its journal" } as const;
+function privilegedActions(sets: readonly RootActionSet[]): ReadonlyMap<string, PrivilegedAction> {
+  const byName = new Map<string, PrivilegedAction>();
+  for (const [name, action] of sets.flatMap(({ actions }) => Object.entries(actions))) {
+    if (byName.has(name)) throw new Error(`Two root actions are named ${name}`);
+    if (action.needsRoot) byName.set(name, action);
+  }
+  return byName;
+}
+
+function failureOf(error: unknown): Failure {
+  if (!(error instanceof MeshError)) {
+    return { code: "INTERNAL", message: "The helper failed; see its journal" };
+  }
   const { code, message, details } = error;
   return { code, message, ...(details.fields === undefined ? {} : { fields: details.fields }) };
 }

@@ -1,69 +1,18 @@
-// What crosses the helper's socket. One connection an act; messages are JSON, one a line:
+// The protocol on the helper's socket. Each action has its own connection, and each message is one line of JSON:
 //   > {"act":"installK3s","arguments":[{...}]}
-//   < {"send":"program"}                 the helper wants a file, if it does not have it
-//   > {"bytes":68157440} and then so many bytes
+//   < {"send":"program"}                 the helper requests a file that it does not have yet
+//   > {"bytes":68157440} followed by that many bytes
 //   < {"result":...} or {"error":{"code":...,"message":...,"fields":...}}
 
 import type { Socket } from "node:net";
 import { type ErrorCode, type FieldProblem, MeshError } from "@pi-controller/schema";
-import type { Host } from "../host.ts";
 
 export const HELPER_SOCKET = "/run/pi-controller-helper.sock";
-/** What is missing, and how to get it: the end of a sentence for people. */
+/** Completes a message such as "This needs ...". */
 export const NO_HELPER =
   "the root helper, which is not running on this node: install the Debian package of Pi-Controller, or start pi-controller-helper.socket";
 
-/** All that the helper does. */
-export const acts = [
-  "facts",
-  "readLog",
-  "readHotspotLeases",
-  "enableMemoryCgroup",
-  "setClock",
-  "reboot",
-  "protectSystem",
-  "setInterface",
-  "installK3s",
-  "configureK3s",
-  "startK3s",
-  "stopK3s",
-  "restartK3s",
-  "setK3sAutoStart",
-  "disableK3s",
-  "removeK3s",
-  "k3sVolumes",
-  "deleteK3sVolumes",
-  "k3s",
-  "kubeconfig",
-  "nodeKubeconfig",
-  "offerDevices",
-  "serverToken",
-  "createAgentToken",
-  "saveK3sSnapshot",
-  "listeners",
-  "tryFirewall",
-  "keepFirewall",
-  "changeFirewall",
-  "removeFirewall",
-  "shareAddress",
-  "readK3sSnapshot",
-  "removeK3sSnapshot",
-  "restoreK3s",
-  "upgradePeer",
-  "keepPeer",
-  "returnPeer",
-  "upgradeSystem",
-  "trySystem",
-  "keepSystem",
-  "returnSystem",
-] as const satisfies readonly (keyof Host)[];
-export type Act = (typeof acts)[number];
-
-/** Files that can be sent along, by what stands for their path in the arguments. The caller names no path. */
-export const uploads = ["program", "images", "package", "before", "data"] as const;
-export type Upload = (typeof uploads)[number];
-
-/** K3s' program has 70 MB, its images 200 MB. */
+/** The largest files are K3s' program (70 MB) and its images (200 MB). */
 export const MAX_UPLOAD_BYTES = 2 * 2 ** 30;
 export const MAX_LINE_BYTES = 65_536;
 export const MAX_ANSWER_BYTES = 2 * 1_048_576;
@@ -74,11 +23,11 @@ export interface Failure {
   readonly fields?: readonly FieldProblem[];
 }
 
-export type Answer = { readonly send: Upload } | { readonly result: unknown } | { readonly error: Failure };
+export type Answer = { readonly send: string } | { readonly result: unknown } | { readonly error: Failure };
 
 const NEW_LINE = 10;
 
-/** Reads lines and counted bytes from a socket, in turns. */
+/** Reads lines and counted bytes from the same socket. */
 export class SocketReader {
   readonly #chunks: AsyncIterator<Buffer>;
   #rest: Buffer = Buffer.alloc(0);
@@ -90,7 +39,7 @@ export class SocketReader {
   /**
    * Reads one line of JSON.
    *
-   * @throws MeshError INVALID_ARGUMENT for something else, or more than `maxBytes`; UNAVAILABLE when the other side is gone
+   * @throws MeshError INVALID_ARGUMENT if it is not JSON or exceeds `maxBytes`; UNAVAILABLE if the connection closes
    */
   async json(maxBytes: number): Promise<unknown> {
     let end = this.#rest.indexOf(NEW_LINE);
@@ -110,7 +59,7 @@ export class SocketReader {
     }
   }
 
-  /** @throws MeshError UNAVAILABLE when the other side goes before it has sent all */
+  /** @throws MeshError UNAVAILABLE if the connection closes early */
   async *bytes(count: number): AsyncGenerator<Uint8Array> {
     let left = count;
     while (left > 0) {
@@ -121,7 +70,7 @@ export class SocketReader {
     }
   }
 
-  /** Reads until the other side has nothing more to say: what it has not read of our answer would be lost otherwise. */
+  /** Reads to the end. Closing with unread input would reset the connection, and the caller could lose our answer. */
   async discard(): Promise<void> {
     this.#rest = Buffer.alloc(0);
     while ((await this.#chunks.next()).done !== true);

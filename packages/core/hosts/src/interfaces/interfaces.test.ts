@@ -2,9 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { hostWith } from "../acts/host-with.ts";
 import type { Host } from "../host.ts";
+import { hostActions } from "../host.ts";
 import { type LocalFiles, localFiles } from "../local/local-access.ts";
+import { directClient } from "../root-action.ts";
 import { type InterfaceName, interfaceNames } from "./interface-types.ts";
 
 const CONFIG = "/boot/firmware/config.txt";
@@ -32,7 +33,11 @@ describe("interfaces in config.txt", () => {
   beforeEach(async () => {
     root = mkdtempSync(join(tmpdir(), "pi-controller-interfaces-"));
     files = localFiles({ root });
-    host = hostWith({ ...files, simulated: true, run: () => Promise.reject(new Error("unexpected")) });
+    host = directClient(hostActions, {
+      ...files,
+      simulated: true,
+      run: () => Promise.reject(new Error("unexpected")),
+    });
     await write("/proc/device-tree/model", `${PI_4}\0`);
     await write("/boot/firmware/cmdline.txt", "root=/dev/mmcblk0p2\n");
     await write(CONFIG, STOCK);

@@ -1,5 +1,5 @@
 import { MeshError } from "@pi-controller/schema";
-import { findPlace, settingsFile } from "../acts/system-protection.ts";
+import { findPlace, settingsFile } from "../actions/system-protection.ts";
 import { cardKeyPattern, withCardSetting } from "../card-file.ts";
 import type { RootAccess } from "../root-access.ts";
 import { effectiveLines, splitBlock, withBlock } from "./config-txt.ts";

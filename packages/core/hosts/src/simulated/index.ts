@@ -1,2 +1,2 @@
-export { type SimulatedHostComponents, type SimulatedHostOptions, simulatedHost } from "./simulated-host.ts";
+export { SimulatedMachine } from "./simulated-machine.ts";
 export { hostFaults, type SimulatedPlace, simulatedPlace } from "./simulated-place.ts";

@@ -1,34 +1,46 @@
 import { mkdir, rename } from "node:fs/promises";
 import { join } from "node:path";
+import { CARD_UNIT } from "../actions/system-protection.ts";
 import { interfaceSetting } from "../interfaces/interface-settings.ts";
 import { readInterfaces } from "../interfaces/interfaces.ts";
 import { CHOSEN_WRITABLE, PROTECTED_SYSTEM, PROTECTION_SCRIPT } from "../protected-root.ts";
 import type { RootAccess } from "../root-access.ts";
+import { type Simulation, succeeded } from "./simulation.ts";
 
 const SETTINGS = "/boot/firmware/pi-controller.yaml";
 const CONFIG = "/boot/firmware/config.txt";
-/** Where the folder is that stands for the protected system while that is not protected. */
+/** Where the folder `PROTECTED_SYSTEM` is kept while the system is writable. */
 const WRITABLE_SYSTEM = "/.pi-controller/writable-system";
 
 type Files = Pick<RootAccess, "exists" | "read" | "remove" | "write">;
 
-/** Gives a machine what its system partition is protected with. */
-export async function installProtection(files: Files): Promise<void> {
+export const cardSimulation: Simulation = {
+  programs: {
+    async [`systemctl start ${CARD_UNIT}`](_args, { files }) {
+      await applyCardSettings(files);
+      return succeeded();
+    },
+  },
+  install: ({ files }) => installProtection(files),
+  boot: ({ files, root }) => startSystem(files, root).finally(() => startInterfaces(files)),
+};
+
+async function installProtection(files: Files): Promise<void> {
   await files.write(PROTECTION_SCRIPT, "#!/bin/sh\n", 0o755);
   await files.write("/.pi-controller/data/whole", "", 0o644);
 }
 
-/** What read-only-root.sh does at each start: the system partition is only read, or can be written. */
-export async function startSystem(files: Files, root: string): Promise<void> {
+/** Simulates read-only-root.sh, which mounts the system partition read-only or writable at boot. */
+async function startSystem(files: Files, root: string): Promise<void> {
   const isWritable = await files.exists(CHOSEN_WRITABLE);
   const [from, to] = isWritable ? [PROTECTED_SYSTEM, WRITABLE_SYSTEM] : [WRITABLE_SYSTEM, PROTECTED_SYSTEM];
   if (await files.exists(from)) await rename(join(root, from), join(root, to));
-  // Not the folders above it: the machine may have been thrown away while it started.
+  // Not recursive, because the machine may have been deleted while it was booting.
   else if (!(await files.exists(to))) await mkdir(join(root, to));
 }
 
-/** What firmware and kernel do at each boot: they create the devices of the interfaces that config.txt turns on. */
-export async function startInterfaces(files: Files): Promise<void> {
+/** Simulates firmware and kernel, which create the devices of the interfaces that config.txt turns on. */
+async function startInterfaces(files: Files): Promise<void> {
   // Simulated boards have these two buses.
   if (!(await files.exists(CONFIG))) await files.write(CONFIG, "dtparam=i2c_arm=on\ndtparam=spi=on\n", 0o644);
   for (const { name, active, afterRestart } of await readInterfaces(files)) {
@@ -37,8 +49,8 @@ export async function startInterfaces(files: Files): Promise<void> {
   }
 }
 
-/** `pi-controller-card.service`, for the one setting of that file that counts on a simulated machine. */
-export async function takeCardSettings(files: Files): Promise<void> {
+/** Simulates `pi-controller-card.service`, for the only setting that matters on a simulated machine. */
+async function applyCardSettings(files: Files): Promise<void> {
   const settings = (await files.read(SETTINGS)) ?? "";
   if (/^read-only-root: no/m.test(settings)) await files.write(CHOSEN_WRITABLE, "", 0o644);
   else await files.remove(CHOSEN_WRITABLE);

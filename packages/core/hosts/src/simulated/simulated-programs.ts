@@ -3,11 +3,8 @@ import { join, relative } from "node:path";
 import { errorMessage } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
 import { hashed } from "../local/local-access.ts";
-import { runProgram } from "../local/run-program.ts";
 import { NOT_FOUND_EXIT_CODE, type ProgramResult } from "../root-access.ts";
-import { packageFields, programFolder, queryPackage } from "./simulated-package.ts";
-import type { HostFaults } from "./simulated-place.ts";
-import { done, type SimulatedSystemd } from "./simulated-systemd.ts";
+import { type MachineView, type SimulatedProgram, succeeded } from "./simulation.ts";
 
 const NETWORK_INTERFACE = "eth0";
 /** All simulated machines are in 127.64.0.0/10. */
@@ -27,45 +24,37 @@ const SLOW_SYNC_MS = 90;
 /** Of a Pi 5; the kernel of other boards has the usual 4 KiB. */
 const PAGE_BYTES: Readonly<Record<string, number>> = { "pi-5": 16_384 };
 
-/** What the played programs know of the machine. */
-export interface MachineView {
-  readonly root: string;
-  readonly address: string;
-  readonly board: Board;
-  readonly systemd: SimulatedSystemd;
-  faults(): Promise<HostFaults>;
-  nowMs(): Promise<number>;
-  setClock(nowMs: number): void;
-  isTaken(port: number): Promise<boolean>;
-}
+type Programs = Readonly<Record<string, SimulatedProgram>>;
 
-type Program = (args: readonly string[], machine: MachineView) => ProgramResult | Promise<ProgramResult>;
-
-/** The programs of Debian that the acts of a host run, with what they answer on a Raspberry Pi. */
-const simulatedPrograms: Readonly<Record<string, Program>> = {
+/** Debian's general programs, with the output that they give on a Raspberry Pi. */
+const builtInPrograms: Programs = {
   uname: (args, { board }) => {
     const machine = board.architecture === "arm64" ? "aarch64" : "x86_64";
-    return done(`${args.includes("-m") ? `${board.kernel} ${machine}` : board.kernel}\n`);
+    return succeeded(`${args.includes("-m") ? `${board.kernel} ${machine}` : board.kernel}\n`);
   },
-  getconf: (_args, { board }) => done(`${PAGE_BYTES[board.family] ?? 4_096}\n`),
+  getconf: (_args, { board }) => succeeded(`${PAGE_BYTES[board.family] ?? 4_096}\n`),
   date: async ([arg = ""], machine) => {
     const time = /^--set=@([\d.]+)$/.exec(arg)?.[1];
     if (time !== undefined) machine.setClock(Number(time) * 1_000);
-    return done(`${Math.round(await machine.nowMs())}\n`);
+    return succeeded(`${Math.round(await machine.nowMs())}\n`);
   },
   systemctl: (args, { systemd }) => systemd.control(args),
+  "systemd-run": (args, machine) => {
+    const [program = "", ...rest] = args.slice(args.indexOf("--") + 1);
+    return machine.run(program, rest);
+  },
   journalctl: (args, { systemd }) => systemd.journal(args),
   ip: async (args, machine) => {
     if (args.includes("route")) {
       const absent = args.includes("-6") || (await machine.faults()).faults.has("no default route");
-      return done(absent ? "" : JSON.stringify([{ dst: "default", dev: NETWORK_INTERFACE }]));
+      return succeeded(absent ? "" : JSON.stringify([{ dst: "default", dev: NETWORK_INTERFACE }]));
     }
     const addresses = [{ local: machine.address, prefixlen: PREFIX_LENGTH, scope: "global" }];
-    return done(JSON.stringify([{ ifname: NETWORK_INTERFACE, addr_info: addresses }]));
+    return succeeded(JSON.stringify([{ ifname: NETWORK_INTERFACE, addr_info: addresses }]));
   },
-  iptables: () => done("iptables v1.8.11 (nf_tables)\n"),
-  "iptables-save": () => done(),
-  "ip6tables-save": () => done(),
+  iptables: () => succeeded("iptables v1.8.11 (nf_tables)\n"),
+  "iptables-save": () => succeeded(),
+  "ip6tables-save": () => succeeded(),
   ss: async (args, machine) => {
     const { takenPorts } = await machine.faults();
     const lines: string[] = [];
@@ -80,18 +69,18 @@ const simulatedPrograms: Readonly<Record<string, Program>> = {
       if (Number.isNaN(port) || !(takenPorts.has(port) || (await machine.isTaken(port)))) continue;
       lines.push(`tcp LISTEN 0 128 ${machine.address}:${port} 0.0.0.0:* users:(("${program}",pid=1,fd=3))\n`);
     }
-    return done(lines.join(""));
+    return succeeded(lines.join(""));
   },
   df: async (_args, machine) => {
     const { name, bytes } = rootDisk(machine.board);
     const full = (await machine.faults()).faults.has("disk full");
     const free = full ? 0 : Math.round(bytes * (1 - USED_DISK_SHARE));
-    return done(`Filesystem 1B-blocks Avail\n/dev/${name} ${bytes} ${free}\n`);
+    return succeeded(`Filesystem 1B-blocks Avail\n/dev/${name} ${bytes} ${free}\n`);
   },
   lsblk: (_args, { board }) => {
     const { name, type } = rootDisk(board);
     const tran = { nvme: "nvme", usb: "usb", ssd: "sata", hdd: "sata" }[type as string] ?? null;
-    return done(JSON.stringify({ blockdevices: [{ name, type: "disk", tran, rota: type === "hdd" }] }));
+    return succeeded(JSON.stringify({ blockdevices: [{ name, type: "disk", tran, rota: type === "hdd" }] }));
   },
   dd: async (args, machine) => {
     const { faults } = await machine.faults();
@@ -99,13 +88,13 @@ const simulatedPrograms: Readonly<Record<string, Program>> = {
     const writes = Number(/count=(\d+)/.exec(args.join(" "))?.[1] ?? 1);
     const eachMs = faults.has("disk slow") ? SLOW_SYNC_MS : SYNC_MS[rootDisk(machine.board).type];
     return {
-      ...done(),
+      ...succeeded(),
       stderr: `18400 bytes (18 kB, 18 KiB) copied, ${(eachMs * writes) / 1_000} s, 1 MB/s\n`,
     };
   },
   sha256sum: async ([path = ""], { root }) => {
     try {
-      return done(`${(await hashed(join(root, path))).sha256}  ${path}\n`);
+      return succeeded(`${(await hashed(join(root, path))).sha256}  ${path}\n`);
     } catch {
       return { exitCode: 1, stdout: "", stderr: `sha256sum: ${path}: No such file or directory\n` };
     }
@@ -113,30 +102,23 @@ const simulatedPrograms: Readonly<Record<string, Program>> = {
   cp: async (args, { root }) => {
     const [from = "", to = ""] = args.filter((arg) => !arg.startsWith("--"));
     await cp(join(root, from), join(root, to), { recursive: true, preserveTimestamps: true });
-    return done();
+    return succeeded();
   },
   mv: async (args, { root }) => {
     const [from = "", to = ""] = args.filter((arg) => !arg.startsWith("--"));
     try {
       await rename(join(root, from), join(root, to));
-      return done();
+      return succeeded();
     } catch {
       return { exitCode: 1, stdout: "", stderr: `mv: cannot stat '${from}': No such file or directory\n` };
     }
   },
-  nft: (args, { root }) =>
-    runProgram(
-      join(programFolder(root), "nft"),
-      args,
-      {},
-      { HOME: root, PATH: process.env.PATH ?? "/usr/bin:/bin" },
-    ),
-  keepalived: () => done(),
+  keepalived: () => succeeded(),
   du: async (args, { root }) => {
     const lines = args
       .filter((arg) => !arg.startsWith("--"))
       .map(async (path) => `${await sizeOf(join(root, path))}\t${path}\0`);
-    return done((await Promise.all(lines)).join(""));
+    return succeeded((await Promise.all(lines)).join(""));
   },
   ls: async ([, ...paths], { root }) => {
     const found = paths.map((path) =>
@@ -145,42 +127,49 @@ const simulatedPrograms: Readonly<Record<string, Program>> = {
         () => "",
       ),
     );
-    return done((await Promise.all(found)).join(""));
+    return succeeded((await Promise.all(found)).join(""));
   },
   ln: ([, target = "", path = ""], { root }) => resultOf(symlink(target, join(root, path))),
   readlink: ([path = ""], { root }) => resultOf(readlink(join(root, path))),
   find: async ([folder = "", ...args], { root }) => {
-    if (args.includes("-maxdepth")) return done((await readdir(join(root, folder))).join("\0"));
+    if (args.includes("-maxdepth")) return succeeded((await readdir(join(root, folder))).join("\0"));
     const files = await filesBelow(join(root, folder));
     const lines = files.map(async (path) => `${(await stat(path)).size} ${relative(root, path)}\n`);
-    return done((await Promise.all(lines)).map((line) => line.replace(" ", " /")).join(""));
+    return succeeded((await Promise.all(lines)).map((line) => line.replace(" ", " /")).join(""));
   },
   rmdir: async (args, { root }) => {
     const folders = args.filter((arg) => !arg.startsWith("--"));
     for (const folder of folders) await rmdir(join(root, folder)).catch(() => undefined);
-    return done();
+    return succeeded();
   },
-  "dpkg-query": (_args, { root }) => queryPackage(root),
-  "dpkg-deb": ([, path = ""], { root }) => packageFields(root, path),
   // Nothing of K3s is left once its unit has stopped.
   pkill: () => ({ exitCode: 1, stdout: "", stderr: "" }),
 };
 
-/** @returns exit code 127 for a program that the machine does not have */
-export async function playProgram(
-  program: string,
-  args: readonly string[],
+/**
+ * Runs a command by the first entry of `extensions` that matches its first words, or else by a built-in program.
+ *
+ * @returns exit code 127 if the machine has no such program
+ */
+export async function runSimulatedProgram(
+  command: readonly string[],
   machine: MachineView,
+  extensions: readonly Programs[],
 ): Promise<ProgramResult> {
-  const play = simulatedPrograms[program];
-  if (play !== undefined) return play(args, machine);
-  return { exitCode: NOT_FOUND_EXIT_CODE, stdout: "", stderr: `${program}: not found` };
+  const [name, ...args] = command;
+  const [, program] =
+    [...extensions, builtInPrograms]
+      .flatMap((programs) => Object.entries(programs))
+      .find(([prefix]) => prefix.split(" ").every((word, index) => command[index] === word)) ?? [];
+  return (
+    program?.(args, machine) ?? { exitCode: NOT_FOUND_EXIT_CODE, stdout: "", stderr: `${name}: not found` }
+  );
 }
 
 async function resultOf(work: Promise<unknown>): Promise<ProgramResult> {
   try {
     const output = await work;
-    return done(typeof output === "string" ? `${output}\n` : "");
+    return succeeded(typeof output === "string" ? `${output}\n` : "");
   } catch (error) {
     return { exitCode: 1, stdout: "", stderr: `${errorMessage(error)}\n` };
   }

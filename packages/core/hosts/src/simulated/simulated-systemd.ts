@@ -1,22 +1,21 @@
 import { mkdir, readdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { MeshError } from "@pi-controller/schema";
-import { CARD_UNIT } from "../acts/system-protection.ts";
 import type { ProgramResult, RootAccess } from "../root-access.ts";
-import { takeCardSettings } from "./simulated-card.ts";
 import {
   type SimulatedSocket,
   SimulatedUnit,
   simulatedSocket,
   type UnitComponents,
 } from "./simulated-unit.ts";
+import { succeeded } from "./simulation.ts";
 
 const UNITS = "/etc/systemd/system";
 /** Units that start with the machine are linked here. */
 const WANTED = `${UNITS}/multi-user.target.wants`;
 
 export interface SystemdComponents extends Pick<UnitComponents, "clock" | "logger" | "start" | "isReady"> {
-  readonly files: Pick<RootAccess, "exists" | "read" | "remove" | "write">;
+  readonly files: Pick<RootAccess, "read">;
   /** Folder that the machine takes for `/`. */
   readonly root: string;
   /** Has the machine start again. */
@@ -63,45 +62,41 @@ export class SimulatedSystemd {
     switch (verb) {
       case "daemon-reload":
       case "reload":
-        return done();
+        return succeeded();
       case "reboot":
         this.#components.reboot();
-        return done();
+        return succeeded();
       case "enable":
         await mkdir(join(this.#components.root, WANTED), { recursive: true });
         await rm(this.#link(name), { force: true });
         await symlink(`${UNITS}/${name}`, this.#link(name));
-        return done();
+        return succeeded();
       case "disable":
         await rm(this.#link(name), { force: true });
         if (args.includes("--now")) {
           await unit?.stop();
           await this.#closeSocket(name);
         }
-        return done();
+        return succeeded();
       case "start":
-        if (name === CARD_UNIT) {
-          await takeCardSettings(this.#components.files);
-          return done();
-        }
         if ((await this.#components.files.read(`${UNITS}/${name}`)) === undefined) {
           return { exitCode: 5, stdout: "", stderr: `Failed to start ${name}: Unit ${name} not found.` };
         }
         unit?.start();
         if (name.endsWith(".socket")) await this.#openSocket(name);
-        return done();
+        return succeeded();
       case "stop":
         await unit?.stop();
-        return done();
+        return succeeded();
       case "restart":
         await unit?.stop();
         unit?.start();
-        return done();
+        return succeeded();
       case "reset-failed":
         unit?.resetFailed();
-        return done();
+        return succeeded();
       case "is-active":
-        return { ...done(), exitCode: (await unit?.state()) === "active" ? 0 : 3 };
+        return { ...succeeded(), exitCode: (await unit?.state()) === "active" ? 0 : 3 };
       case "show":
         return show(unit);
       case "kill":
@@ -128,7 +123,7 @@ export class SimulatedSystemd {
           })
         : text,
     );
-    return done(texts.map((text) => `${text}\n`).join(""));
+    return succeeded(texts.map((text) => `${text}\n`).join(""));
   }
 
   /** One that was opened already is opened anew: its units may have been changed. */
@@ -167,10 +162,5 @@ export class SimulatedSystemd {
 async function show(unit: SimulatedUnit | undefined): Promise<ProgramResult> {
   const state = (await unit?.state()) ?? "inactive";
   const active = state === "auto-restart" ? "activating" : state;
-  return done(`ActiveState=${active}\nSubState=${state}\nNRestarts=${unit?.restarts ?? 0}\n`);
-}
-
-/** A program that has succeeded. */
-export function done(stdout = ""): ProgramResult {
-  return { exitCode: 0, stdout, stderr: "" };
+  return succeeded(`ActiveState=${active}\nSubState=${state}\nNRestarts=${unit?.restarts ?? 0}\n`);
 }

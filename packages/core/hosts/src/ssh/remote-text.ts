@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
-import { withoutSecrets } from "../acts/run-checked.ts";
+import { withoutSecrets } from "../actions/run-checked.ts";
 
 const MAX_QUOTED_CHARACTERS = 300;
 

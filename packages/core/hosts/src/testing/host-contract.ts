@@ -1,35 +1,17 @@
 import { createHash } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { MeshError } from "@pi-controller/schema";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { FirewallRules } from "../firewall-types.ts";
-import type { Host } from "../host.ts";
-import { hostFactsSchema, type K3sConfiguration, type K3sFiles, type K3sState } from "../host-types.ts";
+import { expect, it } from "vitest";
+import { hostActions } from "../host.ts";
+import { hostFactsSchema, type K3sConfiguration, type K3sState } from "../host-types.ts";
 import type { InstalledPeer, LastUpgrade } from "../peer-types.ts";
-import type { SourceFile } from "../root-access.ts";
-
-export interface HostUnderTest {
-  readonly host: Host;
-  readonly simulated: boolean;
-  /** An address of the machine. */
-  readonly address: string;
-  /** What is installed as K3s: something that behaves like it, and refuses tokens with "wrong" in them. */
-  readonly files: K3sFiles;
-  /** The same with another program and other images. */
-  readonly newerFiles: K3sFiles;
-  /** Pi-Controller 0.2.0 for the machine, which has another version. */
-  readonly peerPackage: SourceFile;
-  /** Writes a file on the caller's machine. @returns its path */
-  readonly save: (content: Uint8Array) => string;
-  /** Which of these are on the machine. */
-  readonly existing: (paths: readonly string[]) => Promise<readonly string[]>;
-  /** Puts a file there as somebody else would. */
-  readonly put: (path: string, text: string) => Promise<void>;
-  readonly stop: () => Promise<void>;
-}
+import { type ContractSuite, refusal, WITHIN_MS } from "./contract-suite.ts";
+import { writeK3sFiles } from "./k3s-program.ts";
+import { writePeerPackage } from "./peer-package.ts";
 
 const K3S_PORT = 6_443;
-const WITHIN_MS = 60_000;
 /** All that K3s and the acts write. */
 const TRACES = [
   "/usr/local/bin/k3s",
@@ -45,447 +27,376 @@ const TRACES = [
   "/etc/cdi",
 ];
 
-const FIREWALL_TRACES = [
-  "/etc/systemd/system/pi-controller-firewall.service",
-  "/etc/systemd/system/pi-controller-firewall-trial.service",
-  "/etc/systemd/system/multi-user.target.wants/pi-controller-firewall.service",
-  "/var/lib/pi-controller-firewall",
-  "/run/pi-controller-firewall",
-];
+/** The contract of the general actions. */
+export const hostContractSuite: ContractSuite = (machine) => {
+  const host = machine.rootClient(hostActions);
+  const release = () => writeK3sFiles(machine.directory, "v1.37.1+k3s1");
+  const newerRelease = () => writeK3sFiles(machine.directory, "v1.37.2+k3s1");
+  const peerPackage = () =>
+    writePeerPackage(machine.directory, { version: "0.2.0", processor: process.arch });
 
-/** What every adapter of `Host` does, whatever is behind it. */
-export function describeHostContract(name: string, make: () => Promise<HostUnderTest>): void {
-  describe(`${name} as a Host`, { timeout: 2 * WITHIN_MS }, () => {
-    let machine: HostUnderTest;
-    let host: Host;
+  const firstServer = (): K3sConfiguration => ({
+    role: "server",
+    nodeName: "pi-a",
+    nodeIp: machine.address,
+    nodeLabels: { "hardware.example/shelf": "upper" },
+    joinUrl: null,
+    token: null,
+    clusterInit: false,
+    tlsNames: ["pi-a.local"],
+    clusterCidr: "10.42.0.0/16",
+    serviceCidr: "10.43.0.0/16",
+    flannelBackend: "vxlan",
+    disable: ["traefik"],
+  });
+  const reaches = async (state: K3sState["state"]): Promise<K3sState> => {
+    const deadline = performance.now() + WITHIN_MS;
+    for (;;) {
+      const k3s = await host.k3s();
+      if (k3s.state === state) return k3s;
+      if (performance.now() > deadline) throw new Error(`K3s is not ${state} but ${JSON.stringify(k3s)}`);
+      await sleep(50);
+    }
+  };
 
-    beforeEach(async () => {
-      machine = await make();
-      host = machine.host;
-    }, WITHIN_MS);
-    afterEach(async () => machine.stop(), WITHIN_MS);
+  it("says how the machine is", async () => {
+    const facts = await host.facts([K3S_PORT]);
+    expect(hostFactsSchema.parse(facts)).toEqual(facts);
+    expect(facts.simulated).toBe(machine.simulated);
+    expect(facts.addresses.map(({ address }) => address)).toContain(machine.address);
+    expect(facts.memoryBytes).toBeGreaterThan(facts.memoryAvailableBytes);
+    expect(facts.disk.totalBytes).toBeGreaterThan(facts.disk.freeBytes);
+    expect(facts.disk.freeBytes).toBeGreaterThan(0);
+    expect(facts.busyPorts).toEqual([]);
+    expect(facts.k3s.state).toBe("removed");
+  });
 
-    const firstServer = (): K3sConfiguration => ({
-      role: "server",
-      nodeName: "pi-a",
-      nodeIp: machine.address,
-      nodeLabels: { "hardware.example/shelf": "upper" },
-      joinUrl: null,
-      token: null,
-      clusterInit: false,
-      tlsNames: ["pi-a.local"],
-      clusterCidr: "10.42.0.0/16",
-      serviceCidr: "10.43.0.0/16",
-      flannelBackend: "vxlan",
-      disable: ["traefik"],
+  it("takes K3s through its life, and leaves nothing of it", async () => {
+    await host.installK3s(release());
+    expect(await host.k3s()).toEqual({
+      state: "stopped",
+      role: null,
+      version: release().version,
+      sha256: release().program.sha256,
+      reason: null,
     });
-    const reaches = async (state: K3sState["state"]): Promise<K3sState> => {
-      const deadline = performance.now() + WITHIN_MS;
-      for (;;) {
-        const k3s = await host.k3s();
-        if (k3s.state === state) return k3s;
-        if (performance.now() > deadline) throw new Error(`K3s is not ${state} but ${JSON.stringify(k3s)}`);
-        await sleep(50);
-      }
-    };
-    const refusal = async (act: Promise<unknown>): Promise<MeshError> => {
-      const error = await act.then(
-        () => undefined,
-        (reason: unknown) => reason,
-      );
-      expect(error).toBeInstanceOf(MeshError);
-      return error as MeshError;
-    };
+    expect(await machine.existing(["/var/lib/rancher/k3s/agent/images/.cache.json"])).toHaveLength(1);
+    await host.configureK3s(firstServer());
+    expect((await refusal(host.kubeconfig())).code).toBe("FAILED_PRECONDITION");
+    expect((await refusal(host.nodeKubeconfig())).message).toContain("has not joined its cluster yet");
 
-    it("says how the machine is", async () => {
-      const facts = await host.facts([K3S_PORT]);
-      expect(hostFactsSchema.parse(facts)).toEqual(facts);
-      expect(facts.simulated).toBe(machine.simulated);
-      expect(facts.addresses.map(({ address }) => address)).toContain(machine.address);
-      expect(facts.memoryBytes).toBeGreaterThan(facts.memoryAvailableBytes);
-      expect(facts.disk.totalBytes).toBeGreaterThan(facts.disk.freeBytes);
-      expect(facts.disk.freeBytes).toBeGreaterThan(0);
-      expect(facts.busyPorts).toEqual([]);
-      expect(facts.k3s.state).toBe("removed");
-    });
+    await host.startK3s();
+    expect((await reaches("running")).role).toBe("server");
+    expect((await host.facts([K3S_PORT, 1])).busyPorts.map(({ port }) => port)).toEqual([K3S_PORT]);
+    expect(await host.kubeconfig()).toContain("clusters:");
+    expect(await host.nodeKubeconfig()).toContain("server: https://127.0.0.1:6443\n");
+    expect(await host.nodeKubeconfig()).toContain(Buffer.from("client-kubelet.key").toString("base64"));
+    await host.offerDevices(["gpio17", "spi-0-0"]);
+    expect(await machine.existing(TRACES.filter((path) => /pi-controller|cdi/.test(path)))).toHaveLength(3);
+    expect(await host.serverToken()).toMatch(/^K10/);
+    expect(await host.createAgentToken(60_000)).not.toBe(await host.createAgentToken(60_000));
+    // The power was cut while it was being saved.
+    const snapshots = "/var/lib/rancher/k3s/snapshots";
+    await machine.put(`${snapshots}/before-upgrade.unfinished`, "");
+    await machine.put(`${snapshots}/before-upgrade/half`, "");
+    expect(await host.saveK3sSnapshot("before-upgrade")).toBe("before-upgrade");
+    expect(await machine.existing([`${snapshots}/before-upgrade/half`])).toEqual([]);
+    expect((await refusal(host.saveK3sSnapshot("before-upgrade"))).code).toBe("ALREADY_EXISTS");
+    await reaches("running");
+    const part = await host.readK3sSnapshot({ name: "before-upgrade", offset: 0 });
+    const content = Buffer.from(part.content, "base64");
+    expect(part).toMatchObject({ datastore: "sqlite", bytes: content.length });
+    expect(content.subarray(0, 15).toString()).toBe("SQLite format 3");
+    const rest = await host.readK3sSnapshot({ name: "before-upgrade", offset: content.length });
+    expect(rest.content).toBe("");
+    await host.removeK3sSnapshot("before-upgrade");
+    const gone = host.readK3sSnapshot({ name: "before-upgrade", offset: 0 });
+    expect((await refusal(gone)).code).toBe("NOT_FOUND");
+    // Back to how it was then.
+    const path = join(machine.directory, "saved");
+    writeFileSync(path, content);
+    const sha256 = createHash("sha256").update(content).digest("hex");
+    const wrong = { datastore: "sqlite", file: { path, sha256: "0".repeat(64) } } as const;
+    expect((await refusal(host.restoreK3s(wrong))).code).toBe("INVALID_ARGUMENT");
+    await host.restoreK3s({ datastore: "sqlite", file: { path, sha256 } });
+    expect((await host.k3s()).state).toBe("stopped");
+    await host.startK3s();
+    await reaches("running");
 
-    it("takes K3s through its life, and leaves nothing of it", async () => {
-      await host.installK3s(machine.files);
-      expect(await host.k3s()).toEqual({
-        state: "stopped",
-        role: null,
-        version: machine.files.version,
-        sha256: machine.files.program.sha256,
-        reason: null,
-      });
-      expect(await machine.existing(["/var/lib/rancher/k3s/agent/images/.cache.json"])).toHaveLength(1);
+    await host.stopK3s();
+    expect((await host.k3s()).state).toBe("stopped");
+    await host.installK3s(newerRelease());
+    await host.startK3s();
+    expect((await reaches("running")).version).toBe(newerRelease().version);
+
+    await host.removeK3s();
+    expect((await host.k3s()).state).toBe("removed");
+    expect(await machine.existing(TRACES)).toEqual([]);
+    expect((await host.facts([K3S_PORT])).busyPorts).toEqual([]);
+  });
+
+  it("keeps volumes when it removes K3s, and deletes them only on request", async () => {
+    const volume = "/var/lib/rancher/k3s/storage/pvc-1_default_my data";
+    const file = `${volume}/tables/rows`;
+    expect(await host.k3sVolumes()).toEqual([]);
+    await host.installK3s(release());
+    await machine.put(file, "x".repeat(100_000));
+    expect((await refusal(host.deleteK3sVolumes())).message).toContain("remove K3s first");
+    await host.removeK3s();
+    expect(await machine.existing([file, "/var/lib/rancher/k3s/agent"])).toEqual([file]);
+    expect((await host.k3s()).state).toBe("removed");
+    const volumes = await host.k3sVolumes();
+    expect(volumes.map(({ path }) => path)).toEqual([volume]);
+    expect(volumes[0]?.bytes).toBeGreaterThanOrEqual(100_000);
+    expect(volumes[0]?.bytes).toBeLessThan(200_000);
+    await host.deleteK3sVolumes();
+    expect(await machine.existing(TRACES)).toEqual([]);
+  });
+
+  it("repeats each act without harm", async () => {
+    for (let round = 0; round < 2; round++) {
+      await host.installK3s(release());
       await host.configureK3s(firstServer());
-      expect((await refusal(host.kubeconfig())).code).toBe("FAILED_PRECONDITION");
-      expect((await refusal(host.nodeKubeconfig())).message).toContain("has not joined its cluster yet");
-
       await host.startK3s();
-      expect((await reaches("running")).role).toBe("server");
-      expect((await host.facts([K3S_PORT, 1])).busyPorts.map(({ port }) => port)).toEqual([K3S_PORT]);
-      expect(await host.kubeconfig()).toContain("clusters:");
-      expect(await host.nodeKubeconfig()).toContain("server: https://127.0.0.1:6443\n");
-      expect(await host.nodeKubeconfig()).toContain(Buffer.from("client-kubelet.key").toString("base64"));
-      await host.offerDevices(["gpio17", "spi-0-0"]);
-      expect(await machine.existing(TRACES.filter((path) => /pi-controller|cdi/.test(path)))).toHaveLength(3);
-      expect(await host.serverToken()).toMatch(/^K10/);
-      expect(await host.createAgentToken(60_000)).not.toBe(await host.createAgentToken(60_000));
-      // The power was cut while it was being saved.
-      const snapshots = "/var/lib/rancher/k3s/snapshots";
-      await machine.put(`${snapshots}/before-upgrade.unfinished`, "");
-      await machine.put(`${snapshots}/before-upgrade/half`, "");
-      expect(await host.saveK3sSnapshot("before-upgrade")).toBe("before-upgrade");
-      expect(await machine.existing([`${snapshots}/before-upgrade/half`])).toEqual([]);
-      expect((await refusal(host.saveK3sSnapshot("before-upgrade"))).code).toBe("ALREADY_EXISTS");
-      await reaches("running");
-      const part = await host.readK3sSnapshot({ name: "before-upgrade", offset: 0 });
-      const content = Buffer.from(part.content, "base64");
-      expect(part).toMatchObject({ datastore: "sqlite", bytes: content.length });
-      expect(content.subarray(0, 15).toString()).toBe("SQLite format 3");
-      const rest = await host.readK3sSnapshot({ name: "before-upgrade", offset: content.length });
-      expect(rest.content).toBe("");
-      await host.removeK3sSnapshot("before-upgrade");
-      const gone = host.readK3sSnapshot({ name: "before-upgrade", offset: 0 });
-      expect((await refusal(gone)).code).toBe("NOT_FOUND");
-      // Back to how it was then.
-      const path = machine.save(content);
-      const sha256 = createHash("sha256").update(content).digest("hex");
-      const wrong = { datastore: "sqlite", file: { path, sha256: "0".repeat(64) } } as const;
-      expect((await refusal(host.restoreK3s(wrong))).code).toBe("INVALID_ARGUMENT");
-      await host.restoreK3s({ datastore: "sqlite", file: { path, sha256 } });
-      expect((await host.k3s()).state).toBe("stopped");
-      await host.startK3s();
-      await reaches("running");
+    }
+    await reaches("running");
+    await Promise.all([host.stopK3s(), host.stopK3s(), host.k3s()]);
+    await host.removeK3s();
+    await host.removeK3s();
+    expect((await host.k3s()).state).toBe("removed");
+  });
 
-      await host.stopK3s();
-      expect((await host.k3s()).state).toBe("stopped");
-      await host.installK3s(machine.newerFiles);
-      await host.startK3s();
-      expect((await reaches("running")).version).toBe(machine.newerFiles.version);
+  it("installs no file with another hash than expected", async () => {
+    const files = release();
+    const wrong = { ...files, program: { ...files.program, sha256: "0".repeat(64) } };
+    expect((await refusal(host.installK3s(wrong))).code).toBe("INVALID_ARGUMENT");
+    expect(await machine.existing(["/usr/local/bin/k3s"])).toEqual([]);
+    expect((await refusal(host.configureK3s(firstServer()))).code).toBe("FAILED_PRECONDITION");
+    expect(await host.k3s()).toMatchObject({ state: "stopped", version: null, sha256: null });
+    // What was begun can be finished, and taken off.
+    await host.installK3s(files);
+    await host.removeK3s();
+    expect(await machine.existing(TRACES)).toEqual([]);
+  });
 
-      await host.removeK3s();
-      expect((await host.k3s()).state).toBe("removed");
-      expect(await machine.existing(TRACES)).toEqual([]);
-      expect((await host.facts([K3S_PORT])).busyPorts).toEqual([]);
+  it("says why K3s does not run, without secrets", async () => {
+    const token = "K10ab::server:wrong-password";
+    await host.installK3s(release());
+    await host.configureK3s({
+      ...firstServer(),
+      role: "agent",
+      joinUrl: `https://${machine.address}:${K3S_PORT}`,
+      token,
     });
+    await host.startK3s();
+    const { reason, role } = await reaches("failed");
+    expect(role).toBe("agent");
+    expect(reason).toMatch(/token/);
+    expect(reason).not.toContain("wrong-password");
+    await host.stopK3s();
+    const read = (lines: number, after: string | null) => host.readLog({ service: "k3s", lines, after });
+    const { cursor, lines } = await read(1_000, null);
+    expect(JSON.stringify(lines)).toMatch(/token/);
+    expect(JSON.stringify(lines)).not.toContain("wrong-password");
+    expect(Math.abs((lines.at(-1)?.atMs ?? 0) - (await host.facts()).nowMs)).toBeLessThan(WITHIN_MS);
+    expect((await read(1, null)).lines).toEqual(lines.slice(-1));
+    expect(await read(1_000, cursor)).toEqual({ lines: [], cursor });
+    await host.removeK3s();
+  });
 
-    it("keeps volumes when it removes K3s, and deletes them only on request", async () => {
-      const volume = "/var/lib/rancher/k3s/storage/pvc-1_default_my data";
-      const file = `${volume}/tables/rows`;
-      expect(await host.k3sVolumes()).toEqual([]);
-      await host.installK3s(machine.files);
-      await machine.put(file, "x".repeat(100_000));
-      expect((await refusal(host.deleteK3sVolumes())).message).toContain("remove K3s first");
-      await host.removeK3s();
-      expect(await machine.existing([file, "/var/lib/rancher/k3s/agent"])).toEqual([file]);
-      expect((await host.k3s()).state).toBe("removed");
-      const volumes = await host.k3sVolumes();
-      expect(volumes.map(({ path }) => path)).toEqual([volume]);
-      expect(volumes[0]?.bytes).toBeGreaterThanOrEqual(100_000);
-      expect(volumes[0]?.bytes).toBeLessThan(200_000);
-      await host.deleteK3sVolumes();
-      expect(await machine.existing(TRACES)).toEqual([]);
-    });
+  it("restarts K3s after a crash only while its automatic start is on", async () => {
+    await host.installK3s(release());
+    await host.configureK3s({ ...firstServer(), token: "wrong" });
+    await host.setK3sAutoStart(false);
+    await host.startK3s();
+    await reaches("failed");
+    await host.disableK3s();
+    expect(await host.k3s()).toMatchObject({ state: "stopped", restarts: 0 });
 
-    it("repeats each act without harm", async () => {
-      for (let round = 0; round < 2; round++) {
-        await host.installK3s(machine.files);
-        await host.configureK3s(firstServer());
-        await host.startK3s();
-      }
-      await reaches("running");
-      await Promise.all([host.stopK3s(), host.stopK3s(), host.k3s()]);
-      await host.removeK3s();
-      await host.removeK3s();
-      expect((await host.k3s()).state).toBe("removed");
-    });
+    await host.setK3sAutoStart(true);
+    await host.startK3s();
+    await expect.poll(async () => (await host.k3s()).restarts, { timeout: WITHIN_MS }).toBeGreaterThan(0);
+    await host.removeK3s();
+  });
 
-    it("installs no file with another hash than expected", async () => {
-      const { files } = machine;
-      const wrong = { ...files, program: { ...files.program, sha256: "0".repeat(64) } };
-      expect((await refusal(host.installK3s(wrong))).code).toBe("INVALID_ARGUMENT");
-      expect(await machine.existing(["/usr/local/bin/k3s"])).toEqual([]);
-      expect((await refusal(host.configureK3s(firstServer()))).code).toBe("FAILED_PRECONDITION");
-      expect(await host.k3s()).toMatchObject({ state: "stopped", version: null, sha256: null });
-      // What was begun can be finished, and taken off.
-      await host.installK3s(files);
-      await host.removeK3s();
-      expect(await machine.existing(TRACES)).toEqual([]);
-    });
+  it("does not call an agent running before a server has accepted it, also after a crash", async () => {
+    const agent = {
+      ...firstServer(),
+      role: "agent",
+      joinUrl: `https://${machine.address}:${K3S_PORT}`,
+    } as const;
+    await host.installK3s(release());
+    await host.configureK3s({ ...agent, token: "wrong" });
+    await host.startK3s();
+    await reaches("failed");
+    await host.configureK3s({ ...agent, token: "expired" });
+    await expect
+      .poll(() => host.k3s(), { timeout: WITHIN_MS })
+      .toMatchObject({ state: "starting", reason: expect.stringContaining("does not accept this node") });
+    expect((await host.k3s()).restarts).toBeGreaterThan(0);
+    await host.removeK3s();
+  });
 
-    it("says why K3s does not run, without secrets", async () => {
-      const token = "K10ab::server:wrong-password";
-      await host.installK3s(machine.files);
-      await host.configureK3s({
-        ...firstServer(),
-        role: "agent",
-        joinUrl: `https://${machine.address}:${K3S_PORT}`,
-        token,
-      });
-      await host.startK3s();
-      const { reason, role } = await reaches("failed");
-      expect(role).toBe("agent");
-      expect(reason).toMatch(/token/);
-      expect(reason).not.toContain("wrong-password");
-      await host.stopK3s();
-      const read = (lines: number, after: string | null) => host.readLog({ service: "k3s", lines, after });
-      const { cursor, lines } = await read(1_000, null);
-      expect(JSON.stringify(lines)).toMatch(/token/);
-      expect(JSON.stringify(lines)).not.toContain("wrong-password");
-      expect(Math.abs((lines.at(-1)?.atMs ?? 0) - (await host.facts()).nowMs)).toBeLessThan(WITHIN_MS);
-      expect((await read(1, null)).lines).toEqual(lines.slice(-1));
-      expect(await read(1_000, cursor)).toEqual({ lines: [], cursor });
-      await host.removeK3s();
-    });
+  it("names the field that is wrong, and changes nothing", async () => {
+    const fieldOf = async (act: Promise<unknown>) =>
+      (await refusal(act)).details.fields?.map(({ field }) => field);
+    const files = release();
+    const images = { path: "x", sha256: "0".repeat(64), fileName: "../../k3s.tar" };
+    expect(await fieldOf(host.installK3s({ ...files, images }))).toEqual(["images.fileName"]);
+    expect(await fieldOf(host.configureK3s({ ...firstServer(), nodeName: "--help" }))).toEqual(["nodeName"]);
+    expect(await fieldOf(host.configureK3s({ ...firstServer(), role: "agent" }))).toEqual(["joinUrl"]);
+    expect((await refusal(host.saveK3sSnapshot("../name"))).code).toBe("INVALID_ARGUMENT");
+    expect((await refusal(host.createAgentToken(Number.NaN))).code).toBe("INVALID_ARGUMENT");
+    const query = { service: "k3s", lines: 10, after: "--unit=ssh" } as const;
+    expect(await fieldOf(host.readLog(query))).toEqual(["after"]);
+    expect((await refusal(host.readLog({ ...query, after: null }))).code).toBe("FAILED_PRECONDITION");
+    expect((await refusal(host.offerDevices(["../gpio17"]))).message).toContain("such as gpio17");
+    expect((await refusal(host.offerDevices(["gpio17"]))).code).toBe("FAILED_PRECONDITION");
+    expect((await refusal(host.setClock(-1))).code).toBe("INVALID_ARGUMENT");
+    expect((await refusal(host.startK3s())).code).toBe("FAILED_PRECONDITION");
+    expect(await machine.existing(TRACES)).toEqual([]);
+  });
 
-    it("restarts K3s after a crash only while its automatic start is on", async () => {
-      await host.installK3s(machine.files);
-      await host.configureK3s({ ...firstServer(), token: "wrong" });
-      await host.setK3sAutoStart(false);
-      await host.startK3s();
-      await reaches("failed");
-      await host.disableK3s();
-      expect(await host.k3s()).toMatchObject({ state: "stopped", restarts: 0 });
-
-      await host.setK3sAutoStart(true);
-      await host.startK3s();
-      await expect.poll(async () => (await host.k3s()).restarts, { timeout: WITHIN_MS }).toBeGreaterThan(0);
-      await host.removeK3s();
-    });
-
-    it("does not call an agent running before a server has accepted it, also after a crash", async () => {
-      const agent = {
-        ...firstServer(),
-        role: "agent",
-        joinUrl: `https://${machine.address}:${K3S_PORT}`,
-      } as const;
-      await host.installK3s(machine.files);
-      await host.configureK3s({ ...agent, token: "wrong" });
-      await host.startK3s();
-      await reaches("failed");
-      await host.configureK3s({ ...agent, token: "expired" });
-      await expect
-        .poll(() => host.k3s(), { timeout: WITHIN_MS })
-        .toMatchObject({ state: "starting", reason: expect.stringContaining("does not accept this node") });
-      expect((await host.k3s()).restarts).toBeGreaterThan(0);
-      await host.removeK3s();
-    });
-
-    it("names the field that is wrong, and changes nothing", async () => {
-      const fieldOf = async (act: Promise<unknown>) =>
-        (await refusal(act)).details.fields?.map(({ field }) => field);
-      const { files } = machine;
-      const images = { path: "x", sha256: "0".repeat(64), fileName: "../../k3s.tar" };
-      expect(await fieldOf(host.installK3s({ ...files, images }))).toEqual(["images.fileName"]);
-      expect(await fieldOf(host.configureK3s({ ...firstServer(), nodeName: "--help" }))).toEqual([
-        "nodeName",
-      ]);
-      expect(await fieldOf(host.configureK3s({ ...firstServer(), role: "agent" }))).toEqual(["joinUrl"]);
-      expect((await refusal(host.saveK3sSnapshot("../name"))).code).toBe("INVALID_ARGUMENT");
-      expect((await refusal(host.createAgentToken(Number.NaN))).code).toBe("INVALID_ARGUMENT");
-      const query = { service: "k3s", lines: 10, after: "--unit=ssh" } as const;
-      expect(await fieldOf(host.readLog(query))).toEqual(["after"]);
-      expect((await refusal(host.readLog({ ...query, after: null }))).code).toBe("FAILED_PRECONDITION");
-      expect((await refusal(host.offerDevices(["../gpio17"]))).message).toContain("such as gpio17");
-      expect((await refusal(host.offerDevices(["gpio17"]))).code).toBe("FAILED_PRECONDITION");
-      expect((await refusal(host.setClock(-1))).code).toBe("INVALID_ARGUMENT");
-      expect((await refusal(host.startK3s())).code).toBe("FAILED_PRECONDITION");
-      expect(await machine.existing(TRACES)).toEqual([]);
-    });
-
-    const rulesWith = (port: string): FirewallRules => ({
-      settings: { ports: [port], nodePorts: false },
-      openings: [
-        { what: "SSH", protocol: "tcp", ports: [22, 22], from: null },
-        { what: "Another node", protocol: "udp", ports: [8_472, 8_472], from: ["192.168.1.7", "fd00::7"] },
-        { what: "Virtual address", protocol: "vrrp", ports: null, from: ["192.168.1.7"] },
-      ],
-      pods: ["10.42.0.0/16"],
-    });
-
-    it("tries rules of a firewall, keeps them when they are confirmed, and takes them back when not", async () => {
-      expect(await host.firewall()).toEqual({ kept: null, trying: null });
-      expect(await host.listeners()).toContainEqual({ protocol: "tcp", port: 22, program: "sshd" });
-      expect((await refusal(host.changeFirewall(rulesWith("443/tcp")))).code).toBe("FAILED_PRECONDITION");
-      await host.tryFirewall({ id: "1", rules: rulesWith("443/tcp"), withinMs: 60_000 });
-      // As after an answer that got lost.
-      await host.tryFirewall({ id: "1", rules: rulesWith("443/tcp"), withinMs: 60_000 });
-      const other = { id: "2", rules: rulesWith("80/tcp"), withinMs: 5_000 };
-      expect((await refusal(host.tryFirewall(other))).code).toBe("ABORTED");
-      expect((await refusal(host.keepFirewall("2"))).code).toBe("FAILED_PRECONDITION");
-      expect(await host.firewall()).toEqual({ kept: null, trying: "1" });
-      await host.keepFirewall("1");
-      await host.keepFirewall("1");
-      expect(await host.firewall()).toEqual({ kept: rulesWith("443/tcp"), trying: null });
-
-      await host.tryFirewall(other);
-      expect((await refusal(host.changeFirewall(rulesWith("80/tcp")))).code).toBe("ABORTED");
-      await expect.poll(async () => (await host.firewall()).trying, { timeout: WITHIN_MS }).toBeNull();
-      expect((await refusal(host.keepFirewall("2"))).message).toContain("too late");
-      expect((await host.firewall()).kept).toEqual(rulesWith("443/tcp"));
-      await host.changeFirewall(rulesWith("80/tcp"));
-      expect((await host.firewall()).kept).toEqual(rulesWith("80/tcp"));
-
-      await host.removeFirewall();
-      expect(await host.firewall()).toEqual({ kept: null, trying: null });
-      expect(await machine.existing(FIREWALL_TRACES)).toEqual([]);
-      await host.removeFirewall();
-      const wrong = {
-        ...rulesWith("443/tcp"),
-        openings: [{ ...rulesWith("1/tcp").openings[0], what: '"; flush' }],
-      };
-      const trial = { id: "3", rules: wrong as FirewallRules, withinMs: 60_000 };
-      expect((await refusal(host.tryFirewall(trial))).details.fields).toMatchObject([
-        { field: "rules.openings[0].what" },
-      ]);
-    });
-
-    it("takes its turn at an address that it shares with others", async () => {
-      const shared = {
-        address: "10.99.0.77",
-        interface: "eth0",
-        own: machine.address,
-        peers: ["10.99.0.78"],
-        routerId: 7,
-        priority: 7,
-        page: { address: "127.0.0.1", port: 8_080 },
-      };
-      const traces = ["/etc/systemd/system/pi-controller-address.service", "/var/lib/pi-controller-address"];
-      expect(
-        (await refusal(host.shareAddress({ ...shared, interface: "eth0; x" }))).details.fields,
-      ).toMatchObject([{ field: "interface" }]);
-      expect(await machine.existing(traces)).toEqual([]);
-      const answer = await host.shareAddress(shared).catch((error: unknown) => error);
-      if (answer instanceof MeshError) expect(answer.message).toContain("apt install keepalived");
-      else {
-        await host.shareAddress({ ...shared, peers: ["10.99.0.79"] });
-        expect(await machine.existing(traces)).toEqual(traces);
-        expect(await host.sharesAddress()).toBe(true);
-      }
-      await host.shareAddress(null);
-      expect(await host.sharesAddress()).toBe(false);
-      expect(await machine.existing(traces)).toEqual([]);
-    });
-
-    const upgradeTo = (version: string, id = "1") => ({
-      id,
-      version,
-      package: machine.peerPackage,
-      before: null,
-      withinMs: 60_000,
-      needsMesh: true,
-    });
-    const gets = async <Installed extends Pick<InstalledPeer, "upgrade">>(
-      look: () => Promise<Installed>,
-      stage: LastUpgrade["stage"],
-    ) => {
-      const deadline = performance.now() + WITHIN_MS;
-      for (;;) {
-        const installed = await look();
-        if (installed.upgrade?.stage === stage) return installed;
-        if (performance.now() > deadline) throw new Error(`Not ${stage} but ${JSON.stringify(installed)}`);
-        await sleep(50);
-      }
+  it("takes its turn at an address that it shares with others", async () => {
+    const shared = {
+      address: "10.99.0.77",
+      interface: "eth0",
+      own: machine.address,
+      peers: ["10.99.0.78"],
+      routerId: 7,
+      priority: 7,
+      page: { address: "127.0.0.1", port: 8_080 },
     };
-    const upgradeGets = (stage: LastUpgrade["stage"]) => gets(() => host.installedPeer(), stage);
+    const traces = ["/etc/systemd/system/pi-controller-address.service", "/var/lib/pi-controller-address"];
+    expect(
+      (await refusal(host.shareAddress({ ...shared, interface: "eth0; x" }))).details.fields,
+    ).toMatchObject([{ field: "interface" }]);
+    expect(await machine.existing(traces)).toEqual([]);
+    const answer = await host.shareAddress(shared).catch((error: unknown) => error);
+    if (answer instanceof MeshError) expect(answer.message).toContain("apt install keepalived");
+    else {
+      await host.shareAddress({ ...shared, peers: ["10.99.0.79"] });
+      expect(await machine.existing(traces)).toEqual(traces);
+      expect(await host.sharesAddress()).toBe(true);
+    }
+    await host.shareAddress(null);
+    expect(await host.sharesAddress()).toBe(false);
+    expect(await machine.existing(traces)).toEqual([]);
+  });
 
-    it("tries another version of the peer, keeps it when it works, and goes back when asked to", async () => {
-      const before = await host.installedPeer();
-      expect(before).toMatchObject({ hasPackage: true, upgrade: null });
-      await host.upgradePeer(upgradeTo("0.2.0"));
-      expect(await upgradeGets("trying")).toMatchObject({
-        version: "0.2.0",
-        upgrade: { id: "1", from: before.version, to: "0.2.0", needsMesh: true },
-      });
-      // As after an answer that got lost.
-      await host.upgradePeer(upgradeTo("0.2.0"));
-      expect((await refusal(host.upgradePeer(upgradeTo("0.3.0", "2")))).code).toBe("ABORTED");
-      await host.keepPeer("1");
-      await upgradeGets("kept");
-      expect((await refusal(host.upgradePeer(upgradeTo("0.2.0", "2")))).message).toContain(
-        "already installed",
-      );
-      await host.returnPeer("another");
-      expect((await host.installedPeer()).version).toBe("0.2.0");
-      await host.returnPeer("1");
-      expect(await upgradeGets("returned")).toMatchObject({
-        version: before.version,
-        upgrade: { reason: "The upgrade was rolled back" },
-      });
-      expect((await refusal(host.keepPeer("1"))).code).toBe("FAILED_PRECONDITION");
+  const upgradeTo = (version: string, id = "1") => ({
+    id,
+    version,
+    package: peerPackage(),
+    before: null,
+    withinMs: 60_000,
+    needsMesh: true,
+  });
+  const gets = async <Installed extends Pick<InstalledPeer, "upgrade">>(
+    look: () => Promise<Installed>,
+    stage: LastUpgrade["stage"],
+  ) => {
+    const deadline = performance.now() + WITHIN_MS;
+    for (;;) {
+      const installed = await look();
+      if (installed.upgrade?.stage === stage) return installed;
+      if (performance.now() > deadline) throw new Error(`Not ${stage} but ${JSON.stringify(installed)}`);
+      await sleep(50);
+    }
+  };
+  const upgradeGets = (stage: LastUpgrade["stage"]) => gets(() => host.installedPeer(), stage);
+
+  it("tries another version of the peer, keeps it when it works, and goes back when asked to", async () => {
+    const before = await host.installedPeer();
+    expect(before).toMatchObject({ hasPackage: true, upgrade: null });
+    await host.upgradePeer(upgradeTo("0.2.0"));
+    expect(await upgradeGets("trying")).toMatchObject({
+      version: "0.2.0",
+      upgrade: { id: "1", from: before.version, to: "0.2.0", needsMesh: true },
     });
-
-    it("goes back by itself when nobody says that the new peer works", async () => {
-      const { version } = await host.installedPeer();
-      await host.upgradePeer({ ...upgradeTo("0.2.0"), withinMs: 5_000 });
-      expect(await upgradeGets("returned")).toMatchObject({
-        version,
-        upgrade: { reason: /within 5 seconds/ },
-      });
+    // As after an answer that got lost.
+    await host.upgradePeer(upgradeTo("0.2.0"));
+    expect((await refusal(host.upgradePeer(upgradeTo("0.3.0", "2")))).code).toBe("ABORTED");
+    await host.keepPeer("1");
+    await upgradeGets("kept");
+    expect((await refusal(host.upgradePeer(upgradeTo("0.2.0", "2")))).message).toContain("already installed");
+    await host.returnPeer("another");
+    expect((await host.installedPeer()).version).toBe("0.2.0");
+    await host.returnPeer("1");
+    expect(await upgradeGets("returned")).toMatchObject({
+      version: before.version,
+      upgrade: { reason: "The upgrade was rolled back" },
     });
+    expect((await refusal(host.keepPeer("1"))).code).toBe("FAILED_PRECONDITION");
+  });
 
-    it("tries no package that is not the one which was promised", async () => {
-      const before = await host.installedPeer();
-      const { path } = machine.peerPackage;
-      const wrong = { ...upgradeTo("0.2.0"), package: { path, sha256: "0".repeat(64) } };
-      expect((await refusal(host.upgradePeer(wrong))).message).toContain("SHA-256");
-      expect((await refusal(host.upgradePeer(upgradeTo("0.3.0")))).message).toContain("not the package of");
-      expect((await refusal(host.upgradePeer(upgradeTo("../x")))).details.fields).toMatchObject([
-        { field: "version" },
-      ]);
-      expect(await host.installedPeer()).toEqual(before);
-    });
-
-    it("upgrades the system in the card's second one, tries that, and goes back when asked to", async () => {
-      const systemGets = (stage: LastUpgrade["stage"]) => gets(() => host.installedSystem(), stage);
-      const upgrade = { id: "1", release: null, withinMs: 60_000, needsMesh: true };
-      const fieldOf = await refusal(host.upgradeSystem({ ...upgrade, release: "x; y" }));
-      expect(fieldOf.details.fields).toMatchObject([{ field: "release" }]);
-      if (!(await host.installedSystem()).hasSecond) {
-        expect((await refusal(host.upgradeSystem(upgrade))).message).toContain("has no second system");
-        return;
-      }
-      await host.upgradeSystem(upgrade);
-      const { upgrade: ready } = await systemGets("ready");
-      expect(ready).toEqual({ id: "1", from: "2", to: "5", needsMesh: true, stage: "ready", reason: null });
-      expect((await refusal(host.keepSystem("1"))).code).toBe("FAILED_PRECONDITION");
-      // This node was left out of the rest of that one.
-      await host.upgradeSystem({ ...upgrade, id: "2" });
-      expect((await systemGets("ready")).upgrade?.id).toBe("2");
-      await host.trySystem("2");
-      expect((await refusal(host.upgradeSystem({ ...upgrade, id: "3" }))).code).toBe("ABORTED");
-      await systemGets("trying");
-      expect((await refusal(host.upgradeSystem({ ...upgrade, id: "3" }))).code).toBe("ABORTED");
-      await host.keepSystem("2");
-      await systemGets("kept");
-      await host.returnSystem("2");
-      expect((await systemGets("returned")).upgrade?.reason).toBe("The upgrade was rolled back");
-
-      await host.upgradeSystem({ ...upgrade, id: "3" });
-      await systemGets("ready");
-      await host.returnSystem("3");
-      await systemGets("returned");
-    });
-
-    it("leaves alone a K3s that somebody else has installed", async () => {
-      const unit = "/etc/systemd/system/k3s.service";
-      await machine.put(unit, "[Service]\nExecStart=/bin/true\n");
-      expect((await host.k3s()).state).toBe("foreign");
-      for (const act of [
-        () => host.installK3s(machine.files),
-        () => host.configureK3s(firstServer()),
-        () => host.startK3s(),
-        () => host.stopK3s(),
-        () => host.removeK3s(),
-        () => host.deleteK3sVolumes(),
-        () => host.kubeconfig(),
-      ]) {
-        expect((await refusal(act())).message).toContain("not by Pi-Controller");
-      }
-      expect(await machine.existing(TRACES)).toEqual([unit]);
+  it("goes back by itself when nobody says that the new peer works", async () => {
+    const { version } = await host.installedPeer();
+    await host.upgradePeer({ ...upgradeTo("0.2.0"), withinMs: 5_000 });
+    expect(await upgradeGets("returned")).toMatchObject({
+      version,
+      upgrade: { reason: /within 5 seconds/ },
     });
   });
-}
+
+  it("tries no package that is not the one which was promised", async () => {
+    const before = await host.installedPeer();
+    const { path } = peerPackage();
+    const wrong = { ...upgradeTo("0.2.0"), package: { path, sha256: "0".repeat(64) } };
+    expect((await refusal(host.upgradePeer(wrong))).message).toContain("SHA-256");
+    expect((await refusal(host.upgradePeer(upgradeTo("0.3.0")))).message).toContain("not the package of");
+    expect((await refusal(host.upgradePeer(upgradeTo("../x")))).details.fields).toMatchObject([
+      { field: "version" },
+    ]);
+    expect(await host.installedPeer()).toEqual(before);
+  });
+
+  it("upgrades the system in the card's second one, tries that, and goes back when asked to", async () => {
+    const systemGets = (stage: LastUpgrade["stage"]) => gets(() => host.installedSystem(), stage);
+    const upgrade = { id: "1", release: null, withinMs: 60_000, needsMesh: true };
+    const fieldOf = await refusal(host.upgradeSystem({ ...upgrade, release: "x; y" }));
+    expect(fieldOf.details.fields).toMatchObject([{ field: "release" }]);
+    if (!(await host.installedSystem()).hasSecond) {
+      expect((await refusal(host.upgradeSystem(upgrade))).message).toContain("has no second system");
+      return;
+    }
+    await host.upgradeSystem(upgrade);
+    const { upgrade: ready } = await systemGets("ready");
+    expect(ready).toEqual({ id: "1", from: "2", to: "5", needsMesh: true, stage: "ready", reason: null });
+    expect((await refusal(host.keepSystem("1"))).code).toBe("FAILED_PRECONDITION");
+    // This node was left out of the rest of that one.
+    await host.upgradeSystem({ ...upgrade, id: "2" });
+    expect((await systemGets("ready")).upgrade?.id).toBe("2");
+    await host.trySystem("2");
+    expect((await refusal(host.upgradeSystem({ ...upgrade, id: "3" }))).code).toBe("ABORTED");
+    await systemGets("trying");
+    expect((await refusal(host.upgradeSystem({ ...upgrade, id: "3" }))).code).toBe("ABORTED");
+    await host.keepSystem("2");
+    await systemGets("kept");
+    await host.returnSystem("2");
+    expect((await systemGets("returned")).upgrade?.reason).toBe("The upgrade was rolled back");
+
+    await host.upgradeSystem({ ...upgrade, id: "3" });
+    await systemGets("ready");
+    await host.returnSystem("3");
+    await systemGets("returned");
+  });
+
+  it("leaves alone a K3s that somebody else has installed", async () => {
+    const unit = "/etc/systemd/system/k3s.service";
+    await machine.put(unit, "[Service]\nExecStart=/bin/true\n");
+    expect((await host.k3s()).state).toBe("foreign");
+    for (const act of [
+      () => host.installK3s(release()),
+      () => host.configureK3s(firstServer()),
+      () => host.startK3s(),
+      () => host.stopK3s(),
+      () => host.removeK3s(),
+      () => host.deleteK3sVolumes(),
+      () => host.kubeconfig(),
+    ]) {
+      expect((await refusal(act())).message).toContain("not by Pi-Controller");
+    }
+    expect(await machine.existing(TRACES)).toEqual([unit]);
+  });
+};

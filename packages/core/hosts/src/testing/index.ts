@@ -1,4 +1,16 @@
-// What tests outside of this package need of it.
-export { describeHostContract, type HostUnderTest } from "./host-contract.ts";
+export {
+  type ContractSuite,
+  describeContract,
+  type MachineUnderTest,
+  refusal,
+  WITHIN_MS,
+} from "./contract-suite.ts";
+export { hostContractSuite } from "./host-contract.ts";
 export { writeK3sFiles } from "./k3s-program.ts";
 export { writePeerPackage } from "./peer-package.ts";
+export {
+  describeOnSimulatedMachines,
+  startSimulatedHelper,
+  startSimulatedMachine,
+  type TestMachine,
+} from "./test-machine.ts";

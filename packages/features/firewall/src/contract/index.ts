@@ -1,7 +1,7 @@
-import { firewallSettingsSchema, openingSchema } from "@pi-controller/hosts/contract";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { firewallSettingsSchema, openingSchema } from "./rules.ts";
 
 const { ports, nodePorts } = firewallSettingsSchema.shape;
 const settings = {

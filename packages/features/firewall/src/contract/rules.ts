@@ -1,5 +1,5 @@
+import { trialIdSchema } from "@pi-controller/hosts/contract";
 import * as z from "zod";
-import { upgradeIdSchema } from "./peer-types.ts";
 
 const networkSchema = z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()]);
 
@@ -43,8 +43,7 @@ export const firewallRulesSchema = z.strictObject({
 export type FirewallRules = z.infer<typeof firewallRulesSchema>;
 
 export const firewallTrialSchema = z.strictObject({
-  /** Chosen by the caller. */
-  id: upgradeIdSchema,
+  id: trialIdSchema,
   rules: firewallRulesSchema,
   /** Unless they are kept by then, the machine takes them back by itself. */
   withinMs: z.number().min(5_000, "must be at least 5 seconds").max(600_000, "must be at most 10 minutes"),
@@ -56,14 +55,6 @@ export interface FirewallState {
   readonly kept: FirewallRules | null;
   /** Id of the rules that are being tried. */
   readonly trying: string | null;
-}
-
-/** A program that others can reach unless a firewall keeps them off. */
-export interface Listener {
-  readonly protocol: "tcp" | "udp";
-  readonly port: number;
-  /** Null where the kernel does not say it. */
-  readonly program: string | null;
 }
 
 /** Reads a port as people add it. @returns the first and the last one */

@@ -1,14 +1,20 @@
+import {
+  enableUnit,
+  NOT_FOUND_EXIT_CODE,
+  type RootAccess,
+  removeUnit,
+  runChecked,
+  UNIT_FOLDER,
+  UNIT_MARK,
+} from "@pi-controller/hosts";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import {
   type FirewallRules,
   type FirewallState,
   type FirewallTrial,
   firewallRulesSchema,
-  type Opening,
-} from "../firewall-types.ts";
-import { NOT_FOUND_EXIT_CODE, type RootAccess } from "../root-access.ts";
-import { runChecked } from "./run-checked.ts";
-import { enableUnit, removeUnit, UNIT_FOLDER, UNIT_MARK } from "./systemd.ts";
+} from "../contract/rules.ts";
+import { firewallText, TABLE, WITHOUT_TABLE } from "./nft-rules.ts";
 
 /** What stands after each boot. Readable by everybody. */
 const KEPT_FOLDER = "/var/lib/pi-controller-firewall";
@@ -43,7 +49,6 @@ export async function firewallState(access: Pick<RootAccess, "read">): Promise<F
   };
 }
 
-/** As `Host.tryFirewall`. */
 export async function tryFirewall(access: RootAccess, { id, rules, withinMs }: FirewallTrial): Promise<void> {
   const { kept, trying } = await firewallState(access);
   if (trying === id) return;
@@ -71,7 +76,6 @@ export async function tryFirewall(access: RootAccess, { id, rules, withinMs }: F
   await runChecked(access, "nft", ["--file", `${TRIAL_FOLDER}/rules.nft`]);
 }
 
-/** As `Host.keepFirewall`. */
 export async function keepFirewall(access: RootAccess, id: string): Promise<void> {
   const isConfirmed = (await access.read(CONFIRMED))?.trim() === id;
   if (!isConfirmed) {
@@ -90,7 +94,6 @@ export async function keepFirewall(access: RootAccess, id: string): Promise<void
   await removeUnit(access, TRIAL_UNIT);
 }
 
-/** As `Host.changeFirewall`. */
 export async function changeFirewall(access: RootAccess, rules: FirewallRules): Promise<void> {
   const { kept, trying } = await firewallState(access);
   if (kept === null) throw new MeshError("FAILED_PRECONDITION", "The firewall of this machine is off");
@@ -103,7 +106,6 @@ export async function changeFirewall(access: RootAccess, rules: FirewallRules): 
   await runChecked(access, "nft", ["--file", KEPT_TEXT]);
 }
 
-/** As `Host.removeFirewall`. */
 export async function removeFirewall(access: RootAccess): Promise<void> {
   await removeUnit(access, TRIAL_UNIT);
   await removeUnit(access, UNIT);
@@ -169,71 +171,3 @@ ExecStart=/bin/sh ${KEPT_FOLDER}/start.sh
 [Install]
 WantedBy=multi-user.target
 `;
-
-/** Ours alone: those of K3s, Docker and people are other tables. */
-export const TABLE = "inet pi_controller";
-/** Empties the table, whether or not there was one, as part of the same change. */
-const WITHOUT_TABLE = `table ${TABLE}\ndelete table ${TABLE}\n`;
-/** Of Kubernetes, unless a cluster is told otherwise. */
-const NODE_PORTS = "30000-32767";
-
-/**
- * The rules as nft(8) takes them, in one change. A packet has to pass all tables, so that what others close stays closed.
- *
- * NodePorts lead on to pods and never reach `input`: they are looked at before Kubernetes gets to see them.
- */
-export function firewallText({ openings, pods, settings }: FirewallRules): string {
-  const allowed = [
-    ...pods.map((network) => `ip saddr ${network} accept comment "pods"`),
-    ...openings.flatMap(rulesOf),
-  ];
-  return `${WITHOUT_TABLE}
-table ${TABLE} {
-  chain allowed {
-${allowed.map((rule) => `    ${rule}\n`).join("")}  }
-
-  chain input {
-    type filter hook input priority filter; policy drop;
-    ct state established,related accept comment "what this machine has begun, or let in"
-    iifname "lo" accept
-    ip protocol igmp accept
-    icmp type { destination-unreachable, echo-request, time-exceeded, parameter-problem } accept
-    icmpv6 type { destination-unreachable, packet-too-big, time-exceeded, parameter-problem, echo-request } accept
-    icmpv6 type { nd-router-advert, nd-neighbor-solicit, nd-neighbor-advert } accept
-    icmpv6 type { mld-listener-query, mld-listener-report, mld2-listener-report } accept
-    udp dport 68 accept comment "DHCP"
-    ip6 saddr fe80::/10 udp dport 546 accept comment "DHCPv6"
-    jump allowed
-  }
-${settings.nodePorts || pods.length === 0 ? "" : NODE_PORT_CHAIN}}
-`;
-}
-
-const NODE_PORT_CHAIN = `
-  chain node_ports {
-    type filter hook prerouting priority mangle; policy accept;
-    iifname "lo" accept
-    ct state established,related accept
-    fib daddr type local meta l4proto { tcp, udp } th dport ${NODE_PORTS} jump closed_node_ports
-  }
-
-  chain closed_node_ports {
-    jump allowed
-    drop
-  }
-`;
-
-/** One rule for each family of addresses that it is about. */
-function rulesOf({ from, ports, protocol, what }: Opening): readonly string[] {
-  const range = ports?.[0] === ports?.[1] ? `${ports?.[0]}` : ports?.join("-");
-  const match = protocol === "vrrp" ? "meta l4proto 112" : `${protocol} dport ${range}`;
-  const end = `${match} accept comment "${what}"`;
-  if (from === null) return [end];
-  const families = [
-    ["ip", from.filter((network) => !network.includes(":"))],
-    ["ip6", from.filter((network) => network.includes(":"))],
-  ] as const;
-  return families.flatMap(([family, networks]) =>
-    networks.length === 0 ? [] : [`${family} saddr { ${networks.join(", ")} } ${end}`],
-  );
-}

@@ -1,5 +1,4 @@
-import type { Listener } from "../firewall-types.ts";
-import type { HostFacts } from "../host-types.ts";
+import type { HostFacts, Listener } from "../host-types.ts";
 import { NOT_FOUND_EXIT_CODE, type RootAccess } from "../root-access.ts";
 import { runChecked } from "./run-checked.ts";
 

@@ -1,13 +1,14 @@
 import { expect, it, onTestFinished } from "vitest";
-import { startSimulatedMachine } from "../testing/simulated-machine.ts";
-import { hostWith } from "./host-with.ts";
+import { hostActions } from "../host.ts";
+import { directClient } from "../root-action.ts";
+import { startSimulatedMachine } from "../testing/test-machine.ts";
 
 it("reads the lease file of a hotspot, and nothing else in its directory", async () => {
   const machine = await startSimulatedMachine();
   onTestFinished(() => machine.stop());
   await machine.access.write("/var/lib/NetworkManager/dnsmasq-wlan0.leases", "a lease\n", 0o600);
   await machine.access.write("/var/lib/NetworkManager/a.leases", "another file\n", 0o600);
-  const host = hostWith(machine.access);
+  const host = directClient(hostActions, machine.access);
   expect(await host.readHotspotLeases("wlan0")).toBe("a lease\n");
   expect(await host.readHotspotLeases("eth0")).toBeNull();
   await expect(host.readHotspotLeases("/../a")).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });

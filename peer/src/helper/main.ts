@@ -1,8 +1,8 @@
-// The one program of Pi-Controller that runs as root. systemd starts it when the peer connects to its socket, and it ends
-// when nobody has wanted anything for a while.
+// The root helper. systemd starts it when the peer connects to its socket, and it exits after some idle time.
 import { createServer } from "node:net";
-import { localAccess } from "../local/local-access.ts";
-import { serveHelper } from "./helper-server.ts";
+import { localAccess } from "@pi-controller/hosts";
+import { HelperServer } from "@pi-controller/hosts/helper";
+import { allowList } from "./allow-list.ts";
 
 const IDLE_MS = 30_000;
 /** The first socket that systemd hands over (sd_listen_fds(3)). */
@@ -17,14 +17,16 @@ let idle: NodeJS.Timeout | undefined;
 const waitForMore = () => {
   clearTimeout(idle);
   // A peer that connects at that moment waits in systemd's socket for the next start.
-  idle = setTimeout(() => helper.isIdle() && process.exit(0), IDLE_MS);
+  idle = setTimeout(() => helper.isIdle && process.exit(0), IDLE_MS);
 };
 const server = createServer();
-const helper = serveHelper(server, {
+const helper = new HelperServer({
+  allowList,
   access: localAccess,
   // systemd reads the level from the beginning of the line (sd-daemon(3)).
   journal: (line) => process.stderr.write(`<6>${line}\n`),
   onIdle: waitForMore,
 });
+helper.serve(server);
 server.listen({ fd: SYSTEMD_SOCKET });
 waitForMore();

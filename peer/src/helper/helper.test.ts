@@ -1,61 +1,21 @@
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { connect, createServer, type Server, type Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { hostActions } from "@pi-controller/hosts";
+import { HelperServer, helperClient } from "@pi-controller/hosts/helper";
+import { startSimulatedHelper, writeK3sFiles } from "@pi-controller/hosts/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { localFiles } from "../local/local-access.ts";
-import { describeHostContract } from "../testing/host-contract.ts";
-import { startSimulatedMachine } from "../testing/simulated-machine.ts";
-import { helperHost } from "./helper-host.ts";
-import { helperServerOptions, serveHelper } from "./helper-server.ts";
+import { allowList } from "./allow-list.ts";
 
-/** A helper whose machine is simulated; all else is as it ships. */
-async function startHelper(options = helperServerOptions) {
-  const machine = await startSimulatedMachine();
-  const journal: string[] = [];
-  const server = createServer();
-  serveHelper(
-    server,
-    {
-      access: (openSource) => {
-        const files = localFiles({ root: machine.root, openSource });
-        const { access } = machine;
-        return {
-          simulated: true,
-          run: (...args) => access.run(...args),
-          read: (path) => access.read(path),
-          exists: (path) => access.exists(path),
-          readPart: (...args) => access.readPart(...args),
-          copyDatabase: (...args) => access.copyDatabase(...args),
-          write: (...args) => access.write(...args),
-          remove: (path) => access.remove(path),
-          copyIn: (...args) => files.copyIn(...args),
-        };
-      },
-      journal: (line) => journal.push(line),
-      onIdle: () => undefined,
-    },
-    options,
-  );
-  const socket = join(machine.dataDirectory, "helper.sock");
-  await listening(server, socket);
+async function startHelper(options: Parameters<typeof startSimulatedHelper>[1]) {
+  const helper = await startSimulatedHelper(allowList, options);
   return {
-    ...machine,
-    host: helperHost({ socket, access: machine.access }),
-    socket,
-    journal,
-    async stop() {
-      server.close();
-      await machine.stop();
-    },
+    ...helper,
+    files: writeK3sFiles(helper.directory, "v1.37.1+k3s1"),
+    newerFiles: writeK3sFiles(helper.directory, "v1.37.2+k3s1"),
   };
 }
-
-function listening(server: Server, path: string): Promise<void> {
-  return new Promise((resolve) => server.listen(path, resolve));
-}
-
-describeHostContract("the root helper", () => startHelper());
 
 describe("the root helper", () => {
   let helper: Awaited<ReturnType<typeof startHelper>>;
@@ -81,7 +41,8 @@ describe("the root helper", () => {
   it.each([
     ["no JSON", "GET / HTTP/1.1\n"],
     ["another type", "[]\n"],
-    ["an unknown act", '{"act":"shell","arguments":["id"]}\n'],
+    ["an unknown action", '{"act":"shell","arguments":["id"]}\n'],
+    ["an action that needs no root", '{"act":"installedPeer","arguments":[]}\n'],
     ["an inherited name", '{"act":"constructor","arguments":[]}\n'],
     ["__proto__", '{"act":"k3s","arguments":[],"__proto__":{"act":"reboot"}}\n'],
     ["too many arguments", '{"act":"k3s","arguments":[1,2]}\n'],
@@ -138,7 +99,7 @@ describe("the root helper", () => {
   });
 
   it("follows no link that lies in the way", async () => {
-    const precious = join(helper.dataDirectory, "precious");
+    const precious = join(helper.directory, "precious");
     writeFileSync(precious, "as it was");
     await helper.put("/usr/local/bin/other", "");
     symlinkSync(precious, join(helper.root, "/usr/local/bin/k3s.unfinished"));
@@ -162,7 +123,7 @@ describe("the root helper", () => {
     ]);
   });
 
-  it("writes each act into its journal, a line each, without secrets", async () => {
+  it("writes each action into its journal, a line each, without secrets", async () => {
     await helper.host.installK3s(helper.files);
     await helper.access.write("/etc/rancher/k3s/k3s.yaml", "secret", 0o600);
     for (let time = 0; time < 2; time++) {
@@ -179,8 +140,15 @@ describe("the root helper", () => {
     expect(helper.journal.join("")).not.toContain("\n");
   });
 
+  it("does not start with two actions of the same name", () => {
+    const components = { access: () => helper.access, journal: () => undefined, onIdle: () => undefined };
+    expect(() => new HelperServer({ ...components, allowList: [hostActions, hostActions] })).toThrow(
+      "Two root actions",
+    );
+  });
+
   it("says what to do where there is none", async () => {
-    const host = helperHost({ socket: join(helper.dataDirectory, "nowhere.sock") });
+    const host = helperClient(hostActions, { socket: join(helper.directory, "nowhere.sock") });
     await expect(host.facts()).rejects.toMatchObject({
       code: "UNAVAILABLE",
       message: expect.stringContaining("needs the root helper"),

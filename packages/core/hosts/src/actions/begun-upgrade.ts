@@ -1,7 +1,7 @@
 import { MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { begunUpgradeSchema, type LastUpgrade, upgradeStages } from "../peer-types.ts";
-import type { RootAccess } from "../root-access.ts";
+import type { RootAccess, UnprivilegedAccess } from "../root-access.ts";
 import { explainAptFailure } from "./apt-failure.ts";
 import { runChecked } from "./run-checked.ts";
 import { enableUnit, startUnit, UNIT_FOLDER } from "./systemd.ts";
@@ -17,12 +17,9 @@ export interface UpgradeKind {
   readonly script: string;
 }
 
-/** What everybody may do on the machine. */
-export type PublicAccess = Pick<RootAccess, "run" | "read" | "exists">;
-
 /** @returns null when none was ever begun */
 export async function lastUpgrade(
-  access: PublicAccess,
+  access: UnprivilegedAccess,
   { folder }: UpgradeKind,
 ): Promise<LastUpgrade | null> {
   const record = `${folder}/upgrade.json`;
@@ -43,7 +40,7 @@ function reasonOf(text: string): string | null {
 
 /** @throws MeshError ABORTED while another one runs */
 export async function checkNoneRuns(
-  access: PublicAccess,
+  access: UnprivilegedAccess,
   upgrade: LastUpgrade | null,
   kind: UpgradeKind,
 ): Promise<void> {
@@ -54,7 +51,7 @@ export async function checkNoneRuns(
 
 /** Whether it is ready, and nobody has asked yet to have it tried or taken back. */
 async function isWaiting(
-  access: PublicAccess,
+  access: UnprivilegedAccess,
   { stage }: LastUpgrade,
   { folder }: UpgradeKind,
 ): Promise<boolean> {

@@ -3,19 +3,22 @@ import { join } from "node:path";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Host } from "../host.ts";
+import { hostActions } from "../host.ts";
 import { NOT_FOUND_EXIT_CODE, type ProgramResult } from "../root-access.ts";
-import { type SimulatedMachine, startSimulatedMachine } from "../testing/simulated-machine.ts";
-import { hostWith } from "./host-with.ts";
+import { directClient } from "../root-action.ts";
+import { writeK3sFiles } from "../testing/k3s-program.ts";
+import { startSimulatedMachine, type TestMachine } from "../testing/test-machine.ts";
 
 const DATA = "/var/lib/rancher/k3s";
 const COMMANDS = "/usr/local/bin";
 
-let machine: SimulatedMachine;
+let machine: TestMachine;
 beforeEach(async () => {
   machine = await startSimulatedMachine();
 });
 afterEach(() => machine.stop());
 
+const files = () => writeK3sFiles(machine.directory, "v1.37.1+k3s1");
 const pathOf = (path: string): string => join(machine.root, path);
 const namesIn = (folder: string): string[] => readdirSync(pathOf(folder)).toSorted();
 const textOf = (path: string): string => readFileSync(pathOf(path), "utf8");
@@ -23,7 +26,7 @@ const textOf = (path: string): string => readFileSync(pathOf(path), "utf8");
 /** The machine's host, with another outcome for one program. */
 function hostWhere(name: string, outcome: () => Promise<ProgramResult>): Host {
   const { access } = machine;
-  return hostWith({
+  return directClient(hostActions, {
     ...access,
     run: (program, args, options) => (program === name ? outcome() : access.run(program, args, options)),
   });
@@ -43,7 +46,7 @@ describe("the data folder", () => {
     mkdirSync(pathOf("/mnt/ssd/lost+found"), { recursive: true });
     mkdirSync(pathOf("/var/lib/rancher"), { recursive: true });
     symlinkSync(pathOf("/mnt/ssd"), pathOf(DATA));
-    await machine.host.installK3s(machine.files);
+    await machine.host.installK3s(files());
     await machine.host.removeK3s();
     expect(namesIn(DATA)).toEqual(["lost+found"]);
   });
@@ -57,7 +60,7 @@ it("lists a volume without its size when measuring takes too long", async () => 
 
 describe("removing K3s", () => {
   it("uses K3s' own iptables on a machine that has none", async () => {
-    await machine.host.installK3s(machine.files);
+    await machine.host.installK3s(files());
     const scripts = {
       "iptables-save": "printf '%s\\n' '-A INPUT -j ACCEPT' '-A PREROUTING -j CNI-HOSTPORT-DNAT'",
       "iptables-restore": 'cat > "$HOME/restored"',
@@ -72,7 +75,7 @@ describe("removing K3s", () => {
   });
 
   it("deletes the network namespaces of pods, and no others", async () => {
-    await machine.host.installK3s(machine.files);
+    await machine.host.installK3s(files());
     for (const name of ["cni-1234", "vpn"]) await machine.put(`/run/netns/${name}`, "");
     await machine.host.removeK3s();
     expect(namesIn("/run/netns")).toEqual(["vpn"]);
@@ -81,7 +84,7 @@ describe("removing K3s", () => {
 
 describe("the commands that come with K3s", () => {
   it("are installed and removed with it", async () => {
-    await machine.host.installK3s(machine.files);
+    await machine.host.installK3s(files());
     expect(namesIn(COMMANDS)).toEqual(["crictl", "ctr", "k3s", "k3s-killall.sh", "kubectl"]);
     expect(textOf(`${COMMANDS}/kubectl`)).toBe(textOf(`${COMMANDS}/k3s`));
     await machine.host.removeK3s();
@@ -93,7 +96,7 @@ describe("the commands that come with K3s", () => {
     await machine.put(`${COMMANDS}/k3s-killall.sh`, "theirs");
     await machine.put("/usr/bin/ctr", "theirs");
     symlinkSync("k3s", pathOf(`${COMMANDS}/crictl`));
-    await machine.host.installK3s(machine.files);
+    await machine.host.installK3s(files());
     expect(namesIn(COMMANDS)).not.toContain("ctr");
     await machine.host.removeK3s();
     expect(namesIn(COMMANDS)).toEqual(["crictl", "k3s-killall.sh", "kubectl"]);
@@ -104,7 +107,7 @@ describe("the commands that come with K3s", () => {
   });
 
   it("stay when somebody has replaced them since", async () => {
-    await machine.host.installK3s(machine.files);
+    await machine.host.installK3s(files());
     rmSync(pathOf(`${COMMANDS}/kubectl`));
     await machine.put(`${COMMANDS}/kubectl`, "theirs");
     await machine.host.removeK3s();

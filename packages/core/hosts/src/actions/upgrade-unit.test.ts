@@ -3,7 +3,8 @@ import { lstatSync, mkdirSync, mkdtempSync, readFileSync, rmdirSync, rmSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { startSimulatedMachine } from "../testing/simulated-machine.ts";
+import { writePeerPackage } from "../testing/peer-package.ts";
+import { startSimulatedMachine } from "../testing/test-machine.ts";
 import { upgradePeer } from "./upgrade-peer.ts";
 import { UPGRADE_SCRIPT } from "./upgrade-unit.ts";
 
@@ -57,7 +58,8 @@ describe("what carries an upgrade out", () => {
 
 it("goes on after a power cut from the moment on in which an upgrade is begun", async () => {
   const machine = await startSimulatedMachine();
-  const { access, peerPackage, root } = machine;
+  const { access, directory, root } = machine;
+  const peerPackage = writePeerPackage(directory, { version: "0.2.0", processor: process.arch });
   const unit = join(root, "etc/systemd/system/multi-user.target.wants/pi-controller-upgrade.service");
   const enabled: boolean[] = [];
   const watched = new Proxy(access, {

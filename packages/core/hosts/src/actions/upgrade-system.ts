@@ -1,13 +1,12 @@
 import { MeshError } from "@pi-controller/schema";
 import type { InstalledSystem, SystemUpgrade } from "../peer-types.ts";
 import { PROTECTED_SYSTEM } from "../protected-root.ts";
-import type { RootAccess } from "../root-access.ts";
+import type { RootAccess, UnprivilegedAccess } from "../root-access.ts";
 import {
   beginUpgrade,
   checkNoneRuns,
   forgetUpgrade,
   lastUpgrade,
-  type PublicAccess,
   type UpgradeKind,
 } from "./begun-upgrade.ts";
 import { runChecked } from "./run-checked.ts";
@@ -88,7 +87,7 @@ export const SYSTEM_UPGRADE: UpgradeKind = {
 };
 
 /** Which system runs, and how its last upgrade went. Reads what everybody may, and changes nothing. */
-export async function installedSystem(access: PublicAccess): Promise<InstalledSystem> {
+export async function installedSystem(access: UnprivilegedAccess): Promise<InstalledSystem> {
   const upgrade = await lastUpgrade(access, SYSTEM_UPGRADE);
   const release = (await access.read("/etc/os-release")) ?? "";
   const { stdout } = await access.run("uname", ["-r"]);
@@ -103,7 +102,7 @@ export async function installedSystem(access: PublicAccess): Promise<InstalledSy
 }
 
 /** Asks dpkg, because `apt-mark showhold` loads all package lists first. */
-async function heldPackages(access: PublicAccess): Promise<string[]> {
+async function heldPackages(access: UnprivilegedAccess): Promise<string[]> {
   const { stdout } = await access.run("dpkg-query", [
     "--show",
     "--showformat=${db:Status-Want} ${Package}\\n",

@@ -133,3 +133,10 @@ async function measureSync(access: RootAccess, testFile: string): Promise<number
   const seconds = /copied, ([\d.e-]+) s/.exec(stderr)?.[1];
   return exitCode !== 0 || seconds === undefined ? null : (Number(seconds) * 1_000) / WRITES;
 }
+
+/** Sets a clock that is behind. One that a time server keeps, or that is ahead, is left alone. */
+export async function setClock(access: RootAccess, nowMs: number): Promise<void> {
+  if (await access.exists("/run/systemd/timesync/synchronized")) return;
+  if (nowMs <= (await readClock(access))) return;
+  await runChecked(access, "date", [`--set=@${(nowMs / 1_000).toFixed(3)}`]);
+}

@@ -3,16 +3,14 @@ import { connect, createServer } from "node:net";
 import { basename, dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterEach, describe, expect, it } from "vitest";
-import { podDevicesIn } from "../acts/pod-devices.ts";
-import { describeHostContract } from "../testing/host-contract.ts";
-import { type SimulatedMachine, startSimulatedMachine } from "../testing/simulated-machine.ts";
-
-describeHostContract("a simulated machine", () => startSimulatedMachine());
+import { podDevicesIn } from "../actions/pod-devices.ts";
+import { writeK3sFiles } from "../testing/k3s-program.ts";
+import { startSimulatedMachine, type TestMachine } from "../testing/test-machine.ts";
 
 describe("a simulated machine", () => {
-  const machines: SimulatedMachine[] = [];
-  const start = async (dataDirectory?: string) => {
-    const machine = await startSimulatedMachine(dataDirectory);
+  const machines: TestMachine[] = [];
+  const start = async (directory?: string) => {
+    const machine = await startSimulatedMachine([], directory);
     machines.push(machine);
     return machine;
   };
@@ -20,8 +18,8 @@ describe("a simulated machine", () => {
     await Promise.all(machines.splice(0).map((machine) => machine.stop()));
   });
 
-  const runK3s = async ({ host, address, files }: SimulatedMachine) => {
-    await host.installK3s(files);
+  const runK3s = async ({ host, address, directory }: TestMachine) => {
+    await host.installK3s(writeK3sFiles(directory, "v1.37.1+k3s1"));
     await host.configureK3s({
       role: "server",
       nodeName: "pi-a",
@@ -52,7 +50,7 @@ describe("a simulated machine", () => {
     const before = await start();
     await runK3s(before);
     await before.switchOff();
-    const after = await start(before.dataDirectory);
+    const after = await start(before.directory);
     await isRunning(after.host);
     await after.host.stopK3s();
     expect((await after.host.facts([6443])).busyPorts).toEqual([]);
@@ -69,7 +67,7 @@ describe("a simulated machine", () => {
     await machine.host.offerDevices(["gpio17"]);
     await machine.host.offerDevices(["gpio17"]);
     // Its path may be longer than what a socket can be called.
-    const link = join(machine.dataDirectory, "link");
+    const link = join(machine.directory, "link");
     symlinkSync(dirname(kubelet), link);
     expect(await text(connect(join(link, basename(kubelet))))).toBe("here");
     const devices = JSON.parse(readFileSync(join(machine.root, "etc/cdi/pi-controller.json"), "utf8"));
@@ -97,18 +95,18 @@ describe("a simulated machine", () => {
     await runK3s(before);
     await before.host.disableK3s();
     await before.switchOff();
-    const after = await start(before.dataDirectory);
+    const after = await start(before.directory);
     expect(await after.host.k3s()).toMatchObject({ state: "stopped", role: "server" });
   });
 
   it("suffers from what its fault file says, as long as it says so", async () => {
-    const { host, fault, files } = await start();
+    const { host, fault, directory } = await start();
     fault("Port 6443 taken, disk full\nno default route; disk slow");
     const facts = await host.facts([6443, 10250]);
     expect(facts.busyPorts).toEqual([{ port: 6443, program: "another-program" }]);
     expect(facts.disk).toMatchObject({ freeBytes: 0, syncMs: null });
     expect(facts.defaultRoute).toBeNull();
-    await expect(host.installK3s(files)).rejects.toMatchObject({
+    await expect(host.installK3s(writeK3sFiles(directory, "v1.37.1+k3s1"))).rejects.toMatchObject({
       code: "RESOURCE_EXHAUSTED",
     });
     fault("");

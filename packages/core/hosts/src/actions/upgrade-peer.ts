@@ -6,13 +6,12 @@ import {
   packageArchitectureSchema,
   packageVersionSchema,
 } from "../peer-types.ts";
-import type { RootAccess, SourceFile } from "../root-access.ts";
+import type { RootAccess, SourceFile, UnprivilegedAccess } from "../root-access.ts";
 import {
   beginUpgrade,
   checkNoneRuns,
   forgetUpgrade,
   lastUpgrade,
-  type PublicAccess,
   type UpgradeKind,
 } from "./begun-upgrade.ts";
 import { UPGRADE_SCRIPT, UPGRADE_UNIT } from "./upgrade-unit.ts";
@@ -30,7 +29,7 @@ const FORMAT = "--showformat=${db:Status-Status} ${Version} ${Architecture} ${db
 const NOT_INSTALLED = "Pi-Controller was not installed from its Debian package on this machine";
 
 /** What is installed of Pi-Controller, and how its last upgrade went. Reads what everybody may, and changes nothing. */
-export async function installedPeer(access: PublicAccess): Promise<InstalledPeer> {
+export async function installedPeer(access: UnprivilegedAccess): Promise<InstalledPeer> {
   // Before the version, which then is never behind what this says.
   const upgrade = await lastUpgrade(access, PEER_UPGRADE);
   const { stdout } = await access.run("dpkg-query", ["--show", FORMAT, PACKAGE]);

@@ -1,6 +1,6 @@
+import type { RootAccess } from "@pi-controller/hosts";
 import { expect, it } from "vitest";
-import type { FirewallRules } from "../firewall-types.ts";
-import type { RootAccess } from "../root-access.ts";
+import type { FirewallRules } from "../contract/rules.ts";
 import { firewallState, keepFirewall, tryFirewall } from "./firewall.ts";
 
 const RULES: FirewallRules = {

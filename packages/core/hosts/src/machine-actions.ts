@@ -1,0 +1,36 @@
+import * as z from "zod";
+import { protectSystem, systemProtection } from "./actions/system-protection.ts";
+import { interfaceChangeSchema } from "./interfaces/interface-types.ts";
+import { readInterfaces, setInterface } from "./interfaces/interfaces.ts";
+import { defineRootActions, type RootClient, rootAction, unprivilegedAction } from "./root-action.ts";
+
+export const machineActions = defineRootActions({
+  /** Whether the system partition is read-only. */
+  systemProtection: unprivilegedAction(systemProtection),
+  /**
+   * Makes the system partition read-only, or writable again, from the next boot on.
+   *
+   * @throws MeshError FAILED_PRECONDITION with the reason why that is not possible
+   */
+  protectSystem: rootAction({
+    effect: "write",
+    input: z.boolean(),
+    inputName: "protection of the system",
+    run: protectSystem,
+  }),
+  /** The state of the GPIO header's interfaces; empty on a machine without a config.txt. */
+  interfaces: unprivilegedAction(readInterfaces),
+  /**
+   * Turns an interface on or off in config.txt, which takes effect at the next boot.
+   *
+   * @throws MeshError FAILED_PRECONDITION with the reason why it cannot be changed
+   */
+  setInterface: rootAction({
+    effect: "write",
+    input: interfaceChangeSchema,
+    inputName: "interface",
+    run: setInterface,
+  }),
+});
+
+export type MachineClient = RootClient<typeof machineActions>;

@@ -1,0 +1,52 @@
+import {
+  defineRootActions,
+  type RootClient,
+  rootAction,
+  trialIdSchema,
+  unprivilegedAction,
+} from "@pi-controller/hosts";
+import { firewallRulesSchema, firewallTrialSchema } from "../contract/rules.ts";
+import { changeFirewall, firewallState, keepFirewall, removeFirewall, tryFirewall } from "./firewall.ts";
+import { simulation } from "./simulation.ts";
+
+export const firewallActions = defineRootActions(
+  {
+    /** The confirmed rules, and the trial that is running. */
+    firewall: unprivilegedAction(firewallState),
+    /**
+     * Applies rules on trial. Unless `keepFirewall` is called in time, the machine rolls them back by itself, even if the
+     * peer is gone. A reboot drops them at once.
+     *
+     * @throws MeshError FAILED_PRECONDITION without nftables; ABORTED while another trial is running
+     */
+    tryFirewall: rootAction({
+      effect: "write",
+      input: firewallTrialSchema,
+      inputName: "trial of a firewall",
+      run: tryFirewall,
+    }),
+    /** Confirms a trial, so that its rules survive reboots. @throws MeshError FAILED_PRECONDITION after the rollback */
+    keepFirewall: rootAction({
+      effect: "write",
+      input: trialIdSchema,
+      inputName: "trial of a firewall",
+      run: keepFirewall,
+    }),
+    /**
+     * Replaces the confirmed rules without a trial. Does nothing if they are already in force.
+     *
+     * @throws MeshError FAILED_PRECONDITION while the firewall is off; ABORTED while a trial is running
+     */
+    changeFirewall: rootAction({
+      effect: "write",
+      input: firewallRulesSchema,
+      inputName: "rules of a firewall",
+      run: changeFirewall,
+    }),
+    /** Removes our rules. Those of other programs stay. */
+    removeFirewall: rootAction({ effect: "write", run: removeFirewall }),
+  },
+  { simulation },
+);
+
+export type FirewallClient = RootClient<typeof firewallActions>;

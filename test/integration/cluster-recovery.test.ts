@@ -1,10 +1,9 @@
 import { X509Certificate } from "node:crypto";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { addClusterNodes, upgradeCluster } from "@pi-controller/clusters";
 import { removalNoticesCollection } from "@pi-controller/clusters/testing";
 import { parseKubeconfig } from "@pi-controller/kube";
-import { sleep } from "@pi-controller/runtime";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
 import {
@@ -54,21 +53,26 @@ describe("a node that was removed while offline", () => {
 });
 
 describe("a server that is being removed", () => {
-  it("does not join etcd again, however long its uninstallation is delayed", async () => {
+  it("cannot restart and join etcd again, unless the removal fails", async () => {
     const mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {}, "pi-b": {} } });
     await createHome(mesh, { servers: ["pi-a", "pi-b"] });
-    const { host } = mesh.machine("pi-b");
-    let beforeUninstalling: unknown;
-    mesh.operations.onStep = async (id) => {
-      if (id !== "remove.pi-b") return;
-      await waitFor("K3s has exited", async () => (await host.k3s()).state !== "running", PATIENTLY);
-      mesh.clock.hurry(60);
-      await sleep(mesh.clock, 60_000);
-      mesh.clock.hurry(1);
-      beforeUninstalling = await host.k3s();
+    const units = join(mesh.machine("pi-b").root, "etc/systemd/system");
+    const autoStart = () => ({
+      atBoot: readdirSync(join(units, "multi-user.target.wants")).includes("k3s.service"),
+      afterExit: readFileSync(join(units, "k3s.service"), "utf8").includes("Restart=always"),
+    });
+    mesh.operations.onStep = (id) => {
+      if (id === "forget.pi-b") throw new Error("etcd is busy");
+    };
+    await expect(removeFromHome(mesh, "pi-b")).rejects.toThrow("etcd is busy");
+    expect(autoStart()).toEqual({ atBoot: true, afterExit: true });
+
+    const beforeLeavingEtcd: unknown[] = [];
+    mesh.operations.onStep = (id) => {
+      if (id === "forget.pi-b") beforeLeavingEtcd.push(autoStart());
     };
     await removeFromHome(mesh, "pi-b");
-    expect(beforeUninstalling).toMatchObject({ state: "failed", restarts: 0 });
+    expect(beforeLeavingEtcd).toEqual([{ atBoot: false, afterExit: false }]);
     expect(await nodeStates(mesh)).toEqual(["pi-a ready"]);
   }, 180_000);
 });

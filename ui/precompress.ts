@@ -11,7 +11,7 @@ export function precompress(): Plugin {
   return {
     name: "precompress",
     apply: "build",
-    // After everybody else: `index.html` is made in this hook too.
+    // Runs last, because `index.html` is generated in this hook too.
     generateBundle: {
       order: "post",
       handler(_options, bundle) {

@@ -7,7 +7,7 @@ import { path } from "./route/location.ts";
 import { matchRoute, mayOpen, type RouteMatch } from "./route/route.ts";
 import { usePeerDisplayName, useSession } from "./session/session-context.ts";
 
-/** The whole page: header, what is wrong, and the page that the address bar names. */
+/** The header, the banners, and the page for the current URL. */
 export function App() {
   const { lost } = useSession();
   const peerName = usePeerDisplayName();
@@ -32,13 +32,13 @@ export function App() {
   );
 }
 
-/** Not by its address, which would be another page where the UI does not begin at the page that is open. */
+/** Does not follow the link, because `<base>` would resolve `#main` to a different page. */
 function skipToContent(event: Event): void {
   event.preventDefault();
   document.getElementById("main")?.focus();
 }
 
-/** After a link, a screen reader goes on at the new page instead of at a link that may be gone. */
+/** Moves the focus to the new page after navigation, since the link that had it may be gone. */
 function useFocusOnNavigation(): void {
   const shown = useRef(path.value);
   useEffect(() => {

@@ -18,7 +18,7 @@ const titles: Readonly<Record<Exclude<Phase, "signed-in">, string>> = {
   departed: "No longer in the mesh",
 };
 
-/** Set-up, login or the application: whatever the peer says is first. */
+/** Shows set-up, login or the application, depending on the session status. */
 export function Boot() {
   const identity = useIdentity();
   const phase = identity.phase.value;
@@ -35,7 +35,7 @@ export function Boot() {
   return <ConnectingPage />;
 }
 
-/** A screen reader goes on at what took the place of the page before, unless that has put the focus somewhere. */
+/** Moves the focus to the new page when the phase changes, unless that page has already set it. */
 function useFocusOnPhase(phase: Phase): void {
   const before = useRef(phase);
   useEffect(() => {

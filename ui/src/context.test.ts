@@ -5,7 +5,7 @@ import { canWithAuthority, mayWithPins } from "./context.ts";
 const admin = builtInRoles.admin.rules as unknown as readonly Rule[];
 
 describe("canWithAuthority", () => {
-  it("needs the right and a password that unseals the authority", () => {
+  it("needs both the permission and a password that unseals the authority", () => {
     const principal: PrincipalView = {
       userId: null,
       userName: "ann",
@@ -25,7 +25,7 @@ describe("canWithAuthority", () => {
 const rules: readonly Rule[] = [{ verbs: ["list", "update"], resources: ["gpio"], namespaces: ["garden"] }];
 
 describe("mayWithPins", () => {
-  it("asks for one namespace, or for any while it is not known which", () => {
+  it("checks one namespace, or any namespace if none is given", () => {
     expect(mayWithPins(rules, "update", "garden")).toBe(true);
     expect(mayWithPins(rules, "update", "house")).toBe(false);
     expect(mayWithPins(rules, "update")).toBe(true);

@@ -12,7 +12,11 @@ import { useContext } from "preact/hooks";
 import type { Identity } from "./identity/identity.ts";
 import { useSecond } from "./time/page-clock.ts";
 
-/** What a provider around the component has given. @throws MeshError INTERNAL where there is none */
+/**
+ * Reads a context.
+ *
+ * @throws MeshError INTERNAL if it has no provider
+ */
 export function useProvided<Value>(context: Context<Value | null>, what: string): Value {
   const value = useContext(context);
   if (value === null) throw new MeshError("INTERNAL", `A component is rendered outside ${what}`);
@@ -41,21 +45,21 @@ export function useMay(): May {
     principal !== null && rulesAllow(principal.rules, accessOf(verb, resource, name));
 }
 
-/** The same, for what also takes the authority of the mesh, which the user's password unseals. */
+/** Like `useMay`, for actions that also need the mesh authority, which the user's password unseals. */
 export function useMayWithAuthority(): May {
   const principal = useIdentity().principal.value;
   return (verb, resource, name) =>
     principal !== null && canWithAuthority(principal, accessOf(verb, resource, name));
 }
 
-/** The user. For pages that only somebody who is logged in sees. */
+/** The logged-in user. Only for pages that require a login. */
 export function usePrincipal(): PrincipalView {
   const principal = useIdentity().principal.value;
   if (principal === null) throw new MeshError("INTERNAL", "This page requires a logged-in user");
   return principal;
 }
 
-/** The wall clock by which the peer judges expiry, in ms, to the second; null before its first answer. */
+/** The clock that the peer uses for expiry, in ms, updated every second. Null before its first response. */
 export function usePeerNow(): number | null {
   useSecond();
   return useIdentity().peerNow();
@@ -66,22 +70,22 @@ function accessOf(verb: Access["verb"], resource: Access["resource"], name: stri
 }
 
 /**
- * May the principal do something that also takes the authority of the mesh, which their password unseals? An admin
- * who is known only to an OpenID provider has the right, but no such password.
+ * Whether the principal may perform an action that also needs the mesh authority. An admin who exists only at an OpenID
+ * provider has the permission, but no password to unseal the authority.
  */
 export function canWithAuthority(principal: PrincipalView, access: Access): boolean {
   return principal.canUnseal && rulesAllow(principal.rules, access);
 }
 
 /**
- * Whether rules allow something with pins of a namespace; without one, in any namespace at all: the owner of the pin
- * asks again when it knows which.
+ * Whether the rules allow an action on pins in a namespace, or in any namespace if none is given. The pin's owner
+ * checks again with the actual namespace.
  */
 export function mayWithPins(rules: readonly Rule[], verb: Verb, namespace?: string): boolean {
   return rulesAllow(rules, { verb, resource: "gpio", namespace: namespace ?? { any: true } });
 }
 
-/** What the user may do with pins, by the rules that the peer told. */
+/** Returns a function that checks the user's permissions for pins. */
 export function usePinRights(): (verb: Verb, namespace?: string) => boolean {
   const principal = useIdentity().principal.value;
   return (verb, namespace) => principal !== null && mayWithPins(principal.rules, verb, namespace);

@@ -1,6 +1,6 @@
 import "./style/index.css";
 
-// Browsers of the last five years may lack some of what the page, or a library of it, uses as soon as it is loaded.
+// Older supported browsers lack some features that the UI or its libraries use at import time.
 const complete =
   "toSorted" in Array.prototype &&
   "findLast" in Array.prototype &&

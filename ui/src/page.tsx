@@ -11,7 +11,7 @@ import { followLocation, ownUrl, path } from "./route/location.ts";
 import { watchUrlForCode } from "./setup/code-in-url.ts";
 import { browserClock, tabVisibility } from "./time/page-clock.ts";
 
-// Before anything else is done: a set-up code must not stay in the address bar, nor in the history.
+// Runs first, because a set-up code must not stay in the address bar or the history.
 watchUrlForCode();
 
 const responses = new ResponseWatch((input, init) => fetch(input, init));
@@ -25,7 +25,7 @@ const identity = new Identity({
   random: Math.random,
 });
 const root = document.getElementById("app");
-// What stands there for browsers that do not come this far.
+// Removes the notice for browsers that cannot run this script.
 root?.replaceChildren();
 const standalone = allFeatures.find(
   ({ standalonePage }) => standalonePage?.path === path.value,

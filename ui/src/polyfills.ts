@@ -1,4 +1,4 @@
-// For browsers that lack any of it; others do not load this.
+// Loaded only by browsers that lack one of these features.
 import "core-js/modules/es.array.find-last.js";
 import "core-js/modules/es.array.to-reversed.js";
 import "core-js/modules/es.array.to-sorted.js";
@@ -9,7 +9,7 @@ import "core-js/modules/es.promise.with-resolvers.js";
 import "core-js/modules/es.symbol.dispose.js";
 import "core-js/modules/web.url.can-parse.js";
 
-// Not in core-js, which has the language alone.
+// Not in core-js, which covers only the language.
 if (!("any" in AbortSignal)) Object.assign(AbortSignal, { any });
 
 function any(signals: Iterable<AbortSignal>): AbortSignal {

@@ -7,7 +7,7 @@ import { PeerSession } from "./session/peer-session.ts";
 import { SessionContext } from "./session/session-context.ts";
 import { browserClock, tabVisibility } from "./time/page-clock.ts";
 
-/** The application for the user who is logged in. Nothing of it outlives their login: it starts anew for the next one. */
+/** The application for the logged-in user. It is remounted for each login, so no state carries over. */
 export function SignedIn() {
   const client = useClient();
   const identity = useIdentity();
@@ -27,7 +27,7 @@ export function SignedIn() {
     };
   }, [session]);
   const { state } = session.stream.value;
-  // The stream ends at once with the session, where the next question would come later.
+  // The stream closes as soon as the session ends, which is sooner than the next poll.
   useEffect(() => {
     if (state === "closed") void identity.refresh();
   }, [state]);

@@ -1,5 +1,5 @@
 import * as z from "zod";
 
-// The page comes with a Content-Security-Policy that forbids eval; zod would try it once and be reported.
-// Imported before everything else, as zod decides when a schema is made.
+// The Content-Security-Policy forbids eval, and zod's probe for it would be reported as a violation. Import this first,
+// because zod probes when a schema is created.
 z.config({ jitless: true });

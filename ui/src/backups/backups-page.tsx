@@ -27,7 +27,7 @@ import { type BackupsProperties, DeleteBackupDialog, TrialState } from "./panel-
 import { RestorePartDialog } from "./restore-part-dialog.tsx";
 import { TargetsPanel } from "./targets-panel.tsx";
 
-/** How the mesh is backed up, and what is left to do after a restore. */
+/** The mesh's backups and their settings, and any nodes left to replace after a restore. */
 export function BackupsPage() {
   const client = useClient();
   const { refreshes } = useSession();
@@ -164,7 +164,7 @@ const intervals = [
 ] as const;
 const counts = ["7", "14", "30", "100"] as const;
 
-/** When the mesh is backed up, and for how long backups are kept. */
+/** How often the mesh is backed up, and how many backups are kept. */
 function SchedulePanel({ list: { schedule }, onChange }: BackupsProperties) {
   const client = useClient();
   const submission = useSubmission(onChange);
@@ -198,7 +198,7 @@ function SchedulePanel({ list: { schedule }, onChange }: BackupsProperties) {
   );
 }
 
-/** Programs may have set something that is not among the choices. */
+/** Adds the current value to the choices, since the API accepts values that the UI does not offer. */
 function withCurrent(
   choices: readonly (readonly [string, string])[],
   present: string,

@@ -28,10 +28,10 @@ type Open =
   | { readonly action: "upload" }
   | { readonly action: "restore" | "delete"; readonly backup: ClusterBackupView };
 
-/** The browser gets the file by itself: it may be larger than the memory of a page. */
+/** The browser downloads the file directly, because it may be too large for the page's memory. */
 const urlOf = (id: string) => ownUrl + downloadClusterBackup.http.path.replace("{id}", id);
 
-/** What is in clusters, as it was saved with the mesh or uploaded. */
+/** Backups of Kubernetes clusters, whether created with a mesh backup or uploaded. */
 export function ClusterBackupsPanel({ list, onChange }: BackupsProperties) {
   const may = useMay();
   const [open, setOpen] = useState<Open | null>(null);
@@ -107,10 +107,10 @@ interface RestoreClusterProperties {
   readonly onClose: () => void;
 }
 
-/** A key has this many characters: before, nobody needs to be told that it is wrong. */
+/** The length of a kit key. A shorter one is still being typed, so it is not reported as wrong. */
 const KEY_LENGTH = 74;
 
-/** Chooses where a cluster comes back, and shows what will happen. */
+/** Lets the user choose nodes for the restored cluster, and shows the plan. */
 function RestoreClusterDialog({ backup, onClose }: RestoreClusterProperties) {
   const [chosen, setChosen] = useState<readonly string[]>([]);
   const [kitKey, setKitKey] = useState("");
@@ -140,10 +140,10 @@ function RestoreClusterDialog({ backup, onClose }: RestoreClusterProperties) {
   );
 }
 
-/** The name of such a file on a backup target: `pi-controller-ID-CLUSTER.age`. */
+/** File names on a backup target: `pi-controller-ID-CLUSTER.age`. */
 const FILE_NAME = /^pi-controller-[0-9A-Z]{26}-(.+)\.age$/;
 
-/** Brings back what was in a cluster of the mesh that this one was restored from. */
+/** Uploads a cluster backup from the mesh that this one was restored from. */
 function UploadClusterDialog(dialog: DialogCallbacks) {
   const [cluster, setCluster] = useState("");
   const [file, setFile] = useState<File | null>(null);

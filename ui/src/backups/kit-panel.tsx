@@ -10,7 +10,7 @@ import { saveText } from "../forms/files.tsx";
 import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../forms/form.tsx";
 import type { BackupsProperties } from "./panel-parts.tsx";
 
-/** The page on paper whose key opens the backups. */
+/** The emergency kit is a printed page with the key that decrypts the backups. */
 export function KitPanel({ list: { kit }, onChange }: BackupsProperties) {
   const mayCreate = useMay()("update", "backups");
   const [open, setOpen] = useState(false);
@@ -62,7 +62,7 @@ function CreateKitDialog({ isFirst, onDone, onClose }: DialogCallbacks & { reado
   );
 }
 
-/** The emergency kit, shown this one time, to be printed. The printed page has nothing else on it. */
+/** Shows the emergency kit once. Printing hides everything else on the page. */
 function KitDialog({ text, onClose }: { readonly text: string; readonly onClose: () => void }) {
   const key = /AGE-SECRET-KEY-1\w+/.exec(text)?.[0] ?? "";
   return (

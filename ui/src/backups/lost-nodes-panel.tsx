@@ -15,7 +15,7 @@ import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { useNodes } from "../session/session-context.ts";
 import type { BackupsProperties } from "./panel-parts.tsx";
 
-/** After a restore: nodes whose place no machine has taken yet. */
+/** After a restore, lists the nodes that have not been replaced yet. */
 export function LostNodesPanel({ list, onChange }: BackupsProperties) {
   const may = useMay();
   const [open, setOpen] = useState<{ readonly node: LostNode; readonly action: "replace" | "forget" } | null>(

@@ -5,7 +5,7 @@ import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 
 const words = { running: "running…", passed: "passed", failed: "failed", skipped: "skipped" } as const;
 
-/** Whether a backup was restored into a throw-away peer, and when. */
+/** The result of a backup's test restore into a temporary peer. */
 export function TrialState({ trial }: { readonly trial: Trial }) {
   const { at, problem, state } = trial;
   if (state === "running") return <span class="muted">{words.running}</span>;
@@ -20,11 +20,11 @@ export function TrialState({ trial }: { readonly trial: Trial }) {
 
 interface DeleteBackupProperties extends DialogCallbacks {
   readonly id: string;
-  /** As `this backup`. */
+  /** For the title, such as `this backup`. */
   readonly what: string;
 }
 
-/** Asks before a backup goes everywhere. */
+/** Asks for confirmation, then deletes every copy of a backup. */
 export function DeleteBackupDialog({ id, what, ...dialog }: DeleteBackupProperties) {
   const client = useClient();
   return (
@@ -41,7 +41,7 @@ export function DeleteBackupDialog({ id, what, ...dialog }: DeleteBackupProperti
   );
 }
 
-/** What each panel of the backups page is given. */
+/** The properties of every panel on the Backups page. */
 export interface BackupsProperties {
   readonly list: BackupList;
   readonly onChange: () => void;

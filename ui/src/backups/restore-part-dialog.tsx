@@ -18,7 +18,7 @@ const parts = [
   ["users", "Users and roles"],
 ] as const satisfies readonly (readonly [BackupPart, string])[];
 
-/** Each password is worked out on a Pi. */
+/** Restoring users hashes their passwords, which is slow on a Pi. */
 const WITHIN_MS = 120_000;
 
 interface Properties {
@@ -26,7 +26,7 @@ interface Properties {
   readonly onClose: () => void;
 }
 
-/** Puts one thing back: shows what is otherwise than in the backup first, to choose from. */
+/** Restores one part of a backup. It first lists the differences, so that the user can choose among them. */
 export function RestorePartDialog({ backup, onClose }: Properties) {
   const client = useClient();
   const [part, setPart] = useState<BackupPart>("settings");
@@ -67,8 +67,7 @@ export function RestorePartDialog({ backup, onClose }: Properties) {
       onClose={onClose}
     >
       <p>
-        Restores one part of the backup from {formatMoment(backup.madeAt)}. Everything else is left
-        unchanged.
+        Restores one part of the backup from {formatMoment(backup.madeAt)}. Everything else is left unchanged.
       </p>
       <SelectField label="What to restore" value={part} onChange={resettingPlan(setPart)} choices={parts} />
       <Field

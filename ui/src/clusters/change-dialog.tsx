@@ -26,7 +26,7 @@ interface Properties<Input extends object> extends Omit<ClusterDialogProperties,
   readonly title: string;
   readonly action: string;
   readonly danger?: boolean;
-  /** What is wanted; undefined while it is not complete. */
+  /** The requested change; undefined while the form is incomplete. */
   readonly wanted: Input | undefined;
   readonly change: (
     client: Client,
@@ -36,7 +36,7 @@ interface Properties<Input extends object> extends Omit<ClusterDialogProperties,
   readonly children?: ComponentChildren;
 }
 
-/** Changes a cluster: shows the plan first, and starts it when the user says so. */
+/** Shows the plan for a cluster change, and starts it once the user confirms. */
 export function ChangeDialog<Input extends object>(properties: Properties<Input>) {
   const { change, children, onStarted, wanted, ...dialog } = properties;
   const client = useClient();
@@ -93,7 +93,7 @@ export function AddNodesDialog({ cluster, ...dialog }: ClusterDialogProperties) 
   );
 }
 
-/** Brings a cluster to another version of K3s. */
+/** Upgrades a cluster to another K3s version. */
 export function UpgradeDialog({ cluster, ...dialog }: ClusterDialogProperties) {
   const [version, setVersion] = useState("");
   const wanted = { id: cluster.id, version: version.trim() };

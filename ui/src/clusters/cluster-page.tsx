@@ -29,7 +29,7 @@ import { AddNodesDialog, RemovalDialog, UpgradeDialog } from "./change-dialog.ts
 import { ClusterPinsPanel } from "./cluster-pins-panel.tsx";
 import { ClusterBadge, ClusterState } from "./cluster-state.tsx";
 
-/** One cluster: its state, what is being done to it, its nodes. */
+/** A cluster's state, current operation and nodes. */
 export function ClusterPage({ id }: { readonly id: string }) {
   const changeKey = useChangeKey();
   const loaded = useLoaded((client, call) => client.call(getCluster, { id }, call), [id, changeKey]);
@@ -140,7 +140,7 @@ function Details({ cluster, latest, onChange }: Properties) {
   );
 }
 
-/** Whether there is a Kubernetes to ask. */
+/** Whether the cluster's Kubernetes API has been started. */
 function hasStarted({ state }: ClusterView): boolean {
   return state !== "creating" && state !== "deleting" && state !== "failed";
 }

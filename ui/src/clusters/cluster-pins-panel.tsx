@@ -17,7 +17,7 @@ import { pinsPath } from "../pins/paths.ts";
 import { useChanges, useLoaded } from "../session/session-context.ts";
 import { ClusterBadge } from "./cluster-state.tsx";
 
-/** What waits for a pin is no event of the mesh: it is asked for again at each so many refreshes of the page. */
+/** No mesh event reports that an object is waiting for a pin, so the list is also polled. */
 const POLL_EVERY_REFRESHES = 3;
 const INITIAL_ROWS = 20;
 
@@ -30,7 +30,7 @@ spec:
   state: high
 `;
 
-/** What runs in a cluster and holds pins of its nodes, or waits for some. */
+/** The Kubernetes objects in a cluster that hold pins or are waiting for them. */
 export function ClusterPinsPanel({ cluster }: { readonly cluster: ClusterView }) {
   const { id } = cluster;
   const changes = useChanges(({ type }) => type.startsWith("gpio."), POLL_EVERY_REFRESHES);

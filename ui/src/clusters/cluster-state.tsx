@@ -6,7 +6,7 @@ import { Icon, type IconName } from "../components/icon.tsx";
 
 type State = ClusterView["state"] | ClusterNodeView["state"] | ClusterPin["state"];
 
-/** Colour and sign of each state; the colours are those of nodes' states. */
+/** The colour and icon of each state. The colours are those of the membership states. */
 const looks: Readonly<Record<State, { readonly tone: MembershipState; readonly icon: IconName }>> = {
   creating: { tone: "unknown", icon: "play" },
   joining: { tone: "unknown", icon: "play" },
@@ -24,7 +24,7 @@ const looks: Readonly<Record<State, { readonly tone: MembershipState; readonly i
   unknown: { tone: "unknown", icon: "unknown" },
 };
 
-/** The state of a cluster, of one of its nodes or of one of its pins, by colour, sign and word. */
+/** The state of a cluster, or of one of its nodes or pins. */
 export function ClusterBadge({ state }: { readonly state: State }) {
   const { tone, icon } = looks[state];
   return (

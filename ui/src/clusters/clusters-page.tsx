@@ -10,7 +10,7 @@ import { ClusterState } from "./cluster-state.tsx";
 import { clusterPath } from "./paths.ts";
 import { ReleasesPanel } from "./releases-panel.tsx";
 
-/** All Kubernetes clusters of the mesh, and the way to a new one. */
+/** All Kubernetes clusters in the mesh. */
 export function ClustersPage() {
   const may = useMay();
   const mayCreate = may("create", "clusters");

@@ -34,7 +34,7 @@ const components = [
   ["coredns", "CoreDNS (service names)"],
 ] as const;
 
-/** Makes a cluster: choose nodes, look at the plan, start it. */
+/** Lets the user choose nodes, review the plan, and create a cluster. */
 export function CreateClusterPage() {
   const client = useClient();
   const [{ id, version, backend }, field] = useDraft({ id: "home", version: "", backend: "vxlan" });
@@ -67,7 +67,7 @@ export function CreateClusterPage() {
         <Form
           action="Create cluster"
           busyText="Starting…"
-          // What is not complete may be sent: that says what is missing.
+          // An incomplete form can be submitted, so that validation shows what is missing.
           disabled={chosen.length === 0 || (isComplete && plan.value?.canStart !== true)}
           onSubmit={create}
         >

@@ -8,16 +8,16 @@ import { toggledIn } from "../forms/fields.tsx";
 import { useLoaded, useNodes } from "../session/session-context.ts";
 
 interface Properties {
-  /** One whose nodes can be chosen as well: it is removed from them. */
+  /** A cluster whose nodes may also be chosen, because it will be removed from them. */
   readonly cluster?: string;
   readonly chosen: readonly string[];
   readonly onChange: (chosen: readonly string[]) => void;
 }
 
-/** Nodes to choose for a cluster. One that cannot be chosen says why. */
+/** A list of nodes to choose for a cluster. Unavailable nodes show the reason. */
 export function NodeChoice({ chosen, cluster, onChange }: Properties) {
   const clusters = useLoaded((client, call) => client.call(listClusters, {}, call));
-  /** The cluster that a node is in already, by node. */
+  /** The cluster that each node already belongs to. */
   const taken = new Map(
     (clusters.value?.items ?? [])
       .filter(({ id }) => id !== cluster)
@@ -75,5 +75,5 @@ function describe({ board }: NodeView): string {
   return [...parts, board.simulated ? "simulated" : ""].filter(Boolean).join(", ");
 }
 
-/** Short, as they stand in a line with other things. */
+/** Shortened, because they share a line with other details. */
 const shortDiskNames = { ...diskNames, nvme: "NVMe", unknown: "" };

@@ -26,11 +26,11 @@ const findingIcons: Readonly<Record<NodeFinding["kind"], IconLook>> = {
 
 interface Properties {
   readonly plan: Plan;
-  /** Lets the user choose another role; left out where roles are given. */
+  /** Lets the user change a node's role. Omit it if roles are fixed. */
   readonly onRole?: (node: string, role: ClusterRole) => void;
 }
 
-/** What will happen: the role of each node and why, what was found on it, and all steps. */
+/** The plan of a change: each node's role and check results, and all steps. */
 export function PlanView({ plan, onRole }: Properties) {
   const show = ({ canStart, nodes, operation, volumes }: ClusterChange) => (
     <div class="stack">
@@ -116,15 +116,15 @@ function Findings({ findings }: { readonly findings: readonly NodeFinding[] }) {
   );
 }
 
-/** The peers are asked for a plan when a person has stopped changing what is wanted for so long. */
+/** The debounce delay between the last edit and the request for a plan. */
 const SETTLED_AFTER_MS = 350;
-/** Every node looks at itself for it. */
+/** Planning runs checks on every node. */
 const PLAN_WITHIN_MS = 20_000;
 
-/** The value is undefined while what is wanted is not complete, and null until its plan is there. */
+/** The value is undefined while the form is incomplete, and null while its plan is loading. */
 type Plan = Pick<Loaded<ClusterChange | undefined>, "value" | "error" | "reload">;
 
-/** What a peer has said to one input. */
+/** The peer's response to one input. */
 interface Answer {
   /** The input, as JSON. */
   readonly text: string;
@@ -133,9 +133,9 @@ interface Answer {
 }
 
 /**
- * Asks for the plan of a change, again whenever what is wanted has changed. The plan of something else is never shown.
+ * Fetches the plan whenever the requested change is edited. Never returns the plan of an earlier input.
  *
- * @param wanted as the dry run takes it; undefined while it is not complete
+ * @param wanted the dry run's input; undefined while the form is incomplete
  */
 export function usePlan<Input extends object>(
   wanted: Input | undefined,

@@ -20,8 +20,8 @@ function file(version: string, kind: File["kind"], holders: readonly string[], c
   };
 }
 
-describe("versions of K3s that the mesh has", () => {
-  it("puts the newest first, by number and not by letter", () => {
+describe("the K3s versions in the mesh", () => {
+  it("sorts numerically, newest first", () => {
     const items = ["v1.9.0+k3s1", "v1.37.2+k3s1", "v1.37.10+k3s1"].map((version) =>
       file(version, "program", []),
     );
@@ -32,7 +32,7 @@ describe("versions of K3s that the mesh has", () => {
     ]);
   });
 
-  it("counts only nodes that have every file, and says when nobody stands behind one", () => {
+  it("counts only nodes that have every file, and reports an unconfirmed file", () => {
     const items = [
       file("v1.37.2+k3s1", "program", ["a", "b"]),
       file("v1.37.2+k3s1", "images", ["b", "c"], false),

@@ -2,17 +2,17 @@ import type { ReleaseList } from "@pi-controller/clusters/contract";
 
 type ReleaseFile = ReleaseList["items"][number];
 
-/** What the mesh has of one version of K3s. */
+/** The files that the mesh has for one K3s version. */
 export interface ReleaseVersion {
   readonly version: string;
   readonly files: readonly ReleaseFile[];
   readonly bytes: number;
-  /** Nodes that have all of its files. */
+  /** The number of nodes that have all of the files. */
   readonly holders: number;
   readonly confirmed: boolean;
 }
 
-/** Files by their version, the newest version first. */
+/** Groups files by version, newest first. */
 export function versionsOf({ items }: Pick<ReleaseList, "items">): readonly ReleaseVersion[] {
   return [...Map.groupBy(items, ({ version }) => version).entries()]
     .map(([version, files]) => ({

@@ -23,7 +23,7 @@ import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useLoaded, useNodes, useSession } from "../session/session-context.ts";
 import { type ReleaseVersion, versionsOf } from "./release-versions.ts";
 
-/** The files that K3s is installed from: what the mesh has of them, and how to get more without internet. */
+/** The K3s installation files stored in the mesh, with ways to download or upload more. */
 export function ReleasesPanel() {
   const { refreshes } = useSession();
   const loaded = useLoaded((client, call) => client.call(listReleases, {}, call), [refreshes.value]);
@@ -120,7 +120,7 @@ function Releases({ list, onChange }: Properties) {
   );
 }
 
-/** For what machines the mesh needs programs. */
+/** The CPU architectures of the mesh's nodes. */
 function useArchitectures(): ("arm64" | "x64")[] {
   const nodes = useNodes();
   const found = (["arm64", "x64"] as const).filter((name) =>
@@ -165,7 +165,7 @@ function filesText(files: ReleaseVersion["files"]): string {
     .join(", ");
 }
 
-/** Brings a file of K3s into the mesh from the computer that shows this page. */
+/** Uploads a K3s file from the user's computer. */
 function UploadReleaseDialog(dialog: DialogCallbacks) {
   const [{ version }, field] = useDraft({ version: "" });
   const [file, setFile] = useState<File | null>(null);

@@ -34,7 +34,7 @@ export function SimulatedTag() {
   return <span class="tag">simulated</span>;
 }
 
-/** Of tokens and certificates. */
+/** The state of a token or certificate. */
 type CredentialState = "valid" | "used-up" | "expired" | "revoked";
 
 const badges: Readonly<Record<CredentialState, string>> = {

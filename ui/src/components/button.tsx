@@ -2,10 +2,10 @@ import { Icon, type IconName } from "./icon.tsx";
 
 interface Properties {
   readonly text: string;
-  /** What a button in a row of a list is about: screen readers hear it after the text. */
+  /** The row that the button applies to. Screen readers read it after the text. */
   readonly of?: string | undefined;
   readonly icon?: IconName;
-  /** `danger`: something is lost by it. `inline`: drawn as a link. */
+  /** `danger` is for destructive actions. `inline` looks like a link. */
   readonly look?: "primary" | "danger" | "danger solid" | "quiet" | "inline" | undefined;
   readonly title?: string;
   readonly disabled?: boolean;
@@ -14,7 +14,7 @@ interface Properties {
   readonly onClick: () => void;
 }
 
-/** A button that does not send the form around it. */
+/** A button that does not submit the form around it. */
 export function Button({ text, of, icon, look, ...attributes }: Properties) {
   return (
     <button

@@ -5,13 +5,13 @@ import { Button } from "./button.tsx";
 interface Properties {
   readonly label: string;
   readonly text: string;
-  /** False for one that is not the first thing to do. */
+  /** Set it to false if copying is not the main action. */
   readonly autoFocus?: boolean;
 }
 
 const COPIED_SHOWN_MS = 3000;
 
-/** A text to take away, as a token that is shown this one time. */
+/** Read-only text with a copy button, such as a token that is shown only once. */
 export function CopyField({ label, text, autoFocus = true }: Properties) {
   const field = useRef<HTMLTextAreaElement>(null);
   const [copied, setCopied] = useState(false);
@@ -42,17 +42,17 @@ export function CopyField({ label, text, autoFocus = true }: Properties) {
   );
 }
 
-/** About as many lines as the text takes on a phone, within reason. */
+/** Roughly the number of lines that the text needs on a phone, up to a limit. */
 function rowsOf(text: string): number {
   const lines = text.split("\n").map((line) => Math.max(1, Math.ceil(line.length / 44)));
   const total = lines.reduce((sum, count) => sum + count, 0);
   return Math.min(8, total);
 }
 
-/** @returns whether it is in the clipboard; otherwise the text is selected, to be copied by hand */
+/** @returns whether the text was copied; if not, it is left selected for the user to copy */
 async function copyText(text: string, field: HTMLTextAreaElement | null): Promise<boolean> {
   try {
-    // Undefined where the page came over plain HTTP from another machine.
+    // Undefined if the page was served over plain HTTP from another machine.
     await (navigator.clipboard as Clipboard | undefined)?.writeText(text);
     if (window.isSecureContext) return true;
   } catch (error) {

@@ -6,14 +6,14 @@ import { CopyField } from "./copy-field.tsx";
 interface Properties {
   readonly title: string;
   readonly onClose: () => void;
-  /** Holds a table. */
+  /** Wide enough for a table. */
   readonly wide?: boolean;
-  /** Escape does not close it: what it shows would be lost. */
+  /** Prevents Escape from closing it, for content that cannot be shown again. */
   readonly guarded?: boolean;
   readonly children: ComponentChildren;
 }
 
-/** A modal dialog, open as long as it is there. Escape closes it, and the focus goes back to where it was. */
+/** A modal dialog that is open while it is mounted. Escape closes it and restores the focus. */
 export function Dialog({ title, onClose, wide = false, guarded = false, children }: Properties) {
   const dialog = useRef<HTMLDialogElement>(null);
   const titleId = useId();
@@ -36,7 +36,7 @@ export function Dialog({ title, onClose, wide = false, guarded = false, children
   );
 }
 
-/** Says that what was asked for is done, and what comes of it. */
+/** Confirms that an action has succeeded. */
 export function DoneDialog({ title, onClose, children }: Pick<Properties, "title" | "onClose" | "children">) {
   return (
     <Dialog title={title} onClose={onClose}>
@@ -49,16 +49,16 @@ export function DoneDialog({ title, onClose, children }: Pick<Properties, "title
 }
 
 interface ShownOnceProperties extends Pick<Properties, "title" | "onClose"> {
-  /** What follows from its being shown this one time. */
+  /** The consequence of losing the secret. */
   readonly warning: string;
-  /** What the secret is. */
+  /** The name of the secret. */
   readonly label: string;
   readonly secret: string;
-  /** How it is used. */
+  /** Instructions for using the secret. */
   readonly children: ComponentChildren;
 }
 
-/** Shows a secret that nobody can see again; only its button closes it. */
+/** Shows a secret that cannot be retrieved again. Only its button closes it. */
 export function ShownOnceDialog({ title, warning, label, secret, onClose, children }: ShownOnceProperties) {
   return (
     <Dialog title={title} onClose={onClose} guarded>

@@ -24,16 +24,16 @@ const paths = {
 
 export type IconName = keyof typeof paths;
 
-/** A colour of `style/tokens.css`. */
+/** A colour from `style/tokens.css`. */
 export type Tone = "alive" | "suspect" | "dead" | "left" | "unknown" | "accent" | "muted";
 
 export interface IconLook {
   readonly name: IconName;
-  /** That of the text around it when left out. */
+  /** Defaults to the colour of the surrounding text. */
   readonly tone?: Tone;
 }
 
-/** A picture that stands beside words that say the same: screen readers skip it. */
+/** A decorative icon, hidden from screen readers. The text beside it must carry the meaning. */
 export function Icon({ name, tone }: IconLook) {
   const style = tone === undefined ? undefined : { color: `var(--${tone})` };
   return (

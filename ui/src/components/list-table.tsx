@@ -8,21 +8,21 @@ interface Column<Row> {
 }
 
 interface Properties<Row> {
-  /** What the rows are, for screen readers. */
+  /** The table's name, for screen readers. */
   readonly label: string;
-  /** The first one names the row. */
+  /** The first column is the row header. */
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
   /** Buttons at the end of a row. */
   readonly actions?: ((row: Row) => ComponentChildren) | undefined;
-  /** Shown in the place of a table without rows. */
+  /** Shown instead of the table if there are no rows. */
   readonly empty?: ComponentChildren;
   /** Words are not broken to make a column narrower. */
   readonly keepsWords?: boolean;
 }
 
-/** A list as a table, or on a narrow screen as a card each. The roles are kept where CSS would lose them. */
+/** A table that becomes a list of cards on narrow screens. The explicit roles survive that change of layout. */
 export function ListTable<Row>({ label, columns, rows, keyOf, actions, empty, keepsWords }: Properties<Row>) {
   if (rows.length === 0) return <div class="empty">{empty}</div>;
   return (
@@ -69,7 +69,7 @@ interface LoadedProperties<Row> extends Omit<Properties<Row>, "rows"> {
   readonly loaded: Pick<Loaded<readonly Row[]>, "value" | "error" | "reload">;
 }
 
-/** A `ListTable` of rows that the peer is asked for. */
+/** A `ListTable` whose rows are loaded from the peer. */
 export function LoadedTable<Row>({ loaded, ...table }: LoadedProperties<Row>) {
   return <LoadedContent loaded={loaded}>{(rows) => <ListTable {...table} rows={rows} />}</LoadedContent>;
 }

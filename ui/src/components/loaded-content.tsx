@@ -7,7 +7,7 @@ interface Properties<Value> {
   readonly children: (value: Value) => ComponentChildren;
 }
 
-/** What was asked for, or how far that has got, or why it cannot be shown. */
+/** Shows loaded data, a loading message, or the error. */
 export function LoadedContent<Value>({ loaded, children }: Properties<Value>) {
   const { value, error, reload } = loaded;
   return (
@@ -26,7 +26,11 @@ export function LoadedContent<Value>({ loaded, children }: Properties<Value>) {
   );
 }
 
-/** Tells what has just gone wrong; nothing when nothing has. @param what could not be done: the text follows it */
+/**
+ * An error message. Renders nothing without `text`.
+ *
+ * @param what the action that failed, shown before the text
+ */
 export function Problem({
   text,
   what,
@@ -42,7 +46,7 @@ export function Problem({
   );
 }
 
-/** In the place of a page whose content the session has not heard yet. */
+/** A placeholder for a page whose data has not arrived yet. */
 export function NoDataYet() {
   return <p class="empty">{useSession().lost.value ? "No data yet." : "Loading…"}</p>;
 }

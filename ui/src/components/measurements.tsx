@@ -3,10 +3,10 @@ import { showRemote } from "../format/remote.ts";
 import { useMetricsAge } from "../session/session-context.ts";
 import { Icon } from "./icon.tsx";
 
-/** From here on a bar draws attention. */
+/** The ratio above which a meter is highlighted. */
 const HIGH = 0.85;
 
-/** A bar beside a number that says the same. */
+/** A decorative bar, to be shown beside the number that it represents. */
 export function Meter({ ratio }: { readonly ratio: number }) {
   const part = Math.min(1, Math.max(0, ratio));
   return (
@@ -20,11 +20,11 @@ interface RemoteValueProperties<Value> {
   readonly node: NodeView;
   readonly select: (sample: MetricsSample) => Value | null;
   readonly format: (value: Value) => string;
-  /** Draws the value as a bar: which part of the whole it is, 0 to 1. */
+  /** Adds a meter. Returns the value as a ratio from 0 to 1. */
   readonly ratio?: (value: Value) => number;
 }
 
-/** A value measured on another node, or that it is unknown, with the last one beside it. */
+/** A metric of a node. If it is not current, shows "unknown" with the last value beside it. */
 export function RemoteValue<Value>({ node, select, format, ratio }: RemoteValueProperties<Value>) {
   const ageMs = useMetricsAge(node);
   const shown = showRemote(node.metrics, select, format, ageMs);
@@ -50,15 +50,15 @@ interface Flag {
   readonly now: boolean;
 }
 
-/** The flags that are known; some machines tell of their voltage alone. */
+/** Partial, because some machines only report their voltage. */
 type KnownFlags = Partial<Throttling>;
 
-/** @returns null where nothing is known */
+/** @returns null if the machine reports no flags */
 export function knownFlags({ throttling, underVoltage }: MetricsSample): KnownFlags | null {
   return throttling ?? (typeof underVoltage === "boolean" ? { underVoltage } : null);
 }
 
-/** What the firmware says of power and heat, in words; what is happening comes before what has happened. */
+/** The firmware's power and temperature flags as text, with current conditions before past ones. */
 export function throttlingFlags(throttling: KnownFlags): readonly Flag[] {
   const { underVoltage, underVoltageOccurred, throttled, throttledOccurred } = throttling;
   return [
@@ -73,11 +73,10 @@ export function throttlingFlags(throttling: KnownFlags): readonly Flag[] {
 
 interface ThrottlingFlagsProperties {
   readonly throttling: KnownFlags;
-  /** Leaves out what has only happened since the board started. */
+  /** Omits conditions that occurred since boot but have ended. */
   readonly nowOnly?: boolean;
 }
 
-/** The flags that are set; nothing when none is. */
 export function ThrottlingFlags({ throttling, nowOnly = false }: ThrottlingFlagsProperties) {
   const flags = throttlingFlags(throttling).filter(({ now }) => now || !nowOnly);
   return (

@@ -5,7 +5,7 @@ import { formatClockError } from "../format/time.ts";
 import { Button } from "./button.tsx";
 import { Icon } from "./icon.tsx";
 
-/** Says that the node's clock is wrong, while it is, and what to do. */
+/** Warns while the node's clock is wrong, and says how to fix it. */
 export function ClockNotice() {
   const status = useIdentity().status.value;
   if (status === null || status.clock === null) return null;
@@ -24,7 +24,7 @@ export function ClockNotice() {
   );
 }
 
-/** Says that the node cannot store anything, while it cannot, and what to do. */
+/** Warns while the node cannot write to its disk, and says how to fix it. */
 export function StorageNotice() {
   const status = useIdentity().status.value;
   const problem = status?.storage ?? null;
@@ -44,8 +44,8 @@ export function StorageNotice() {
 }
 
 /**
- * What to do when a node is out of reach because its certificate has changed: no script may see that, but the
- * browser asks about it when the page is loaded again. Nothing where the page came without TLS.
+ * Suggests a reload, in case the node is unreachable because its certificate has changed. Scripts cannot detect that,
+ * but the browser asks about it on a reload. Renders nothing without TLS.
  */
 export function ReloadAdvice() {
   if (window.location.protocol !== "https:") return null;
@@ -62,12 +62,12 @@ const bannerIcons = { info: "info", warning: "suspect", bad: "dead", stop: "stop
 interface BannerProperties {
   readonly kind: keyof typeof bannerIcons;
   readonly label: string;
-  /** Left out where the text ticks, or an announcer says the same. */
+  /** Omit it if the text changes every second, or if an announcer reports the same thing. */
   readonly role?: "status" | "alert";
   readonly children: ComponentChildren;
 }
 
-/** What stands above every page for as long as it holds. */
+/** A notice above every page. */
 export function Banner({ kind, label, role, children }: BannerProperties) {
   return (
     <section class={`banner banner-${kind}`} role={role} aria-label={label}>

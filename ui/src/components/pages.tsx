@@ -8,7 +8,7 @@ interface Properties {
   readonly children: ComponentChildren;
 }
 
-/** The frame of a page that is shown before anybody is logged in. */
+/** The layout of pages that are shown before login. */
 export function StartPage({ title, children }: Properties) {
   return (
     <div class="start">
@@ -24,7 +24,6 @@ export function StartPage({ title, children }: Properties) {
   );
 }
 
-/** One part of a page. */
 export interface Tab {
   readonly title: string;
   readonly content: FunctionComponent;
@@ -32,15 +31,15 @@ export interface Tab {
 
 interface TabbedPageProperties<Name extends string> {
   readonly title: string;
-  /** The part that is open. */
+  /** The active tab. */
   readonly section: Name;
-  /** The parts that the user may see, in the order of their tabs. */
+  /** The tabs that the user may see, in order. */
   readonly shown: readonly Name[];
   readonly tabs: Readonly<Record<Name, Tab>>;
   readonly pathOf: (section: Name) => string;
 }
 
-/** A page of several parts, of which only those are offered that the user may see. */
+/** A page with tabs, showing only those that the user may see. */
 export function TabbedPage<Name extends string>(properties: TabbedPageProperties<Name>) {
   const { title, section, shown, tabs, pathOf } = properties;
   const nav = useRef<HTMLElement>(null);
@@ -74,9 +73,9 @@ export function TabbedPage<Name extends string>(properties: TabbedPageProperties
 }
 
 /**
- * A page whose code comes in a file of its own, and is fetched when it is opened first, so that the others need not wait for it.
+ * Wraps a page or panel whose code is loaded on first use, to keep it out of the first load.
  *
- * @param fetch imports the page's code
+ * @param fetch imports the component
  */
 export function lazyPage<Given extends object>(
   fetch: () => Promise<ComponentType<Given>>,
@@ -92,7 +91,7 @@ export function lazyPage<Given extends object>(
           fetched = component;
           setPage(() => component);
         },
-        // Whatever it was, an import of the same file can only be tried again.
+        // Whatever the error, the only remedy is to load the file again.
         () => setFailed(true),
       );
     }, []);
@@ -107,7 +106,7 @@ export function lazyPage<Given extends object>(
   };
 }
 
-/** Leads from one thing back to the list of all. */
+/** A link from a detail page back to its list. */
 export function BackLink({ href, text }: { readonly href: string; readonly text: string }) {
   return (
     <p class="back">

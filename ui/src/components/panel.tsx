@@ -3,14 +3,14 @@ import { useId } from "preact/hooks";
 
 interface Properties {
   readonly title: string;
-  /** What the things listed here are for, in a sentence or two. */
+  /** A sentence or two that explain the list. */
   readonly lead: ComponentChildren;
   /** Buttons beside the title. */
   readonly actions?: ComponentChildren;
   readonly children: ComponentChildren;
 }
 
-/** A panel that introduces a list. */
+/** A panel with an introduction. */
 export function Section({ title, lead, actions, children }: Properties) {
   const titleId = useId();
   return (
@@ -27,7 +27,7 @@ export function Section({ title, lead, actions, children }: Properties) {
   );
 }
 
-/** False for one that is left out. */
+/** A false entry is skipped. */
 export type Fact = readonly [name: string, value: ComponentChildren] | false;
 
 interface FactsProperties {
@@ -53,7 +53,7 @@ export function Facts({ facts, look = "facts" }: FactsProperties) {
 
 interface PanelProperties {
   readonly title: string;
-  /** What screen readers call it, where that is not its title. */
+  /** The name for screen readers. Defaults to the title. */
   readonly label?: string;
   readonly children: ComponentChildren;
 }
@@ -72,7 +72,7 @@ interface ListProperties {
   readonly look?: "plain" | "bullets";
 }
 
-/** One item a line, for items that keep no state. */
+/** Keyed by index, so the items must not hold state. */
 export function List({ items, look }: ListProperties) {
   return (
     <ul class={look}>
@@ -83,7 +83,7 @@ export function List({ items, look }: ListProperties) {
   );
 }
 
-/** Addresses or names, one a line. */
+/** Addresses or names, one per line. */
 export function CodeList({ texts }: { readonly texts: readonly string[] }) {
   return <List look="plain" items={texts.map((text) => <code key={text}>{text}</code>)} />;
 }

@@ -2,7 +2,7 @@ import { usePeerNow } from "../context.ts";
 import { formatAgo, formatFromNow, formatMoment, formatTime } from "../format/time.ts";
 import { useAge, useSession } from "../session/session-context.ts";
 
-/** A moment in words, with its date and time on hover. */
+/** A time as text, with the full timestamp on hover. */
 export function Moment({ timestamp, text }: { readonly timestamp: string; readonly text: string }) {
   return (
     <time dateTime={timestamp} title={formatMoment(timestamp)}>
@@ -11,21 +11,21 @@ export function Moment({ timestamp, text }: { readonly timestamp: string; readon
   );
 }
 
-/** How long ago a moment of the peer's clock was; it counts on by itself. */
+/** The age of a timestamp from the peer's clock. Updates every second. */
 export function Ago({ timestamp }: { readonly timestamp: string | null }) {
   const ageMs = useAge(timestamp);
   if (timestamp === null) return <span class="muted">never</span>;
   return <Moment timestamp={timestamp} text={formatAgo(ageMs)} />;
 }
 
-/** A moment to come or gone, seen from now by the clock by which the peer judges expiry. */
+/** A past or future time, relative to the clock that the peer uses for expiry. */
 export function FromNow({ timestamp }: { readonly timestamp: string }) {
   const now = usePeerNow();
   const text = now === null ? formatMoment(timestamp) : formatFromNow(timestamp, now);
   return <Moment timestamp={timestamp} text={text} />;
 }
 
-/** The time of a line in a log; with its date unless that is today. */
+/** The time of a log entry, with the date unless it is today. */
 export function TimeOfDay({ timestamp }: { readonly timestamp: string }) {
   const now = useSession().wallClock();
   return <Moment timestamp={timestamp} text={formatTime(Date.parse(timestamp), now)} />;

@@ -5,7 +5,7 @@ interface Properties {
   readonly onChange: (all: boolean) => void;
 }
 
-/** Chooses between what is one's own and what is everybody's. */
+/** Switches a list between the user's own items and those of all users. */
 export function OwnOrAllChoice({ all, onChange }: Properties) {
   return (
     <div class="button-group" role="group" aria-label="Owner">
@@ -15,7 +15,7 @@ export function OwnOrAllChoice({ all, onChange }: Properties) {
   );
 }
 
-/** Says that a list is limited to what came of one request; nothing for an empty id. */
+/** Shows that a list is filtered by one request. Renders nothing for an empty id. */
 export function RequestFilter({ id, onClear }: { readonly id: string; readonly onClear: () => void }) {
   if (id === "") return null;
   return (

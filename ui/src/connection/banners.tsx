@@ -10,7 +10,7 @@ import { useAge, useNameOf, useNodes, usePeerDisplayName, useSession } from "../
 import { DuplicateBanner } from "./duplicate-banner.tsx";
 import { otherPeers } from "./other-peers.ts";
 
-/** What an operator must know on whatever page: the peer is gone, or in trouble, or the mesh is split. */
+/** Warnings shown on every page, such as a lost connection or a network partition. */
 export function Banners() {
   return (
     <div class="banners">
@@ -28,7 +28,7 @@ export function Banners() {
   );
 }
 
-/** After so many failures in a row it is worth a thought that the certificate may have changed. */
+/** After this many consecutive failures, the banner suggests that the certificate may have changed. */
 const CERTIFICATE_SUSPECTED = 3;
 
 function LostBanner() {
@@ -40,7 +40,7 @@ function LostBanner() {
   const lastResponse =
     lastAnswerAt === null ? "" : `, last response ${formatDuration(now - lastAnswerAt)} ago`;
   const shown = lastAnswerAt === null ? "" : "; showing the last known state";
-  // Rounded up: "in 0 s" would be now.
+  // Rounded up, so that it never says "in 0 s".
   const retry = retryAt === null ? "trying now" : `retrying in ${formatDuration(retryAt - now + 999)}`;
   return (
     <Banner kind="bad" label="Connection">
@@ -60,7 +60,7 @@ function LostBanner() {
   );
 }
 
-/** Every peer serves the same pages: any other one that was there will do. */
+/** Every peer serves the same UI, so the user can continue on any other one. */
 function OtherPeers() {
   const others = otherPeers(useNodes(), pageWithoutPrefix.value);
   if (others.length === 0) return null;
@@ -76,7 +76,7 @@ function OtherPeers() {
   );
 }
 
-/** The node that serves this page was admitted by one that was revoked meanwhile, or lost. */
+/** Shown if this node was admitted by a node that has since been revoked or lost. */
 function OrphanBanner() {
   const { mesh, lost } = useSession();
   const nameOf = useNameOf();
@@ -111,7 +111,7 @@ function LoadErrorBanner() {
 function PartitionBanner() {
   const { mesh, lost } = useSession();
   const nameOf = useNameOf();
-  // What a peer that is gone thought of others has no place above everything else.
+  // An unreachable peer's view of the mesh is stale, so it gets no banner.
   const partition = lost.value ? null : (mesh.value?.value.partition ?? null);
   const ageMs = useAge(partition?.since ?? null);
   if (partition === null) return null;
@@ -129,7 +129,7 @@ function PartitionBanner() {
   );
 }
 
-/** The page that is open came from an older peer than the one that answers now. */
+/** Shown if the peer has been upgraded since this page was loaded. */
 function VersionBanner() {
   const version = useSession().mesh.value?.value.version;
   const first = useRef(version);
@@ -145,7 +145,7 @@ function VersionBanner() {
   );
 }
 
-/** Tells screen readers of what the banners say; their ticking seconds would never let them rest. */
+/** Announces connection changes to screen readers. The banner itself cannot, because it changes every second. */
 export function Announcer() {
   const { connection } = useSession();
   const name = usePeerDisplayName();

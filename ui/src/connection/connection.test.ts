@@ -16,7 +16,7 @@ describe("nextConnection", () => {
     expect(after({ kind: "attempted" }, answered(5))).toMatchObject({ phase: "connected", lastAnswerAt: 5 });
   });
 
-  it("remembers through all failures when the peer answered last", () => {
+  it("remembers the last response through repeated failures", () => {
     const state = after(answered(5), failed(2000), failed(3000));
     expect(state).toMatchObject({ phase: "lost", lastAnswerAt: 5, failures: 2, reason: "no answer" });
   });
@@ -30,7 +30,7 @@ describe("nextConnection", () => {
     expect(waits).toEqual([1000, 2000, 4000, 5000, 5000]);
   });
 
-  it("spreads attempts by a fifth to either side", () => {
+  it("adds up to 20 % of jitter", () => {
     const retryAt = (chance: number) =>
       nextConnection(initialConnection, { kind: "failed", now: 0, reason: "", chance }).retryAt;
     expect(retryAt(0)).toBe(800);
@@ -41,7 +41,7 @@ describe("nextConnection", () => {
     expect(after(failed(0), { kind: "attempted" })).toMatchObject({ phase: "lost", retryAt: null });
   });
 
-  it("counts a return, but neither the first answer nor those that follow", () => {
+  it("counts a reconnection, but not the first or later responses", () => {
     expect(after(answered(0), answered(1)).reconnects).toBe(0);
     const back = after(answered(0), failed(1), failed(2), answered(3), answered(4));
     expect(back).toMatchObject({ phase: "connected", failures: 0, reason: null, reconnects: 1 });

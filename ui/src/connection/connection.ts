@@ -1,17 +1,17 @@
 import { MeshError } from "@pi-controller/schema";
 
-/** How this page stands with the peer that it talks to. Times are monotonic, in ms. */
+/** The state of this page's connection to its peer. Times are monotonic, in ms. */
 export interface ConnectionState {
   readonly phase: "connecting" | "connected" | "lost";
-  /** When the peer answered last; null when it never did. */
+  /** When the peer last responded; null if it never has. */
   readonly lastAnswerAt: number | null;
-  /** Attempts that failed in a row. */
+  /** Consecutive failed attempts. */
   readonly failures: number;
   /** When the next attempt is due; null while one is under way or none is needed. */
   readonly retryAt: number | null;
-  /** What the last failed attempt said. */
+  /** The error message of the last failed attempt. */
   readonly reason: string | null;
-  /** Grows each time the peer is back, so that pages know to fetch everything anew. */
+  /** Counts reconnections, so that pages know when to reload their data. */
   readonly reconnects: number;
 }
 
@@ -32,7 +32,7 @@ export const initialConnection: ConnectionState = {
 
 const FIRST_RETRY_MS = 1000;
 const SLOWEST_RETRY_MS = 5000;
-/** Pages that lost the same peer together do not come back in step. */
+/** Keeps pages that lost the same peer from all retrying at once. */
 const JITTER = 0.2;
 
 export function nextConnection(state: ConnectionState, change: ConnectionChange): ConnectionState {
@@ -57,13 +57,13 @@ export function nextConnection(state: ConnectionState, change: ConnectionChange)
   };
 }
 
-/** How long to wait after so many failures in a row: doubles from 1 s up to 5 s, give or take a fifth. */
+/** The delay before the next attempt: doubles from 1 s up to 5 s, with 20 % jitter. */
 export function retryDelayMs(failures: number, chance: number): number {
   const waitMs = Math.min(FIRST_RETRY_MS * 2 ** Math.min(failures - 1, 30), SLOWEST_RETRY_MS);
   return waitMs * (1 + JITTER * (2 * chance - 1));
 }
 
-/** Does the error mean that the peer itself did not answer, or cannot now? */
+/** Whether the error means that the peer did not respond, or is unavailable. */
 export function isUnreachable(error: unknown): boolean {
   return error instanceof MeshError && ["UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"].includes(error.code);
 }

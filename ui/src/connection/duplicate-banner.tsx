@@ -10,11 +10,11 @@ import { useSession } from "../session/session-context.ts";
 
 interface Choice {
   readonly node: NodeView;
-  /** The one that stays the node. */
+  /** The machine that keeps the node's identity. */
   readonly machine: NodeMachine;
 }
 
-/** On every page while a node runs on several machines: which they are, and the decision between them. */
+/** Shown while several machines run with one node's identity. Lets an admin choose which one to keep. */
 export function DuplicateBanner() {
   const { lost, nodes } = useSession();
   const may = useMay();
@@ -53,7 +53,7 @@ export function DuplicateBanner() {
   );
 }
 
-/** Chooses which of several machines stays the node. */
+/** Confirms which machine keeps the node's identity. */
 function KeepMachineDialog({ node, machine, onClose }: Choice & { readonly onClose: () => void }) {
   const session = useSession();
   const others = (node.machines ?? []).filter(({ run }) => run !== machine.run);
@@ -79,7 +79,7 @@ function KeepMachineDialog({ node, machine, onClose }: Choice & { readonly onClo
   );
 }
 
-/** Both may have the same host name: what tells them apart is the address. */
+/** Shows the address, because the machines may have the same host name. */
 function MachineName({ machine: { hostName, urls } }: { readonly machine: NodeMachine }) {
   const [url] = urls;
   return url === undefined ? <span>{hostName}</span> : <a href={url}>{new URL(url).host}</a>;

@@ -8,7 +8,7 @@ const inState = (name: string, state: NodeView["membership"]["state"], apiUrls: 
   nodeOf({ id: `id-${name}`, name, apiUrls, membership: { ...nodeOf({}).membership, state } });
 
 describe("otherPeers", () => {
-  it("leads to the same page at the peers that were alive, then at those that may be", () => {
+  it("links to the same page on alive peers first, then on those that may be alive", () => {
     const nodes = [
       inState("maybe", "suspect", ["http://192.168.1.22:8080"]),
       inState("gone", "dead", ["http://192.168.1.23:8080"]),
@@ -21,19 +21,19 @@ describe("otherPeers", () => {
     ]);
   });
 
-  it("prefers an address that can be reached from where the page came from", () => {
+  it("prefers an address that the browser can probably reach", () => {
     const nodes = [inState("pi", "alive", ["http://127.0.0.1:8080", "http://192.168.1.21:8080"])];
     expect(otherPeers(nodes, page)[0]?.url).toContain("192.168.1.21");
     expect(otherPeers(nodes, new URL("http://127.0.0.1:9999/"))[0]?.url).toBe("http://127.0.0.1:8080/");
   });
 
-  it("stays with IPv6 where the page was opened so", () => {
+  it("keeps to IPv6 if the page was opened over IPv6", () => {
     const nodes = [inState("pi", "alive", ["https://192.168.1.21:8080", "https://[fd00::21]:8080"])];
     expect(otherPeers(nodes, page)[0]?.url).toContain("192.168.1.21");
     expect(otherPeers(nodes, new URL("https://[fd00::20]:8080/"))[0]?.url).toBe("https://[fd00::21]:8080/");
   });
 
-  it("leads to no host by name: a peer that turned hostile would have people log in there", () => {
+  it("rejects host names, which a hostile peer could use for phishing", () => {
     const urls = [
       "https://evil.example/",
       "https://192.168.1.21@evil.example/",
@@ -44,18 +44,18 @@ describe("otherPeers", () => {
     expect(numeric[0]?.url).toBe("http://[fd00::21]:8080/nodes/abc?x=1");
   });
 
-  it("refuses an address that a browser would run instead of visit", () => {
+  it("rejects a URL that a browser would execute", () => {
     expect(otherPeers([inState("evil", "alive", ["javascript:alert(1)", "no url"])], page)).toEqual([]);
   });
 });
 
 describe("removeOwnNode", () => {
-  it("says where to look when the node falls silent before it has answered", async () => {
+  it("says how to check the outcome if the node stops before it responds", async () => {
     const request = () => Promise.reject(new MeshError("UNAVAILABLE", "The peer at pi-a cannot be reached"));
     await expect(removeOwnNode("pi-a", request)).rejects.toThrow(/cannot be reached.*Check on another node/);
   });
 
-  it("leaves a refusal as it is", async () => {
+  it("passes a rejection on unchanged", async () => {
     const refusal = new MeshError("UNAUTHENTICATED", "The password is wrong");
     await expect(removeOwnNode("pi-a", () => Promise.reject(refusal))).rejects.toBe(refusal);
   });

@@ -1,7 +1,7 @@
 import { MeshError, type NodeView } from "@pi-controller/schema";
 import type { Departure } from "../identity/phase.ts";
 
-/** A way to the same page at another peer. */
+/** A link to the current page on another peer. */
 export interface OtherPeer {
   readonly id: string;
   readonly name: string;
@@ -11,10 +11,10 @@ export interface OtherPeer {
 const MAX_OTHERS = 8;
 
 /**
- * Other peers that are likely to show the same page, the best bets first.
+ * Other peers that can probably serve the current page, most likely first.
  *
- * @param nodes what was known last, the peer that told it among them
- * @param page where this page is: its host and path decide
+ * @param nodes the last known nodes, including this one
+ * @param page the current URL, whose host and path determine the links
  */
 export function otherPeers(nodes: readonly NodeView[], page: URL): readonly OtherPeer[] {
   const order = ["alive", "suspect", "unknown"];
@@ -28,12 +28,12 @@ export function otherPeers(nodes: readonly NodeView[], page: URL): readonly Othe
     .slice(0, MAX_OTHERS);
 }
 
-/** As `URL` writes addresses; peers tell no other hosts of themselves. */
+/** IP addresses in the form that `URL` produces. Peers never advertise host names, except localhost. */
 const ADDRESS = /^(\d{1,3}(\.\d{1,3}){3}|\[[0-9a-f:.]+\]|localhost)$/;
 
 /**
- * Where to find this page at another peer. Peers write these URLs, and a hostile one must not lead people to a login
- * page somewhere on the Internet: anything but http and https, and a name in the place of an address, is refused.
+ * The URL of the current page on another peer. A hostile peer must not be able to send users to a login page on the
+ * internet, so only http and https URLs with an IP address or localhost are accepted.
  */
 function bestUrl(apiUrls: readonly string[], page: URL): URL | undefined {
   const usable = apiUrls
@@ -47,7 +47,7 @@ function bestUrl(apiUrls: readonly string[], page: URL): URL | undefined {
 }
 
 function samePage(url: URL, { pathname, search }: URL): URL {
-  // Set, not resolved: a path such as `//host/` would lead to another host.
+  // Assigned, not resolved, because a path such as `//host/` would resolve to another host.
   url.pathname = pathname;
   url.search = search;
   url.username = "";
@@ -64,9 +64,9 @@ function isLoopback({ hostname }: URL): boolean {
 }
 
 /**
- * What to say when this page's node is in the mesh no more, with the ways to go on elsewhere.
+ * Describes this node's departure from the mesh, with links to the remaining nodes.
  *
- * @param nodes what was known last
+ * @param nodes the last known nodes
  */
 export function departureOf(
   kind: Departure["kind"],
@@ -80,10 +80,10 @@ export function departureOf(
 const UNREACHABLE_CODES: readonly string[] = ["UNAVAILABLE", "DEADLINE_EXCEEDED"];
 
 /**
- * Waits for the act by which the node that answers is cut off. It may fall silent before it has answered, and then
- * nobody here knows whether it is done.
+ * Sends a request that removes the serving node from the mesh. The node may stop before it responds, which leaves the
+ * outcome unknown.
  *
- * @throws MeshError as the act does; of a silence it says where to look
+ * @throws MeshError from the request; if there was no response, the message says how to check the outcome
  */
 export async function removeOwnNode(nodeName: string, request: () => Promise<unknown>): Promise<void> {
   try {

@@ -5,7 +5,7 @@ describe("ageOf", () => {
   // A Pi that started in 1970 because it has not heard from a time server yet.
   const clock = { reportedMs: 60_000, receivedAt: 1000 };
 
-  it("reckons by the clock of the peer and goes on between answers", () => {
+  it("uses the peer's clock, and keeps counting between responses", () => {
     expect(ageOf("1970-01-01T00:00:48.000Z", clock, 1000)).toBe(12_000);
     expect(ageOf("1970-01-01T00:00:48.000Z", clock, 4500)).toBe(15_500);
   });

@@ -20,13 +20,13 @@ const numbered = (number: number) =>
 const ids = (items: Parameters<typeof mergeTimeline>[0]) => items.map(itemId);
 
 describe("the feed", () => {
-  it("puts the newest first and takes an event that is sent again once", () => {
+  it("puts the newest event first and ignores duplicates", () => {
     const feed = [1, 2, 2].reduce((state, number) => addEvent(state, numbered(number)), emptyFeed);
     expect(ids(feed.items)).toEqual([numbered(2).id, numbered(1).id]);
     expect(feed.arrived).toBe(2);
   });
 
-  it("stays bounded whatever comes, and counts on", () => {
+  it("stays bounded, and keeps counting", () => {
     let feed = emptyFeed;
     for (let number = 0; number < 700; number++) feed = addEvent(feed, numbered(number));
     expect(feed.items).toHaveLength(500);
@@ -42,7 +42,7 @@ describe("the feed", () => {
     });
   });
 
-  it("says why events of the time without a connection are missing", () => {
+  it("explains why events from while it was disconnected are missing", () => {
     const feed = addGap(
       addGap(emptyFeed, { reason: "expired", count: null }, 1),
       { reason: "other-log", count: null },
@@ -94,7 +94,7 @@ describe("matchesEvent", () => {
     expect(matchesEvent(event, { type, node, correlation: "" })).toBe(matches);
   });
 
-  it("tells what came of one request from all else", () => {
+  it("filters by request", () => {
     const all = { type: "", node: "" };
     expect(matchesEvent(event, { ...all, correlation: event.correlationId })).toBe(true);
     expect(matchesEvent(event, { ...all, correlation: "other" })).toBe(false);

@@ -2,16 +2,16 @@ import type { StreamGap } from "@pi-controller/client";
 import { eventTypes, type MeshEvent } from "@pi-controller/schema";
 import { compareText } from "../format/names.ts";
 
-/** What came over the live stream, or what is known to have been missed. */
+/** An event from the live stream, or a notice that events were missed. */
 export type FeedItem =
   | { readonly kind: "event"; readonly event: MeshEvent }
-  /** @property time wall clock of this page, in ms: a notice has no other */
+  /** @property time the browser's wall clock in ms, since a notice has no timestamp from a peer */
   | { readonly kind: "notice"; readonly id: string; readonly time: number; readonly text: string };
 
-/** The live stream as this page remembers it: bounded, newest first. */
+/** The most recent items of the live stream, newest first. */
 export interface EventFeed {
   readonly items: readonly FeedItem[];
-  /** How many items ever came, also those that are forgotten. */
+  /** The number of items received, including those that have been dropped. */
   readonly arrived: number;
 }
 
@@ -19,16 +19,16 @@ export const emptyFeed: EventFeed = { items: [], arrived: 0 };
 
 const MAX_ITEMS = 500;
 
-/** The feed with an event on top, unless it has that already. */
+/** Adds an event to the top of the feed, unless it is a duplicate. */
 export function addEvent(feed: EventFeed, event: MeshEvent): EventFeed {
   const known = feed.items.some((item) => item.kind === "event" && item.event.id === event.id);
   return known ? feed : addItem(feed, { kind: "event", event });
 }
 
 /**
- * The feed with a notice in the place where events are missing.
+ * Adds a notice that events were missed.
  *
- * @param time wall clock of this page, in ms
+ * @param time the browser's wall clock, in ms
  */
 export function addGap(feed: EventFeed, gap: StreamGap, time: number): EventFeed {
   const text = gapTexts[gap.reason](gap);
@@ -48,8 +48,8 @@ function addItem(feed: EventFeed, item: FeedItem): EventFeed {
 }
 
 /**
- * Live items and events from the log as one list, newest first, each event once. A notice stands where it
- * came by this page's clock; events by the time they tell, then by id.
+ * Merges live items with logged events, newest first and without duplicates. Notices are ordered by the browser's
+ * clock; events by their timestamp, then by id.
  */
 export function mergeTimeline(live: readonly FeedItem[], log: readonly MeshEvent[]): readonly FeedItem[] {
   const seen = new Set<string>();
@@ -65,7 +65,6 @@ export function mergeTimeline(live: readonly FeedItem[], log: readonly MeshEvent
   );
 }
 
-/** What tells this item from all others. */
 export function itemId(item: FeedItem): string {
   return item.kind === "event" ? item.event.id : item.id;
 }
@@ -74,23 +73,23 @@ function itemTime(item: FeedItem): number {
   return item.kind === "event" ? Date.parse(item.event.timestamp) : item.time;
 }
 
-/** Id of the newest live event that matches; empty when none came. It changes when another one comes. */
+/** The id of the newest matching live event, or "" if there is none. Useful as a hook dependency. */
 export function newestEvent(feed: EventFeed, matches: (event: MeshEvent) => boolean): string {
   const found = feed.items.find((item) => item.kind === "event" && matches(item.event));
   return found?.kind === "event" ? found.event.id : "";
 }
 
-/** Which events are shown. Empty means all. */
+/** An empty field matches everything. */
 export interface EventFilter {
-  /** A type, or `cluster.node.*` for all that start so. */
+  /** An event type, or a prefix such as `cluster.node.*`. */
   readonly type: string;
-  /** Id of the node that they are about. */
+  /** The id of the node that the event is about. */
   readonly node: string;
-  /** Of the request that they came of. */
+  /** The id of the request that caused the event. */
   readonly correlation: string;
 }
 
-/** Does the event match? The same rule as the API's, so that live events and the log agree. */
+/** Uses the same rule as the API, so that live events and the log agree. */
 export function matchesEvent(event: MeshEvent, filter: EventFilter): boolean {
   if (filter.node !== "" && event.node !== filter.node) return false;
   if (filter.correlation !== "" && event.correlationId !== filter.correlation) return false;
@@ -100,14 +99,14 @@ export function matchesEvent(event: MeshEvent, filter: EventFilter): boolean {
     : event.type === filter.type;
 }
 
-/** What there is to choose from: each area as a whole, then its types. */
+/** The choices for the type filter: each prefix, followed by its types. */
 export function eventTypeChoices(): readonly string[] {
   const types = Object.keys(eventTypes);
   const areas = [...new Set(types.map((type) => `${type.split(".").slice(0, -1).join(".")}.*`))];
   return areas.flatMap((area) => [area, ...types.filter((type) => type.startsWith(area.slice(0, -1)))]);
 }
 
-/** Does the event tell that the list of nodes is out of date? */
+/** Whether the event makes the node list stale. */
 export function changesNodes(event: MeshEvent): boolean {
   return ["cluster.node.", "security.node.", "mesh.partition."].some((area) => event.type.startsWith(area));
 }

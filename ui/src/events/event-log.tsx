@@ -11,20 +11,19 @@ import { type EventFilter, type FeedItem, itemId, matchesEvent, mergeTimeline } 
 import { describeEvent, type Severity, subjectOf } from "./event-text.ts";
 
 interface EventLog {
-  /** Live and older events that match, and notices of what was missed; newest first. */
+  /** Matching events and notices of gaps, newest first. */
   readonly items: readonly FeedItem[];
   readonly loading: boolean;
   readonly problem: string | null;
-  /** There are older ones. */
+  /** Whether older events can be loaded. */
   readonly more: boolean;
   readonly loadMore: () => void;
 }
 
 /**
- * Events that match, from the peer's log and from the live stream. The log is read again when the stream has
- * missed something.
+ * Matching events from the peer's log and the live stream. Reloads the log after a gap in the stream.
  *
- * @param pageSize how many older ones are loaded at once
+ * @param pageSize the number of older events to load at a time
  */
 export function useEventLog(filter: EventFilter, pageSize: number): EventLog {
   const session = useSession();
@@ -56,7 +55,7 @@ const icons: Readonly<Record<Severity, IconLook>> = {
 
 interface ListProperties {
   readonly items: readonly FeedItem[];
-  /** They stand on the page of the node that they are about: a link to it would lead nowhere. */
+  /** Omits the links to nodes, for a list on that node's own page. */
   readonly ofOneNode?: boolean;
 }
 

@@ -25,7 +25,7 @@ export function EventsPage() {
   const [paused, setPaused] = useState<Paused | null>(null);
   const waiting = paused === null ? 0 : feed.value.arrived - paused.arrived;
   const change = (changes: Record<string, string>) => {
-    // What was frozen does not match any more.
+    // The paused list does not match the new filter.
     setPaused(null);
     replaceQuery(changes);
   };

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { settingsOfAll } from "./firewall-dialog.tsx";
 
-it("begins a change of all nodes with what any of them has open", () => {
+it("starts a change of all nodes with the ports that are open on any of them", () => {
   const off = { settings: null };
   const web = { settings: { ports: ["443/tcp"], nodePorts: false } };
   const more = { settings: { ports: ["443/tcp", "53/udp"], nodePorts: true } };

@@ -18,15 +18,15 @@ import { browserClock } from "../time/page-clock.ts";
 const WITHIN_SECONDS = 60;
 
 interface Properties extends DialogCallbacks {
-  /** What the form begins with. */
+  /** The form's initial values. */
   readonly settings: NodeFirewall["settings"];
-  /** Whose rules are shown before they are tried. */
+  /** The nodes whose rules are previewed. */
   readonly nodes: readonly NodeFirewall[];
-  /** All that are on by then. */
+  /** Applies the change to all nodes that are online when it is submitted. */
   readonly everywhere: boolean;
 }
 
-/** Chooses what stays open, shows the rules, and has them tried: they stay if this page still gets through. */
+/** Lets the user choose open ports, preview the rules, and try them. They are kept only if this page can still connect. */
 export function FirewallDialog({ settings: before, nodes, everywhere, onDone, onClose }: Properties) {
   const client = useClient();
   const [portsText, setPortsText] = useState(before?.ports.join(", ") ?? "");
@@ -47,7 +47,7 @@ export function FirewallDialog({ settings: before, nodes, everywhere, onDone, on
     });
     const trying = tried.items.filter(({ state }) => state === "trying").map(({ id }) => id);
     if (trying.length === 0) throw problemOf(tried.items);
-    // By their ids: one that is locked out by its rules would not count as on any more.
+    // Names the nodes by id, because a node that its rules have cut off would no longer count as online.
     const confirmed = await confirmWhileReachable(client, trying, WITHIN_SECONDS * 1_000);
     onDone();
     if (confirmed === undefined) throw new MeshError("UNAVAILABLE", LOCKED_OUT);
@@ -96,14 +96,14 @@ export function FirewallDialog({ settings: before, nodes, everywhere, onDone, on
 
 const LOCKED_OUT = "The rules locked this page out, so they were rolled back";
 
-/** What did not work, node by node. */
+/** Combines the problems of all nodes into one error. */
 export function problemOf(results: readonly FirewallResult[]): MeshError {
   const problems = results.flatMap(({ name, problem }) => (problem === null ? [] : [`${name}: ${problem}`]));
   return new MeshError("FAILED_PRECONDITION", problems.join("; ") || LOCKED_OUT);
 }
 
 interface NamedPreview extends FirewallPreview {
-  /** Of the node. */
+  /** The node's name. */
   readonly name: string;
 }
 
@@ -141,11 +141,11 @@ const EVERY_MS = 1_000;
 const RESPONSE_TIMEOUT_MS = 4_000;
 
 /**
- * Confirms a firewall for as long as nodes try it: each time over another connection, as the node closes those that were
- * there before.
+ * Keeps confirming the rules until no node is still trying them. Each attempt uses a new connection, because the node
+ * closes the existing ones.
  *
- * @param nodes ids
- * @returns how it ended at each node; undefined when this page did not get through, and the nodes have taken it back
+ * @param nodes node ids
+ * @returns each node's result; undefined if this page was locked out, in which case the nodes have rolled back
  */
 async function confirmWhileReachable(
   client: Pick<Client, "call">,
@@ -169,7 +169,7 @@ async function confirmWhileReachable(
   return last;
 }
 
-/** Pure: what a change of several nodes begins with. It closes nothing that people have opened on one of them. */
+/** The initial settings for changing several nodes at once. They keep every port that is open on any of them. */
 export function settingsOfAll(items: readonly Pick<NodeFirewall, "settings">[]): NodeFirewall["settings"] {
   const settings = items.flatMap((item) => item.settings ?? []);
   if (settings.length === 0) return null;

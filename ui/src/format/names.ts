@@ -1,9 +1,9 @@
-/** The host in a multiaddr, as `192.168.1.42` of `/ip4/192.168.1.42/tcp/4101`; of another form, all of it. */
+/** The host of a multiaddr: `192.168.1.42` for `/ip4/192.168.1.42/tcp/4101`. Other forms are returned unchanged. */
 export function hostOfMultiaddr(multiaddr: string): string {
   return /^\/(?:ip4|ip6|dns|dns4|dns6)\/([^/]+)/.exec(multiaddr)?.[1] ?? multiaddr;
 }
 
-/** What people see of a node: its display name, if it has one. */
+/** A node's display name, or its name if it has none. */
 export function shownName({
   displayName,
   name,
@@ -14,12 +14,12 @@ export function shownName({
   return displayName ?? name;
 }
 
-/** A board's model without what all of them have in common: `Pi 5 Model B` of `Raspberry Pi 5 Model B Rev 1.0`. */
+/** Shortens `Raspberry Pi 5 Model B Rev 1.0` to `Pi 5 Model B`. */
 export function shortModel(model: string): string {
   return model.replace(/^Raspberry /, "").replace(/ Rev [0-9.]+$/, "");
 }
 
-/** Products as browsers name themselves, the more special first: most claim to be several others too. */
+/** Most specific first, because most browsers also claim to be several others. */
 const browsers: readonly (readonly [RegExp, string])[] = [
   [/\bEdgA?\//, "Edge"],
   [/\bOPR\//, "Opera"],
@@ -37,7 +37,7 @@ const systems: readonly (readonly [RegExp, string])[] = [
   [/\bLinux\b/, "Linux"],
 ];
 
-/** A browser by its `User-Agent`, as `Firefox on Linux`; what is no known one, by its first word. */
+/** Describes a `User-Agent`, such as `Firefox on Linux`. Falls back to its first word. */
 export function browserName(userAgent: string): string {
   const browser = browsers.find(([pattern]) => pattern.test(userAgent))?.[1];
   const system = systems.find(([pattern]) => pattern.test(userAgent))?.[1];
@@ -45,7 +45,7 @@ export function browserName(userAgent: string): string {
   return system === undefined ? browser : `${browser} on ${system}`;
 }
 
-/** Orders texts by their code units: the same in every browser. */
+/** Compares by code units, so that the order is the same in every browser. */
 export function compareText(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }

@@ -1,6 +1,6 @@
 const BINARY_UNITS = ["B", "KiB", "MiB", "GiB", "TiB"] as const;
 
-/** Bytes with a binary unit and about three digits, as `512 B`, `1.5 KiB` or `3.7 GiB`. */
+/** Bytes with a binary unit and about three digits, such as `512 B`, `1.5 KiB` or `3.7 GiB`. */
 export function formatBytes(bytes: number): string {
   let value = bytes;
   let unit = 0;
@@ -13,7 +13,7 @@ export function formatBytes(bytes: number): string {
   return `${value.toFixed(digits)} ${BINARY_UNITS[unit]}`;
 }
 
-/** A data rate, as `1.5 KiB/s`. */
+/** A data rate, such as `1.5 KiB/s`. */
 export function formatByteRate(bytesPerSecond: number): string {
   return `${formatBytes(bytesPerSecond)}/s`;
 }
@@ -28,7 +28,7 @@ export function formatCelsius(celsius: number): string {
   return `${celsius.toFixed(1)} °C`;
 }
 
-/** A round trip as `0.4 ms`, `12 ms`; tenths only where they are most of what there is. */
+/** A round-trip time, such as `0.4 ms` or `12 ms`. Only small values get a decimal. */
 export function formatMilliseconds(milliseconds: number): string {
   return `${milliseconds.toFixed(milliseconds < 10 ? 1 : 0)} ms`;
 }

@@ -25,7 +25,7 @@ describe("showRemote", () => {
     });
   });
 
-  it("claims no last value when nothing was ever heard", () => {
+  it("shows no last value if none was ever received", () => {
     const metrics = { ...remote, asOf: null, ageMs: null, status: "unknown", value: null, lastValue: null };
     expect(showRemote({ ...metrics, status: "unknown" }, temperature, formatCelsius, null).last).toBeNull();
   });

@@ -4,21 +4,21 @@ import { formatAgo } from "./time.ts";
 type RemoteMetrics = NodeView["metrics"];
 type Sample = NonNullable<RemoteMetrics["value"]>;
 
-/** How one measured value is shown: what stands for now, and beside it what was heard last. */
+/** A metric as text, with its last known value if it is not current. */
 interface ShownValue {
-  /** `current`: it stands for now. `unknown`: it may once have been known. `unmeasured`: that node cannot measure it. */
+  /** `unknown`: there is no current value. `unmeasured`: the node cannot measure it. */
   readonly status: "current" | "unknown" | "unmeasured";
   readonly text: string;
-  /** `last 48.3 °C, 12 s ago`; null when the value is current or nothing was ever heard. */
+  /** Such as `last 48.3 °C, 12 s ago`. Null if the value is current or was never received. */
   readonly last: string | null;
 }
 
 /**
- * What to show of one value out of another node's metrics. A value that is not current is never shown as
- * if it were: it is `unknown`, with the last one heard and its age beside it.
+ * Formats one of a node's metrics. A stale value is never shown as current: it is `unknown`, with the last value and
+ * its age beside it.
  *
- * @param select takes the value out of a sample; null when that node cannot measure it
- * @param ageMs how long ago the sample was heard, by now
+ * @param select picks the value from a sample; returns null if the node cannot measure it
+ * @param ageMs the age of the sample
  */
 export function showRemote<Value>(
   metrics: RemoteMetrics,

@@ -26,7 +26,7 @@ describe("formatDuration", () => {
 });
 
 describe("formatAgo", () => {
-  it("tells never from now from some time ago", () => {
+  it("distinguishes never, now and some time ago", () => {
     expect(formatAgo(null)).toBe("never");
     expect(formatAgo(400)).toBe("now");
     expect(formatAgo(12_300)).toBe("12 s ago");
@@ -50,7 +50,7 @@ describe("formatCountdown", () => {
 describe("formatFromNow", () => {
   const now = Date.parse("2026-11-21T12:00:00Z");
 
-  it("tells what is to come from what is gone", () => {
+  it("distinguishes the future from the past", () => {
     expect(formatFromNow("2026-11-25T14:00:00Z", now)).toBe("in 4 d 2 h");
     expect(formatFromNow("2036-11-19T12:00:00Z", now)).toBe("in 9 years");
     expect(formatFromNow("2026-11-21T11:59:48Z", now)).toBe("12 s ago");
@@ -77,7 +77,7 @@ describe("formatTime", () => {
 });
 
 describe("formatMoment", () => {
-  it("gives back what is no timestamp, as another peer may have written it", () => {
+  it("returns an invalid timestamp from another peer unchanged", () => {
     expect(formatMoment("soon")).toBe("soon");
   });
 });

@@ -4,10 +4,10 @@ const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 const YEAR_MS = 365.25 * DAY_MS;
 
-/** Below this a sign of life counts as present: it is younger than two refreshes of the page. */
+/** Ages below this are shown as "now", because they are within one refresh of the page. */
 const NOW_MS = 1500;
 
-/** A duration in one or two units, as `12 s`, `3 min`, `2 h 5 min` or `4 d 1 h`. Never negative. */
+/** A duration in one or two units, such as `12 s`, `3 min`, `2 h 5 min` or `4 d 1 h`. Never negative. */
 export function formatDuration(durationMs: number): string {
   const ms = Math.max(0, durationMs);
   if (ms < MINUTE_MS) return `${Math.floor(ms / SECOND_MS)} s`;
@@ -28,7 +28,7 @@ export function formatAgo(ageMs: number | null): string {
   return ageMs < NOW_MS ? "now" : `${formatDuration(ageMs)} ago`;
 }
 
-/** What is left of a wait, as `45 s` or `2:05 min`; rounded up, so that it never says 0 while one has to wait. */
+/** A remaining time, such as `45 s` or `2:05 min`. Rounded up, so that it shows 0 only when the wait is over. */
 export function formatCountdown(remainingMs: number): string {
   const seconds = Math.ceil(Math.max(0, remainingMs) / SECOND_MS);
   if (seconds < 60) return `${seconds} s`;
@@ -36,7 +36,7 @@ export function formatCountdown(remainingMs: number): string {
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")} min`;
 }
 
-/** A moment to come or gone, seen from now: `in 9 years`, `in 4 d 2 h`, `12 s ago`. */
+/** A relative time, such as `in 9 years`, `in 4 d 2 h` or `12 s ago`. */
 export function formatFromNow(timestamp: string, nowMs: number): string {
   const differenceMs = Date.parse(timestamp) - nowMs;
   if (Math.abs(differenceMs) < SECOND_MS) return "now";
@@ -49,10 +49,14 @@ function formatLong(durationMs: number): string {
   return `${Math.floor(durationMs / YEAR_MS)} years`;
 }
 
-/** Clocks are compared to a second or two: 6 min 59 s are 7 min. */
+/** Clock comparisons are off by a second or two, so 6 min 59 s is shown as 7 min. */
 const PRECISION_MS = 10_000;
 
-/** How wrong a clock is, as `7 min behind` or `3 h ahead`. @param behindByMs negative when it is ahead */
+/**
+ * A clock's offset, such as `7 min behind` or `3 h ahead`.
+ *
+ * @param behindByMs negative if the clock is ahead
+ */
 export function formatClockError(behindByMs: number): string {
   const errorMs = Math.round(Math.abs(behindByMs) / PRECISION_MS) * PRECISION_MS;
   return `${formatDuration(errorMs)} ${behindByMs > 0 ? "behind" : "ahead"}`;
@@ -61,13 +65,13 @@ export function formatClockError(behindByMs: number): string {
 const timeFormat = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 const dateTimeFormat = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
 
-/** A timestamp with its date, in the browser's time zone. Anything else is returned as it is. */
+/** A date and time in the browser's time zone. Invalid input is returned unchanged. */
 export function formatMoment(timestamp: string): string {
   if (Number.isNaN(Date.parse(timestamp))) return timestamp;
   return dateTimeFormat.format(new Date(timestamp));
 }
 
-/** A moment as people say it: the time alone when it is of the same day as `now`, otherwise with the date. */
+/** The time alone if it is on the same day as `nowMs`, otherwise the date and time. */
 export function formatTime(timeMs: number, nowMs: number): string {
   const time = new Date(timeMs);
   const sameDay = time.toDateString() === new Date(nowMs).toDateString();

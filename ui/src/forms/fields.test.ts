@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { fieldsOf } from "./fields.tsx";
 
-it("gives a control the value of its key and the name that the peer knows, and changes that key alone", () => {
+it("gives a control its value and API name, and changes only its own key", () => {
   let draft = { name: "pump", waitSeconds: "0", isLease: true };
   const field = () => fieldsOf(draft, (next) => void (draft = next));
   expect(field()("name")).toMatchObject({ name: "name", value: "pump" });

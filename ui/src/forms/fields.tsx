@@ -6,14 +6,14 @@ import { useProblems } from "./submission.tsx";
 interface Labelled {
   readonly label: ComponentChildren;
   readonly hint?: ComponentChildren;
-  /** Of the field, as the peer calls it: what is wrong with it is then taken from the form around it. */
+  /** The field's name in the API. The form's validation errors for that name are shown here. */
   readonly name?: string | undefined;
-  /** What is wrong with the value, where that is known otherwise. */
+  /** An error to show if the form has none for this field. */
   readonly problem?: string | undefined;
 }
 
 interface FrameProperties extends Labelled {
-  /** The control; the attributes tie it to its label, hint and problem. */
+  /** Renders the control. The attributes link it to its label, hint and error. */
   readonly children: (attributes: ControlAttributes) => ComponentChildren;
 }
 
@@ -23,10 +23,10 @@ interface ControlAttributes {
   readonly "aria-describedby": string;
 }
 
-/** A control with its label, a hint, and what is wrong with its value. */
+/** A control with its label, hint and error. */
 export function FieldFrame({ label, hint, name, problem: known, children }: FrameProperties) {
   const id = useId();
-  // A value may be a list, whose parts the peer names: `ports[0]`.
+  // Errors for a list name its items, such as `ports[0]`.
   const problem = useProblems(name).problemUnder(name ?? "") ?? known;
   const hintId = `${id}-hint`;
   const problemId = `${id}-problem`;
@@ -60,7 +60,7 @@ interface Properties extends Labelled {
   readonly placeholder?: string;
   readonly autoComplete?: string;
   readonly inputMode?: "text" | "numeric" | "email";
-  /** Drawn in letters of one width, as codes and ids are. */
+  /** Uses a monospace font, for codes and ids. */
   readonly code?: boolean;
 }
 
@@ -101,7 +101,6 @@ interface FileProperties extends Labelled {
   readonly onChoose: (file: File | null) => void;
 }
 
-/** A file of this computer to choose. */
 export function FileField({ onChoose, ...frame }: FileProperties) {
   return (
     <FieldFrame {...frame}>
@@ -116,18 +115,18 @@ export function FileField({ onChoose, ...frame }: FileProperties) {
   );
 }
 
-/** What there is to choose from: each value with what it is called. */
+/** The options of a select, each with its label. */
 type Choices<Value extends string = string> = readonly (readonly [value: Value, label: string])[];
 
-/** The choice of a filter that leaves nothing out. */
+/** The option that turns a filter off. */
 export const ALL = ["", "all"] as const;
 
-/** The choices of a table from each value to what it is called, in its order. */
+/** Turns a record of labels into options, keeping its order. */
 export function choicesOf<Value extends string>(labels: Readonly<Record<Value, string>>): Choices<Value> {
   return Object.entries<string>(labels).map(([value, label]) => [value as Value, label]);
 }
 
-/** Values that are called what they are. */
+/** Options whose labels are their values. */
 export function asChoices<Value extends string>(values: readonly Value[]): Choices<Value> {
   return values.map((value) => [value, value]);
 }
@@ -159,7 +158,7 @@ export function SelectField<Value extends string>(properties: SelectProperties<V
   );
 }
 
-/** A choice with its label in the same line, as in a toolbar. */
+/** A select with its label on the same line, for toolbars. */
 export function InlineSelect<Value extends string>(
   properties: SelectProperties<Value> & { readonly label: string },
 ) {
@@ -171,7 +170,7 @@ export function InlineSelect<Value extends string>(
   );
 }
 
-/** For a key or a certificate, as several lines of text. */
+/** A multi-line field for a key or certificate. */
 export function PemField({ value, onInput, placeholder = "", ...frame }: Properties) {
   return (
     <FieldFrame {...frame}>
@@ -209,11 +208,11 @@ export function Checkbox({ value, onChange, children }: CheckboxProperties) {
 
 interface PasswordProperties extends Omit<Properties, "placeholder" | "autoComplete" | "inputMode" | "code"> {
   readonly label: string;
-  /** Tells password managers whether to fill one in or to make one up. */
+  /** Tells password managers whether to fill in a password or generate one. */
   readonly kind: "current-password" | "new-password";
 }
 
-/** A password to fill in, which one can look at. */
+/** A password field with a button that reveals it. */
 export function PasswordField({ value, onInput, kind, autoFocus = false, ...frame }: PasswordProperties) {
   const [shown, setShown] = useState(false);
   const input = useAutoFocus<HTMLInputElement>(autoFocus);
@@ -247,12 +246,12 @@ export function PasswordField({ value, onInput, kind, autoFocus = false, ...fram
   );
 }
 
-/** Asks for the acting user's own password again, as whatever changes who may do what takes it. */
+/** Asks for the user's own password again, which sensitive changes require. */
 export function ConfirmPassword(field: Pick<Properties, "value" | "onInput" | "autoFocus">) {
   const submission = useProblems("password");
   const userName = useIdentity().principal.value?.userName ?? "";
   const problem = submission.problemOf("password");
-  // The peer may say that the name or the password is wrong, as at a login; the name is no question here.
+  // The peer's message blames the name or the password, as for a login. Here only the password can be wrong.
   const wrong = problem !== undefined && submission.error?.code === "UNAUTHENTICATED";
   return (
     <>
@@ -278,8 +277,8 @@ export function ConfirmPassword(field: Pick<Properties, "value" | "onInput" | "a
 }
 
 /**
- * Puts the focus on an element when it is shown. The attribute alone does so in a dialog that opens, but not on a
- * page that takes the place of another one.
+ * Focuses an element when it is mounted. The `autofocus` attribute does that in a dialog, but not on a page that
+ * replaces another one.
  */
 function useAutoFocus<Focused extends HTMLElement>(wanted: boolean) {
   const element = useRef<Focused>(null);
@@ -290,25 +289,26 @@ function useAutoFocus<Focused extends HTMLElement>(wanted: boolean) {
 }
 
 /**
- * Ties the controls of a form to its draft: spread over one, the answer names it, has its value, and takes another one.
+ * Binds the controls of a form to its draft.
  *
- * @returns takes a key of the draft, and what the peer calls the field where that is something else
+ * @returns a function that takes a key of the draft, and the field's name in the API if that differs, and returns the
+ *   properties to spread on the control
  */
 export function fieldsOf<Draft extends object>(draft: Draft, change: (draft: Draft) => void) {
   return <Key extends keyof Draft & string>(key: Key, name: string = key) => {
     const set = (value: Draft[Key]) => change({ ...draft, [key]: value });
-    // As a line of text calls it, and as a choice does.
+    // Text fields call `onInput`; selects and checkboxes call `onChange`.
     return { name, value: draft[key], onInput: set, onChange: set };
   };
 }
 
-/** The draft of a form with its controls, as `fieldsOf` has them, and the way to change it otherwise. */
+/** The state of a form: its draft, the binder from `fieldsOf`, and a setter. */
 export function useDraft<Draft extends object>(initial: Draft | (() => Draft)) {
   const [draft, setDraft] = useState(initial);
   return [draft, fieldsOf(draft, setDraft), setDraft] as const;
 }
 
-/** What is chosen once the box of `name` has been clicked. */
+/** Adds `name` to the selection, or removes it if it is there. */
 export function toggledIn(chosen: readonly string[], name: string): readonly string[] {
   return chosen.includes(name) ? chosen.filter((other) => other !== name) : [...chosen, name];
 }

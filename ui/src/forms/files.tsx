@@ -6,7 +6,7 @@ import { ownUrl } from "../route/location.ts";
 import { type DialogCallbacks, FormDialog } from "./form.tsx";
 
 interface Upload {
-  /** Of the API. */
+  /** The API path to upload to. */
   readonly path: string;
   readonly file: File;
 }
@@ -14,14 +14,18 @@ interface Upload {
 interface Properties extends DialogCallbacks {
   readonly title: string;
   readonly disabled: boolean;
-  /** What is to be sent. @throws MeshError that names the field that is wrong */
+  /**
+   * Returns the files to upload.
+   *
+   * @throws MeshError that names the invalid field
+   */
   readonly uploads: () => readonly Upload[];
   readonly children: ComponentChildren;
 }
 
-/** Sends files one after the other, and calls `onDone` after each. Closing it ends the upload. */
+/** Uploads files one at a time, and calls `onDone` after each. Closing the dialog cancels the upload. */
 export function UploadDialog({ uploads, onDone, children, ...dialog }: Properties) {
-  // Of all files together, 0 to 1; null while none is sent.
+  // The total over all files, from 0 to 1; null when idle.
   const [progress, setProgress] = useState<number | null>(null);
   const running = useRef<AbortController | null>(null);
   useEffect(() => () => running.current?.abort(), []);
@@ -50,11 +54,11 @@ export function UploadDialog({ uploads, onDone, children, ...dialog }: Propertie
 }
 
 /**
- * Sends a file to this page's peer as the body of a request. Not by `fetch`, which does not tell how far it is.
+ * Uploads a file as a request body. Uses XMLHttpRequest, because `fetch` does not report upload progress.
  *
- * @param path of the API, as `/api/v1/...`
- * @param onProgress 0 to 1
- * @throws MeshError as the peer says it; UNAVAILABLE when it cannot be reached, CANCELLED
+ * @param path an API path, such as `/api/v1/...`
+ * @param onProgress called with a ratio from 0 to 1
+ * @throws MeshError from the peer; UNAVAILABLE if it cannot be reached; CANCELLED
  */
 function uploadFile(
   path: string,
@@ -86,6 +90,6 @@ export function saveText(fileName: string, text: string): void {
   link.href = url;
   link.download = fileName;
   link.click();
-  // The download has begun by then; what the text holds need not stay in memory.
+  // Frees the text once the download has had time to start.
   setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }

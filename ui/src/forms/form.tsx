@@ -11,26 +11,26 @@ import { ConfirmPassword } from "./fields.tsx";
 import { FormContext, type Submission, useSubmission } from "./submission.tsx";
 
 interface FormProperties {
-  /** What the button that does it says. */
+  /** The text of the submit button. */
   readonly action: string;
   readonly busyText: string;
-  /** Something is lost by it. */
+  /** Marks the action as destructive. */
   readonly danger?: boolean;
-  /** The form's own when left out. */
+  /** Defaults to one that the form creates. */
   readonly submission?: Submission;
-  /** Fields whose problems are shown in another way than by their `name`. */
+  /** Fields whose errors are shown by something other than a control with that `name`. */
   readonly shownFields?: readonly string[];
-  /** What keeps the form from being sent as it is. */
+  /** Prevents submitting. */
   readonly disabled?: boolean;
   readonly onSubmit: () => Promise<unknown>;
-  /** Stands before the button that sends the form. */
+  /** Rendered before the submit button. */
   readonly secondary?: ComponentChildren;
   readonly children: ComponentChildren;
 }
 
 /**
- * A form with what went wrong above it and its buttons below. After a refusal the focus goes to the first field
- * that is wrong; while the peer takes no attempt the form counts down instead of being sent.
+ * A form with errors at the top and buttons at the bottom. After a rejection it focuses the first invalid field. During
+ * a lockout it shows a countdown and cannot be submitted.
  */
 export function Form(properties: FormProperties) {
   const own = useSubmission();
@@ -42,7 +42,7 @@ export function Form(properties: FormProperties) {
     if (submission.error === null) return;
     const wrong = form.current?.querySelector<HTMLElement>('[aria-invalid="true"], [data-problem] input');
     if (wrong) return wrong.focus();
-    // It stands above the form, whose button may be far below.
+    // The error is at the top of the form, which may be out of view.
     form.current?.querySelector("[role=alert]")?.scrollIntoView({ block: "nearest" });
   }, [submission.error]);
   const general = locked ? null : submission.general([...shownFields, ...shown]);
@@ -80,10 +80,10 @@ interface LockoutProperties {
   readonly what: string;
 }
 
-/** Counts down until the peer takes another attempt; nothing when it does already. */
+/** Counts down to the end of a lockout. Renders nothing once it is over. */
 export function Lockout({ until, what: reason }: LockoutProperties) {
   const remainingMs = until - useSecond();
-  // What peers say ends without a full stop.
+  // The peer's messages have no full stop.
   const what = /[.!?]$/.test(reason) ? reason : `${reason}.`;
   if (remainingMs <= 0) return null;
   return (
@@ -100,13 +100,12 @@ export function Lockout({ until, what: reason }: LockoutProperties) {
   );
 }
 
-/** Whether a lock-out is over; renders again when it is. */
+/** Whether a lockout is in effect. Re-renders when it ends. */
 export function useLocked(until: number | null): boolean {
   const now = useSecond();
   return until !== null && until > now;
 }
 
-/** What a dialog tells the component that has opened it. */
 export interface DialogCallbacks {
   readonly onDone: () => void;
   readonly onClose: () => void;
@@ -115,7 +114,7 @@ export interface DialogCallbacks {
 interface FormDialogProperties<Result> extends Omit<FormProperties, "secondary"> {
   readonly title: string;
   readonly cancel?: string;
-  /** Holds more than a column of fields. */
+  /** For content wider than one column of fields. */
   readonly wide?: boolean;
   readonly onSubmit: () => Promise<Result>;
   readonly onDone?: (result: Result) => void;
@@ -123,8 +122,8 @@ interface FormDialogProperties<Result> extends Omit<FormProperties, "secondary">
 }
 
 /**
- * A dialog that does one thing: what it takes, what went wrong, and the two buttons. With `onDone` it closes by itself after that;
- * otherwise `onSubmit` says how it goes on.
+ * A dialog with a form, a submit button and a cancel button. With `onDone` it closes after a successful submit; without
+ * it, `onSubmit` decides what happens next.
  */
 export function FormDialog<Result>(properties: FormDialogProperties<Result>) {
   const { title, onSubmit, onDone, onClose, cancel = "Cancel", wide = false, ...form } = properties;
@@ -142,12 +141,12 @@ export function FormDialog<Result>(properties: FormDialogProperties<Result>) {
 }
 
 interface PasswordDialogProperties<Result> extends Omit<FormDialogProperties<Result>, "onSubmit"> {
-  /** The password is the first thing to fill in. */
+  /** Focuses the password field. */
   readonly autoFocus?: boolean;
   readonly onSubmit: (password: string) => Promise<Result>;
 }
 
-/** A `FormDialog` that ends by asking for the user's own password, and cannot be sent without it. */
+/** A `FormDialog` that also requires the user's own password. */
 export function PasswordDialog<Result>(properties: PasswordDialogProperties<Result>) {
   const { autoFocus = false, children, disabled = false, onSubmit, ...dialog } = properties;
   const [password, setPassword] = useState("");
@@ -168,8 +167,8 @@ export function ConfirmDialog({ children, ...dialog }: PasswordDialogProperties<
   );
 }
 
-/** For what takes a password: checking one costs a Pi Zero seconds, and others may be in front. */
+/** For calls that check a password. That takes seconds on a Pi Zero, and other checks may be queued first. */
 export const CONFIRMED: CallOptions = { timeoutMs: 60_000 };
 
-/** For what also talks to another node that may be slow or gone. */
+/** For calls that check a password and also contact another node, which may be slow or offline. */
 export const CONFIRMED_AT_OTHER_NODE: CallOptions = { timeoutMs: 90_000 };

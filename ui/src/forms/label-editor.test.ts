@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { addRow, labelsOf, repeatedKeys, rowsOf } from "./label-editor.tsx";
 
 describe("label rows", () => {
-  it("give back the labels that they were made of", () => {
+  it("convert back to the original labels", () => {
     const labels = { role: "door", "example.com/floor": "2", empty: "" };
     expect(labelsOf(rowsOf(labels))).toEqual(labels);
   });
@@ -15,12 +15,12 @@ describe("label rows", () => {
     expect(labelsOf([{ number: 0, key: " ", value: "x" }])).toEqual({ "": "x" });
   });
 
-  it("number each row differently, also after one was taken out", () => {
+  it("keep distinct numbers after one is removed", () => {
     const rows = addRow(rowsOf({ a: "1", b: "2", c: "3" }).filter(({ key }) => key !== "b"));
     expect(new Set(rows.map(({ number }) => number)).size).toBe(3);
   });
 
-  it("tell which keys are there twice", () => {
+  it("report duplicate keys", () => {
     const rows = ["a", "b", "a ", ""].map((key, number) => ({ number, key, value: "" }));
     expect(repeatedKeys(rows)).toEqual(["a"]);
   });

@@ -3,9 +3,9 @@ import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import { useProblems } from "./submission.tsx";
 
-/** A label while it is being edited: keys may be empty or twice the same. */
+/** A label being edited. Its key may still be empty or a duplicate. */
 export interface LabelRow {
-  /** Stays with the row whatever is typed into it. */
+  /** A stable key for rendering. */
   readonly number: number;
   readonly key: string;
   readonly value: string;
@@ -17,19 +17,19 @@ export function rowsOf(labels: Labels): readonly LabelRow[] {
     .map(([key, value], number) => ({ number, key, value }));
 }
 
-/** The rows with an empty one more. */
+/** Appends an empty row. */
 export function addRow(rows: readonly LabelRow[]): readonly LabelRow[] {
   const number = 1 + Math.max(-1, ...rows.map((row) => row.number));
   return [...rows, { number, key: "", value: "" }];
 }
 
-/** The labels that the rows stand for; a row with nothing in it stands for none. */
+/** Converts rows to labels, skipping empty rows. */
 export function labelsOf(rows: readonly LabelRow[]): Labels {
   const filled = rows.filter(({ key, value }) => key.trim() !== "" || value.trim() !== "");
   return Object.fromEntries(filled.map(({ key, value }) => [key.trim(), value.trim()]));
 }
 
-/** Keys that are in more than one row: one of the values would be lost without a word. */
+/** Keys that occur in more than one row. Saving them would silently drop a value. */
 export function repeatedKeys(rows: readonly LabelRow[]): readonly string[] {
   const keys = rows.map(({ key }) => key.trim()).filter(Boolean);
   return [...new Set(keys.filter((key, index) => keys.indexOf(key) !== index))];

@@ -1,13 +1,13 @@
 import { useIdentity } from "../context.ts";
 import { PasswordField } from "./fields.tsx";
 
-/** A new password as it is entered: twice, for one cannot see what one types. */
+/** A new password and its confirmation. */
 interface NewPasswordEntry {
   readonly password: string;
   readonly repeated: string;
 }
 
-/** What keeps the entry from being taken; null when nothing does. */
+/** Why the entry is not acceptable, or null if it is. */
 export function newPasswordProblem({ password, repeated }: NewPasswordEntry): "short" | "different" | null {
   if (passwordAdvice(password).level === "short") return "short";
   return password === repeated ? null : "different";
@@ -17,9 +17,9 @@ interface Properties {
   readonly label: string;
   readonly entry: NewPasswordEntry;
   readonly onChange: (entry: NewPasswordEntry) => void;
-  /** Words that an attacker would try first, beside the name of the mesh. */
+  /** Words that an attacker would try first, in addition to the mesh's name. */
   readonly context: readonly string[];
-  /** Of the field, as the peer calls it; `newPassword` when left out. */
+  /** The field's name in the API. Defaults to `newPassword`. */
   readonly name?: string;
 }
 
@@ -27,7 +27,7 @@ interface Properties {
 export function NewPassword({ label, entry, onChange, context, name = "newPassword" }: Properties) {
   const meshName = useIdentity().status.value?.meshName ?? "";
   const advice = passwordAdvice(entry.password, [...context, meshName]);
-  // While the second one is still being typed it differs of course.
+  // A confirmation that is still being typed does not count as a mismatch.
   const different = entry.repeated !== "" && !entry.password.startsWith(entry.repeated);
   const unfinished = entry.repeated !== "" && entry.repeated !== entry.password;
   return (
@@ -52,20 +52,20 @@ export function NewPassword({ label, entry, onChange, context, name = "newPasswo
   );
 }
 
-/** How good a new password is, as far as a page can tell without a list of all that were ever stolen. */
+/** An estimate of a password's strength, made without a list of breached passwords. */
 interface PasswordAdvice {
-  /** `short`: will be refused. The others are taken. */
+  /** Only `short` passwords are rejected. */
   readonly level: "short" | "weak" | "fair" | "good";
   readonly text: string;
 }
 
-/** As the peer's rule has it (`newPasswordSchema`). */
+/** Must match `newPasswordSchema`. */
 const MIN_LENGTH = 12;
 const GOOD_LENGTH = 18;
-/** With fewer different characters than these, length is repetition. */
+/** A password with fewer distinct characters counts as repetitive. */
 const MIN_DIFFERENT = 6;
 
-/** What people think of first; more would not help, for an attacker has the long list. */
+/** The most obvious choices. A longer list would still be no match for an attacker's. */
 const common = [
   "password",
   "passwort",
@@ -79,13 +79,12 @@ const common = [
 ];
 
 /**
- * Advice on a password while it is typed. Length counts for more than kinds of characters (NIST SP 800-63B,
- * appendix A.2).
+ * Rates a password as it is typed. Length matters more than character classes (NIST SP 800-63B, appendix A.2).
  *
- * @param context words that an attacker would try first, such as the user's and the mesh's name
+ * @param context words that an attacker would try first, such as the names of the user and the mesh
  */
 export function passwordAdvice(password: string, context: readonly string[] = []): PasswordAdvice {
-  // As the schema counts: UTF-16 units.
+  // Counts UTF-16 code units, like the schema.
   const { length } = password;
   if (length < MIN_LENGTH) {
     const missing = MIN_LENGTH - length;
@@ -105,7 +104,7 @@ export function passwordAdvice(password: string, context: readonly string[] = []
   return { level: "good", text: "Strong." };
 }
 
-/** Mostly steps of one: `abcdefghijkl`, `123456789012`. */
+/** Whether most characters are consecutive, as in `abcdefghijkl` or `123456789012`. */
 function isSequence(text: string): boolean {
   const codes = Array.from(text, (character) => character.codePointAt(0) ?? 0);
   const steps = codes.slice(1).filter((code, index) => Math.abs(code - (codes[index] ?? 0)) === 1);

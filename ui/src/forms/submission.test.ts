@@ -5,21 +5,21 @@ import { generalText, lockoutMs, problemsOf, sentence } from "./submission.tsx";
 describe("generalText", () => {
   const fields = [{ field: "code", message: "wrong" }];
 
-  it("is nothing when all that is wrong stands at its field", () => {
+  it("is null when every error is shown at its field", () => {
     const error = new MeshError("INVALID_ARGUMENT", "Invalid approval: code: wrong", { fields });
     expect(generalText(error, ["code", "password"])).toBeNull();
     expect(generalText(error, ["password"])).toBe("Invalid approval: code: wrong");
     expect(generalText(null, [])).toBeNull();
   });
 
-  it("takes what is below a field that is shown to be shown with it", () => {
+  it("counts nested errors as shown with their parent field", () => {
     const below = [{ field: "rules[0].verbs", message: "must not be empty" }];
     const error = new MeshError("INVALID_ARGUMENT", "Invalid role", { fields: below });
     expect(generalText(error, ["rules"])).toBeNull();
     expect(generalText(error, ["rule"])).toBe("Invalid role");
   });
 
-  it("says of a refusal that one may not do this", () => {
+  it("explains that permission was denied", () => {
     expect(generalText(new MeshError("PERMISSION_DENIED", "Needs revoke nodes"), ["password"])).toBe(
       "You don’t have permission to do this. Needs revoke nodes",
     );
@@ -27,7 +27,7 @@ describe("generalText", () => {
 });
 
 describe("problemsOf", () => {
-  it("puts a wrong password at its field, also when the peer named none", () => {
+  it("attributes a wrong password to its field, even if the peer names none", () => {
     const error = new MeshError("UNAUTHENTICATED", "The password is wrong");
     expect(problemsOf(error)).toEqual([{ field: "password", message: "The password is wrong" }]);
     expect(generalText(error, ["password"])).toBeNull();
@@ -42,7 +42,7 @@ describe("sentence", () => {
 });
 
 describe("lockoutMs", () => {
-  it("is how long the peer wants to be left alone", () => {
+  it("is the delay that the peer asks for", () => {
     expect(lockoutMs(new MeshError("RESOURCE_EXHAUSTED", "Locked", { retryAfterMs: 30_000 }))).toBe(30_000);
     expect(lockoutMs(new MeshError("RESOURCE_EXHAUSTED", "Busy"))).toBeNull();
     expect(lockoutMs(new MeshError("UNAVAILABLE", "Gone", { retryAfterMs: 1 }))).toBeNull();

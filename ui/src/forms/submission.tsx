@@ -4,23 +4,27 @@ import { useContext, useEffect, useState } from "preact/hooks";
 import { Problem } from "../components/loaded-content.tsx";
 import { browserClock } from "../time/page-clock.ts";
 
-/** How an attempt to save something stands. */
+/** The state of a form's submission. */
 export interface Submission {
   readonly busy: boolean;
   readonly error: MeshError | null;
-  /** Monotonic time in ms before which the peer takes no further attempt; null when it does. */
+  /** The end of a lockout, as monotonic time in ms; null if there is none. */
   readonly lockedUntil: number | null;
-  /** What is wrong with a field, by its path as `labels.role`. */
+  /** The error of a field, by a path such as `labels.role`. */
   readonly problemOf: (field: string) => string | undefined;
-  /** What is wrong with a field or with anything below it, as `rules[0].verbs` is below `rules`. */
+  /** The error of a field or of anything nested in it, such as `rules[0].verbs` in `rules`. */
   readonly problemUnder: (field: string) => string | undefined;
-  /** What went wrong that is not about one of `shownFields`, to be said above the form. */
+  /** The error to show above the form, unless `shownFields` cover all of it. */
   readonly general: (shownFields: readonly string[]) => string | null;
-  /** Runs the attempt; a MeshError that it throws is kept here. One at a time. */
+  /** Runs an attempt, unless one is running, and stores any MeshError that it throws. */
   readonly run: (attempt: () => Promise<unknown>) => Promise<void>;
 }
 
-/** Keeps the state of a form's attempts to save. @param onDone called after each one that worked */
+/**
+ * Tracks a form's submissions.
+ *
+ * @param onDone called after each successful one
+ */
 export function useSubmission(onDone?: () => void): Submission {
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<MeshError | null>(null);
@@ -51,10 +55,7 @@ export function useSubmission(onDone?: () => void): Submission {
   };
 }
 
-/**
- * What to say above a form: nothing when each thing that is wrong is said beside its field, otherwise the
- * whole message.
- */
+/** The error to show above a form: null if every problem is shown beside its field, otherwise the whole message. */
 export function generalText(error: MeshError | null, shownFields: readonly string[]): string | null {
   if (error === null) return null;
   const fields = problemsOf(error);
@@ -66,7 +67,7 @@ export function generalText(error: MeshError | null, shownFields: readonly strin
     : error.message;
 }
 
-/** A problem as it stands alone below its field: in an error's list it follows a colon, in lower case. */
+/** Capitalizes a field's error for display on its own. The API's messages start in lower case. */
 export function sentence(problem: FieldProblem | undefined): string | undefined {
   return problem && `${problem.message.charAt(0).toUpperCase()}${problem.message.slice(1)}`;
 }
@@ -75,19 +76,23 @@ function isUnder(field: string, parent: string): boolean {
   return field === parent || field.startsWith(`${parent}.`) || field.startsWith(`${parent}[`);
 }
 
-/** The fields that an error is about. A password that is wrong has no other place than its own field. */
+/** The field errors of an error. An authentication error is attributed to the password field. */
 export function problemsOf(error: MeshError | null): readonly FieldProblem[] {
   if (error === null) return [];
   if (error.details.fields !== undefined) return error.details.fields;
   return error.code === "UNAUTHENTICATED" ? [{ field: "password", message: error.message }] : [];
 }
 
-/** For how long the peer takes no further attempt, in ms; null when the error says nothing of that. */
+/** The length of the lockout that an error reports, in ms; null if it reports none. */
 export function lockoutMs({ code, details }: MeshError): number | null {
   return code === "RESOURCE_EXHAUSTED" ? (details.retryAfterMs ?? null) : null;
 }
 
-/** What went wrong with something that a button does. @param what could not be done, as a sentence that goes on with the reason */
+/**
+ * The error of an action that has no form.
+ *
+ * @param what the action that failed, shown before the reason
+ */
 export function SubmissionError({ of, what }: { readonly of: Submission; readonly what?: string }) {
   return <Problem what={what} text={of.error?.message} />;
 }
@@ -96,13 +101,13 @@ type Problems = Pick<Submission, "error" | "problemOf" | "problemUnder">;
 
 export const FormContext = createContext<{
   readonly submission: Problems;
-  /** Fields that tell themselves what is wrong with them. */
+  /** The fields that show their own errors. */
   readonly shown: Set<string>;
 } | null>(null);
 
 const noProblems: Problems = { error: null, problemOf: () => undefined, problemUnder: () => undefined };
 
-/** What was wrong at the last attempt to send the form around a field; the form leaves it to the field to tell it. */
+/** The errors of the enclosing form's last submission. Registers `field` as showing its own error. */
 export function useProblems(field: string | undefined): Problems {
   const { shown, submission } = useContext(FormContext) ?? {};
   useEffect(() => {

@@ -30,7 +30,7 @@ const member: SessionStatus = { ...unclaimed, state: "member", meshName: "home" 
 const PASSWORD = "tulip bridge seven";
 const setup = { code: "ABCDE", meshName: "home", userName: "ann", password: PASSWORD };
 
-/** A peer on the wire, the clock, the tabs and whether somebody looks, all in the test's hands. */
+/** An identity whose peer, clock, tabs and visibility the test controls. */
 function world(initial: SessionStatus) {
   const peer = { status: initial, away: false, asked: 0, loginWorks: true, keepsCookies: true };
   const answer = (method: string, path: string): Response => {
@@ -84,7 +84,7 @@ describe("Identity", () => {
     }
   });
 
-  it("goes on to ask a peer that does not answer, and says why", async () => {
+  it("keeps polling a peer that does not respond, and reports why", async () => {
     const { peer, identity, clock } = world(member);
     peer.away = true;
     await clock.advance(0);
@@ -104,7 +104,7 @@ describe("Identity", () => {
     expect(identity.ended.value).toBeNull();
   });
 
-  it("takes a 401 on whatever request for a hint, and asks before it believes", async () => {
+  it("checks the session after a 401 on any request", async () => {
     const { peer, identity, clock, client } = world({ ...member, principal: ann });
     await clock.advance(0);
     peer.status = member;
@@ -115,7 +115,7 @@ describe("Identity", () => {
     expect(identity.lastUserName.value).toBe("ann");
   });
 
-  it("tells the other tabs of a login and a logout, and believes theirs once the peer confirms it", async () => {
+  it("announces logins and logouts to other tabs, and verifies theirs with the peer", async () => {
     const { peer, identity, clock, posted, tabs } = world(member);
     await clock.advance(0);
     await identity.login({ userName: "ann", password: PASSWORD });
@@ -145,7 +145,7 @@ describe("Identity", () => {
     expect(identity.phase.value).toBe("login");
   });
 
-  it("waits after a set-up until the node is a member, through a silence, and logs in", async () => {
+  it("waits through the restart after set-up, then logs in", async () => {
     const { peer, identity, clock } = world(unclaimed);
     await clock.advance(0);
     const claimed = identity.claim(setup);
@@ -161,7 +161,7 @@ describe("Identity", () => {
     expect(identity.phase.value).toBe("signed-in");
   });
 
-  it("leaves the login to its page when it fails after a set-up", async () => {
+  it("shows the login page if the login after set-up fails", async () => {
     const { peer, identity, clock } = world(unclaimed);
     await clock.advance(0);
     peer.loginWorks = false;
@@ -173,7 +173,7 @@ describe("Identity", () => {
     expect(identity.lastUserName.value).toBe("ann");
   });
 
-  it("remembers the mesh that the node is put out of while the page is open", async () => {
+  it("remembers the mesh if the node is removed while the page is open", async () => {
     const { peer, identity, clock } = world({ ...member, principal: ann });
     await clock.advance(0);
     expect(identity.formerMesh.value).toBeNull();
@@ -183,7 +183,7 @@ describe("Identity", () => {
     expect(identity.formerMesh.value).toBe("home");
   });
 
-  it("asks nothing more after a departure", async () => {
+  it("stops polling after a departure", async () => {
     const { peer, identity, clock } = world({ ...member, principal: ann });
     await clock.advance(0);
     identity.recordDeparture({ kind: "revoked", nodeName: "pi-a", others: [] });
@@ -193,7 +193,7 @@ describe("Identity", () => {
     expect(identity.phase.value).toBe("departed");
   });
 
-  it("reckons time by the peer's clock, and by what that is behind", async () => {
+  it("uses the peer's clock, corrected by its known offset", async () => {
     const { identity, clock } = world({ ...member, clock: { behindByMs: 5000 } });
     expect(identity.peerNow()).toBeNull();
     await clock.advance(0);

@@ -22,33 +22,33 @@ interface Components {
   readonly random: () => number;
 }
 
-/** An unclaimed node may be admitted from another one at any moment. */
+/** An unclaimed node may be approved from another node at any moment. */
 const UNCLAIMED_POLL_MS = 3000;
-/** The node that was just claimed starts its mesh. */
+/** Polls quickly while a newly claimed node starts its mesh. */
 const CLAIMING_POLL_MS = 1000;
-/** Roles may change, and a session may be ended elsewhere, while nothing else is asked. */
+/** Notices changed roles, and sessions ended elsewhere, while the page is idle. */
 const KNOWN_POLL_MS = 60_000;
-/** Checking a password costs a Pi Zero seconds, and others may be in front. */
+/** Checking a password takes seconds on a Pi Zero, and other checks may be queued first. */
 const PASSWORD_TIMEOUT_MS = 60_000;
-/** Refusals come in groups: the page asks for several things at once. */
+/** Limits refreshes after 403 responses, which come in bursts because a page sends several requests at once. */
 const REFUSED_POLL_MS = 10_000;
 
 /**
- * Who uses this page, as the peer knows it: asked first of all, and again whenever something hints that it has
- * changed. Decides between set-up, login and the application.
+ * Tracks the session status, which decides between set-up, login and the application. It is fetched first, and again
+ * whenever something suggests that it has changed.
  */
 export class Identity {
   readonly status = signal<SessionStatus | null>(null);
   readonly problem = signal<MeshError | null>(null);
   readonly claiming = signal(false);
   readonly departure = signal<Departure | null>(null);
-  /** Why the login page is shown to somebody who was logged in. */
+  /** Why the user's session ended, for the login page. */
   readonly ended = signal<EndReason | null>(null);
-  /** The mesh that this node belonged to when the page was opened, and does no more; null when there is none. */
+  /** The mesh that this node has left since the page was opened, or null. */
   readonly formerMesh = signal<string | null>(null);
-  /** Who logged in last, to be offered again. */
+  /** Used to prefill the login form. */
   readonly lastUserName = signal("");
-  /** The peer's wall clock, from the date of its answers. */
+  /** The peer's wall clock, from the `Date` header of its responses. */
   readonly peerClock = signal<PeerClock | null>(null);
   readonly phase = computed(() =>
     phaseOf({ status: this.status.value, claiming: this.claiming.value, departure: this.departure.value }),
@@ -61,14 +61,14 @@ export class Identity {
   #refreshing: Promise<void> | undefined;
   #failures = 0;
   #refreshedAt = Number.NEGATIVE_INFINITY;
-  /** What was said of the end of the session before the peer confirms it. */
+  /** Why the session is expected to have ended, until the peer confirms it. */
   #expectedEndReason: EndReason | null = null;
 
   constructor(components: Components) {
     this.#components = components;
   }
 
-  /** Asks the peer, and goes on to notice changes. */
+  /** Fetches the status and starts watching for changes. */
   start(): void {
     const { responses, tabs, visibility } = this.#components;
     responses.observe((note) => this.#note(note));
@@ -82,7 +82,7 @@ export class Identity {
     void this.refresh();
   }
 
-  /** Asks who one is; several who ask at once share the answer. Never throws: `problem` says why it failed. */
+  /** Fetches the status. Concurrent calls share one request. A failure is stored in `problem`, not thrown. */
   async refresh(): Promise<void> {
     if (this.departure.value !== null) return;
     this.#refreshing ??= this.#refresh().finally(() => {
@@ -93,8 +93,8 @@ export class Identity {
   }
 
   /**
-   * @throws MeshError UNAUTHENTICATED; RESOURCE_EXHAUSTED with `retryAfterMs`; FAILED_PRECONDITION when the browser
-   *   has not kept the session
+   * @throws MeshError UNAUTHENTICATED; RESOURCE_EXHAUSTED with `retryAfterMs`; FAILED_PRECONDITION if the browser did
+   *   not store the session cookie
    */
   async login(request: LoginRequest): Promise<void> {
     await this.#components.client.session.login(request, { timeoutMs: PASSWORD_TIMEOUT_MS });
@@ -109,7 +109,11 @@ export class Identity {
     );
   }
 
-  /** Ends the session. @throws MeshError when the peer cannot be told: the session is then still there */
+  /**
+   * Ends the session.
+   *
+   * @throws MeshError if the peer cannot be reached; the session then stays valid
+   */
   async logout(): Promise<void> {
     this.lastUserName.value = this.principal.value?.userName ?? "";
     await this.#components.client.session.logout();
@@ -119,24 +123,24 @@ export class Identity {
   }
 
   /**
-   * Makes a mesh, waits until this node serves it, and logs its first user in. When that last step fails the
-   * login page does the rest.
+   * Creates a mesh, waits until this node serves it, and logs its first user in. If the login fails, the login page is
+   * shown.
    *
-   * @throws MeshError as the peer refuses the set-up
+   * @throws MeshError if the peer rejects the set-up
    */
   async claim(request: SetupRequest): Promise<void> {
     await this.#components.client.setup(request, { timeoutMs: PASSWORD_TIMEOUT_MS });
     await this.#enter(request);
   }
 
-  /** As `claim`, with the mesh of a backup. */
+  /** Like `claim`, but restores the mesh from a backup. */
   async restore(request: RestoreRequest): Promise<void> {
     await this.#components.client.restore(request);
     const { newPassword, password = "", userName } = request;
     await this.#enter({ userName, password: newPassword ?? password });
   }
 
-  /** Waits until this node serves its mesh, and logs in there. */
+  /** Waits until this node serves its mesh, then logs in. */
   async #enter(login: LoginRequest): Promise<void> {
     this.lastUserName.value = login.userName;
     this.claiming.value = true;
@@ -153,13 +157,13 @@ export class Identity {
     }
   }
 
-  /** This node is about to belong to the mesh no more: says so from now on, and asks it nothing. */
+  /** Records that this node is leaving the mesh, and stops polling it. */
   recordDeparture(departure: Departure): void {
     this.departure.value = departure;
     this.#timer?.cancel();
   }
 
-  /** The wall clock by which the peer judges expiry, in ms since 1970; null before its first answer. */
+  /** The clock that the peer uses for expiry, in ms since 1970. Null before its first response. */
   peerNow(): number | null {
     const clock = this.peerClock.value;
     if (clock === null) return null;
@@ -167,7 +171,7 @@ export class Identity {
   }
 
   async #refreshAgain(): Promise<void> {
-    // An answer that was under way may be from before.
+    // A request that is already in flight may return the old status.
     await this.#refreshing;
     await this.refresh();
   }
@@ -205,10 +209,10 @@ export class Identity {
     if (peerTimeMs !== null) {
       this.peerClock.value = { reportedMs: peerTimeMs, receivedAt: this.#components.clock.monotonic() };
     }
-    // The answer to a login says nothing of the session that there is. A proxy may have a path before ours.
+    // A failed login says nothing about the current session. Uses `endsWith` because a proxy may add a prefix.
     if (path.endsWith("/api/v1/session") && method !== "DELETE") return;
     const sinceRefreshMs = this.#components.clock.monotonic() - this.#refreshedAt;
-    // A wrong password is a 401 too: only the peer knows whether the session still is one.
+    // A wrong password also gives a 401, so ask the peer whether the session is still valid.
     if (status === 401 && this.principal.value !== null) void this.refresh();
     if (status === 403 && sinceRefreshMs > REFUSED_POLL_MS) void this.refresh();
   }
@@ -240,7 +244,7 @@ export class Identity {
   }
 }
 
-/** What the tabs of one browser tell each other: that somebody has logged in or out. */
+/** Tells the browser's other tabs about a login or logout. */
 export type TabMessage = "logged-in" | "logged-out";
 
 /** Port: talks to the other tabs that show the same peer. */

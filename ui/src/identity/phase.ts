@@ -1,28 +1,26 @@
 import type { SessionStatus } from "@pi-controller/schema";
 
-/** What happened to the node that served this page, so that there is nothing left to ask it. */
+/** How the node that served this page left the mesh. */
 export interface Departure {
   readonly kind: "revoked" | "left";
   readonly nodeName: string;
-  /** Other nodes where one can go on. */
+  /** The nodes on which the user can continue. */
   readonly others: readonly { readonly name: string; readonly url: string }[];
 }
 
-/** Why somebody who was logged in sees the login page. */
+/** Why the user's session ended. */
 export type EndReason = "logged-out" | "elsewhere" | "expired";
 
-/** What a page knows of who uses it. */
 interface IdentityState {
   readonly status: SessionStatus | null;
-  /** A mesh is being made, up to when its first user is logged in. */
+  /** True from the creation of a mesh until its first user is logged in. */
   readonly claiming: boolean;
   readonly departure: Departure | null;
 }
 
-/** What there is to show. */
+/** Which top-level screen is shown. */
 export type Phase = "connecting" | "unclaimed" | "claiming" | "login" | "signed-in" | "departed";
 
-/** Pure: what to show first, from what is known. */
 export function phaseOf({ status, claiming, departure }: IdentityState): Phase {
   if (departure !== null) return "departed";
   if (claiming) return "claiming";
@@ -32,9 +30,9 @@ export function phaseOf({ status, claiming, departure }: IdentityState): Phase {
 }
 
 /**
- * Why a user is one no more, from the answer before and this one; null when nothing has ended.
+ * Compares two statuses and returns why the session ended, or null if it has not.
  *
- * @param told what another tab or this one said just before
+ * @param expected the reason that this tab or another one has just announced
  */
 export function endReasonOf(
   before: SessionStatus | null,
@@ -46,7 +44,7 @@ export function endReasonOf(
   return expected ?? "expired";
 }
 
-/** What tells one user, or one set of rights, from another: a page must keep nothing of the one before. */
+/** Changes with the user or their permissions, so that the UI can discard the previous user's state. */
 export function principalKey(status: SessionStatus | null): string {
   const principal = status?.principal ?? null;
   return principal === null

@@ -1,16 +1,13 @@
-/** What an answer of the peer tells beside its content. */
+/** The metadata of a response from the peer. */
 export interface ResponseInfo {
   readonly status: number;
   readonly method: string;
   readonly path: string;
-  /** The peer's wall clock in ms since 1970, to the second; null when it did not say. */
+  /** The peer's wall clock in ms since 1970, accurate to a second; null if the header is missing. */
   readonly peerTimeMs: number | null;
 }
 
-/**
- * A `fetch` that lets one observer see each answer's status and date, so that a session that ended is noticed
- * wherever it shows first.
- */
+/** Wraps `fetch` to report each response's status and date, so that any request can reveal an ended session. */
 export class ResponseWatch {
   readonly #fetch: typeof fetch;
   #observer: ((note: ResponseInfo) => void) | undefined;
@@ -33,7 +30,7 @@ export class ResponseWatch {
     return response;
   };
 
-  /** Calls back at every answer from now on; one observer at a time. */
+  /** Sets the observer, replacing any earlier one. */
   observe(observer: (note: ResponseInfo) => void): void {
     this.#observer = observer;
   }

@@ -4,7 +4,7 @@ import { Banner } from "../components/notices.tsx";
 import { useIdentity, usePeerNow, usePrincipal } from "../context.ts";
 import { formatCountdown } from "../format/time.ts";
 
-/** Tells that the session is about to end, and asks the peer when it has. */
+/** Warns that the session is about to end, and refreshes the status once it has. */
 export function SessionEndBanner() {
   const identity = useIdentity();
   const principal = usePrincipal();
@@ -12,7 +12,7 @@ export function SessionEndBanner() {
   const end = now === null ? null : sessionEndOf(principal, now);
   const kind = end?.kind ?? null;
   const over = end !== null && end.remainingMs <= 0;
-  // Whatever has been asked in the meantime has kept the session: the times known here may be old.
+  // Recent requests may have extended the session, so the cached times may be stale.
   const asked = useRef("");
   useEffect(() => {
     const state = `${kind} ${over}`;
@@ -39,17 +39,17 @@ const advice: Readonly<Record<SessionEnd["kind"], string>> = {
 
 interface SessionEnd {
   readonly remainingMs: number;
-  /** `unused`: using it again keeps it. `absolute`: it ends in any case. */
+  /** `unused`: the idle timeout, which any request extends. `absolute`: cannot be extended. */
   readonly kind: "unused" | "absolute";
 }
 
-/** From here on one is told. */
+/** How long before the end the warning appears. */
 const WARN_MS = 10 * 60_000;
 
 /**
- * Whether the session ends soon, and why.
+ * When and why the session ends, or null if that is not soon.
  *
- * @param nowMs by the clock by which the peer judges expiry
+ * @param nowMs the time on the clock that the peer uses for expiry
  */
 export function sessionEndOf(
   { idleExpiresAt, expiresAt }: Pick<PrincipalView, "idleExpiresAt" | "expiresAt">,

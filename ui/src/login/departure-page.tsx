@@ -4,7 +4,7 @@ import { StartPage } from "../components/pages.tsx";
 import { useIdentity } from "../context.ts";
 import { ownUrl } from "../route/location.ts";
 
-/** Says what happened to the node that this page came from, once it has left the mesh or was put out of it. */
+/** Shown once the node that served this page has left the mesh or been revoked. */
 export function DeparturePage() {
   const departure = useIdentity().departure.value;
   if (departure === null) return null;

@@ -16,7 +16,7 @@ const reasons: Readonly<Record<EndReason, string>> = {
   expired: "Your session has expired. Log in to continue where you left off.",
 };
 
-/** Asks who one is. The address bar keeps the page that one wanted, which is shown after. */
+/** The login form. The URL stays unchanged, so the requested page appears after the login. */
 export function LoginPage() {
   const identity = useIdentity();
   const [userName, setUserName] = useState(identity.lastUserName.value);
@@ -70,7 +70,7 @@ export function LoginPage() {
   );
 }
 
-/** The way to an OpenID provider, where one is set up; and why the last one led nowhere. */
+/** The link to the OpenID provider, if one is configured, and the error of the last attempt. */
 function OidcButton() {
   const client = useClient();
   const oidc = useIdentity().status.value?.oidc ?? null;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { isOwnPath, providerErrorOfFragment, providerErrorText } from "./provider-answer.ts";
 
-describe("an error of a login through a provider", () => {
+describe("the error of an OpenID login", () => {
   it("is read out of the fragment, and nothing else is", () => {
     expect(providerErrorOfFragment("#oidc-error=UNAVAILABLE")).toBe("UNAVAILABLE");
     expect(providerErrorOfFragment("#oidc-error=<b>x</b>")).toBeNull();
@@ -9,7 +9,7 @@ describe("an error of a login through a provider", () => {
     expect(providerErrorOfFragment("")).toBeNull();
   });
 
-  it("is put in words, also one that nobody has thought of", () => {
+  it("has a message, even for an unknown code", () => {
     expect(providerErrorText("UNAVAILABLE")).toContain("cannot reach the provider");
     expect(providerErrorText("CONSTRUCTOR")).toContain("failed");
   });

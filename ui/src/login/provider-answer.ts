@@ -1,6 +1,6 @@
 import type { ErrorCode } from "@pi-controller/schema";
 
-/** What a login through an OpenID provider came back with, in words; the code is in the address's fragment. */
+/** Messages for the error codes that a failed OpenID login puts in the URL's fragment. */
 const texts: Partial<Record<ErrorCode, string>> = {
   UNAVAILABLE: "This node cannot reach the provider. Log in with your password, or try again later.",
   DEADLINE_EXCEEDED: "The provider did not answer in time. Log in with your password, or try again later.",
@@ -12,18 +12,17 @@ const texts: Partial<Record<ErrorCode, string>> = {
   UNIMPLEMENTED: "This node no longer has a login provider.",
 };
 
-/** The code of the error that a fragment carries, as `#oidc-error=UNAVAILABLE`; null when it carries none. */
+/** The error code in a fragment such as `#oidc-error=UNAVAILABLE`, or null. */
 export function providerErrorOfFragment(fragment: string): string | null {
   return /^#oidc-error=([A-Z_]{1,40})$/.exec(fragment)?.[1] ?? null;
 }
 
-/** What to say of an error by its code. */
 export function providerErrorText(code: string): string {
   const known = Object.hasOwn(texts, code) ? texts[code as ErrorCode] : undefined;
   return known ?? "Logging in through the provider failed. Try again, or log in with your password.";
 }
 
-/** Is it a path of this page's own, and nothing that leads to another host? */
+/** Whether a path stays on this origin. `//host` and `/\host` do not. */
 export function isOwnPath(path: string): boolean {
   return /^\/(?![/\\])/.test(path);
 }

@@ -3,15 +3,15 @@ import { isOwnPath, providerErrorOfFragment, providerErrorText } from "./provide
 
 const KEY = "pi-controller.return-path";
 
-/** Remembers the page that is open while the browser goes away to an OpenID provider. */
+/** Remembers the current page before the browser is redirected to an OpenID provider. */
 export function rememberPage(): void {
   window.sessionStorage.setItem(KEY, window.location.pathname + window.location.search);
 }
 
-/** What a login at a provider came back with, when it failed; empty otherwise. */
+/** The error of the last OpenID login, or "". */
 let providerError = "";
 
-/** After a login at a provider: goes back to the page that was open before, once, or notes why it failed. */
+/** After an OpenID login, records any error and returns to the remembered page. */
 export function resumeAfterProvider(): void {
   const error = providerErrorOfFragment(window.location.hash);
   if (error !== null) {
@@ -23,7 +23,7 @@ export function resumeAfterProvider(): void {
   if (back !== null && path.value === "/" && isOwnPath(back)) navigate(back);
 }
 
-/** Why the last login at a provider failed, to be said on the login page; empty when it did not. */
+/** The error of the last OpenID login, or "", for the login page. */
 export function lastProviderError(): string {
   return providerError;
 }

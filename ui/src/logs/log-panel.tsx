@@ -21,7 +21,7 @@ const levels = choicesOf<LogLevel>({
 });
 const sources = choicesOf({ peer: "Pi-Controller", k3s: "K3s" });
 
-/** What a node writes into its log, as it comes. */
+/** A node's live log. */
 export function LogPanel({ node }: { readonly node: NodeView }) {
   const [filter, field, setFilter] = useDraft<LogFilter>({ source: "peer", level: "info", search: "" });
   const [isPaused, setPaused] = useState(false);
@@ -57,7 +57,7 @@ export function LogPanel({ node }: { readonly node: NodeView }) {
   );
 }
 
-/** Newest first, as events are: nothing has to be scrolled to see what happens now. */
+/** Newest first, like events, so that new entries appear without scrolling. */
 function LogLines({ entries, isLoading }: Omit<NodeLog, "problem">) {
   if (entries.length === 0) return <p class="muted">{isLoading ? "Loading…" : "No log entries yet."}</p>;
   return (
@@ -79,9 +79,8 @@ function LogLines({ entries, isLoading }: Omit<NodeLog, "problem">) {
 }
 
 const EVERY_MS = 2_000;
-/** More than that nobody reads on a page. */
 const MAX_ENTRIES = 500;
-/** People go on typing what they look for. */
+/** The debounce delay for the search field. */
 const TYPING_MS = 300;
 
 type LogFilter = Pick<LogQuery, "source" | "level"> & { readonly search: string };
@@ -99,7 +98,7 @@ interface Position {
   readonly cursor: string | null;
 }
 
-/** Follows the log of a node. After a pause it goes on where it was. */
+/** Follows a node's log. After a pause it resumes from the same position. */
 function useNodeLog(id: NodeId, { level, search, source }: LogFilter, isPaused: boolean): NodeLog {
   const client = useClient();
   const [log, setLog] = useState<NodeLog>({ entries: [], isLoading: true, problem: null });

@@ -12,7 +12,7 @@ import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
 import { useRecordRestart, useRestart } from "./restarts.tsx";
 
-/** The machine that a node is: whether power cuts can damage its system, and a restart. */
+/** Controls a node's power-cut protection, and restarts it. */
 export function MachinePanel({ node }: { readonly node: NodeView }) {
   const { id } = node;
   const session = useSession();
@@ -20,7 +20,7 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
   const restart = useRestart(node);
   const recordRestart = useRecordRestart();
   const mayChange = useMay()("update", "machines", id);
-  // What was chosen counts from its next start on.
+  // The setting takes effect at the next boot, so reload it then.
   const { value, replace } = useLoaded(
     (peer, call) => peer.call(showProtection, { id }, call),
     [id, node.membership.bootEpoch, restart === null],

@@ -25,7 +25,7 @@ describe("the restart of a node", () => {
     expect(progress("alive", 5, { bootEpoch: 5 })).toBeNull();
   });
 
-  it("says what to look at when the node does not end, or does not come back", () => {
+  it("says what to check if the node does not stop, or does not come back", () => {
     expect(progress("alive", 4)).toMatchObject({
       underWay: false,
       text: expect.stringContaining("still running"),
@@ -36,12 +36,12 @@ describe("the restart of a node", () => {
     });
   });
 
-  it("knows nothing of a node that this page has lost, such as the one that serves it", () => {
+  it("does not trust the state of a node while the page is disconnected", () => {
     expect(progress("alive", 4, { isCurrent: false })?.underWay).toBe(true);
     expect(progress("alive", 11, { isCurrent: false })?.text).toContain("not back");
   });
 
-  it("is over soon on a simulated machine, whose peer goes on", () => {
+  it("ends soon on a simulated machine, whose peer keeps running", () => {
     expect(progress("alive", 0, { isSimulated: true })?.underWay).toBe(true);
     expect(progress("alive", 1, { isSimulated: true })).toBeNull();
   });

@@ -15,19 +15,19 @@ import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useLoaded, useNameOf, useSession } from "../session/session-context.ts";
 import { useTimeout } from "../time/page-clock.ts";
 
-/** The kernel asks for two seconds whether somebody has the address, and then root's helper starts. */
+/** The peer probes the address for two seconds, and then starts the root helper. */
 const CHECKED = { timeoutMs: 20_000 };
 
 const RETRY_MS = 3_000;
 
-/** One address for the mesh, at which a node answers that is on. */
+/** The mesh's virtual address, which always reaches a running node. */
 export function AddressPanel() {
   const client = useClient();
   const { lost } = useSession();
   const mayChange = useMay()("update", "mesh");
   const loaded = useLoaded((peer, call) => peer.call(getMeshAddress, {}, call));
   const submission = useSubmission(loaded.reload);
-  // Each node says within seconds what its part is.
+  // Each node reports its state within seconds.
   const isSettling = loaded.value?.nodes.some(({ state }) => state === "unknown") === true;
   useTimeout(loaded.reload, isSettling ? RETRY_MS : null, [loaded.value]);
   const [isOpen, setOpen] = useState(false);

@@ -9,7 +9,7 @@ import { Field } from "../forms/fields.tsx";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { useNodes, usePeerDisplayName, usePeerName, useSession } from "../session/session-context.ts";
 
-/** The way out of the mesh for the node that answers; nothing for somebody who may not send it there. */
+/** Removes the serving node from the mesh. Renders nothing for a user without that permission. */
 export function LeavePanel() {
   const { mesh, lost } = useSession();
   const name = usePeerDisplayName();

@@ -69,7 +69,7 @@ function stateFacts(view: MeshView): readonly Fact[] {
         : `${view.localHealth}: this node is slow, and waits longer before it reports others as unreachable`,
     ],
     ["Mesh document", formatBytes(view.document.meshBytes)],
-    // The mesh document is one of those counted.
+    // The count includes the mesh document.
     ["Node documents", `${formatBytes(view.document.nodeBytes)} in ${view.document.documents - 1}`],
     ["Synced with other nodes", view.document.synced ? "yes" : "not since this node started"],
     ["Writes", view.document.refusal === null ? "saved" : `refused: ${view.document.refusal}`],

@@ -13,15 +13,15 @@ interface Properties {
   /** Seconds since 1970. */
   readonly times: readonly number[];
   readonly lines: readonly ChartLine[];
-  /** The last value stands for now; otherwise it is only the last that was heard. */
+  /** Whether the last value is current. */
   readonly live: boolean;
-  /** First and last moment that is shown, in seconds. */
+  /** The visible time range, in seconds since 1970. */
   readonly window: readonly [from: number, to: number];
 }
 
 const HEIGHT = 132;
 
-/** A live chart of one or two lines. It says in words what it shows, and, under the pointer, the values there. */
+/** A live chart of one or two lines, with a text alternative. Hovering shows the values at that time. */
 export function Chart({ title, shape, times, lines, live, window: shownWindow }: Properties) {
   const host = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
@@ -86,25 +86,25 @@ function timeText(seconds: number | undefined): string {
   return seconds === undefined ? "" : new Date(seconds * 1000).toLocaleTimeString("en-GB");
 }
 
-/** How the values of a chart are to be drawn and written. */
+/** How a chart's values are scaled and formatted. */
 export interface ChartShape {
   readonly format: (value: number) => string;
   /** Short form for the axis. */
   readonly formatAxis: (value: number) => string;
-  /** The axis shows at least this range, and more where values are beyond it. */
+  /** The minimum range of the value axis. It grows to fit the data. */
   readonly atLeast: readonly [low: number, high: number];
-  /** Distances between marks on the axis of values to choose from; uPlot's own, decimal ones otherwise. */
+  /** The allowed tick intervals of the value axis. Defaults to uPlot's decimal ones. */
   readonly steps?: readonly number[];
 }
 
-/** Seconds between marks on the axis of time. */
+/** The allowed tick intervals of the time axis, in seconds. */
 const TIME_STEPS = [10, 30, 60, 120, 300, 600, 1200, 3600];
 
 /**
- * Options for uPlot in the colours of the page, with cursors in step over all charts.
+ * uPlot options that use the page's colours and synchronize the cursors of all charts.
  *
- * @param style of the element that the chart is drawn in: its custom properties hold the colours
- * @param window tells the first and last moment to show, in seconds, at each drawing
+ * @param style the computed style of the chart's element, whose custom properties hold the colours
+ * @param window returns the visible time range in seconds; called on every redraw
  */
 function chartOptions(
   shape: ChartShape,

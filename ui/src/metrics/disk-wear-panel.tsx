@@ -4,7 +4,7 @@ import { type Fact, Facts, Panel } from "../components/panel.tsx";
 import type { NodeProperties } from "../features/define-feature.ts";
 import { useLoaded } from "../session/session-context.ts";
 
-/** How the node's disk wears out. Nothing while the node cannot be asked: its state says so. */
+/** A node's disk wear. Renders nothing while the node is unreachable, which its state already shows. */
 export function DiskWearPanel({ node: { id } }: NodeProperties) {
   const { value } = useLoaded((client, call) => client.call(getNodeWear, { id }, call), [id]);
   if (value === null) return null;

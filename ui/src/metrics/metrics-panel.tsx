@@ -27,14 +27,14 @@ const percentShape: ChartShape = {
 const temperatureShape: ChartShape = {
   format: formatCelsius,
   formatAxis: (celsius) => `${celsius} °C`,
-  // Below, a Pi is cold; above 85 °C the firmware slows it down.
+  // The firmware throttles a Pi above 85 °C.
   atLeast: [20, 85],
 };
 const networkShape: ChartShape = {
   format: formatByteRate,
   formatAxis: formatBytes,
   atLeast: [0, 1024],
-  // Powers of two from 256 B to 4 GiB, so that marks stand at whole binary units.
+  // Powers of two from 256 B to 4 GiB, so that ticks fall on whole binary units.
   steps: Array.from({ length: 25 }, (_, power) => 2 ** (power + 8)),
 };
 
@@ -45,14 +45,14 @@ const spans = [
   ["60", "1 h"],
 ] as const;
 
-/** What a node measures: now, and as charts up to now. */
+/** A node's current metrics and their history. */
 export function MetricsPanel({ node }: { readonly node: NodeView }) {
   const session = useSession();
   const history = useMetricsHistory(node.id);
   const [minutes, setMinutes] = useState<string>(spans[0][0]);
   const { nodeClock, samples } = history;
   const lastTime = timeOf(samples.at(-1)) ?? session.wallClock();
-  // The charts go on to the right while nothing comes, so that silence is seen.
+  // The charts keep scrolling while no samples arrive, so that the gap is visible.
   const to = nodeClock === null ? lastTime : Math.max(peerTime(nodeClock, session.now.value), lastTime);
   const from = to - Number(minutes) * 60_000;
   const series = useMemo(
@@ -148,25 +148,22 @@ function PowerState({ node }: { readonly node: NodeView }) {
   );
 }
 
-/** As many as the API gives at once: more than an hour of samples every 2 s. */
+/** The API's limit, which is more than an hour of samples at 2 s intervals. */
 const MAX_SAMPLES = 2000;
 
 interface MetricsHistory {
   /** Oldest first. */
   readonly samples: readonly MetricsSample[];
-  /** Why there is nothing newer; null while all is well. */
+  /** The error of the last request, or null. */
   readonly problem: string | null;
   readonly loaded: boolean;
-  /** The clock of the node that measured, for where "now" is in its charts; null when it never told. */
+  /** The measuring node's clock, which places "now" in its charts. Null if it has never reported. */
   readonly nodeClock: PeerClock | null;
 }
 
 const nothing: MetricsHistory = { samples: [], problem: null, loaded: false, nodeClock: null };
 
-/**
- * The history of one node's metrics: all of it at first, and after the peer was gone; then with every refresh
- * of the session what is new.
- */
+/** A node's metrics history. Loads all of it at first and after a reconnection, then only new samples on each refresh. */
 function useMetricsHistory(id: NodeId): MetricsHistory {
   const session = useSession();
   const [history, setHistory] = useState(nothing);
@@ -181,7 +178,7 @@ function useMetricsHistory(id: NodeId): MetricsHistory {
   useEffect(() => void readNewer(), [session, id, refreshes, reconnects]);
 
   const readNewer = async () => {
-    // A slow answer is waited for: what is newer by then comes with the next refresh.
+    // Skips this refresh while a request is running. The next one catches up.
     if (busy.current) return;
     busy.current = true;
     const known = fetchedAfter.current === reconnects ? latest.current.samples : [];

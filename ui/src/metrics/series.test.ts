@@ -53,7 +53,7 @@ function countersAt(
 }
 
 describe("networkRate", () => {
-  it("divides what passed by the time between the samples", () => {
+  it("divides the bytes transferred by the time between the samples", () => {
     const rate = networkRate(countersAt(10, [["eth0", 1000, 500]]), countersAt(14, [["eth0", 5000, 700]]));
     expect(rate).toEqual({ received: 1000, sent: 50 });
   });
@@ -71,19 +71,19 @@ describe("networkRate", () => {
     expect(networkRate(before, after)).toEqual({ received: 100, sent: 10 });
   });
 
-  it("knows no rate when a counter went back", () => {
+  it("has no rate if a counter was reset", () => {
     expect(
       networkRate(countersAt(0, [["eth0", 5000, 5000]]), countersAt(2, [["eth0", 10, 6000]])),
     ).toBeNull();
   });
 
-  it("knows no rate across a reboot, even when the counters are already higher", () => {
+  it("has no rate across a reboot, even if the counters are already higher", () => {
     expect(
       networkRate(countersAt(0, [["eth0", 5, 5]], 3600), countersAt(60, [["eth0", 900, 900]], 30)),
     ).toBeNull();
   });
 
-  it("knows no rate when time stood still or nothing can be compared", () => {
+  it("has no rate if time did not advance or nothing can be compared", () => {
     expect(networkRate(countersAt(5, [["eth0", 1, 1]]), countersAt(5, [["eth0", 2, 2]]))).toBeNull();
     expect(networkRate(countersAt(5, []), countersAt(6, []))).toBeNull();
   });
@@ -92,13 +92,13 @@ describe("networkRate", () => {
 const percent = (value: number) => `${value} %`;
 
 describe("rangeText", () => {
-  it("tells the range of what is known", () => {
+  it("describes the range of the known values", () => {
     expect(rangeText("CPU", [{ label: "CPU", values: [5, null, 30] }], percent)).toBe(
       "CPU, between 5 % and 30 %",
     );
   });
 
-  it("says of each of several lines what is known", () => {
+  it("describes each of several lines", () => {
     const lines = [
       { label: "in", values: [1, 2] },
       { label: "out", values: [null] },

@@ -8,20 +8,20 @@ interface MetricsSeries {
   readonly cpu: readonly (number | null)[];
   readonly temperature: readonly (number | null)[];
   readonly memory: readonly (number | null)[];
-  /** Bytes a second. */
+  /** Bytes per second. */
   readonly received: readonly (number | null)[];
   readonly sent: readonly (number | null)[];
 }
 
-/** Two samples further apart than this many usual intervals have a gap between them. */
+/** Samples further apart than this many typical intervals have a gap between them. */
 const GAP_INTERVALS = 2.5;
 const MINIMUM_GAP_MS = 3000;
 
 /**
- * Turns samples into columns. Where samples are missing, a row of nulls breaks the line, so that a chart
- * never draws a straight line through a time of which nothing is known.
+ * Turns samples into columns. A row of nulls breaks the line where samples are missing, so that a chart never
+ * interpolates across a gap.
  *
- * @param samples of one node, oldest first
+ * @param samples from one node, oldest first
  */
 export function metricsSeries(samples: readonly MetricsSample[]): MetricsSeries {
   const times: number[] = [];
@@ -56,7 +56,7 @@ function memoryPercent(sample: MetricsSample): number | null {
   return sample.memoryTotalBytes > 0 ? (sample.memoryUsedBytes / sample.memoryTotalBytes) * 100 : null;
 }
 
-/** From how long without a sample on, in ms, there is a gap: by the usual interval, which nodes may choose. */
+/** The shortest interval that counts as a gap, in ms. Based on the median, since the sampling interval is configurable. */
 function gapThresholdMs(samples: readonly MetricsSample[]): number {
   const intervals = samples
     .slice(1)
@@ -66,9 +66,7 @@ function gapThresholdMs(samples: readonly MetricsSample[]): number {
   return Math.max(median * GAP_INTERVALS, MINIMUM_GAP_MS);
 }
 
-/**
- * Adds newer samples to those that are there: ascending by time, each moment once, and no more than `limit`.
- */
+/** Merges samples in ascending order of time, without duplicates, and keeps the newest `limit`. */
 export function mergeSamples(
   known: readonly MetricsSample[],
   newer: readonly MetricsSample[],
@@ -81,18 +79,15 @@ export function mergeSamples(
     .slice(-limit);
 }
 
-/** Bytes a second over all interfaces but loopback. */
+/** Bytes per second over all interfaces except loopback. */
 interface NetworkRate {
   readonly received: number;
   readonly sent: number;
 }
 
 /**
- * The network rate between two samples of one node.
- *
- * Counters count from the moment an interface came up. Where one went back (a reboot, an interface that was
- * down), nobody knows how much passed in between, so the rate is null rather than a guess; so it is when
- * time did not move forward. An interface that is in only one of the samples is left out.
+ * The network rate between two samples from one node. Returns null if a counter was reset, by a reboot or an interface
+ * restart, or if time did not advance. Ignores interfaces that are in only one of the samples.
  */
 export function networkRate(previous: MetricsSample, current: MetricsSample): NetworkRate | null {
   const seconds = (Date.parse(current.time) - Date.parse(previous.time)) / 1000;
@@ -113,9 +108,9 @@ export function networkRate(previous: MetricsSample, current: MetricsSample): Ne
 }
 
 /**
- * What a chart shows, in a sentence for people who cannot see it.
+ * A chart's text alternative, for screen readers.
  *
- * @param format writes a value with its unit
+ * @param format formats a value with its unit
  */
 export function rangeText(
   title: string,

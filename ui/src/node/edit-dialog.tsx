@@ -8,7 +8,6 @@ import { LabelEditor, type LabelRow, labelsOf, repeatedKeys, rowsOf } from "../f
 import { useSubmission } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
 
-/** What is in the form. */
 interface Draft {
   readonly name: string;
   /** Empty for none. */
@@ -22,8 +21,8 @@ interface Properties {
 }
 
 /**
- * Changes the names and the labels of a node. The change is based on the revision that the form was filled
- * from: when somebody else was faster, the form shows theirs, and offers to put one's own entries back.
+ * Edits a node's names and labels. If the node has changed since the form was loaded, the form shows the new values and
+ * offers to restore the user's edits.
  */
 export function EditDialog({ id, onClose }: Properties) {
   const session = useSession();
@@ -79,7 +78,7 @@ export function EditDialog({ id, onClose }: Properties) {
           />
         </div>
       )}
-      {/* What is typed before the form is filled would be lost. */}
+      {/* Hidden until the node has loaded, which would overwrite anything typed before. */}
       {revision !== null && (
         <>
           <Field

@@ -3,7 +3,7 @@ import { CodeList, type Fact, Facts, Panel } from "../components/panel.tsx";
 import { formatBytes } from "../format/quantity.ts";
 import { formatClockError, formatMoment } from "../format/time.ts";
 
-/** What a node is: its membership and, when it has told, its board. */
+/** A node's membership details and its board. */
 export function NodeFacts({ node }: { readonly node: NodeView }) {
   return (
     <div class="columns">

@@ -42,7 +42,7 @@ export function NodePage({ id }: { readonly id: string }) {
   );
 }
 
-/** The peer that was installed on a machine while its page was open: it has the name, and an id of its own. */
+/** Finds the peer that was installed on a machine while its page was open. It has the same name but a new id. */
 function useSuccessor(
   id: string,
   node: NodeView | undefined,
@@ -59,7 +59,7 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
   const { lost } = useSession();
   const [open, setOpen] = useState<"edit" | "remove" | "revoke" | null>(null);
   const may = useMay();
-  // A peer has keys: to take it out of the roster is not enough, it must be cut off.
+  // A peer holds keys, so it must be revoked and not just removed.
   const mayRevoke = useMayWithAuthority()("revoke", "nodes", node.id) && node.kind === "peer";
   const mayRemove = node.kind === "manual" && may("delete", "nodes", node.id);
   const close = () => setOpen(null);

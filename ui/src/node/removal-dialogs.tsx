@@ -17,7 +17,7 @@ interface Properties {
   readonly onClose: () => void;
 }
 
-/** Makes sure that a machine that was noted by hand is meant to go, and says why when the peer refuses. */
+/** Asks for confirmation, then removes a manually registered machine. */
 export function RemoveDialog({ node, onClose }: Properties) {
   const session = useSession();
   const submission = useSubmission();
@@ -49,7 +49,7 @@ export function RemoveDialog({ node, onClose }: Properties) {
   );
 }
 
-/** Cuts a node off for good, after its name and the user's password were typed. */
+/** Revokes a node permanently. The user confirms with the node's name and their password. */
 export function RevokeDialog({ node, onClose }: Properties) {
   const client = useClient();
   const session = useSession();

@@ -19,7 +19,7 @@ interface Properties {
   readonly onClose: () => void;
 }
 
-/** Admits a pending node: the code proves that it is the right one, the password that an admin wants it. */
+/** Approves a pending node. The set-up code authenticates the node, and the password authenticates the admin. */
 export function ApproveDialog({ node, onClose }: Properties) {
   const client = useClient();
   const session = useSession();
@@ -81,7 +81,7 @@ export function ApproveDialog({ node, onClose }: Properties) {
   );
 }
 
-/** Where it is; all of its addresses are shown on hover. */
+/** A node's first address, with all of them on hover. */
 export function Address({ addresses }: { readonly addresses: readonly string[] }) {
   const [best] = addresses;
   if (best === undefined) return <span class="muted">unknown</span>;

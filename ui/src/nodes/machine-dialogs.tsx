@@ -15,7 +15,7 @@ import { navigate } from "../route/location.ts";
 import { useLoaded, useSession } from "../session/session-context.ts";
 import { nodePath } from "./paths.ts";
 
-/** Asks where a machine is and tells the peer of it. A member that answers there is connected to. */
+/** Registers a machine by its address. If a member of the mesh runs there, the peer connects to it. */
 export function RegisterDialog({ onClose }: { readonly onClose: () => void }) {
   const session = useSession();
   const [draft, field] = useDraft({ address: "", name: "", macAddress: "" });
@@ -66,7 +66,7 @@ export function RegisterDialog({ onClose }: { readonly onClose: () => void }) {
 const SEARCH_TIMEOUT_MS = 30_000;
 const REGISTER_TIMEOUT_MS = 30_000;
 
-/** Raspberry Pis that run no peer yet: those that are known without asking anybody, and those in a range that is searched. */
+/** Lists Raspberry Pis without Pi-Controller: those already known to the peer, or those found by scanning a network. */
 export function FindMachinesDialog({ onClose }: { readonly onClose: () => void }) {
   const client = useClient();
   const session = useSession();

@@ -31,7 +31,7 @@ describe("matchesFilter", () => {
 });
 
 describe("countStates", () => {
-  it("counts every state, also those that nobody is in", () => {
+  it("counts every state, including empty ones", () => {
     expect(countStates([node, node])).toEqual({ alive: 2, suspect: 0, dead: 0, left: 0, unknown: 0 });
   });
 });
@@ -58,7 +58,7 @@ describe("sortNodes", () => {
     expect(names(sortNodes(nodes, { column: "name", descending: false }))).toEqual(["pi-1", "pi-2", "pi-10"]);
   });
 
-  it("puts what is unknown last in both directions, however hot it last was", () => {
+  it("puts unknown values last in both directions, whatever their last value", () => {
     const nodes = [measuring("gone", 90, "unknown"), measuring("cool", 40), measuring("warm", 60)];
     const sorted = (descending: boolean) => names(sortNodes(nodes, { column: "temperature", descending }));
     expect(sorted(false)).toEqual(["cool", "warm", "gone"]);

@@ -1,14 +1,14 @@
 import { type MembershipState, membershipStateSchema, type NodeView } from "@pi-controller/schema";
 
-/** What of the nodes is shown: all that match `search`, in one of `states`; no state chosen means all. */
+/** A null `state` matches every state. */
 export interface NodeFilter {
   readonly search: string;
   readonly state: MembershipState | null;
 }
 
 /**
- * Does the node match? Every word of the search must be found somewhere in its name, id, addresses, model or
- * labels (as `key=value`), whatever the case.
+ * Every word of the search must occur in the node's name, id, addresses, model or labels (as `key=value`), ignoring
+ * case.
  */
 export function matchesFilter(node: NodeView, filter: NodeFilter): boolean {
   if (filter.state !== null && node.membership.state !== filter.state) return false;
@@ -37,7 +37,7 @@ export function countStates(nodes: readonly NodeView[]): Readonly<Record<Members
   return counts;
 }
 
-/** Reads a state out of an address bar; null when it is none. */
+/** Parses a state from the URL; null if it is invalid. */
 export function parseState(text: string | null): MembershipState | null {
   return membershipStateSchema.safeParse(text).data ?? null;
 }
@@ -50,7 +50,7 @@ export interface NodeOrder {
   readonly descending: boolean;
 }
 
-/** States in the order in which an operator wants to see them: what needs attention first. */
+/** States that need attention sort first. */
 const stateRank: Readonly<Record<MembershipState, number>> = {
   dead: 0,
   suspect: 1,
@@ -60,8 +60,8 @@ const stateRank: Readonly<Record<MembershipState, number>> = {
 };
 
 /**
- * The nodes in the given order. A node of which the value is not known now comes last in either direction:
- * an old temperature says nothing about which Pi is hot. Equal ones are ordered by name.
+ * Sorts nodes, breaking ties by name. Nodes without a current value come last in both directions, since a stale
+ * temperature says nothing about which Pi is hot.
  */
 export function sortNodes(nodes: readonly NodeView[], order: NodeOrder): NodeView[] {
   const direction = order.descending ? -1 : 1;
@@ -79,7 +79,7 @@ const sortKeys: Readonly<Record<NodeColumn, (node: NodeView) => string | number 
   name: (node) => node.name,
   state: (node) => stateRank[node.membership.state],
   model: (node) => node.board?.model ?? null,
-  // Ascending puts the one heard most recently first, as its age is the smallest.
+  // Negated, so that ascending order puts the most recently seen node first.
   lastSeen: (node) => (node.lastSeen === null ? null : -Date.parse(node.lastSeen)),
   temperature: (node) => currentSample(node)?.temperatureCelsius ?? null,
   cpu: (node) => currentSample(node)?.cpuUsage ?? null,
@@ -104,10 +104,10 @@ function byName(left: NodeView, right: NodeView): number {
   return collator.compare(left.name, right.name);
 }
 
-/** Numbers inside names count as numbers: `pi-2` comes before `pi-10`. */
+/** Compares digits numerically, so that `pi-2` comes before `pi-10`. */
 const collator = new Intl.Collator("en", { numeric: true });
 
-/** Reads an order written as a field name, with `-` in front for descending; null when it is not one. */
+/** Parses a column name, prefixed with `-` for descending order; null if it is invalid. */
 export function parseNodeOrder(text: string | null): NodeOrder | null {
   if (text === null) return null;
   const descending = text.startsWith("-");
@@ -115,7 +115,7 @@ export function parseNodeOrder(text: string | null): NodeOrder | null {
   return column === undefined ? null : { column, descending };
 }
 
-/** Writes an order so that `parseNodeOrder` reads it back. */
+/** The inverse of `parseNodeOrder`. */
 export function formatNodeOrder(order: NodeOrder): string {
   return `${order.descending ? "-" : ""}${order.column}`;
 }

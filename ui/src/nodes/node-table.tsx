@@ -18,7 +18,6 @@ import {
 } from "./node-list.ts";
 import { nodePath } from "./paths.ts";
 
-/** What the columns are called. */
 const columnLabels: Readonly<Record<NodeColumn, string>> = {
   name: "Name",
   state: "State",
@@ -29,7 +28,7 @@ const columnLabels: Readonly<Record<NodeColumn, string>> = {
   memory: "Memory",
 };
 
-/** Where the largest first is what one wants to see. */
+/** The columns that sort in descending order on the first click. */
 const largestFirst: readonly NodeColumn[] = ["temperature", "cpu", "memory"];
 
 interface Properties {
@@ -38,8 +37,8 @@ interface Properties {
 }
 
 /**
- * The nodes as a table, or on a narrow screen as a card each. The roles are written out because browsers
- * take a table's rows for no rows any more once CSS lays them out differently.
+ * The nodes as a table, or as cards on narrow screens. The roles are explicit, because browsers drop a table's implicit
+ * roles when CSS changes its layout.
  */
 export function NodeTable({ nodes, order }: Properties) {
   return (
@@ -154,7 +153,7 @@ interface NodesToolbarProperties extends Properties {
   readonly filter: NodeFilter;
 }
 
-/** How many there are in each state, which is also the filter, and the search. The address bar keeps both. */
+/** The state filter, with a count for each state, and the search field. Both are stored in the URL. */
 export function NodesToolbar({ nodes, filter, order }: NodesToolbarProperties) {
   const counts = countStates(nodes);
   return (

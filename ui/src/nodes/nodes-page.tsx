@@ -13,7 +13,7 @@ import { matchesFilter, parseNodeOrder, parseState, sortNodes } from "./node-lis
 import { NodesToolbar, NodeTable } from "./node-table.tsx";
 import { AddNodeDialog, PendingPanel } from "./pending-nodes.tsx";
 
-/** Rows beyond these are drawn only when asked for: a thousand of them make a phone slow. */
+/** Further rows are rendered on request, because a thousand of them make a phone slow. */
 const FIRST_ROWS = 150;
 
 export function NodesPage() {
@@ -122,7 +122,6 @@ function FirstSteps({ onAdd }: { readonly onAdd: () => void }) {
   );
 }
 
-/** Is it the address of a machine to itself? */
 function isLoopback(multiaddr: string): boolean {
   return multiaddr.startsWith("/ip4/127.") || multiaddr.startsWith("/ip6/::1/");
 }

@@ -13,7 +13,7 @@ import { securityPath } from "../security/paths.ts";
 import { type Loaded, useLoaded, useSession } from "../session/session-context.ts";
 import { Address, ApproveDialog } from "./approve-dialog.tsx";
 
-/** The nodes that wait to be admitted; nothing when none does. */
+/** The nodes waiting for approval, if any. */
 export function PendingPanel() {
   const pending = usePendingNodes();
   const [approving, setApproving] = useState<PendingNode | null>(null);
@@ -46,7 +46,7 @@ export function PendingPanel() {
 
 const LOOK_UP_TIMEOUT_MS = 30_000;
 
-/** How another Raspberry Pi gets into the mesh, which ones are in sight, and a look-up where multicast ends. */
+/** Explains how to add a node, lists those found, and looks one up by address where mDNS does not reach. */
 export function AddNodeDialog({ onClose }: { readonly onClose: () => void }) {
   const client = useClient();
   const pending = usePendingNodes();
@@ -108,7 +108,7 @@ interface PendingListProperties {
   readonly onApprove: (node: PendingNode) => void;
 }
 
-/** Nodes that wait, each with its fingerprint and the way to admit it. */
+/** Pending nodes, each with its fingerprint and an Approve button. */
 function PendingList({ nodes, onApprove }: PendingListProperties) {
   const mayApprove = useMayWithAuthority()("approve", "pending-nodes");
   const approve = (node: PendingNode) => (
@@ -138,10 +138,10 @@ function stateOf({ joinToken, problem }: PendingNode) {
   return "waiting for its set-up code";
 }
 
-/** Nodes come rarely: every so many refreshes of the page are often enough to see one come. */
+/** New nodes are rare, so polling on every second refresh is enough. */
 const EVERY_REFRESHES = 2;
 
-/** The nodes that wait to be admitted, kept fresh; none for somebody who may not see them. */
+/** Polls the pending nodes. The list is empty for a user who may not see them. */
 function usePendingNodes(): Loaded<PendingNode[]> {
   const may = useMay()("list", "pending-nodes");
   const round = Math.floor(useSession().refreshes.value / EVERY_REFRESHES);

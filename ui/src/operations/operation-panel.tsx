@@ -35,7 +35,7 @@ interface Properties {
   readonly onChange: (operation: OperationView) => void;
 }
 
-/** How far an operation has come: one bar for all of it, the current step of each node, and what went wrong. */
+/** An operation's overall progress, each node's current step, and any error. */
 function OperationPanel({ operation, onChange }: Properties) {
   const client = useClient();
   const [cancelling, setCancelling] = useState(false);
@@ -111,7 +111,7 @@ function NodeLine({ progress }: { readonly progress: NodeProgress }) {
   );
 }
 
-/** Every step with its node, in the order of the plan; folded at first. */
+/** All steps in the order of the plan, initially collapsed. */
 export function StepList({ steps }: { readonly steps: readonly OperationStepView[] }) {
   return (
     <details>
@@ -135,15 +135,15 @@ export function StepList({ steps }: { readonly steps: readonly OperationStepView
 }
 
 interface LatestOperationProperties {
-  /** As `useLatestOperation` has it. */
+  /** The result of `useLatestOperation`. */
   readonly latest: Loaded<OperationView | null>;
-  /** Told when the user has changed something about it. */
+  /** Called after the user has cancelled the operation. */
   readonly onChange?: () => void;
   /** Whether the subject is unhealthy now. */
   readonly isUnhealthy?: boolean;
 }
 
-/** What is being done to something, or how that ended lately; nothing when that is old. */
+/** The running or recently ended operation of a subject, if any. */
 export function LatestOperation({ latest, onChange, isUnhealthy }: LatestOperationProperties) {
   const endedAgoMs = useAge(latest.value?.endedAt ?? null);
   if (latest.value === null && latest.error === null) return null;

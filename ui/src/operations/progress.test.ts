@@ -32,7 +32,7 @@ describe("the progress of nodes", () => {
     ]);
   });
 
-  it("tells a node that was rolled back from one that is done", () => {
+  it("distinguishes a rolled-back node from a finished one", () => {
     const steps = [step("copy", "a", "done"), step("install", "a", "undone"), step("other", "b", "done")];
     expect(progressOfNodes({ steps }).map(({ isUndone }) => isUndone)).toEqual([true, false]);
   });
@@ -43,7 +43,7 @@ describe("the progress of nodes", () => {
   });
 });
 
-it("shows what runs, what was done just now, and for longer what failed", () => {
+it("shows running and recent operations, and failed ones for longer", () => {
   expect(isWorthShowing({ state: "running" }, null)).toBe(true);
   expect(isWorthShowing({ state: "done" }, 20_000)).toBe(true);
   expect(isWorthShowing({ state: "done" }, 120_000)).toBe(false);

@@ -1,18 +1,18 @@
 import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
 
-/** How far one node has come in an operation. */
+/** One node's progress in an operation. */
 export interface NodeProgress {
   readonly node: string;
   readonly name: string;
   readonly done: number;
   readonly total: number;
-  /** What stands for the node now: the step that failed, runs, or comes next; null when all are done. */
+  /** The step that failed, is running, or comes next; null once all are done. */
   readonly current: OperationStepView | null;
   /** Whether any of its steps was rolled back. */
   readonly isUndone: boolean;
 }
 
-/** The steps of an operation by node, in the order in which the nodes first have something to do. */
+/** Groups an operation's steps by node, ordered by each node's first step. */
 export function progressOfNodes({ steps }: Pick<OperationView, "steps">): readonly NodeProgress[] {
   const byNode = Map.groupBy(steps, ({ node }) => node);
   return [...byNode.entries()].map(([node, own]) => ({
@@ -29,14 +29,14 @@ export function progressOfNodes({ steps }: Pick<OperationView, "steps">): readon
   }));
 }
 
-/** For so long after its end an operation is still shown: what went wrong longer than that it worked. */
+/** How long an ended operation stays visible. Failures stay longer than successes. */
 const DONE_MS = 60_000;
 const FAILED_MS = 3_600_000;
 
 /**
- * Whether people still want to see an operation.
+ * Whether an operation is running or recent enough to show.
  *
- * @param endedAgoMs null while it runs
+ * @param endedAgoMs null while it is running
  * @param isUnhealthy whether its subject is unhealthy now, in which case an earlier success would mislead
  */
 export function isWorthShowing(

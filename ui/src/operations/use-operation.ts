@@ -5,15 +5,15 @@ import { useMay } from "../context.ts";
 import { type Loaded, useChanges, useLoaded } from "../session/session-context.ts";
 import { useSecond } from "../time/page-clock.ts";
 
-/** While something runs its steps are asked for so often; events bring most of it sooner. */
+/** The polling interval while an operation is running. Events report most changes sooner. */
 const POLL_EVERY_MS = 2_000;
 
-/** Changes when something of the operations or clusters may have changed: on events, and now and then. */
+/** A hook dependency that changes on operation and Kubernetes events, and on every refresh. */
 export function useChangeKey(): string {
   return useChanges(({ type }) => type.startsWith("operation.") || type.startsWith("kubernetes."), 1);
 }
 
-/** The last operation about something, as about a cluster, kept fresh while it runs; null when there was none. */
+/** The latest operation on a subject, such as a cluster, or null. Polled while it is running. */
 export function useLatestOperation(subject: string): Loaded<OperationView | null> {
   const maySee = useMay()("list", "operations");
   const changeKey = useChangeKey();

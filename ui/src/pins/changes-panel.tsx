@@ -11,7 +11,7 @@ const causes: Readonly<Record<GpioChange["cause"], string>> = {
   safe: "safe state",
 };
 
-/** What has happened at the pins since the page was opened, newest first, as the owner's kernel stamped it. */
+/** The pin changes since the page was opened, newest first, with the owner's kernel timestamps. */
 export function ChangesPanel() {
   const { live } = usePins();
   return (

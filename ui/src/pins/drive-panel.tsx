@@ -19,12 +19,12 @@ interface Properties {
   readonly isStopped: boolean;
 }
 
-/** For how long a value is kept for an owner that is away. */
+/** The default for how long a write is kept for an offline node. */
 const APPLY_WITHIN_MS = 600_000;
 const APPLY_WITHIN_CHOICES_MS = [60_000, APPLY_WITHIN_MS, 3_600_000, 86_400_000] as const;
 
 export function DrivePanel({ view, signal, isStopped }: Properties) {
-  // The owner does not answer: what is written is kept for it.
+  // While the node is offline, writes are saved until it returns.
   const isOffline = usePins().interrupted;
   const { lost } = useSession();
   const mayWrite = usePinRights()("update", view.namespace);
@@ -78,7 +78,7 @@ interface PwmControlProperties {
   readonly writer: PinWriter;
 }
 
-/** Servos go by the length of a pulse: 1 to 2 ms, up to this frequency. */
+/** Up to this frequency the pulse width is shown too, because servos are specified by it (1 to 2 ms). */
 const MAX_SERVO_HZ = 400;
 
 function PwmControl({ view, mode, signal, disabled, writer }: PwmControlProperties) {
@@ -133,18 +133,18 @@ function PwmControl({ view, mode, signal, disabled, writer }: PwmControlProperti
 }
 
 interface PinWriter {
-  /** What was asked for and is not yet answered; null when nothing is. */
+  /** The value being written, or null. */
   readonly wanted: GpioValue | null;
   readonly error: MeshError | null;
-  /** What is wrong with a field of the value. */
+  /** The error for a field of the value. */
   readonly problemOf: (field: string) => string | undefined;
   readonly write: (value: GpioValue) => void;
 }
 
 /**
- * Writes to a pin that the user holds, the newest value last.
+ * Writes to a pin that the user holds. The latest value wins.
  *
- * @param applyWithinMs for how long a value is kept for an owner that is away; null while it is there
+ * @param applyWithinMs how long a value is kept for an offline node; null while it is online
  */
 function usePinWriter(view: GpioView, applyWithinMs: number | null): PinWriter {
   const { reload } = usePins();
@@ -166,7 +166,7 @@ function usePinWriter(view: GpioView, applyWithinMs: number | null): PinWriter {
       setError(caught);
     }
   };
-  // The writer outlives a render; what it writes with is that of the newest one.
+  // The writer outlives a render, so it must call the latest `send`.
   const newest = useRef(send);
   newest.current = send;
   const [want] = useState(() => latestWrite((value: GpioValue) => newest.current(value)));

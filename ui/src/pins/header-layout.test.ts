@@ -3,7 +3,7 @@ import { changeOf, headerPinOf, viewOf } from "../testing/pin-samples.ts";
 import { headerRows, neighbour, pinName, positionState } from "./header-layout.ts";
 import { signalOf } from "./pin-signal.ts";
 
-/** The first six places of the header, in no order. */
+/** The first six positions of the header, shuffled. */
 const header = [
   headerPinOf({ position: 6, kind: "ground", gpio: null }),
   headerPinOf({ position: 1, kind: "3v3", gpio: null }),
@@ -14,7 +14,7 @@ const header = [
 ];
 
 describe("headerRows", () => {
-  it("lays odd places left and even ones right, as on the board", () => {
+  it("puts odd positions left and even ones right, as on the board", () => {
     expect(headerRows(header).map((row) => row.map(({ position }) => position))).toEqual([
       [1, 2],
       [3, 4],
@@ -24,7 +24,7 @@ describe("headerRows", () => {
 });
 
 describe("pinName", () => {
-  it("says what is printed beside a place", () => {
+  it("returns the label of a position", () => {
     expect(header.map(pinName)).toEqual(["Ground", "3.3 V", "5 V", "GPIO3", "GPIO2", "GPIO99"]);
   });
 });
@@ -66,7 +66,7 @@ describe("positionState", () => {
     expect(positionState(pin, null, false, null)).toMatchObject({ look, note, sign: "", spokenText: "" });
   });
 
-  it("says whose a pin is, by word as well as by look", () => {
+  it("shows a pin's holder in words as well as by colour", () => {
     expect(positionState(headerPinOf({}), view, true, null)).toMatchObject({
       look: "mine",
       note: "yours: pump",
@@ -77,7 +77,7 @@ describe("positionState", () => {
     });
   });
 
-  it("shows a level by a sign and says it", () => {
+  it("shows a level as a symbol and as text", () => {
     const signal = signalOf(view, changeOf({}), false);
     expect(positionState(headerPinOf({}), view, true, signal)).toMatchObject({
       sign: "H",
@@ -86,7 +86,7 @@ describe("positionState", () => {
     });
   });
 
-  it("never draws the last level of an owner that does not answer as if it were now", () => {
+  it("never shows the last level of an unreachable node as current", () => {
     const signal = signalOf(view, changeOf({}), true);
     expect(positionState(headerPinOf({}), view, true, signal)).toMatchObject({
       sign: "?",

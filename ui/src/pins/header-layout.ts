@@ -2,20 +2,20 @@ import { shownHolder } from "@pi-controller/kubernetes/contract";
 import type { GpioView, HeaderPin } from "@pi-controller/pins/contract";
 import { type PinSignal, signalText } from "./pin-signal.ts";
 
-/** The 2 x 20 places as they lie on the board, seen from above with pin 1 at the top left: odd ones left, even right. */
+/** The 2 x 20 positions as seen from above, with pin 1 at the top left: odd numbers left, even numbers right. */
 export function headerRows(header: readonly HeaderPin[]): readonly (readonly HeaderPin[])[] {
   const pins = header.toSorted((one, other) => one.position - other.position);
   return [...Map.groupBy(pins, ({ position }) => Math.ceil(position / 2)).values()];
 }
 
-/** What is printed beside a place: `GPIO18`, `3.3 V`, `5 V`, `Ground`. */
+/** The label of a position: `GPIO18`, `3.3 V`, `5 V` or `Ground`. */
 export function pinName({ kind, gpio }: Pick<HeaderPin, "kind" | "gpio">): string {
   return kind === "gpio" ? `GPIO${gpio}` : powerNames[kind];
 }
 
 const powerNames = { "3v3": "3.3 V", "5v": "5 V", ground: "Ground" } as const;
 
-/** The GPIO that an arrow key, Home or End leads to from a place of the header; null for a key that leads nowhere. */
+/** The position of the GPIO that an arrow key, Home or End moves to; null if there is none. */
 export function neighbour(header: readonly HeaderPin[], position: number, key: string): number | null {
   const gpios = header
     .flatMap((pin) => (pin.kind === "gpio" ? [pin.position] : []))
@@ -36,21 +36,21 @@ type PositionLook = "power3" | "power5" | "ground" | "reserved" | "bus" | "free"
 
 interface PositionState {
   readonly look: PositionLook;
-  /** What stands beside its name, as `yours: garden-pump`; empty for a free one. */
+  /** Shown beside the name, such as `yours: garden-pump`. Empty for a free pin. */
   readonly note: string;
-  /** The sign in the dot: `H`, `L`, `%`, `?`; empty where nothing is known of a level. */
+  /** The symbol in the dot: `H`, `L`, `%` or `?`. Empty if the pin has no level. */
   readonly sign: string;
   readonly level: "high" | "low" | null;
-  /** What the sign says, in words, for people who cannot see the drawing. */
+  /** The symbol's meaning, for screen readers. */
   readonly spokenText: string;
 }
 
 const kindLooks = { "3v3": "power3", "5v": "power5", ground: "ground" } as const;
 
 /**
- * @param view of the reservation that holds it
- * @param mine whether that is the user's own
- * @param signal what is at it; null for what nobody holds
+ * @param view the reservation that holds the pin
+ * @param mine whether the reservation is the user's own
+ * @param signal the pin's signal; null if it is not reserved
  */
 export function positionState(
   pin: HeaderPin,

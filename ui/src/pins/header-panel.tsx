@@ -9,7 +9,7 @@ import { pinResource } from "./resource.ts";
 import { isHolder } from "./selection.ts";
 import { usePins } from "./use-node-pins.ts";
 
-/** The header as it lies on the board. The arrow keys walk over it, as it is one stop of the tab key. */
+/** The pin header in its physical layout. It is a single tab stop; the arrow keys move within it. */
 export function HeaderPanel() {
   const { node, chosen } = usePins();
   const grid = useRef<HTMLOListElement>(null);
@@ -80,13 +80,13 @@ function Legend() {
 interface HeaderPositionProperties {
   readonly pin: HeaderPin;
   readonly isChosen: boolean;
-  /** Whether the tab key leads here; the arrow keys lead on. */
+  /** Whether this pin is the header's tab stop. */
   readonly isReachable: boolean;
   readonly onHighlight: (pin: HeaderPin | null) => void;
   readonly onKey: (event: KeyboardEvent, position: number) => void;
 }
 
-/** One place of the header: a button for a GPIO, as there is nothing to do with power and ground. */
+/** One position of the header. Only GPIOs are buttons. */
 function HeaderPosition({ pin, isChosen, isReachable, onHighlight, onKey }: HeaderPositionProperties) {
   const { views, live, interrupted, choose } = usePins();
   const principal = usePrincipal();
@@ -138,7 +138,7 @@ function HeaderPosition({ pin, isChosen, isReachable, onHighlight, onKey }: Head
   );
 }
 
-/** In the place of a header where a board has none that is known: its lines have numbers alone. */
+/** Selects a GPIO line by number, for boards whose header layout is unknown. */
 export function LineChooser() {
   const { node, choose } = usePins();
   const [number, setNumber] = useState("");

@@ -18,7 +18,7 @@ import { ResourceDetails } from "./resource-details.tsx";
 import { chosenNode, nodesWithPins } from "./selection.ts";
 import { PinsContext, useNodePins, usePins } from "./use-node-pins.ts";
 
-/** The header of one node, which the address bar remembers. */
+/** The header of the node that is named in the URL. */
 export function HeaderSection() {
   const nameOf = useNameOf();
   const maySeeNodes = useMay()("list", "nodes");
@@ -47,7 +47,7 @@ export function HeaderSection() {
         {node !== undefined && <StateBadge node={node} />}
         <StopButton node={{ id, name: nameOf(id) }} />
       </div>
-      {/* A key of its own: nothing of one node's pins must stay when another's are shown. */}
+      {/* The key discards one node's state when another node is selected. */}
       <NodePinsView key={id} id={id} />
     </>
   );
@@ -94,7 +94,7 @@ const driverTexts: Readonly<Record<NodeGpio["driver"], string>> = {
   none: "no GPIO",
 };
 
-/** Whether the owner of the pins answers, what drives them, and how live what is shown is. */
+/** Shows the node's GPIO driver, and whether the node is responding and the data is live. */
 function DriverNotice() {
   const { node, live } = usePins();
   return (
@@ -138,7 +138,7 @@ function LiveBadge({ live }: { readonly live: LiveLevels }) {
   return <span class="badge badge-alive">live</span>;
 }
 
-/** What a pin and the board can take, with the document that says so. */
+/** The electrical limits of the pins and the board, with their source. */
 function LimitsFacts({ node }: { readonly node: NodeGpio }) {
   const { pinMilliamperes, totalMilliamperes, boardMilliwatts, source } = node.limits;
   if (node.header.length === 0) return null;

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { latestWrite } from "./latest-write.ts";
 
 describe("latestWrite", () => {
-  it("makes one write at a time, and of those that wait the newest alone", async () => {
+  it("runs one write at a time, and only the latest of those waiting", async () => {
     const made: number[] = [];
     const answers: (() => void)[] = [];
     const want = latestWrite<number>((value) => {

@@ -1,8 +1,8 @@
 /**
- * Makes writes one at a time. Of those that are wanted meanwhile only the newest is made: a slider asks for many.
+ * Runs one write at a time and skips all but the latest waiting value, since a slider produces many.
  *
  * @param write must not reject
- * @returns takes a value that is wanted, and resolves when nothing is left to be written
+ * @returns a function that queues a value, and resolves once nothing is left to write
  */
 export function latestWrite<Value>(write: (value: Value) => Promise<void>): (value: Value) => Promise<void> {
   let next: { readonly value: Value } | null = null;

@@ -30,7 +30,7 @@ describe("live levels", () => {
     expect(levels.coalesced).toBe(60);
   });
 
-  it("forget the levels of before a link that was away: they may be old", () => {
+  it("drop the levels from before a disconnection, which may be stale", () => {
     const known = withChanges(live, [changeOf({})], 0);
     const away = withLink(known, { state: "connecting", attempt: 2 });
     expect(away.last.size).toBe(1);
@@ -38,7 +38,7 @@ describe("live levels", () => {
     expect([back.last.size, back.gaps - away.gaps]).toEqual([0, 1]);
   });
 
-  it("say why a node is interrupted, and ask anew when it is not any more", () => {
+  it("report an interruption, and trigger a reload when it ends", () => {
     const away = withInterruption(withChanges(live, [changeOf({})], 0), true, "it does not answer");
     expect(away.interrupted).toBe("it does not answer");
     const back = withInterruption(away, false, "");
@@ -46,7 +46,7 @@ describe("live levels", () => {
     expect(withInterruption(back, false, "")).toBe(back);
   });
 
-  it("say why the stream ended for good", () => {
+  it("report why the stream was closed", () => {
     const error = new MeshError("PERMISSION_DENIED", "ann may not watch pins");
     expect(withLink(live, { state: "closed", error })).toMatchObject({
       link: "closed",

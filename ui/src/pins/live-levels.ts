@@ -1,20 +1,20 @@
 import type { GpioStreamStatus } from "@pi-controller/client";
 import type { GpioChange } from "@pi-controller/pins/contract";
 
-/** What the stream of one node's changes has told this page. */
+/** The state received from one node's stream of pin changes. */
 export interface LiveLevels {
-  /** The last change of each pin, by BCM number; of before the link was last lost: none. */
+  /** The latest change of each pin, by BCM number. Cleared on reconnection. */
   readonly last: ReadonlyMap<number, GpioChange>;
   /** Newest first, bounded. */
   readonly recent: readonly GpioChange[];
-  /** How many changes were left out, as this page, the link or the kernel was too slow. */
+  /** The number of changes skipped because the page, the network or the kernel was too slow. */
   readonly coalesced: number;
   readonly link: GpioStreamStatus["state"];
-  /** Why the stream ended for good; null while it has not. */
+  /** Why the stream was closed permanently, or null. */
   readonly problem: string | null;
-  /** Why the node with the pins does not answer, though the peer does; null while it does. */
+  /** Why the peer cannot reach the node that has the pins, or null if it can. */
   readonly interrupted: string | null;
-  /** Grows whenever what was missed has to be read anew. */
+  /** Incremented whenever changes may have been missed, so that the pins are reloaded. */
   readonly gaps: number;
 }
 
@@ -30,7 +30,7 @@ export const noLevels: LiveLevels = {
 
 const MAX_RECENT = 40;
 
-/** After some changes, oldest first. */
+/** Applies changes, given oldest first. */
 export function withChanges(
   levels: LiveLevels,
   changes: readonly GpioChange[],
@@ -42,7 +42,7 @@ export function withChanges(
   return { ...levels, last, recent, coalesced: levels.coalesced + coalesced };
 }
 
-/** After the link to the peer has changed. What was told before it broke may be old. */
+/** Applies a new stream status. Levels from before a disconnection may be stale, so they are dropped. */
 export function withLink(levels: LiveLevels, status: GpioStreamStatus): LiveLevels {
   const link = status.state;
   const problem = status.state === "closed" ? (status.error?.message ?? null) : null;
@@ -50,7 +50,7 @@ export function withLink(levels: LiveLevels, status: GpioStreamStatus): LiveLeve
   return { ...levels, link, problem, interrupted: null, last: new Map(), gaps: levels.gaps + 1 };
 }
 
-/** After the node went out of reach, or answers again. */
+/** Records that the node has become unreachable, or reachable again. */
 export function withInterruption(levels: LiveLevels, interrupted: boolean, reason: string): LiveLevels {
   if (interrupted) return { ...levels, interrupted: reason };
   if (levels.interrupted === null) return levels;

@@ -6,7 +6,7 @@ import type { NodeProperties } from "../features/define-feature.ts";
 import { useLoaded, useSession } from "../session/session-context.ts";
 import { pinsPath } from "./paths.ts";
 
-/** How many pins and devices of the node are held, and the way to its header. */
+/** The number of a node's reservations, with a link to its header. */
 export function NodePinsPanel({ node }: NodeProperties) {
   const session = useSession();
   const event = newestEvent(

@@ -5,11 +5,11 @@ import { formatFrequency, signalOf, signalText } from "./pin-signal.ts";
 const { observed } = viewOf({});
 
 describe("signalOf", () => {
-  it("takes what the stream told since the owner was asked", () => {
+  it("uses a streamed change that is newer than the listed value", () => {
     expect(signalOf(viewOf({}), changeOf({}), false)).toMatchObject({ status: "current", level: "high" });
   });
 
-  it("takes what the owner said since the stream told", () => {
+  it("uses a listed value that is newer than the streamed change", () => {
     const older = changeOf({ timestamp: "2026-11-21T05:00:05.000Z" });
     expect(signalOf(viewOf({}), older, false)).toMatchObject({ status: "current", level: "low" });
   });
@@ -19,13 +19,13 @@ describe("signalOf", () => {
     expect(signalOf(viewOf({}), other, false).level).toBe("low");
   });
 
-  it("is unknown, with what was last, while the owner does not answer", () => {
+  it("is unknown, with the last value, while the node is unreachable", () => {
     const away = viewOf({ observed: { ...observed, status: "unknown", value: null } });
     expect(signalOf(away, undefined, false)).toMatchObject({ status: "unknown", level: "low" });
     expect(signalOf(viewOf({}), changeOf({}), true)).toMatchObject({ status: "unknown", level: "high" });
   });
 
-  it("knows nothing where nothing was ever heard", () => {
+  it("is unknown if nothing was ever received", () => {
     const never = viewOf({
       observed: { ...observed, status: "unknown", asOf: null, value: null, lastValue: null },
     });

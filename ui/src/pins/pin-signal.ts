@@ -1,15 +1,15 @@
 import type { GpioChange, GpioView, Observed } from "@pi-controller/pins/contract";
 
 export interface PinSignal extends Pick<Observed, "level" | "dutyCycle" | "frequencyHz"> {
-  /** `unknown`: its owner does not answer, or never told. */
+  /** `unknown`: the pin's node is not responding, or has never reported it. */
   readonly status: "current" | "unknown";
-  /** When the owner saw it, by its clock; null when it never did. */
+  /** When the node observed it, on the node's clock; null if it never has. */
   readonly asOf: string | null;
 }
 
 /**
- * The newest of what the list said and what the stream told since, both by the owner's clock. While the node or the
- * stream to it is out of reach it is unknown, with what was last.
+ * The newer of the listed value and the streamed change, both timed by the node's clock. While the node or its stream
+ * is unreachable, the status is `unknown` and the last value is kept.
  */
 export function signalOf(
   view: Pick<GpioView, "observed" | "id">,
@@ -36,7 +36,7 @@ export function signalOf(
   };
 }
 
-/** As `high`, `42 % at 1 kHz`, `PWM`; null when nothing is known of it. */
+/** Such as `high` or `42 % at 1 kHz`; null if nothing is known. */
 export function signalText({ level, dutyCycle, frequencyHz }: PinSignal): string | null {
   if (dutyCycle !== null) {
     return frequencyHz === null
@@ -46,12 +46,12 @@ export function signalText({ level, dutyCycle, frequencyHz }: PinSignal): string
   return level;
 }
 
-/** As `7.5 %`: for a servo a whole percent is a fifth of its way. */
+/** Such as `7.5 %`. The decimal matters, because one percent is a fifth of a servo's range. */
 export function formatDutyCycle(dutyCycle: number): string {
   return `${Number((dutyCycle * 100).toFixed(1))} %`;
 }
 
-/** As `50 Hz`, `1 kHz`, `1.25 MHz`. */
+/** Such as `50 Hz`, `1 kHz` or `1.25 MHz`. */
 export function formatFrequency(hertz: number): string {
   const [factor, unit] =
     hertz >= 1e6 ? ([1e6, "MHz"] as const) : hertz >= 1e3 ? ([1e3, "kHz"] as const) : ([1, "Hz"] as const);

@@ -13,7 +13,7 @@ const tabs: Readonly<Record<PinsSection, Tab>> = {
   limits: { title: "Limits", content: LimitsSection },
 };
 
-/** The pins of all nodes: what they are, who holds them, and what may be held. */
+/** The pins of all nodes, their reservations and their limits. */
 export function PinsPage({ section }: { readonly section: PinsSection }) {
   const may = useMay();
   const maySeeLimits = may("list", "gpio-quotas") || may("get", "gpio-policy");
@@ -21,7 +21,7 @@ export function PinsPage({ section }: { readonly section: PinsSection }) {
   return <TabbedPage title="Pins" section={section} shown={shown} tabs={tabs} pathOf={pinsPath} />;
 }
 
-/** What tenants may hold, and what nodes do by themselves. */
+/** Quotas and the safety policy. */
 function LimitsSection() {
   const may = useMay();
   return (

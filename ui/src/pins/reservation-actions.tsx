@@ -20,7 +20,7 @@ import { useTabLeases } from "./tab-leases.ts";
 import { endTexts } from "./texts.ts";
 import { usePins } from "./use-node-pins.ts";
 
-/** Gives back or hands over what is one's own, takes what is not. */
+/** Releases or transfers the user's own reservation, or force-releases someone else's. */
 export function ReservationActions({ view, mine }: { readonly view: GpioView; readonly mine: boolean }) {
   const { reload } = usePins();
   const { client, lost } = useSession();
@@ -31,7 +31,7 @@ export function ReservationActions({ view, mine }: { readonly view: GpioView; re
   const isGranted = view.state === "granted";
   const release = () =>
     submission.run(async () => {
-      // First, or a renewal in between would take it for lost.
+      // Stop renewing first, or a concurrent renewal would report the lease as lost.
       held.letGo(view.id);
       await client.call(releasePin, { id: view.id, token: view.token ?? undefined });
       reload();
@@ -65,7 +65,7 @@ interface DialogProperties extends DialogCallbacks {
   readonly view: GpioView;
 }
 
-/** Hands a reservation over to another user; the pin stays as it is. */
+/** Transfers a reservation to another user. The pin keeps its state. */
 function TransferDialog({ view, ...dialog }: DialogProperties) {
   const { client } = useSession();
   const held = useTabLeases();
@@ -75,7 +75,7 @@ function TransferDialog({ view, ...dialog }: DialogProperties) {
     if (token === null) throw new MeshError("FAILED_PRECONDITION", "This reservation has ended");
     const change = { token, to: draft.to.trim(), ...filledIn({ purpose: draft.purpose.trim() }) };
     await client.call(transferPin, { ...parseInput(transferSchema, change, "transfer"), id });
-    // Its new token is not ours: what is renewed here would be told that it is lost.
+    // The token has changed, so another renewal from this page would report the lease as lost.
     held.letGo(id);
   };
   return (
@@ -97,7 +97,7 @@ function TransferDialog({ view, ...dialog }: DialogProperties) {
   );
 }
 
-/** Takes a reservation from the user who holds it or waits for it, after a warning. */
+/** Warns, then ends another user's reservation or removes it from the queue. */
 function ForceReleaseDialog({ view, ...dialog }: DialogProperties) {
   const { client } = useSession();
   const { resource, onExpire, mode, state } = view;
@@ -132,7 +132,11 @@ function ForceReleaseDialog({ view, ...dialog }: DialogProperties) {
   );
 }
 
-/** When Kubernetes asks for the pin again. @param who as `Pod default/blink` */
+/**
+ * Explains when Kubernetes will request the pin again.
+ *
+ * @param who such as `Pod default/blink`
+ */
 function nextText(who: string): ComponentChildren {
   const [kind = "", object = ""] = who.split(" ");
   const [namespace = "", name = ""] = object.split("/");

@@ -15,7 +15,7 @@ import { useTabLeases } from "./tab-leases.ts";
 import { endTexts, formatTerm } from "./texts.ts";
 import { usePins } from "./use-node-pins.ts";
 
-/** One reservation: what is at the pin, who has it on which terms, and what the user may do with it. */
+/** One reservation: the pin's signal, the holder, the terms and the available actions. */
 export function ReservationCard({ view }: { readonly view: GpioView }) {
   const { live, interrupted } = usePins();
   const principal = usePrincipal();
@@ -76,7 +76,7 @@ export function ReservationCard({ view }: { readonly view: GpioView }) {
   );
 }
 
-/** Who renews the lease of a reservation of one's own, and what comes of it when nobody does. */
+/** Shows whether this page renews the user's lease, and what happens when it expires. */
 function LeaseControl({ view }: { readonly view: GpioView }) {
   const { lost } = useSession();
   const held = useTabLeases();
@@ -115,7 +115,7 @@ function LeaseControl({ view }: { readonly view: GpioView }) {
   );
 }
 
-/** Below this a browser that wakes a hidden page once a minute may renew too late. */
+/** Browsers may wake a hidden tab only once a minute, which can be too late to renew a shorter lease. */
 const HIDDEN_TAB_MS = 180_000;
 
 function endText({ mode, onExpire }: GpioView): string {

@@ -41,7 +41,7 @@ describe("requestOf", () => {
     });
   });
 
-  it("leaves out of an input what only drives", () => {
+  it("omits output settings from an input", () => {
     const request = requestOf(
       { ...emptyDraft, kind: "input", onExpire: "high", watchdogMs: "500", keep: "yes" },
       place,

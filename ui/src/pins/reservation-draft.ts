@@ -8,10 +8,10 @@ import { parseInput } from "@pi-controller/schema";
 import { filledIn, numberIn } from "../forms/filled-in.ts";
 import { kindOf } from "./resource.ts";
 
-/** Where nothing flickers and nothing whistles. */
+/** The default PWM frequency, high enough that an LED does not flicker. */
 const USUAL_FREQUENCY_HZ = 1_000;
 
-/** What is in the form of a reservation: numbers are text until they are sent. */
+/** The form values of a reservation. Numbers stay strings until they are submitted. */
 export type ReservationDraft = Readonly<typeof emptyDraft>;
 
 export const emptyDraft = {
@@ -41,7 +41,7 @@ export const emptyDraft = {
   keep: "auto" as "auto" | "yes" | "no",
 };
 
-/** The usual frequency, or the nearest one that a pin can make; software makes 100 Hz at most. */
+/** The default frequency, or the nearest one that the pin supports. Software PWM reaches only 100 Hz. */
 export function frequencyFor(pwm: NodeGpio["pwm"]): number {
   const possible = pwm.map(({ minFrequencyHz, maxFrequencyHz }) =>
     Math.min(Math.max(USUAL_FREQUENCY_HZ, minFrequencyHz), maxFrequencyHz),
@@ -51,9 +51,9 @@ export function frequencyFor(pwm: NodeGpio["pwm"]): number {
 }
 
 /**
- * The request that a form stands for.
+ * Converts form values to a request.
  *
- * @throws MeshError INVALID_ARGUMENT that names the fields that are wrong
+ * @throws MeshError INVALID_ARGUMENT that names the invalid fields
  */
 export function requestOf(
   draft: ReservationDraft,

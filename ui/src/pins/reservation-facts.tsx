@@ -12,7 +12,7 @@ import { type PinSignal, signalOf, signalText } from "./pin-signal.ts";
 import { endTexts, formatTerm, modeText, remainingMs, remainingText, termText, valueText } from "./texts.ts";
 import { usePins } from "./use-node-pins.ts";
 
-/** On which terms somebody has a reservation or waits for one. */
+/** The terms of a reservation. */
 export function ReservationFacts({ view }: { readonly view: GpioView }) {
   const leftMs = remainingMs(view, usePins().receivedAt ?? 0, useSecond());
   const { mode, onExpire, watchdogMs, pending } = view;
@@ -52,12 +52,12 @@ export function ReservationFacts({ view }: { readonly view: GpioView }) {
   );
 }
 
-/** Who has a reservation. What belongs to a Kubernetes cluster leads there. */
+/** The holder of a reservation, with a link to its cluster if it is a Kubernetes object. */
 export function HolderName({ view }: { readonly view: Pick<GpioView, "holder" | "name" | "purpose"> }) {
   const may = useMay();
   const { cluster, who } = shownHolder(view);
   if (cluster === undefined) return <>{who}</>;
-  // The mesh has no page of one that it has not made.
+  // A cluster that the mesh did not create has no page.
   const hasPage = cluster !== GUEST_CLUSTER && may("get", "clusters", cluster);
   return (
     <>
@@ -66,7 +66,7 @@ export function HolderName({ view }: { readonly view: Pick<GpioView, "holder" | 
   );
 }
 
-/** What is at a pin now, or that it is unknown, with what was last and how long ago. */
+/** A pin's current signal, or "unknown" with the last value and its age. */
 export function SignalValue({ signal }: { readonly signal: PinSignal }) {
   const ageMs = useAge(signal.asOf);
   const text = signalText(signal);
@@ -91,7 +91,7 @@ export function SignalValue({ signal }: { readonly signal: PinSignal }) {
   );
 }
 
-/** The same of a list's row, which no stream keeps up to date. */
+/** Like `SignalValue`, for a table row that gets no live updates. */
 export function ObservedValue({ view }: { readonly view: GpioView }) {
   if (view.state === "waiting") return <span class="muted">nothing yet</span>;
   if (view.gpio === null) return <span class="muted">no level</span>;

@@ -31,7 +31,7 @@ import { modeText, remainingMs, remainingText, valueText } from "./texts.ts";
 const MAX_SHOWN = 500;
 const POLL_EVERY_REFRESHES = 3;
 
-/** Who holds what, on all nodes. */
+/** The reservations of all nodes. */
 export function ReservationsSection() {
   const session = useSession();
   const named = useDisplayNames();
@@ -146,7 +146,7 @@ interface ReservationToolbarProperties {
   readonly views: readonly GpioView[];
 }
 
-/** Chooses which reservations are shown; the address bar keeps it. */
+/** The filters for the reservations, which are stored in the URL. */
 function ReservationToolbar({ filter, views }: ReservationToolbarProperties) {
   const nameOf = useNameOf();
   const known = nodesWithPins(useNodes()).map(({ id }) => [id, nameOf(id)] as const);

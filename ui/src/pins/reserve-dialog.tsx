@@ -13,16 +13,15 @@ import { usePins } from "./use-node-pins.ts";
 
 interface Properties {
   readonly resource: string;
-  /** Null for what is not on the header. */
+  /** Null for a resource that is not on the header. */
   readonly pin: HeaderPin | null;
-  /** Somebody has it: one can wait for it. */
+  /** Whether it is already reserved, so that the user would join the queue. */
   readonly isTaken: boolean;
   readonly onClose: () => void;
 }
 
 const WAIT_SECONDS = "60";
 
-/** Asks for a reservation on terms of one's own. */
 export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
   const { node, reload } = usePins();
   const pwm = node.pwm.filter(({ gpio }) => gpio === pin?.gpio);
@@ -78,7 +77,7 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
   );
 }
 
-/** What each part of the form of a reservation is given. */
+/** The properties of each group of fields in the reservation form. */
 interface FormPart {
   readonly field: ReturnType<typeof fieldsOf<ReservationDraft>>;
 }
@@ -138,7 +137,7 @@ function InputFields({ field }: FormPart) {
   );
 }
 
-/** The settings of PWM, with the ranges that the pin has. */
+/** The PWM settings, with the frequency ranges that the pin supports. */
 function PwmFields({ field, pwm }: FormPart & { readonly pwm: NodeGpio["pwm"] }) {
   const ranges = pwm.map(
     ({ method, channel, minFrequencyHz, maxFrequencyHz }) =>
@@ -182,7 +181,7 @@ interface LeaseProperties extends FormPart {
   readonly powerUpPull: HeaderPin["powerUpPull"];
 }
 
-/** For how long it is held, and what becomes of the pin after that. */
+/** The duration of the reservation, and the pin's state after it ends. */
 function LeaseFields({ draft, field, isDriven, powerUpPull }: LeaseProperties) {
   return (
     <>
@@ -220,7 +219,7 @@ function LeaseFields({ draft, field, isDriven, powerUpPull }: LeaseProperties) {
   );
 }
 
-/** As `1 min. `; nothing for what is no time. */
+/** Such as `1 min. `; empty if the input is not a duration. */
 function leaseText(ttlMs: string): string {
   const number = Number(ttlMs);
   return ttlMs.trim() === "" || !(number > 0) ? "" : `${formatTerm(number)}. `;
@@ -231,7 +230,7 @@ interface MoreFieldsProperties extends FormPart {
   readonly isDriven: boolean;
 }
 
-/** What most people leave as it is. It opens by itself when something in it is wrong. */
+/** Advanced options. They expand automatically if one of them is invalid. */
 function MoreFields({ field, isTaken, isDriven }: MoreFieldsProperties) {
   const { problemOf } = useProblems(undefined);
   const isWrong = hidden.some((field) => problemOf(field) !== undefined);

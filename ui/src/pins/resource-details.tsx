@@ -11,7 +11,7 @@ import { kindOf, pinResource } from "./resource.ts";
 import { isHolder } from "./selection.ts";
 import { usePins } from "./use-node-pins.ts";
 
-/** What is chosen: what it can do, who holds it or waits for it, and what one may do with it. */
+/** The selected pin or device: its functions, its reservations and the available actions. */
 export function ResourceDetails() {
   const { node, chosen, views } = usePins();
   const principal = usePrincipal();
@@ -50,9 +50,9 @@ function Reservations({ pin, resource }: { readonly pin: HeaderPin | null; reado
   const waiting = about
     .filter(({ state }) => state === "waiting")
     .toSorted((one, other) => (one.position ?? 0) - (other.position ?? 0));
-  // A user who holds it, or is in its queue already, has nothing more to ask for.
+  // A user who holds it or is in its queue cannot reserve it again.
   const isMine = about.some((view) => isHolder(principal, view.holder));
-  // Buses may be there where GPIO is not.
+  // Buses can work even if GPIO does not.
   const canServe = node.problem === null || kindOf(resource) !== "pin";
   const refusal = pin === null ? null : refusalOf(pin);
   const isTaken = holder !== undefined || (pin !== null && pin.reservation !== null);
@@ -81,14 +81,14 @@ function Reservations({ pin, resource }: { readonly pin: HeaderPin | null; reado
   );
 }
 
-/** Why a pin cannot be reserved as a pin; null when it can. */
+/** Why a pin cannot be reserved, or null if it can. */
 function refusalOf(pin: HeaderPin): string | null {
   if (pin.reservedFor !== null) return `This pin cannot be reserved: it is used for ${pin.reservedFor}.`;
   if (pin.bus === null || kindOf(pin.bus) === "pin") return null;
   return `This pin is used by ${pin.bus}. Reserve a device on that bus instead, or turn the bus off in the board’s config.txt.`;
 }
 
-/** What a pin can do, reserved or not. */
+/** A pin's capabilities. */
 function PinFacts({ pin, node }: { readonly pin: HeaderPin; readonly node: NodeGpio }) {
   const pwm = node.pwm
     .filter(({ gpio }) => gpio === pin.gpio)

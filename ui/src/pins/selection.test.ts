@@ -33,7 +33,7 @@ describe("chosenNode", () => {
 });
 
 describe("parseReservationFilter", () => {
-  it("reads what an address bar names, and leaves out what is no state", () => {
+  it("reads the filter from the URL, ignoring an invalid state", () => {
     const filter = parseReservationFilter(new URLSearchParams("node=12D3KooW&state=nonsense"));
     expect(filter).toEqual({ node: "12D3KooW", namespace: "", state: "" });
     expect(reservationQuery(filter)).toEqual({ node: "12D3KooW" });
@@ -46,7 +46,7 @@ describe("parseReservationFilter", () => {
 });
 
 describe("sortReservations", () => {
-  it("goes by node, by pin as people count, and by place in line", () => {
+  it("sorts by node, pin number and position in the queue", () => {
     const views = [
       viewOf({ nodeName: "pi-b", resource: "GPIO4" }),
       viewOf({ resource: "GPIO22", state: "waiting", position: 1 }),
@@ -64,12 +64,12 @@ describe("sortReservations", () => {
 });
 
 describe("isHolder", () => {
-  it("goes by the id, for a name may be given to somebody else later", () => {
+  it("compares ids, because a name can be reused", () => {
     expect(isHolder({ userId: "u1", userName: "ann" }, { userId: "u1", userName: "anna" })).toBe(true);
     expect(isHolder({ userId: "u2", userName: "ann" }, { userId: "u1", userName: "ann" })).toBe(false);
   });
 
-  it("goes by the name of who has no id, and only of those", () => {
+  it("compares names only if neither has an id", () => {
     expect(isHolder({ userId: null, userName: "ann" }, { userId: null, userName: "ann" })).toBe(true);
     expect(isHolder({ userId: "u1", userName: "ann" }, { userId: null, userName: "ann" })).toBe(false);
   });

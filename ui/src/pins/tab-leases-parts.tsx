@@ -16,7 +16,7 @@ export function TabLeasesProvider({ children }: { readonly children: ComponentCh
   );
   useEffect(() => {
     const warn = (event: BeforeUnloadEvent) => {
-      // The browser asks in its own words.
+      // Makes the browser ask before it leaves the page.
       if (held.kept.value.size > 0) event.preventDefault();
     };
     window.addEventListener("beforeunload", warn);
@@ -29,7 +29,7 @@ export function TabLeasesProvider({ children }: { readonly children: ComponentCh
   return <TabLeasesContext.Provider value={held}>{children}</TabLeasesContext.Provider>;
 }
 
-/** Says that leases ended that this page was renewing, on whatever page that is noticed. */
+/** Reports leases that ended while this tab was renewing them. */
 export function LostReservationsBanner() {
   const held = useTabLeases();
   const losses = held.losses.value;

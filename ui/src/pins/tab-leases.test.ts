@@ -8,7 +8,7 @@ import { TabLeases, tabStorage } from "./tab-leases.ts";
 
 const terms = { node: "12D3KooWtest0001", resource: "GPIO18", mode: { kind: "output" } } as const;
 
-/** A page over an owner whose answers a test decides. */
+/** A tab whose responses from the pin's owner the test controls. */
 function page(first: Partial<GpioView> = {}) {
   const clock = new ManualClock();
   const calls: string[] = [];
@@ -46,8 +46,8 @@ function page(first: Partial<GpioView> = {}) {
   return { clock, owner, held, open, count, state: () => held.kept.value.get(owner.view.id) };
 }
 
-describe("reservations that a page holds", () => {
-  it("are renewed until they are let go of", async () => {
+describe("a tab's leases", () => {
+  it("are renewed until renewal is stopped", async () => {
     const { clock, held, owner, count, state } = page();
     await held.reserve(terms);
     await clock.advance(9_000);
@@ -57,14 +57,14 @@ describe("reservations that a page holds", () => {
     expect([state(), count("renew"), count("release"), held.losses.value]).toEqual([undefined, 9, 0, []]);
   });
 
-  it("need no renewal when they stand until they are released", async () => {
+  it("are not renewed if the reservation lasts until it is released", async () => {
     const { clock, held, count, state } = page({ ttlMs: null, remainingMs: null });
     await held.reserve(terms);
     await clock.advance(60_000);
     expect([state(), count("renew")]).toEqual([undefined, 0]);
   });
 
-  it("are told of once when they are lost", async () => {
+  it("are reported once when they are lost", async () => {
     const { clock, held, owner, state } = page();
     await held.reserve(terms);
     owner.isOver = true;
@@ -77,7 +77,7 @@ describe("reservations that a page holds", () => {
     expect(held.losses.value).toEqual([]);
   });
 
-  it("are renewed from their turn on when they had to wait", async () => {
+  it("are renewed once they are granted from the queue", async () => {
     const { clock, held, owner, count, state } = page({ state: "waiting", token: null, remainingMs: null });
     expect((await held.reserve(terms)).state).toBe("waiting");
     expect(state()).toBe("waiting");
@@ -87,7 +87,7 @@ describe("reservations that a page holds", () => {
     expect(count("renew")).toBeGreaterThan(2);
   });
 
-  it("leave the line when they are not wanted any more", async () => {
+  it("leave the queue when they are no longer wanted", async () => {
     const { clock, held, owner, count, state } = page({ state: "waiting", token: null, remainingMs: null });
     await held.reserve(terms);
     held.letGo(owner.view.id);
@@ -95,7 +95,7 @@ describe("reservations that a page holds", () => {
     expect([state(), count("release"), held.losses.value]).toEqual([undefined, 1, []]);
   });
 
-  it("tell of a turn that did not come", async () => {
+  it("are reported if the wait fails", async () => {
     const { clock, held, owner, state } = page({ state: "waiting", token: null, remainingMs: null });
     await held.reserve(terms);
     owner.isOver = true;
@@ -113,7 +113,7 @@ describe("reservations that a page holds", () => {
     await expect(held.keep({ ...owner.view, token: "1.9" })).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 
-  it("are gone on with by the next page in the same tab, for the same user alone", async () => {
+  it("are resumed after a reload, but only for the same user", async () => {
     const { clock, held, open, owner } = page();
     await held.reserve(terms);
     const next = open();
@@ -129,7 +129,7 @@ describe("reservations that a page holds", () => {
     expect([last.kept.value.size, last.losses.value]).toEqual([0, []]);
   });
 
-  it("are told of by the next page when they ended before it came", async () => {
+  it("are reported after a reload if they ended in the meantime", async () => {
     const { held, open, owner } = page();
     await held.reserve(terms);
     owner.isOver = true;
@@ -141,14 +141,14 @@ describe("reservations that a page holds", () => {
     expect(last.losses.value).toEqual([]);
   });
 
-  it("are refused to the caller when the owner refuses", async () => {
+  it("pass the owner's rejection on to the caller", async () => {
     const { held, owner } = page();
     owner.isOver = true;
     await expect(held.reserve(terms)).rejects.toMatchObject({ code: "NOT_FOUND" });
     expect([held.kept.value.size, held.losses.value]).toEqual([0, []]);
   });
 
-  it("are left to end by themselves when the user is gone", async () => {
+  it("are left to expire when the user logs out", async () => {
     const { clock, held, count } = page();
     await held.reserve(terms);
     held.stop();

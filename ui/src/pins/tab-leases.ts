@@ -19,15 +19,15 @@ interface Components {
   readonly memory: LeaseStorage;
 }
 
-/** A lease that ended though this page renewed it. */
+/** A lease that ended while this tab was renewing it. */
 interface LostLease extends Remembered {
   readonly reason: string;
 }
 
-/** `waiting`: this page renews it as soon as it is granted. `taking`: it is being asked for. */
+/** `waiting`: queued, and renewed once it is granted. `taking`: a request is in flight. */
 type KeptState = "renewing" | "waiting" | "taking";
 
-/** How often an owner that is out of reach is tried again. */
+/** The delay between attempts to reach the pin's owner. */
 const RETRY_MS = 1_000;
 const UNREACHABLE_CODES: ReadonlySet<string> = new Set([
   "UNAVAILABLE",
@@ -36,21 +36,21 @@ const UNREACHABLE_CODES: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The reservations whose leases this page renews, for as long as it is open. A page that is loaded anew in the same tab goes
- * on with those that still stand; one that is closed, or whose machine is gone, lets the owners end them.
+ * Renews leases for as long as this tab is open. After a reload it resumes those that are still valid. If the tab is
+ * closed or loses its connection, the leases expire.
  */
 export class TabLeases {
-  /** What is kept, by the reservation's id. */
+  /** The state of each lease, by reservation id. */
   readonly kept = signal<ReadonlyMap<ReservationId, KeptState>>(new Map());
-  /** What was lost and not yet read by anybody. */
+  /** Lost leases that the user has not dismissed yet. */
   readonly losses = signal<readonly LostLease[]>([]);
   readonly #client: Pick<Client, "gpio">;
   readonly #clock: ClientClock;
   readonly #held = new Map<ReservationId, HeldReservation>();
-  /** Of those that wait: ends the waiting. */
+  /** Cancels the wait of each queued reservation. */
   readonly #waiting = new Map<ReservationId, AbortController>();
   readonly #memory: LeaseStorage;
-  /** What the next page in this tab is to go on with. */
+  /** The leases to resume after a reload. */
   readonly #remembered = new Map<ReservationId, Remembered>();
   #stopped = false;
 
@@ -60,7 +60,7 @@ export class TabLeases {
     this.#memory = memory;
   }
 
-  /** Goes on with what the page before this one held, and notes what is lost of it. */
+  /** Resumes the leases from before a reload, and reports those that were lost. */
   async resume(): Promise<void> {
     const left = this.#memory.read();
     for (const one of left) {
@@ -90,10 +90,10 @@ export class TabLeases {
   }
 
   /**
-   * Asks for a reservation and renews it from its grant on.
+   * Requests a reservation, and renews it once it is granted.
    *
-   * @returns as granted, or as it stands in line
-   * @throws MeshError as `GpioClient.gpio.reserve`
+   * @returns the reservation, either granted or queued
+   * @throws MeshError like `GpioClient.gpio.reserve`
    */
   reserve(terms: ReservationTerms): Promise<GpioView> {
     return new Promise((resolve, reject) => {
@@ -127,7 +127,11 @@ export class TabLeases {
     });
   }
 
-  /** Renews one's own reservation that was made elsewhere, or before this page was loaded. @throws MeshError */
+  /**
+   * Starts renewing a reservation that the user made elsewhere or before a reload.
+   *
+   * @throws MeshError
+   */
   async keep(view: GpioView): Promise<void> {
     this.#mark(view.id, "taking");
     try {
@@ -143,7 +147,7 @@ export class TabLeases {
     }
   }
 
-  /** Does not renew it any more, as it is given back, handed over or taken away. */
+  /** Stops renewing a reservation, for example before it is released or transferred. */
   letGo(id: ReservationId): void {
     this.#held.get(id)?.letGo();
     this.#held.delete(id);
@@ -152,12 +156,11 @@ export class TabLeases {
     this.#mark(id, null);
   }
 
-  /** Somebody has read what was lost. */
   dismissLosses(): void {
     this.losses.value = [];
   }
 
-  /** The user is gone: nothing is renewed any more. */
+  /** Stops all renewals and forgets the leases, when the user logs out. */
   stop(): void {
     this.#stopped = true;
     for (const held of this.#held.values()) held.letGo();
@@ -178,7 +181,7 @@ export class TabLeases {
     const { id, ttlMs } = held.view;
     if (this.#stopped) return held.letGo();
     if (ttlMs === null) return this.#mark(id, null);
-    // Two that renew one lease would both be told when it is lost.
+    // Stops any earlier renewer, or a loss would be reported twice.
     this.#held.get(id)?.letGo();
     this.#held.set(id, held);
     this.#remember(held.view);
@@ -209,16 +212,16 @@ export class TabLeases {
 
 export const TabLeasesContext = createContext<TabLeases | null>(null);
 
-/** The reservations that this page renews. */
+/** The leases that this tab renews. */
 export function useTabLeases(): TabLeases {
   return useProvided(TabLeasesContext, "a user's session");
 }
 
-/** A reservation that a page renews, or waits for. */
+/** A reservation that this tab renews or is waiting for. */
 const rememberedSchema = z.object({ id: reservationIdSchema, resource: z.string(), nodeName: z.string() });
 type Remembered = z.infer<typeof rememberedSchema>;
 
-/** What outlives a page, for the next one in the same tab. */
+/** Keeps the leases across a reload. */
 interface LeaseStorage {
   read(): readonly Remembered[];
   write(held: readonly Remembered[]): void;
@@ -227,7 +230,7 @@ interface LeaseStorage {
 const KEY = "held-reservations";
 const storedSchema = z.object({ userName: z.string(), held: z.array(rememberedSchema).max(1_000) });
 
-/** In the tab's own storage, which ends with the tab; what another user left there is nobody's. */
+/** Stores the leases in the tab's session storage. Ignores entries that another user left there. */
 export function tabStorage(userName: string, storage: Pick<Storage, "getItem" | "setItem">): LeaseStorage {
   return {
     read() {
@@ -242,7 +245,7 @@ export function tabStorage(userName: string, storage: Pick<Storage, "getItem" | 
       try {
         storage.setItem(KEY, JSON.stringify({ userName, held }));
       } catch {
-        // Storage that is full or forbidden: a reload then loses what the page held, as closing it does.
+        // If storage is full or blocked, a reload loses the leases, just as closing the tab does.
       }
     },
   };

@@ -59,7 +59,7 @@ describe("valueText", () => {
 });
 
 describe("remainingMs", () => {
-  it("counts down from what the owner said, never below nothing", () => {
+  it("counts down from the owner's report, never below zero", () => {
     expect(remainingMs({ remainingMs: 10_000 }, 1_000, 4_000)).toBe(7_000);
     expect(remainingMs({ remainingMs: 10_000 }, 1_000, 90_000)).toBe(0);
     expect(remainingMs({ remainingMs: null }, 1_000, 4_000)).toBeNull();

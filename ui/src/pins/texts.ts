@@ -9,7 +9,7 @@ import type {
 import { formatCountdown } from "../format/time.ts";
 import { formatDutyCycle, formatFrequency } from "./pin-signal.ts";
 
-/** A mode in words, as `output, open-drain, starts low`. */
+/** Describes a mode, such as `output, open-drain, starts low`. */
 export function modeText(mode: GpioMode): string {
   switch (mode.kind) {
     case "input":
@@ -40,12 +40,12 @@ export function modeText(mode: GpioMode): string {
   }
 }
 
-/** What the owner does with the pin once the lease is over, as a hint for the user who chooses. */
+/** A hint that explains what happens to the pin when the lease ends. */
 export function onExpireText(onExpire: OnExpire, powerUpPull: HeaderPin["powerUpPull"]): string {
   return onExpire === "input" ? inputTexts[powerUpPull ?? "unknown"] : onExpireTexts[onExpire];
 }
 
-/** By what pulls the pin at power-up. */
+/** Keyed by the pin's pull resistor at power-up. */
 const inputTexts = {
   up: "The pin becomes an input with a pull-up, as at power-up. This can switch on a load that is on when high: choose low for such loads.",
   down: "The pin becomes an input with a pull-down, as at power-up. This can switch on a load that is on when low: choose high for such loads.",
@@ -58,7 +58,7 @@ const onExpireTexts: Readonly<Record<Exclude<OnExpire, "input">, string>> = {
   hold: "The pin keeps its state, but nobody controls it any more. An emergency stop still releases it.",
 };
 
-/** What becomes of the pin at the end, after `the pin`. */
+/** Completes the phrase "the pin ..." for the end of a reservation. */
 export const endTexts: Readonly<Record<OnExpire, string>> = {
   input: "becomes an input",
   low: "goes low",
@@ -66,7 +66,7 @@ export const endTexts: Readonly<Record<OnExpire, string>> = {
   hold: "keeps its state",
 };
 
-/** A lease in milliseconds as people say it: `250 ms`, `90 s`, `5 min`, `2 h`. */
+/** A duration in its largest exact unit, such as `250 ms`, `90 s`, `5 min` or `2 h`. */
 export function formatTerm(ms: number): string {
   if (ms < 1_000 || ms % 1_000 !== 0) return `${ms} ms`;
   const units = [
@@ -78,12 +78,12 @@ export function formatTerm(ms: number): string {
   return `${ms / unitMs} ${name}`;
 }
 
-/** As `60 s, renewable` or `until released`. */
+/** Such as `60 s, renewable` or `until released`. */
 export function termText({ ttlMs }: Pick<ReservationRecord, "ttlMs">): string {
   return ttlMs === null ? "until released" : `${formatTerm(ttlMs)}, renewable`;
 }
 
-/** As `high`, `42 %`, `42 % at 50 Hz`. */
+/** Such as `high`, `42 %` or `42 % at 50 Hz`. */
 export function valueText(value: GpioValue): string {
   if ("level" in value) return value.level;
   const parts = [
@@ -98,10 +98,10 @@ function listed(parts: readonly string[]): string {
 }
 
 /**
- * What is left of a lease, by the owner's word and the time that has passed here since; null when it has no end, or
- * when its owner has not said.
+ * The time left on a lease: what its owner reported, minus the time since then. Null if the reservation has no lease,
+ * or the owner has not reported it.
  *
- * @param receivedAt monotonic time in ms at which the owner's answer came
+ * @param receivedAt when the owner's report arrived, as monotonic time in ms
  * @param now monotonic time in ms
  */
 export function remainingMs(
@@ -112,7 +112,7 @@ export function remainingMs(
   return remainingMs === null ? null : Math.max(0, remainingMs - Math.max(0, now - receivedAt));
 }
 
-/** As `Expires in 12 s unless renewed`, `Until released`. */
+/** Such as `Expires in 12 s unless renewed` or `Until released`. */
 export function remainingText(view: Pick<GpioView, "ttlMs">, leftMs: number | null): string {
   if (view.ttlMs === null) return "Until released";
   if (leftMs === null) return "Until the lease expires (time unknown)";
@@ -120,9 +120,9 @@ export function remainingText(view: Pick<GpioView, "ttlMs">, leftMs: number | nu
 }
 
 /**
- * A kernel's time stamp in seconds since its start, to the microsecond.
+ * A kernel timestamp in seconds since boot, with microsecond precision.
  *
- * @param nanoseconds decimal digits; more than a number can hold exactly
+ * @param nanoseconds a decimal string, because it may be too large for a number
  */
 export function formatKernelTime(nanoseconds: string): string {
   const microseconds = BigInt(nanoseconds) / 1000n;
@@ -130,7 +130,7 @@ export function formatKernelTime(nanoseconds: string): string {
   return `${microseconds / 1_000_000n}.${fraction} s`;
 }
 
-/** How much later one stamp is than another, as `250 µs`, `12.3 ms`, `4.05 s`. */
+/** The time between two kernel timestamps, such as `250 µs`, `12.3 ms` or `4.05 s`. */
 export function formatKernelGap(from: string, to: string): string {
   const microseconds = Number((BigInt(to) - BigInt(from)) / 1000n);
   if (Math.abs(microseconds) < 1000) return `${microseconds} µs`;

@@ -15,20 +15,20 @@ import {
 import { type LiveLevels, noLevels, withChanges, withInterruption, withLink } from "./live-levels.ts";
 import { parseResource } from "./resource.ts";
 
-/** What this page knows of the pins of the node that it shows, and which of them is chosen. */
+/** The pins of the node being shown, and the current selection. */
 interface NodePins {
   readonly node: NodeGpio;
-  /** Its reservations. */
+  /** The node's reservations. */
   readonly views: readonly GpioView[];
-  /** This page's monotonic time in ms when they were told; null until they are. */
+  /** When the reservations arrived, as monotonic time in ms; null until then. */
   readonly receivedAt: number | null;
-  /** Why they could not be read. */
+  /** Why the reservations could not be loaded. */
   readonly problem: string | undefined;
   readonly live: LiveLevels;
-  /** The node does not answer: what the stream has told does not stand for now. */
+  /** Whether the node is unreachable, which makes the streamed levels stale. */
   readonly interrupted: boolean;
   readonly reload: () => void;
-  /** `GPIO18`, `i2c-1:0x48`, `spi-0.0`; null while nothing is chosen. The address bar keeps it. */
+  /** The resource selected in the URL, such as `GPIO18`, `i2c-1:0x48` or `spi-0.0`, or null. */
   readonly chosen: string | null;
   readonly choose: (resource: string) => void;
 }
@@ -39,11 +39,11 @@ export function usePins(): NodePins {
   return useProvided(PinsContext, "the pins of a node");
 }
 
-/** Leases are asked for again at each so many refreshes of the page, beside at every event about pins. */
+/** Reservations are polled at this interval, and also reloaded on every pin event. */
 const POLL_EVERY_REFRESHES = 3;
 const MAX_VIEWS = 500;
 
-/** Asks for the header and the reservations of a node, and follows what happens at its pins. */
+/** Loads a node's header and reservations, and follows its pin changes. */
 export function useNodePins(node: NodeId): Omit<Loaded<NodePins>, "replace"> {
   const session = useSession();
   const live = useLiveLevels(node);
@@ -75,7 +75,7 @@ export function useNodePins(node: NodeId): Omit<Loaded<NodePins>, "replace"> {
   return { ...described, value };
 }
 
-/** Follows the changes at the pins of a node while the page shows them. */
+/** Streams a node's pin changes while the component is mounted. */
 function useLiveLevels(node: NodeId): LiveLevels {
   const { client } = useSession();
   const mayWatch = usePinRights()("watch");
@@ -83,21 +83,21 @@ function useLiveLevels(node: NodeId): LiveLevels {
   useEffect(() => {
     setLevels(noLevels);
     if (!mayWatch) return;
-    let left = false;
+    let isClosed = false;
     const stream = client.gpio.follow(
       { node },
       {
         onChanges: (changes, coalesced) => setLevels((before) => withChanges(before, changes, coalesced)),
         onInterruption: (interrupted, reason) =>
           setLevels((before) => withInterruption(before, interrupted, reason)),
-        // Its own end is told, too, when another node is looked at by then.
+        // Ignores the final status of a stream that was closed because another node was selected.
         onStatus: (status) => {
-          if (!left) setLevels((before) => withLink(before, status));
+          if (!isClosed) setLevels((before) => withLink(before, status));
         },
       },
     );
     return () => {
-      left = true;
+      isClosed = true;
       stream.close();
     };
   }, [client, node, mayWatch]);

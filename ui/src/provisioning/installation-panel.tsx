@@ -8,11 +8,11 @@ import { query } from "../route/location.ts";
 import { useSession } from "../session/session-context.ts";
 import { InstallDialog } from "./install-dialog.tsx";
 
-/** What can be done with a machine that was registered by hand: have the peer installed, and watch that. */
+/** Installs Pi-Controller on a manually registered machine, and shows the progress. */
 export function InstallationPanel({ node }: { readonly node: NodeView }) {
   const { lost } = useSession();
   const may = useMay();
-  /** A user who comes from the list of found machines has asked for it already. */
+  /** A user who chose Install in the list of found machines gets the dialog immediately. */
   const [isOpen, setOpen] = useState(() => query.value.has("install"));
   const latest = useLatestOperation(node.id);
   const isRunning = latest.value !== null && latest.value.endedAt === null;

@@ -4,20 +4,20 @@ import { isPage } from "./route.ts";
 const href = signal(window.location.href);
 const url = computed(() => new URL(href.value));
 
-/** Where the UI begins, with a `/` at its end; behind a proxy there may be a path in it. */
+/** The UI's base URL, with a trailing `/`. Behind a proxy it may include a path. */
 const home = new URL(document.baseURI);
 
-/** The API's address, with no `/` at its end. */
+/** The API's base URL, without a trailing `/`. */
 export const ownUrl = home.href.replace(/\/$/, "");
 
-/** The path in the address bar, from where the UI begins. */
+/** The current path, relative to the base URL. */
 export const path = computed(() => pathOf(url.value));
 
 function pathOf({ pathname }: { readonly pathname: string }): string {
   return pathname.slice(home.pathname.length - 1);
 }
 
-/** Where this page would be without the path that a proxy may have put before it: as other peers serve it. */
+/** The current URL without any proxy prefix, which is how other peers serve the page. */
 export const pageWithoutPrefix = computed(() => {
   const page = new URL(url.value);
   page.pathname = path.value;
@@ -26,14 +26,14 @@ export const pageWithoutPrefix = computed(() => {
 
 export const query = computed(() => url.value.searchParams);
 
-/** Goes to a page of the UI, with an entry in the browser's history, and to its top. */
+/** Opens a page of the UI, adds a history entry, and scrolls to the top. */
 export function navigate(path: string): void {
   window.history.pushState(null, "", path);
   href.value = window.location.href;
   window.scrollTo(0, 0);
 }
 
-/** Changes the query in place, without an entry in the history; null removes a parameter. */
+/** Changes the query without adding a history entry. Null removes a parameter. */
 export function replaceQuery(changes: Readonly<Record<string, string | null>>): void {
   const next = new URL(window.location.href);
   for (const [name, value] of Object.entries(changes)) {
@@ -44,7 +44,7 @@ export function replaceQuery(changes: Readonly<Record<string, string | null>>): 
   href.value = window.location.href;
 }
 
-/** Removes the fragment from the address bar and from this entry of the history. */
+/** Removes the fragment from the address bar and the current history entry. */
 export function forgetFragment(): void {
   const { pathname, search } = window.location;
   window.history.repositionState(null, "", pathname + search);
@@ -52,8 +52,8 @@ export function forgetFragment(): void {
 }
 
 /**
- * Follows the address bar, and turns plain clicks on links to the UI's own pages into navigation. A click
- * that asks for a new tab or a download, and a link to anywhere else, stay the browser's.
+ * Follows the browser's history, and handles plain clicks on links within the UI. The browser handles downloads,
+ * external links, and clicks that open a new tab.
  */
 export function followLocation(): void {
   window.addEventListener("popstate", () => {

@@ -35,7 +35,7 @@ import { useLoaded, useNameOf } from "../session/session-context.ts";
 import { RuleEditor } from "./roles/rule-editor.tsx";
 import { addDraft, type RuleDraft, rulesOf, ruleText } from "./roles/rules.ts";
 
-/** Tokens with which programs ask the API: one's own, or everybody's. */
+/** The user's API tokens, or those of all users. */
 export function ApiTokensSection() {
   const client = useClient();
   const { userId } = usePrincipal();
@@ -55,7 +55,7 @@ export function ApiTokensSection() {
       title={all ? "API tokens of all users" : "Your API tokens"}
       lead="For programs and scripts. They send it as a bearer token, and it works on every node of the mesh."
       actions={
-        // A token belongs to a user of the mesh; one known only to a provider has no key to sign it with.
+        // A user who exists only at an OpenID provider has no key to sign a token with.
         userId !== null && (
           <>
             <Button text="Log in a terminal" onClick={() => replaceQuery({ terminal: "login" })} />
@@ -125,7 +125,7 @@ const lifetimes = [
   ["3650", "10 years"],
 ] as const;
 
-/** Makes an API token for the logged-in user and shows it, once. */
+/** Creates an API token for the logged-in user, and shows it once. */
 function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const [draft, field] = useDraft({ name: "", days: "90" });
@@ -192,7 +192,7 @@ function CreatedDialog({ token, onClose }: { readonly token: NewApiToken; readon
   );
 }
 
-/** Lets `pictl` on somebody's terminal act as them: they type the code that it shows, see who asks, and confirm. */
+/** Logs in `pictl` on a terminal: the user enters the code that it shows, checks the request, and confirms. */
 function TerminalLoginDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const [{ code }, field] = useDraft({ code: "" });

@@ -20,7 +20,7 @@ import { filledIn } from "../forms/filled-in.ts";
 import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../forms/form.tsx";
 import { useLoaded } from "../session/session-context.ts";
 
-/** Tokens with which nodes join by themselves. */
+/** Tokens that let nodes join without approval. */
 export function JoinTokensSection() {
   const client = useClient();
   const loaded = useLoaded(async (peer, call) => (await peer.call(listJoinTokens, {}, call)).items);
@@ -101,7 +101,7 @@ const lifetimes = [
   ["8760", "1 year"],
 ] as const;
 
-/** Makes a join token and shows it, once. */
+/** Creates a join token, and shows it once. */
 function CreateJoinTokenDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const [draft, field] = useDraft({ label: "", uses: "1", hours: "24" });

@@ -6,7 +6,7 @@ import { securityPath } from "./paths.ts";
 import { ruleText } from "./roles/rules.ts";
 import { shownSections } from "./sections.ts";
 
-/** Who one is here, what one may do, and where to go for the rest. */
+/** The user's identity and permissions, with links to common tasks. */
 export function Overview() {
   return (
     <>

@@ -29,7 +29,7 @@ describe("shownSections", () => {
     ]);
   });
 
-  it("has a section for resources alone, so that rules can be about each", () => {
+  it("names its restricted sections after resources, so that rules can apply to each", () => {
     const known: readonly string[] = [...resources, "overview"];
     expect(securitySections.filter((section) => !known.includes(section))).toEqual([]);
   });

@@ -1,7 +1,7 @@
 import { type PrincipalView, type Resource, rulesAllow } from "@pi-controller/schema";
 import { type SecuritySection, securitySections } from "./paths.ts";
 
-/** Where everybody sees at least what is their own, or what is public. */
+/** These tabs show every user their own or public data. */
 const openToAllUsers: readonly SecuritySection[] = [
   "overview",
   "sessions",
@@ -10,7 +10,7 @@ const openToAllUsers: readonly SecuritySection[] = [
   "client-certificates",
 ];
 
-/** The parts of the security area that a user may see. */
+/** The tabs of the Security page that a user may see. */
 export function shownSections(principal: PrincipalView): readonly SecuritySection[] {
   return securitySections.filter(
     (section) =>

@@ -25,7 +25,7 @@ const tabs: Readonly<Record<SecuritySection, Tab>> = {
   audit: { title: "Audit", content: AuditSection },
 };
 
-/** Who and what is trusted, and who did what. Only the parts that the user may see are offered. */
+/** Users, credentials and the audit log. Shows only the tabs that the user may see. */
 export function SecurityPage({ section }: { readonly section: SecuritySection }) {
   const shown = shownSections(usePrincipal());
   return <TabbedPage title="Security" section={section} shown={shown} tabs={tabs} pathOf={securityPath} />;

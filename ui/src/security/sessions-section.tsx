@@ -11,7 +11,7 @@ import { browserName } from "../format/names.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useLoaded, usePeerDisplayName } from "../session/session-context.ts";
 
-/** Who is logged in with a browser on this node: oneself, or everybody. */
+/** The user's browser sessions on this node, or those of all users. */
 export function SessionsSection() {
   const client = useClient();
   const identity = useIdentity();

@@ -4,7 +4,7 @@ import { FakePeer, ManualClock } from "../testing/fake-peer.ts";
 import { eventOf, nodeOf } from "../testing/samples.ts";
 import { PeerSession, type SessionAccess } from "./peer-session.ts";
 
-/** A session over the real client, with the wire and the clock in the test's hands. */
+/** A session with the real client, whose network and clock the test controls. */
 function sessionWith(peer: FakePeer, access: SessionAccess = { mesh: true, nodes: true, events: true }) {
   const clock = new ManualClock();
   const visibility = {
@@ -32,7 +32,7 @@ function sessionWith(peer: FakePeer, access: SessionAccess = { mesh: true, nodes
 }
 
 describe("PeerSession", () => {
-  it("asks every 2 s, and once for several events that come together", async () => {
+  it("polls every 2 s, and refreshes once for a burst of events", async () => {
     const peer = new FakePeer();
     const { session, clock } = sessionWith(peer);
     session.start();
@@ -51,7 +51,7 @@ describe("PeerSession", () => {
     session.stop();
   });
 
-  it("does not ask while nobody looks, and at once when somebody does again", async () => {
+  it("does not poll while the tab is hidden, and refreshes once it is visible", async () => {
     const peer = new FakePeer();
     const { session, clock, show } = sessionWith(peer);
     session.start();
@@ -66,14 +66,14 @@ describe("PeerSession", () => {
     session.stop();
   });
 
-  it("keeps what was known while the peer is gone, retries ever more slowly, and comes back by itself", async () => {
+  it("keeps its data while the peer is down, backs off, and reconnects", async () => {
     const peer = new FakePeer();
     const { session, clock } = sessionWith(peer);
     session.start();
     await clock.advance(0);
     peer.goAway();
     await clock.advance(0);
-    // The broken stream tells before the next poll would.
+    // The broken stream reveals the loss before the next poll.
     expect(session.lost.value).toBe(true);
     expect(session.nodes.value?.value).toHaveLength(1);
     const calls = peer.listCalls;
@@ -86,7 +86,7 @@ describe("PeerSession", () => {
     session.stop();
   });
 
-  it("takes an answer that is an error for trouble, not for silence, and waits as long as it is told", async () => {
+  it("treats an error response as a load error, not a lost connection, and honours Retry-After", async () => {
     const peer = new FakePeer();
     const { session, clock } = sessionWith(peer);
     session.start();
@@ -103,7 +103,7 @@ describe("PeerSession", () => {
     session.stop();
   });
 
-  it("asks for nothing that the user may not see", async () => {
+  it("requests nothing that the user may not see", async () => {
     const peer = new FakePeer();
     const { session, clock } = sessionWith(peer, { mesh: true, nodes: false, events: false });
     session.start();

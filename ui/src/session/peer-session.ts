@@ -26,31 +26,30 @@ interface Components {
   readonly random: () => number;
 }
 
-/** What the user may see of the mesh: the rest is not asked for. */
+/** What the user may read. The session does not request anything else. */
 export interface SessionAccess {
   readonly mesh: boolean;
   readonly nodes: boolean;
   readonly events: boolean;
 }
 
-/** Something the peer told, with this page's monotonic time when it did. */
+/** A value from the peer, with the monotonic time at which it arrived. */
 interface Received<Value> {
   readonly value: Value;
   readonly receivedAt: number;
 }
 
 const REFRESH_MS = 2000;
-/** Several events about one change come close together: one refresh for all of them. */
+/** One change often causes several events, which then share one refresh. */
 const EVENT_DEBOUNCE_MS = 150;
 const REQUEST_TIMEOUT_MS = 5000;
-/** A peer with much to tell is asked at most for a fifth of the time. */
+/** Waits this many times as long as the last refresh took, so that polling uses at most a fifth of a slow peer's time. */
 const REST_FACTOR = 4;
 const TICK_MS = 1000;
 
 /**
- * What this page knows of the mesh through one peer, kept fresh: it polls while somebody looks, refreshes at
- * once when an event tells of a change, and comes back by itself when the peer was gone. Pages read the
- * signals; what was known stays there while the peer is gone.
+ * This page's view of the mesh through one peer, as signals. It polls while the tab is visible, refreshes when an event
+ * reports a change, and reconnects automatically. The last known data stays available while the peer is offline.
  */
 export class PeerSession {
   readonly client: Client;
@@ -59,20 +58,20 @@ export class PeerSession {
   readonly mesh = signal<Received<MeshView> | null>(null);
   readonly feed = signal(emptyFeed);
   readonly stream = signal<StreamStatus>({ state: "connecting", attempt: 1 });
-  /** What the peer answered instead of what it was asked for; null while all is well. */
+  /** The error that the peer returned for the last refresh, or null. */
   readonly loadError = signal<string | null>(null);
-  /** Monotonic time in ms, to the second: what shows an age depends on it. */
+  /** Monotonic time in ms, updated every second, for components that show ages. */
   readonly now = signal(0);
-  /** Grows with every refresh that succeeded, for pages that fetch more than this. */
+  /** Counts successful refreshes, so that pages can poll their own data in step. */
   readonly refreshes = signal(0);
-  /** Grows when events were missed, so that a page that shows the log reads it anew. */
+  /** Counts gaps in the event stream, so that pages know when to reload the event log. */
   readonly gaps = signal(0);
   /** Display names, or else names, by node id. */
   readonly names = computed(
     () => new Map((this.nodes.value?.value ?? []).map((node) => [node.id, shownName(node)])),
   );
   readonly lost = computed(() => this.connection.value.phase === "lost");
-  /** The peer's wall clock, by which all that it reports is dated. */
+  /** The peer's wall clock, which all of its timestamps use. */
   readonly peerClock = computed<PeerClock | null>(() => {
     const mesh = this.mesh.value;
     return mesh === null ? null : { reportedMs: Date.parse(mesh.value.asOf), receivedAt: mesh.receivedAt };
@@ -84,7 +83,7 @@ export class PeerSession {
   #timer: { cancel(): void } | undefined;
   #timerDueAt = Number.POSITIVE_INFINITY;
   #tick: { cancel(): void } | undefined;
-  /** How long the peer wants to be left alone, in ms, as it is asked too much. */
+  /** The delay that a rate-limited response asked for, in ms. */
   #retryAfterMs = 0;
   #refreshing = false;
   #refreshAgain = false;
@@ -97,7 +96,7 @@ export class PeerSession {
     this.client = components.client;
   }
 
-  /** Starts to ask the peer and to follow its events. */
+  /** Starts polling the peer and streaming its events. */
   start(): void {
     this.#running = true;
     if (this.#access.events) this.#stream = this.#openStream();
@@ -124,23 +123,23 @@ export class PeerSession {
     this.#tick?.cancel();
   }
 
-  /** Monotonic time in ms, to the moment: for when something was heard. */
+  /** The exact monotonic time in ms, for recording when something arrived. */
   monotonic(): number {
     return this.#components.clock.monotonic();
   }
 
-  /** The browser's wall clock, in ms since 1970: for what is not dated by a peer. */
+  /** The browser's wall clock, in ms since 1970, for things that have no timestamp from a peer. */
   wallClock(): number {
     return this.#components.clock.now();
   }
 
-  /** Asks the peer now, whatever it was waiting for. */
+  /** Refreshes immediately, skipping any backoff. */
   refreshNow(): void {
     this.#stream?.retryNow();
     this.#schedule(0);
   }
 
-  /** Takes over what the answer to a write has told, so that it shows without waiting for a refresh. */
+  /** Applies a node returned by a write, so that it shows before the next refresh. */
   applyNode(node: NodeView): void {
     const known = this.nodes.value;
     if (known === null) return;
@@ -172,13 +171,13 @@ export class PeerSession {
   #onStreamStatus(status: StreamStatus): void {
     const before = this.stream.value.state;
     this.stream.value = status;
-    // A link that breaks, or is back, tells sooner than the next poll whether the peer is there.
+    // The stream shows sooner than the next poll that the peer has gone or returned.
     const broke = before === "live" && status.state === "waiting";
     const returned = status.state === "live" && this.lost.value;
     if (broke || returned) this.#schedule(0);
   }
 
-  /** Refreshes after `delayMs`, or sooner when that is already planned. */
+  /** Refreshes after `delayMs`, unless an earlier refresh is already scheduled. */
   #schedule(delayMs: number): void {
     if (!this.#running || !this.#components.visibility.visible()) return;
     if (this.#refreshing) {
@@ -205,7 +204,7 @@ export class PeerSession {
       const [mesh, nodes] = await Promise.all([
         seesMesh ? this.client.call(getMesh, {}, call) : null,
         seesNodes ? fetchNodes(this.client, REQUEST_TIMEOUT_MS) : null,
-        // Whether the peer is there at all, anybody may ask.
+        // Any user may request the status, which shows whether the peer is reachable.
         seesMesh || seesNodes ? null : this.client.session.status(call),
       ]);
       this.#onResponse(mesh, nodes);
@@ -256,13 +255,13 @@ export class PeerSession {
 }
 
 const PAGE_SIZE = 500;
-/** Ten times the largest mesh that is planned for: a peer that never ends its pages cannot hold us up. */
+/** Ten times the largest planned mesh. Stops a peer that returns pages forever. */
 const MAX_PAGES = 20;
 
 /**
- * All nodes, page after page. One that moved between pages while they were read is there once.
+ * Fetches all pages of nodes. A node that moves between pages is returned only once.
  *
- * @throws MeshError as the client does
+ * @throws MeshError from the client
  */
 async function fetchNodes(client: Client, timeoutMs: number): Promise<readonly NodeView[]> {
   const nodes = new Map<string, NodeView>();

@@ -13,7 +13,7 @@ export function useSession(): PeerSession {
   return useProvided(SessionContext, "the session's context");
 }
 
-/** How long ago a moment of the peer's clock was, in ms by now; null when it never was or nobody knows. */
+/** The age of a timestamp from the peer, in ms. Null if the timestamp is null or the peer's clock is unknown. */
 export function useAge(timestamp: string | null): number | null {
   const session = useSession();
   const fromHeaders = useIdentity().peerClock.value;
@@ -21,7 +21,7 @@ export function useAge(timestamp: string | null): number | null {
   return clock === null ? null : ageOf(timestamp, clock, session.now.value);
 }
 
-/** How long ago the peer heard the metrics of a node, in ms by now; null when it never did. */
+/** How long ago the peer received a node's metrics, in ms; null if it never has. */
 export function useMetricsAge(node: NodeView): number | null {
   const session = useSession();
   const receivedAt = session.nodes.value?.receivedAt;
@@ -31,31 +31,31 @@ export function useMetricsAge(node: NodeView): number | null {
     : ageMs + Math.max(0, session.now.value - receivedAt);
 }
 
-/** The nodes of the mesh as they were heard last; none before that, and for a user who may not see them. */
+/** The last known nodes. Empty before the first refresh, and for a user who may not list them. */
 export function useNodes(): readonly NodeView[] {
   return useSession().nodes.value?.value ?? [];
 }
 
-/** What the peer that answers is called. */
+/** The name of the serving peer. */
 export function usePeerName(): string {
   const { mesh } = useSession();
   const status = useIdentity().status.value;
   return mesh.value?.value.name ?? status?.nodeName ?? window.location.host;
 }
 
-/** The display name of the peer that answers, or else its name. */
+/** The display name of the serving peer, or else its name. */
 export function usePeerDisplayName(): string {
   const name = usePeerName();
   return useNodes().find(({ self }) => self)?.displayName ?? name;
 }
 
-/** Finds the display name, or else the name, of a node by its id; an id that nobody in the list has is shortened. */
+/** Returns a function that maps a node id to its display name or name. An unknown id is shortened. */
 export function useNameOf(): (id: string) => string {
   const names = useSession().names.value;
   return (id) => names.get(id) ?? shortId(id);
 }
 
-/** Puts a node's display name in place of the `nodeName` that the API reports. */
+/** Returns a function that replaces an item's `nodeName` with the node's display name. */
 export function useDisplayNames(): <
   Item extends { readonly node: string | null; readonly nodeName: string | null },
 >(
@@ -65,24 +65,24 @@ export function useDisplayNames(): <
   return (item) => ({ ...item, nodeName: names.get(item.node ?? "") ?? item.nodeName });
 }
 
-/** An id short enough to stand in a line: peer ids begin alike and differ at the end. */
+/** Shortens an id to its end, because all peer ids start the same way. */
 export function shortId(id: string): string {
   return id.length <= 14 ? id : `…${id.slice(-8)}`;
 }
 
-/** Something that a page asked the peer for. */
+/** The state of data requested from the peer. */
 export interface Loaded<Value> {
-  /** What came last; null before the first answer. */
+  /** The latest response; null before the first. */
   readonly value: Value | null;
   readonly error: MeshError | null;
   readonly reload: () => void;
-  /** Takes over what the answer to a write has told. */
+  /** Replaces the value, typically with the response to a write. */
   readonly replace: (value: Value) => void;
 }
 
 /**
- * Asks the peer for something when the page opens, when one of `dependencies` changes, and when the peer is back
- * after it was gone. What was known stays while it is asked again.
+ * Loads data on mount, when one of `dependencies` changes, and after a reconnection. The previous value stays available
+ * while it reloads.
  */
 export function useLoaded<Value>(
   load: (client: Client, call: CallOptions) => Promise<Value>,
@@ -113,15 +113,15 @@ export function useLoaded<Value>(
 }
 
 /**
- * A dependency for `useLoaded` that changes with each live event that matches, and at every so many refreshes of the
- * session: not all that happens is an event, and events may be missed.
+ * A dependency for `useLoaded` that changes on each matching event, and every `everyRefreshes` refreshes. Polling is
+ * needed too, because some changes have no event and events can be missed.
  */
 export function useChanges(matches: (event: MeshEvent) => boolean, everyRefreshes: number): string {
   const { feed, refreshes } = useSession();
   return `${newestEvent(feed.value, matches)} ${Math.floor(refreshes.value / everyRefreshes)}`;
 }
 
-/** Older entries are loaded up to so many; a log is for looking back, not for browsing a year. */
+/** Limits the memory used by a log that is paged back a long way. */
 const MAX_ENTRIES = 2000;
 
 interface LogPage {
@@ -130,15 +130,15 @@ interface LogPage {
 }
 
 interface PagesOptions {
-  /** What was read is dropped when one of these changes. */
+  /** The loaded pages are discarded when one of these changes. */
   readonly dropOn: readonly unknown[];
   /** The newest page is read again when one of these changes. */
   readonly readOn: readonly unknown[];
-  /** For how long they must have stayed the same first. */
+  /** The debounce delay before loading. */
   readonly settleMs?: number;
 }
 
-/** A log that is read newest first, page after page; `value` has all that was read so far as one page. */
+/** Loads a log page by page, newest first. `value` holds all entries loaded so far as one page. */
 export function usePages<Page extends LogPage>(
   load: (client: Client, cursor: string | null, call: CallOptions) => Promise<Page>,
   { dropOn, readOn, settleMs }: PagesOptions,
@@ -153,7 +153,7 @@ export function usePages<Page extends LogPage>(
       setError(null);
       setValue((before) => {
         if (cursor === null) return answer;
-        // Older ones that come after the filter has changed belong to nothing any more.
+        // Ignores a page that arrives after the filter has changed.
         if (before?.nextCursor !== cursor) return before;
         return { ...answer, items: [...before.items, ...answer.items].slice(0, MAX_ENTRIES) };
       });
@@ -177,7 +177,7 @@ export function usePages<Page extends LogPage>(
     value,
     error,
     reload: () => setRound(round + 1),
-    /** There are older ones. */
+    /** Whether older entries can be loaded. */
     more: cursor !== null && (value?.items.length ?? 0) < MAX_ENTRIES,
     loadMore: () => void read(cursor, {}),
   };

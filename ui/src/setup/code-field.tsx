@@ -12,7 +12,7 @@ interface Properties {
   readonly autoFocus?: boolean;
 }
 
-/** A set-up code to type, to paste, or to scan where the browser can. */
+/** A field for a set-up code, with a QR scanner if the browser supports one. */
 export function CodeField({ value, onInput, hint, autoFocus = false }: Properties) {
   const [scanning, setScanning] = useState(false);
   const entered = readSetupCode(value);
@@ -49,10 +49,10 @@ interface CameraScannerProperties {
   readonly onClose: () => void;
 }
 
-/** Looks often enough that one need not hold still, and seldom enough for an old phone. */
+/** Fast enough that the camera need not be held still, and slow enough for an old phone. */
 const SCAN_EVERY_MS = 200;
 
-/** Shows what the camera sees until there is a set-up code in it. The picture never leaves the page. */
+/** Shows the camera's picture until it contains a set-up code. The picture never leaves the browser. */
 function CameraScanner({ onCode, onClose }: CameraScannerProperties) {
   const video = useRef<HTMLVideoElement>(null);
   const [problem, setProblem] = useState<string | null>(null);
@@ -124,7 +124,7 @@ function problemText(error: unknown): string {
   return "The camera cannot be used here. Type or paste the code instead.";
 }
 
-/** The part of the Shape Detection API that is used here; TypeScript does not know it, as few browsers have it. */
+/** The part of the Shape Detection API used here. TypeScript has no types for it, since few browsers support it. */
 interface BarcodeDetector {
   detect(source: HTMLVideoElement): Promise<readonly { readonly rawValue: string }[]>;
 }
@@ -133,7 +133,7 @@ interface BarcodeDetectorClass {
   getSupportedFormats(): Promise<readonly string[]>;
 }
 
-/** The browser's reader of QR codes; undefined where it has none, or may not use a camera. */
+/** The browser's barcode detector; undefined if it has none or cannot use a camera. */
 function detectorClass(): BarcodeDetectorClass | undefined {
   const { BarcodeDetector } = window as { readonly BarcodeDetector?: BarcodeDetectorClass };
   const camera = window.isSecureContext && "mediaDevices" in navigator;
@@ -144,7 +144,7 @@ function canScan(): boolean {
   return detectorClass() !== undefined;
 }
 
-/** Makes a reader of QR codes; null when the browser turns out to have none for these. */
+/** Creates a QR code detector; null if the browser does not support that format. */
 async function qrDetector(): Promise<BarcodeDetector | null> {
   const Detector = detectorClass();
   if (Detector === undefined) return null;

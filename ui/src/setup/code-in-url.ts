@@ -2,12 +2,12 @@ import { signal } from "@preact/signals";
 import { forgetFragment } from "../route/location.ts";
 import { codeOfFragment } from "./setup-code.ts";
 
-/** The set-up code that came with the page's address; empty when there was none. */
+/** The set-up code from the page's URL, or "". */
 export const codeInUrl = signal("");
 
 /**
- * Takes a set-up code out of the address bar, where the link on a flashed card's label has put it, at once and
- * whenever one is put there.
+ * Moves a set-up code from the URL to `codeInUrl`, now and on every later change. The link on a flashed card's label
+ * contains one.
  */
 export function watchUrlForCode(): void {
   take();

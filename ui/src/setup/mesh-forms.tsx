@@ -17,7 +17,7 @@ import { CodeField } from "./code-field.tsx";
 import { codeInUrl } from "./code-in-url.ts";
 import { readSetupCode } from "./setup-code.ts";
 
-/** Makes a mesh: the code proves that one holds the node, the rest is what the mesh and its first admin are called. */
+/** Creates a mesh and its first admin. The set-up code proves that the user owns the node. */
 export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
   const identity = useIdentity();
   const submission = useSubmission();
@@ -89,7 +89,7 @@ export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
   );
 }
 
-/** Until when the node takes no code, as a monotonic time: told by its clock, which is none of the browser's. */
+/** The end of the node's lockout as monotonic time, converted from the node's own clock. */
 function useLockFromStatus(status: SessionStatus): number | null {
   const now = useIdentity().peerNow();
   const until = status.lockedUntil;
@@ -98,7 +98,7 @@ function useLockFromStatus(status: SessionStatus): number | null {
   return remainingMs > 0 ? browserClock.monotonic() + remainingMs : null;
 }
 
-/** Makes a mesh of a backup, with what is on the emergency kit. */
+/** Restores a mesh from a backup, using the key from the emergency kit. */
 export function RestoreForm() {
   const identity = useIdentity();
   const [code, setCode] = useState(codeInUrl.value);

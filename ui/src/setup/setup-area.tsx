@@ -10,19 +10,19 @@ import { browserClock, useSecond } from "../time/page-clock.ts";
 import { CreateMeshForm, RestoreForm } from "./mesh-forms.tsx";
 
 /**
- * All that a node without a mesh shows. It comes as one file: while the node becomes a member is no time to fetch
- * another one from it.
+ * The pages of a node without a mesh. They are loaded as one file, because the node cannot serve another one while it
+ * restarts as a member.
  */
 export function SetupArea({ claiming }: { readonly claiming: boolean }) {
   return claiming ? <ClaimingPage /> : <SetupPage />;
 }
 
-/** The one page of a node that belongs to no mesh: what it is, and the ways into one. */
+/** Identifies a node without a mesh, and offers to create, join or restore one. */
 function SetupPage() {
   const identity = useIdentity();
   const status = identity.status.value;
   const formerMesh = identity.formerMesh.value;
-  // Its fields have the names of those above.
+  // The restore form is rendered only on request, because its labels duplicate those of the form above.
   const [wantsRestore, setWantsRestore] = useState(false);
   if (status === null) return null;
   return (
@@ -83,12 +83,12 @@ function SetupPage() {
   );
 }
 
-/** After this time something else than starting is the matter. */
+/** A start that takes longer than this suggests a problem. */
 const SLOW_MS = 15_000;
-/** Over TLS a node that is out of reach has most likely just a new certificate, which no script may look at. */
+/** Over TLS, an unreachable node most likely has a new certificate, which scripts cannot detect. */
 const SLOW_WHEN_UNREACHABLE_MS = 4_000;
 
-/** Shows that the mesh is made and that the node is about to serve it. */
+/** Shows progress while the node creates its mesh and restarts. */
 function ClaimingPage() {
   const identity = useIdentity();
   const now = useSecond();

@@ -15,7 +15,7 @@ describe("readSetupCode", () => {
     expect(readSetupCode(text)).toEqual({ state: "complete", code });
   });
 
-  it("tells how much of it is there", () => {
+  it("reports how many characters have been entered", () => {
     expect(readSetupCode("ABCDE-FG")).toMatchObject({ state: "incomplete", problem: "7 of 20 characters" });
     expect(readSetupCode(`${code}9`)).toMatchObject({ problem: "21 of 20 characters" });
     expect(readSetupCode(" - ")).toEqual({ state: "empty" });

@@ -3,16 +3,15 @@ const SETUP_CODE_DIGITS = 20;
 const GROUP = 5;
 const DIGIT = /^[0-9A-HJKMNP-TV-Z]$/;
 
-/** What somebody has entered as a set-up code. */
+/** The result of parsing a set-up code. */
 type EnteredCode =
   | { readonly state: "empty" }
   | { readonly state: "complete"; readonly code: string }
   | { readonly state: "incomplete"; readonly digits: number; readonly problem: string };
 
 /**
- * Reads a set-up code as people write, paste or scan it: case, spaces and dashes do not matter, I and L count as
- * 1, O as 0 (Crockford's base 32), and the address of a set-up page with the code in it will do. Saying what is
- * wrong here spares an attempt: they are limited.
+ * Parses a typed, pasted or scanned set-up code, or a set-up URL that contains one. Ignores case, spaces and dashes,
+ * and reads I and L as 1 and O as 0 (Crockford's base 32). Catching mistakes here saves one of the limited attempts.
  */
 export function readSetupCode(text: string): EnteredCode {
   const digits = Array.from(plainDigits(text));
@@ -30,7 +29,7 @@ export function readSetupCode(text: string): EnteredCode {
   return { state: "incomplete", digits: digits.length, problem };
 }
 
-/** The code that the fragment of an address carries, as `#setup=XXXXX-...`; null when it carries none. */
+/** The code in a fragment such as `#setup=XXXXX-...`, or null. */
 export function codeOfFragment(fragment: string): string | null {
   return /^#(?:.*&)?setup=([^&]+)/.exec(fragment)?.[1] ?? null;
 }

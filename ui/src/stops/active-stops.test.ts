@@ -20,7 +20,7 @@ const list: StopList = {
 };
 
 describe("activeStops", () => {
-  it("has those of all nodes first, then the oldest", () => {
+  it("lists mesh-wide stops first, then the oldest", () => {
     expect(activeStops(list).map(({ id }) => id)).toEqual(["m1", "m2", "a", "b"]);
   });
 });
@@ -44,7 +44,7 @@ describe("stopCause", () => {
 });
 
 describe("stopAnnouncement", () => {
-  it("tells each stop with its reason, and nothing when none stands", () => {
+  it("describes each stop with its reason, and is empty if there are none", () => {
     expect(stopAnnouncement(activeStops({ ...list, mesh: [] }))).toBe(
       "Emergency stop of pi-a by ann: smoke. Emergency stop of pi-b by under-voltage.",
     );

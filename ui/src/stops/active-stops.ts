@@ -6,14 +6,14 @@ import { useRef } from "preact/hooks";
 import { useMay, useProvided } from "../context.ts";
 import { type Loaded, useChanges, useLoaded } from "../session/session-context.ts";
 
-/** An emergency stop that stands, with whose outputs are off. */
+/** An active emergency stop, with the node that it applies to. */
 export interface ActiveStop extends EmergencyStop {
-  /** Null: all nodes. */
+  /** Null for all nodes. */
   readonly node: NodeId | null;
   readonly nodeName: string | null;
 }
 
-/** All that stand, those of the whole mesh first, then the oldest first. */
+/** All active stops: mesh-wide ones first, each group oldest first. */
 export function activeStops({ mesh, nodes }: StopList): readonly ActiveStop[] {
   const ofMesh = mesh.map((stop) => ({ ...stop, node: null, nodeName: null }));
   const ofNodes = nodes.flatMap(({ node, nodeName, stops }) =>
@@ -28,13 +28,13 @@ export function isStopped({ mesh, nodes }: StopList, node: NodeId): boolean {
   return mesh.length > 0 || nodes.some((one) => one.node === node && one.stops.length > 0);
 }
 
-/** Who or what stopped it, as `ann` or `under-voltage`. */
+/** Who or what caused a stop, such as `ann` or `under-voltage`. */
 export function stopCause({ cause, by }: Pick<EmergencyStop, "cause" | "by">): string {
   if (cause === "user") return by;
   return cause === "under-voltage" ? "under-voltage" : "overheating";
 }
 
-/** What a screen reader is told when stops begin or end. */
+/** Describes the active stops for screen readers. */
 export function stopAnnouncement(stops: readonly ActiveStop[]): string {
   if (stops.length === 0) return "";
   const texts = stops.map(
@@ -47,18 +47,18 @@ export function stopAnnouncement(stops: readonly ActiveStop[]): string {
 
 export const StopsContext = createContext<Loaded<StopList> | null>(null);
 
-/** Emergency stops that stand; `value` is null until they are known, and for a user who may not see them. */
+/** The active emergency stops. `value` is null until they have loaded, and empty for a user who may not see them. */
 export function useStops(): Loaded<StopList> {
   return useProvided(StopsContext, "a user's session");
 }
 
-/** Asked at each so many refreshes of the page, beside at every event about stops. */
+/** Stops are polled at this interval, and also reloaded on every stop event. */
 const POLL_EVERY_REFRESHES = 2;
 const NO_STOPS: StopList = { mesh: [], nodes: [], unconfirmed: [] };
 
 /**
- * Asks for the stops when the page opens, when an event tells of one, and now and then. Which nodes did not confirm a stop is
- * told in the answer to setting it alone: that is kept until all nodes may go on.
+ * Loads the stops on mount, on stop events, and periodically. Only the response to setting a stop lists the nodes that
+ * did not confirm it, so that list is kept until the mesh-wide stop is cleared.
  */
 export function useLoadedStops(): Loaded<StopList> {
   const maySee = useMay()("list", "gpio-stops");

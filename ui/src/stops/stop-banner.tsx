@@ -11,7 +11,7 @@ import { FormDialog } from "../forms/form.tsx";
 import { useAge, useDisplayNames, useNameOf, useSession } from "../session/session-context.ts";
 import { type ActiveStop, activeStops, stopAnnouncement, stopCause, useStops } from "./active-stops.ts";
 
-/** On every page while any emergency stop stands: whose outputs are off, who stopped them, when and why. */
+/** Shown while any emergency stop is active: which outputs are off, who stopped them, when and why. */
 export function StopBanner() {
   const { lost, nodes } = useSession();
   const nameOf = useNameOf();
@@ -24,7 +24,7 @@ export function StopBanner() {
     list === null || list.mesh.length === 0 ? [] : unreachableNames(nodes.value?.value ?? []);
   const unconfirmed = (list?.unconfirmed ?? []).map(nameOf).filter((name) => !unreachable.includes(name));
   if (stops.length === 0 && clearing === null) return null;
-  // Those of one place are cleared together.
+  // All stops of one node, or of the whole mesh, are cleared by one button.
   const isFirst = ({ node }: ActiveStop, index: number) =>
     stops.findIndex((other) => other.node === node) === index;
   return (
@@ -61,7 +61,7 @@ export function StopBanner() {
   );
 }
 
-/** Peers that cannot have heard of a stop that was set by now. */
+/** Peers that may not have received a recent stop. */
 function unreachableNames(nodes: readonly NodeView[]): readonly string[] {
   return nodes
     .filter(({ kind, membership }) => kind === "peer" && membership.state !== "alive")
@@ -86,7 +86,7 @@ interface ClearStopProperties {
   readonly onClose: () => void;
 }
 
-/** Clears the stops of a node or of the mesh, after a look at what that means. */
+/** Warns, then clears the stops of a node or of the mesh. */
 function ClearStopDialog({ stop, onClose }: ClearStopProperties) {
   const { client } = useSession();
   const stops = useStops();

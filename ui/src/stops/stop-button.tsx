@@ -10,7 +10,7 @@ import { useStops } from "./active-stops.ts";
 import { StopPassContext, stopAnywhere, stopLink } from "./stop-elsewhere.ts";
 
 interface Properties {
-  /** Null: all nodes. */
+  /** Null for all nodes. */
   readonly node: { readonly id: NodeId; readonly name: string } | null;
 }
 
@@ -39,7 +39,7 @@ function StopDialog({ node, onClose }: Properties & { readonly onClose: () => vo
   const stops = useStops();
   const [{ reason }, field] = useDraft({ reason: "" });
   const there = otherPeers(nodes.value?.value ?? [], new URL(window.location.href));
-  // A pass is good at the node that gets it, and not passed on: a single node is stopped there alone.
+  // A pass is not forwarded between nodes, so the stop of a single node must be sent to that node.
   const others = node === null ? there : there.filter(({ id }) => id === node.id);
   const where = node === null ? "all nodes" : node.name;
   return (

@@ -10,15 +10,15 @@ import type { OtherPeer } from "../connection/other-peers.ts";
 import { useClient } from "../context.ts";
 
 interface WantedStop {
-  /** Null: all nodes. */
+  /** Null for all nodes. */
   readonly node: NodeId | null;
   readonly reason: string;
 }
 
-/** The path of the page that stops outputs with a pass alone, at every node. */
+/** The page on every node that stops outputs using only a stop pass. */
 export const STOP_PATH = "/emergency-stop";
 
-/** A peer that is running has answered by then; an emergency stop must not wait for one that is not. */
+/** A running peer responds within this time. An emergency stop must not wait for one that is down. */
 const OWN_PEER_MS = 600;
 
 /** Sends an emergency stop to one peer. */
@@ -33,11 +33,11 @@ export function stopOutputs(
 }
 
 /**
- * Stops outputs by way of this page's own peer, and where that is silent by all others at once: the first answer is
- * enough, and by its key it is one stop.
+ * Stops outputs through the serving peer or, if that does not respond, through all other peers at once. The first
+ * response wins, and the idempotency key makes the requests count as one stop.
  *
- * @param pass null: there is none, so that no other peer can be asked
- * @throws MeshError what a peer said that refuses it; UNAVAILABLE when none answers
+ * @param pass null if there is none, in which case no other peer is tried
+ * @throws MeshError from a peer that rejects the stop; UNAVAILABLE if none responds
  */
 export async function stopAnywhere(
   own: Pick<Client, "call">,
@@ -64,7 +64,7 @@ export async function stopAnywhere(
   }
 }
 
-/** A client that shows the pass, and no cookie. */
+/** A client that authenticates with the pass and sends no cookies. */
 export function clientWith(baseUrl: string, pass: string): Client {
   return createClient({
     baseUrl,
@@ -73,13 +73,13 @@ export function clientWith(baseUrl: string, pass: string): Client {
   });
 }
 
-/** What the page at `STOP_PATH` is told: after the `#`, which no browser sends and no server logs. */
+/** The link to another peer's stop page. The pass is in the fragment, which browsers do not send and servers do not log. */
 export function stopLink({ url }: OtherPeer, pass: string, node: NodeId | null): string {
   const parameters = new URLSearchParams({ pass, ...(node !== null && { node }) });
   return `${new URL(url).origin}${STOP_PATH}#${parameters}`;
 }
 
-/** @returns undefined for a fragment that is none of these */
+/** @returns undefined if the fragment has no pass */
 export function readStopLink(
   fragment: string,
 ): { readonly pass: string; readonly node: NodeId | null } | undefined {
@@ -95,39 +95,39 @@ function noNodeReachable(): MeshError {
   );
 }
 
-/** One lives for 15 minutes: there are always ten left when the peer goes. */
+/** A pass is valid for 15 minutes, so at least ten are left when the peer goes down. */
 const RENEW_MS = 5 * 60_000;
 const RETRY_MS = 20_000;
 
 /**
- * What this page needs to stop outputs by way of another node once its own has gone: asked for while all is well, and kept
- * in the page's memory alone.
+ * Keeps a fresh stop pass, which lets this page stop outputs through another node if its own peer goes down. The pass
+ * is held only in memory.
  */
 export function useRenewedStopPass(isWanted: boolean): string | null {
   const client = useClient();
   const [pass, setPass] = useState<string | null>(null);
   useEffect(() => {
     if (!isWanted) return;
-    let left = false;
+    let isUnmounted = false;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const renew = async () => {
       let waitMs = RENEW_MS;
       try {
         setPass((await client.call(createStopPass, {})).token);
       } catch {
-        // The page says itself that its peer is silent.
+        // The connection banner already reports an unreachable peer.
         waitMs = RETRY_MS;
       }
-      if (!left) timer = setTimeout(() => void renew(), waitMs);
+      if (!isUnmounted) timer = setTimeout(() => void renew(), waitMs);
     };
     void renew();
     return () => {
-      left = true;
+      isUnmounted = true;
       clearTimeout(timer);
     };
   }, []);
   return pass;
 }
 
-/** Null: there never was one, or the user may have none. One that has expired is refused by every node. */
+/** Null until a pass is issued, and for a user who may not have one. Nodes reject an expired pass. */
 export const StopPassContext = createContext<string | null>(null);

@@ -9,10 +9,10 @@ import { clientWith, readStopLink, stopOutputs } from "./stop-elsewhere.ts";
 type Outcome = { readonly stopped: StopList } | { readonly problem: string };
 
 /**
- * Stops outputs at once, without a login: for a user who came from a page whose own peer has gone, and whose browser did not
- * trust this one yet.
+ * Stops outputs immediately, without a login. For a user whose own peer is down, and whose browser did not yet trust
+ * this one.
  *
- * @param fragment of the address, as it was when the page was opened
+ * @param fragment the URL's fragment when the page was opened
  */
 export function StopPage({ fragment }: { readonly fragment: string }) {
   const [outcome, setOutcome] = useState<Outcome | null>(null);

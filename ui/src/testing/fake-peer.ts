@@ -2,7 +2,7 @@ import type { MeshEvent, MeshView, NodeView } from "@pi-controller/schema";
 import type { PageClock } from "../time/page-clock.ts";
 import { nodeOf } from "./samples.ts";
 
-/** A clock that stands still until it is told to go on. */
+/** A clock that only advances when told to. */
 export class ManualClock implements PageClock {
   #now = 0;
   #timers: { readonly dueAt: number; readonly callback: () => void }[] = [];
@@ -21,7 +21,7 @@ export class ManualClock implements PageClock {
     return { cancel: () => this.#remove(timer) };
   }
 
-  /** Lets time pass: timers fire in their order, and what they started goes on as far as it can. */
+  /** Advances the time, firing timers in order and letting their asynchronous work finish. */
   async advance(durationMs: number): Promise<void> {
     const until = this.#now + durationMs;
     await settle();
@@ -41,12 +41,12 @@ export class ManualClock implements PageClock {
   }
 }
 
-/** Promises that are settled call back in microtasks, and reading a Response takes a few turns. */
+/** Yields several times, because reading a Response takes a few turns of the event loop. */
 async function settle(): Promise<void> {
   for (let turn = 0; turn < 8; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
 
-/** A peer's side of the wire: answers requests, and accepts event streams. */
+/** A fake peer that answers requests and accepts event streams. */
 export class FakePeer {
   listCalls = 0;
   #nodes: readonly NodeView[] = [nodeOf({})];
@@ -80,7 +80,7 @@ export class FakePeer {
     this.#nodes = nodes;
   }
 
-  /** Answers all requests with this status, and asks to come back after so many seconds. */
+  /** Answers all requests with this status and `Retry-After` header. */
   refuseWith(status: number, retryAfterSeconds: number): void {
     this.#status = status;
     this.#retryAfterSeconds = retryAfterSeconds;
@@ -128,7 +128,7 @@ class FakeSocket extends EventTarget {
   }
 
   close(): void {
-    // The client has let go of it: nobody listens any more.
+    // The client has removed its listeners, so there is nobody to notify.
   }
 }
 

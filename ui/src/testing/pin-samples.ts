@@ -1,6 +1,6 @@
 import type { GpioChange, GpioView, HeaderPin, Observed } from "@pi-controller/pins/contract";
 
-/** A place of a header for tests: a GPIO that nobody holds. */
+/** A header position for tests: a free GPIO. */
 export function headerPinOf(changes: Partial<HeaderPin>): HeaderPin {
   return {
     position: 12,
@@ -14,7 +14,7 @@ export function headerPinOf(changes: Partial<HeaderPin>): HeaderPin {
   };
 }
 
-/** What an owner saw at an output that is low. */
+/** The observed state of an output that is low. */
 export const observedLow: Observed = {
   level: "low",
   dutyCycle: null,
@@ -23,7 +23,7 @@ export const observedLow: Observed = {
   fault: null,
 };
 
-/** A reservation for tests: an output that its owner sees as low. */
+/** A reservation for tests: an output that is low. */
 export function viewOf(changes: Partial<GpioView>): GpioView {
   return {
     id: "35f129ca-01M7Z2Q8RYM41HBYW3D5MX32FK",
@@ -64,7 +64,7 @@ export function viewOf(changes: Partial<GpioView>): GpioView {
   };
 }
 
-/** A change for tests: somebody drove that output high, after the owner was asked. */
+/** A change for tests: the output of `viewOf` is set high, after it was last observed. */
 export function changeOf(changes: Partial<GpioChange>): GpioChange {
   return {
     type: "gpio.state.changed",

@@ -19,7 +19,7 @@ export function sampleOf(changes: Partial<MetricsSample>): MetricsSample {
   };
 }
 
-/** A node for tests: alive, measuring, and heard of just now. */
+/** A node for tests: alive, with current metrics. */
 export function nodeOf(changes: Partial<NodeView>): NodeView {
   const sample = sampleOf({});
   return {

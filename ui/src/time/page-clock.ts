@@ -2,13 +2,12 @@ import type { ClientClock } from "@pi-controller/client";
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 
-/** Port: time, as far as the page needs it; tests drive it by hand. */
+/** Port: the page's clock, which tests control. */
 export interface PageClock extends ClientClock {
   /** Wall clock of the browser, in ms since 1970. Never compared with a peer's. */
   now(): number;
 }
 
-/** The browser's own. */
 export const browserClock: PageClock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
@@ -18,14 +17,13 @@ export const browserClock: PageClock = {
   },
 };
 
-/** Port: whether somebody can see the page. */
+/** Port: whether the page is visible. */
 export interface Visibility {
   visible(): boolean;
-  /** @returns a function that ends it */
+  /** @returns a function that unsubscribes */
   onChange(callback: () => void): () => void;
 }
 
-/** The browser tab's own. */
 export const tabVisibility: Visibility = {
   visible: () => document.visibilityState === "visible",
   onChange(callback) {
@@ -36,12 +34,12 @@ export const tabVisibility: Visibility = {
 
 const SECOND_MS = 1000;
 const ticks = signal(0);
-/** How many components watch; the one timer runs only while somebody does. */
+/** The number of components that use the shared timer, which runs only while there are any. */
 let watchers = 0;
 let timer: ReturnType<typeof setInterval> | undefined;
 
 /**
- * Renders the component again every second, for what counts up or down.
+ * Re-renders the component every second, for ages and countdowns.
  *
  * @returns monotonic time in ms
  */
@@ -58,12 +56,12 @@ export function useSecond(): number {
       timer = undefined;
     };
   }, []);
-  // Read, so that the component depends on it.
+  // Reading the signal subscribes the component to it.
   void ticks.value;
   return browserClock.monotonic();
 }
 
-/** Calls back once `dependencies` have stayed the same for `delayMs`; null: not at all. */
+/** Calls back once `dependencies` have not changed for `delayMs`. Null disables the timeout. */
 export function useTimeout(
   callback: () => void,
   delayMs: number | null,

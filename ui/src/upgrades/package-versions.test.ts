@@ -36,7 +36,7 @@ it("puts the packages of a version together", () => {
   ]);
 });
 
-it("has nodes share what others of their kind lack, and nobody has uploaded", () => {
+it("offers to share a version that other nodes of the architecture lack and that has no package", () => {
   const old = nodeOf("old", "0.1.0");
   const items = [old, nodeOf("new", "0.2.0"), nodeOf("pc", "0.3.0", { architecture: "amd64" })];
   expect(sharableNodes({ items, packages: [packageOf("0.1.0")] }).map(({ name }) => name)).toEqual(["new"]);
@@ -49,7 +49,7 @@ it("has nodes share what others of their kind lack, and nobody has uploaded", ()
   ).toEqual([]);
 });
 
-it("offers a newer version to nodes that can have it now, as after they were away", () => {
+it("offers a newer version to nodes that can install it now, such as after being offline", () => {
   const list = { packages: [packageOf("0.3.0", { confirmed: false }), packageOf("0.2.0")] };
   expect(newerVersionFor(nodeOf("old", "0.1.0"), list)).toBe("0.2.0");
   for (const given of [

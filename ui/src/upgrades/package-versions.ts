@@ -15,7 +15,7 @@ export interface PackageVersion {
   readonly isConfirmed: boolean;
 }
 
-/** The newest version first, as the peer lists packages. */
+/** Groups packages by version, keeping the peer's order: newest first. */
 export function packageVersionsOf({ packages }: Pick<UpgradeList, "packages">): readonly PackageVersion[] {
   const versions = Map.groupBy(packages, ({ version }) => version);
   return [...versions].map(([version, files]) => ({
@@ -26,7 +26,7 @@ export function packageVersionsOf({ packages }: Pick<UpgradeList, "packages">): 
   }));
 }
 
-/** The newest version that a node could get from here, if it is older. */
+/** The newest version that a node can be upgraded to, if any. */
 export function newerVersionFor(
   { architecture, isAlive, obstacle, version }: NodeVersionView,
   { packages }: Pick<UpgradeList, "packages">,
@@ -36,7 +36,7 @@ export function newerVersionFor(
   return newest !== undefined && comparePackageVersions(version, newest) < 0 ? newest : undefined;
 }
 
-/** Nodes that could give older ones of their architecture a version that the mesh has no package of. */
+/** Nodes whose version has no package in the mesh, and is newer than that of another node with the same architecture. */
 export function sharableNodes({
   items,
   packages,

@@ -67,7 +67,7 @@ export function PackageTable({ packages, onChange }: Properties) {
   );
 }
 
-/** Brings packages into the mesh from the computer that shows this page. */
+/** Uploads Debian packages from the user's computer. */
 export function UploadPackageDialog(dialog: DialogCallbacks) {
   const [files, setFiles] = useState<readonly File[]>([]);
   const uploads = () =>

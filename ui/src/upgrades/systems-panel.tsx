@@ -21,12 +21,12 @@ import { SIMULATED_NOTE } from "./package-versions.ts";
 import { PlannedUpgradeDialog, type UpgradeCallbacks } from "./upgrade-dialog.tsx";
 
 interface Properties {
-  /** Of the last upgrade, of whatever kind; there is one at a time. */
+  /** The latest upgrade of either kind. Only one can run at a time. */
   readonly latest: OperationView | null;
   readonly onStarted: (operation: OperationView) => void;
 }
 
-/** Which Debian and kernel each node has, and the way to newer ones. */
+/** Shows and upgrades each node's operating system and kernel. */
 export function SystemsPanel({ latest, onStarted }: Properties) {
   const changeKey = useChangeKey();
   const loaded = useLoaded(

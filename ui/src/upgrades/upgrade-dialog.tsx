@@ -18,11 +18,11 @@ export interface UpgradeCallbacks {
 
 interface Properties extends UpgradeCallbacks {
   readonly title: string;
-  /** What the plan depends on. */
+  /** The plan is reloaded when this changes. */
   readonly chosen: string;
   readonly plan: (client: Client, call: Parameters<Client["call"]>[2]) => Promise<OperationView>;
   readonly start: (client: Client, password: string) => Promise<OperationView>;
-  /** What goes before the plan. */
+  /** Shown above the plan. */
   readonly children: ComponentChildren;
 }
 
@@ -56,11 +56,11 @@ export function PlannedUpgradeDialog(properties: Properties) {
 }
 
 interface UpgradeProperties extends UpgradeCallbacks {
-  /** The newest one first. */
+  /** Newest first. */
   readonly versions: readonly string[];
 }
 
-/** Brings Pi-Controller itself to another version. */
+/** Upgrades Pi-Controller itself. */
 export function UpgradeDialog({ versions, ...dialog }: UpgradeProperties) {
   const [version, setVersion] = useState(versions[0] ?? "");
   return (

@@ -14,7 +14,7 @@ import { PackageTable, UploadPackageDialog } from "./packages.tsx";
 import { SystemsPanel } from "./systems-panel.tsx";
 import { type UpgradeCallbacks, UpgradeDialog } from "./upgrade-dialog.tsx";
 
-/** Which version each node runs, and the way to a newer one for all of them. */
+/** Shows and upgrades each node's Pi-Controller version. */
 export function UpgradesPanel() {
   const changeKey = useChangeKey();
   const latest = useLatestOperation(UPGRADE_SUBJECT);

@@ -15,10 +15,10 @@ import {
   operationText,
 } from "./exchanges.ts";
 
-/** What came of a transaction. */
+/** The result of a transaction. */
 interface Exchanged {
   readonly what: string;
-  /** Null for one that only wrote. */
+  /** Null for a write. */
   readonly bytes: readonly number[] | null;
 }
 
@@ -30,7 +30,7 @@ interface ExchangeProperties {
 
 const MAX_SHOWN = 6;
 
-/** Talks to a device on a bus that the user holds. */
+/** Sends transactions to a bus device that the user has reserved. */
 export function BusForm({ view }: { readonly view: GpioView }) {
   const mayWrite = usePinRights()("update", view.namespace);
   const [results, setResults] = useState<readonly Exchanged[]>([]);

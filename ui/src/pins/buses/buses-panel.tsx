@@ -29,7 +29,7 @@ export function BusesPanel() {
   );
 }
 
-/** An I2C bus: what answers on it, and what of that is reserved. */
+/** An I2C bus, with its responding and reserved devices. */
 function I2cBus({ bus }: { readonly bus: number }) {
   const { node, views } = usePins();
   const reserved = views
@@ -114,7 +114,7 @@ function cellText({ address, state }: ScanCell): string {
   return state === "silent" ? "--" : `${formatHexBytes([address])}${state === "reserved" ? "*" : ""}`;
 }
 
-/** Addresses as `i2cdetect` draws them. */
+/** The addresses in the layout of `i2cdetect`. */
 function ScanTable({ bus, answering, reserved }: ScanTableProperties) {
   return (
     <div class="scan" tabIndex={0} role="group" aria-label={`Addresses on I2C bus ${bus}`}>

@@ -79,7 +79,7 @@ describe("scanRows", () => {
     expect(cells.map(({ address }) => address)).toEqual(Array.from({ length: 128 }, (_, index) => index));
   });
 
-  it("tells apart what answers, what is reserved, what is silent and what is not asked", () => {
+  it("distinguishes responding, reserved, silent and unscanned addresses", () => {
     const stateAt = (address: number) => cells[address]?.state;
     expect([0x02, 0x03, 0x48, 0x76, 0x77, 0x78].map(stateAt)).toEqual([
       "outside",

@@ -7,7 +7,7 @@ import {
 } from "@pi-controller/pins/contract";
 import { fieldError, parseInput } from "@pi-controller/schema";
 
-/** What is in the form of an I2C transaction. */
+/** The form values of an I2C transaction. */
 export interface I2cDraft {
   readonly op: I2cOperation["op"];
   /** Hexadecimal. */
@@ -34,7 +34,7 @@ export function bytesIn(text: string): number[] {
   throw fieldError("Invalid bytes", "bytes", "Enter bytes in hexadecimal, such as 48 0a");
 }
 
-/** As `read 2 from 0x0f`. */
+/** Such as `read 2 from 0x0f`. */
 export function operationText(operation: I2cOperation): string {
   switch (operation.op) {
     case "read":
@@ -57,7 +57,7 @@ function registerIn(text: string): number {
 
 const MAX_BYTES = 4_096;
 
-/** Bytes as people write them: `48 0a`, `0x48, 0x0A`, `480a`. Null when it is none, or too many. */
+/** Parses `48 0a`, `0x48, 0x0A` or `480a`. Returns null for invalid or overlong input. */
 export function parseHexBytes(text: string): readonly number[] | null {
   const words = text
     .trim()
@@ -74,23 +74,23 @@ export function parseHexBytes(text: string): readonly number[] | null {
   return bytes;
 }
 
-/** As `48 0a`. */
+/** Such as `48 0a`. */
 export function formatHexBytes(bytes: readonly number[]): string {
   return bytes.map((byte) => byte.toString(16).padStart(2, "0")).join(" ");
 }
 
-/** What of the bytes is text, as `Hi..`: a dot stands for what cannot be printed. */
+/** Bytes as ASCII, with a dot for each unprintable one, such as `Hi..`. */
 export function formatAscii(bytes: readonly number[]): string {
   return bytes.map((byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : ".")).join("");
 }
 
 export interface ScanCell {
   readonly address: number;
-  /** `outside`: such an address is not asked. `silent`: nothing answered. */
+  /** `outside`: the address is not scanned. `silent`: no device responded. */
   readonly state: "outside" | "silent" | "answers" | "reserved";
 }
 
-/** The answers of a bus as `i2cdetect` lays them out: eight rows of sixteen addresses. */
+/** Scan results in the layout of `i2cdetect`: eight rows of sixteen addresses. */
 export function scanRows(
   answering: readonly number[],
   reserved: ReadonlySet<number>,

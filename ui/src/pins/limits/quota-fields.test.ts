@@ -11,19 +11,19 @@ const view: GpioQuotaView = {
 };
 
 describe("quotaUse", () => {
-  it("says what is used of what, also where it is more than may be", () => {
+  it("shows usage and limit, even if the limit is exceeded", () => {
     expect(quotaUse(view, "pins", "")).toEqual({ text: "5 of 4", ratio: 1.25 });
     expect(quotaUse(view, "powerMilliwatts", " mW")).toEqual({ text: "40 of 50 mW", ratio: 0.8 });
     expect(quotaUse(view, "i2cDevices", "")).toEqual({ text: "2, no limit", ratio: null });
   });
 
-  it("draws a limit of none as full", () => {
+  it("shows a limit of zero as full", () => {
     expect(quotaUse(view, "pwm", "")).toEqual({ text: "0 of 0", ratio: 1 });
   });
 });
 
 describe("the form of a quota", () => {
-  it("gives back the quota that it was made of", () => {
+  it("converts back to the original quota", () => {
     expect(quotaOf(quotaDraft(view))).toEqual({ namespace: "garden", pins: 4, pwm: 0, powerMilliwatts: 50 });
   });
 

@@ -2,7 +2,7 @@ import { type GpioQuota, type GpioQuotaView, gpioQuotaSchema } from "@pi-control
 import { parseInput } from "@pi-controller/schema";
 import { numberIn } from "../../forms/filled-in.ts";
 
-/** What a quota limits, in the order in which it is shown. */
+/** The limits of a quota, in display order. */
 export const quotaFields = [
   ["pins", "Pins", ""],
   ["pwm", "PWM", ""],
@@ -14,11 +14,11 @@ type QuotaField = (typeof quotaFields)[number][0];
 
 interface QuotaUse {
   readonly text: string;
-  /** 0 to 1, or more where nodes granted while they were apart; null where there is no limit. */
+  /** From 0 to 1, or higher after a network partition. Null if there is no limit. */
   readonly ratio: number | null;
 }
 
-/** As `3 of 5`, `120 of 500 mW`, `7, no limit`. */
+/** Such as `3 of 5`, `120 of 500 mW` or `7, no limit`. */
 export function quotaUse(view: GpioQuotaView, field: QuotaField, unit: string): QuotaUse {
   const used = view.used[field];
   const limit = view[field];
@@ -26,7 +26,7 @@ export function quotaUse(view: GpioQuotaView, field: QuotaField, unit: string): 
   return { text: `${used} of ${limit}${unit}`, ratio: limit === 0 ? 1 : used / limit };
 }
 
-/** The form of a quota: empty text stands for no limit. */
+/** The form values of a quota. An empty string means no limit. */
 type QuotaDraft = { readonly [Field in QuotaField | "namespace"]: string };
 
 export const emptyQuota: QuotaDraft = {
@@ -43,7 +43,7 @@ export function quotaDraft(quota: GpioQuota): QuotaDraft {
   return { ...emptyQuota, ...limits, namespace: quota.namespace };
 }
 
-/** @throws MeshError INVALID_ARGUMENT that names each wrong field */
+/** @throws MeshError INVALID_ARGUMENT that names each invalid field */
 export function quotaOf(draft: QuotaDraft): GpioQuota {
   const limits = quotaFields.flatMap(([field]) => {
     const text = draft[field].trim();

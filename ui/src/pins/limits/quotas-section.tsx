@@ -11,7 +11,7 @@ import { type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
 import { useLoaded, useSession } from "../../session/session-context.ts";
 import { emptyQuota, quotaDraft, quotaFields, quotaOf, quotaUse } from "./quota-fields.ts";
 
-/** What each namespace may hold at most, and what of that it holds. */
+/** Each namespace's quota and usage. */
 export function QuotasSection() {
   const client = useClient();
   const may = useMay();

@@ -3,11 +3,11 @@ import { describe, expect, it } from "vitest";
 import { auditFilterOf, queryOfFilter } from "./audit-filter.ts";
 
 describe("queryOfFilter", () => {
-  it("leaves out what is not asked for", () => {
+  it("omits empty filters", () => {
     expect(queryOfFilter(auditFilterOf(new URLSearchParams()), null, 100)).toEqual({ limit: 100 });
   });
 
-  it("asks for what the address bar names, page by page", () => {
+  it("passes on the URL's filters and the cursor", () => {
     const filter = auditFilterOf(
       new URLSearchParams("actor=ann&outcome=denied&node=12D3KooW&correlation=c1"),
     );
@@ -21,7 +21,7 @@ describe("queryOfFilter", () => {
     });
   });
 
-  it("makes nothing that the API refuses of nonsense in the address bar", () => {
+  it("turns invalid URL parameters into a valid query", () => {
     const nonsense = new URLSearchParams({
       actor: ` ${"x".repeat(300)}`,
       outcome: "maybe",

@@ -1,7 +1,7 @@
 import type { AuditListQuery } from "@pi-controller/client";
 import { filledIn, textsIn } from "../../forms/filled-in.ts";
 
-/** What of an audit log is shown. Empty means all; of the node, the one that answers. */
+/** An empty field matches everything, except that an empty `node` means the serving node. */
 export interface AuditFilter {
   readonly node: string;
   readonly actor: string;
@@ -11,7 +11,7 @@ export interface AuditFilter {
 
 export const outcomes = ["allowed", "denied", "failed"] as const;
 
-/** The filter as the API takes it. An outcome that is none, as typed into the address bar, is left out. */
+/** Converts the filter to the API's query, ignoring an invalid outcome from the URL. */
 export function queryOfFilter(filter: AuditFilter, cursor: string | null, limit: number): AuditListQuery {
   const outcome = outcomes.find((name) => name === filter.outcome);
   const actor = filter.actor.trim().slice(0, 64);
@@ -19,7 +19,7 @@ export function queryOfFilter(filter: AuditFilter, cursor: string | null, limit:
   return { limit, ...filledIn({ node: filter.node, actor, outcome, correlationId, cursor }) };
 }
 
-/** Reads the filter out of the query of the address bar. */
+/** Reads the filter from the URL. */
 export function auditFilterOf(query: URLSearchParams): AuditFilter {
   return textsIn(query, "node", "actor", "outcome", "correlation");
 }

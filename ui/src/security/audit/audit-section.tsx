@@ -13,10 +13,10 @@ import { useNameOf, useNodes, usePages, useSession } from "../../session/session
 import { type AuditFilter, auditFilterOf, outcomes, queryOfFilter } from "./audit-filter.ts";
 
 const PAGE_SIZE = 100;
-/** What is typed is asked for once it rests. */
+/** The debounce delay for the filters. */
 const SETTLE_MS = 250;
 
-/** Who did what, and what was refused, on one node. */
+/** One node's audit log. */
 export function AuditSection() {
   const filter = auditFilterOf(query.value);
   const { node, actor, outcome, correlation } = filter;

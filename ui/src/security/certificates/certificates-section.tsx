@@ -11,7 +11,7 @@ import { type Loaded, useLoaded, useNameOf, usePeerName } from "../../session/se
 import { type Expiry, expiryOf, type Life } from "./expiry.ts";
 import { TrustInstructions } from "./trust-instructions.tsx";
 
-/** How to make a browser trust the mesh, and all certificates of it. */
+/** The mesh's certificates, and instructions for trusting its root. */
 export function CertificatesSection() {
   const mayList = useMay()("list", "certificates");
   return mayList ? <WithList /> : <TrustInstructions root={null} />;
@@ -122,7 +122,7 @@ const notes: Readonly<Record<Expiry["state"], string>> = {
   expired: "",
 };
 
-/** When a certificate expires, in words and as a bar with a mark where it is renewed. */
+/** A certificate's expiry as text, and its lifetime as a bar that marks the renewal. */
 function ExpiryBar(life: Life) {
   const now = usePeerNow();
   if (now === null) return <span>{formatMoment(life.notAfter)}</span>;

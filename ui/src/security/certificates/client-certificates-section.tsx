@@ -25,7 +25,7 @@ import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "
 import { ownUrl } from "../../route/location.ts";
 import { useLoaded } from "../../session/session-context.ts";
 
-/** Certificates with which programs log in: one's own, or everybody's. */
+/** The user's client certificates, or those of all users. */
 export function ClientCertificatesSection() {
   const client = useClient();
   const mayAll = useMay()("list", "client-certificates");
@@ -104,7 +104,7 @@ const lifetimes = [
 const COMMAND =
   "openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout client.key -subj /CN=client -out client.csr";
 
-/** Signs a request that a program made: its key never leaves it. */
+/** Signs a program's certificate request. The private key never leaves the program's machine. */
 function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const principal = usePrincipal();
@@ -148,7 +148,7 @@ function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
   );
 }
 
-/** The users that there are, for somebody who may list them; otherwise oneself. */
+/** All users if the current user may list them, otherwise only that user. */
 function useUserChoices(): readonly (readonly [string, string])[] {
   const { userId, userName } = usePrincipal();
   const mayList = useMay()("list", "users");

@@ -8,7 +8,7 @@ const leaf = { notBefore: at(0), notAfter: at(30), renewsAt: at(20) };
 const root = { notBefore: at(0), notAfter: at(3650), renewsAt: null };
 
 describe("expiryOf", () => {
-  it("tells how much of a life is over, and where it is renewed", () => {
+  it("reports the elapsed lifetime and the time of renewal", () => {
     expect(expiryOf(leaf, start + 15 * DAY_MS)).toEqual({ used: 0.5, renewal: 2 / 3, state: "good" });
   });
 
@@ -23,7 +23,7 @@ describe("expiryOf", () => {
     expect(expiryOf(life, start + days * DAY_MS).state).toBe(state);
   });
 
-  it("stays within its scale, also for a life of no length", () => {
+  it("stays within 0 and 1, even for a lifetime of zero", () => {
     expect(expiryOf(leaf, start + 99 * DAY_MS).used).toBe(1);
     expect(expiryOf({ ...leaf, notAfter: leaf.notBefore }, start).used).toBe(0);
   });

@@ -1,23 +1,23 @@
 import type { CertificateView } from "@pi-controller/schema";
 
-/** How much of the life of a certificate is over. */
+/** How far a certificate is through its lifetime. */
 export interface Expiry {
-  /** 0 when it was made, 1 when it has expired. */
+  /** 0 when it was issued, 1 when it expires. */
   readonly used: number;
-  /** Where on the same scale it is renewed by itself; null when it is not. */
+  /** When it is renewed automatically, on the same scale; null if it is not. */
   readonly renewal: number | null;
-  /** `late`: it should have been renewed, and was not. */
+  /** `late`: its renewal is overdue. */
   readonly state: "not-yet" | "good" | "soon" | "late" | "expired";
 }
 
-/** From here on what is not renewed by itself needs attention. */
+/** A certificate without automatic renewal needs attention this long before it expires. */
 const SOON_MS = 60 * 24 * 3_600_000;
-/** A renewal that is so much overdue did not just miss its minute. */
+/** How long a renewal may be overdue before it counts as late. */
 const LATE_MS = 24 * 3_600_000;
 
 export type Life = Pick<CertificateView, "notBefore" | "notAfter" | "renewsAt">;
 
-/** @param nowMs by the clock by which the peer judges expiry */
+/** @param nowMs the time on the clock that the peer uses for expiry */
 export function expiryOf({ notBefore, notAfter, renewsAt }: Life, nowMs: number): Expiry {
   const start = Date.parse(notBefore);
   const end = Date.parse(notAfter);

@@ -4,7 +4,7 @@ import { Icon } from "../../components/icon.tsx";
 import { Section } from "../../components/panel.tsx";
 import { useClient } from "../../context.ts";
 
-/** The root of the mesh to download, and how to make each kind of machine trust it. */
+/** Download links for the mesh's root certificate, with installation steps for each platform. */
 export function TrustInstructions({ root }: { readonly root: CertificateView | null }) {
   const { certificates } = useClient();
   const own = platformOf(navigator.userAgent);
@@ -14,7 +14,7 @@ export function TrustInstructions({ root }: { readonly root: CertificateView | n
       lead="Install the root certificate of the mesh once, and your browser opens every node without a warning."
     >
       <p class="others">
-        {/* Not as a download: phones and Firefox offer to install what they open. */}
+        {/* No `download` attribute, because phones and Firefox offer to install a certificate that they open. */}
         <a class="button" href={certificates.rootDerUrl}>
           <Icon name="download" /> root.crt
         </a>
@@ -113,11 +113,11 @@ const steps: Readonly<Record<Platform, ComponentChildren>> = {
   ),
 };
 
-/** Where a root is installed differently. */
+/** The platforms, each with its own way to install a root certificate. */
 const platforms = ["windows", "macos", "ios", "android", "linux", "firefox"] as const;
 type Platform = (typeof platforms)[number];
 
-/** The platform that a browser is likely to run on; Firefox keeps its own roots on all but the phones. */
+/** Guesses the platform. Firefox counts as its own, because it has its own trust store except on phones. */
 export function platformOf(userAgent: string): Platform {
   if (/\b(iPhone|iPad)\b/.test(userAgent)) return "ios";
   if (/\bAndroid\b/.test(userAgent)) return "android";

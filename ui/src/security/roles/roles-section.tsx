@@ -18,7 +18,7 @@ import { useLoaded } from "../../session/session-context.ts";
 import { RuleEditor } from "./rule-editor.tsx";
 import { addDraft, draftsOf, rulesOf, ruleText } from "./rules.ts";
 
-/** The roles: those that every mesh has, and one's own. */
+/** Built-in and custom roles. */
 export function RolesSection() {
   const client = useClient();
   const loaded = useLoaded(async (peer, call) => (await peer.call(listRoles, {}, call)).items.map(joinRules));
@@ -99,11 +99,11 @@ function Rules({ rules }: { readonly rules: RoleView["rules"] }) {
 
 interface RoleProperties extends DialogCallbacks {
   readonly role: RoleView | "new";
-  /** Names that are taken: making a role of that name would replace it. */
+  /** Existing names. Creating a role with one of them would replace that role. */
   readonly taken: readonly string[];
 }
 
-/** Makes a role of one's own, or changes it. */
+/** Creates or edits a custom role. */
 function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
   const client = useClient();
   const [draft, field] = useDraft(role === "new" ? { name: "", description: "" } : role);

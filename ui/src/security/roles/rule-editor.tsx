@@ -10,11 +10,11 @@ interface Properties {
   readonly legend: string;
   readonly drafts: readonly RuleDraft[];
   readonly onChange: (drafts: readonly RuleDraft[]) => void;
-  /** Of the field that has them, as the peer calls it. */
+  /** The field's name in the API. */
   readonly name: string;
 }
 
-/** Rules as boxes to tick: what may be done, with what, and where that is limited to. */
+/** Edits rules: their verbs and resources, and optionally their ids and namespaces. */
 export function RuleEditor({ legend, drafts, name, onChange }: Properties) {
   const { problemOf, problemUnder } = useProblems(name);
   const listProblem = drafts.length === 0 ? problemOf(name) : undefined;

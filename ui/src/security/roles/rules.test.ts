@@ -22,7 +22,7 @@ describe("ruleText", () => {
 });
 
 describe("rule drafts", () => {
-  it("give back the rules that they were made of", () => {
+  it("convert back to the original rules", () => {
     const rules: readonly Rule[] = [
       { verbs: ["*"], resources: ["gpio"], namespaces: ["home", "garage"] },
       { verbs: ["get", "update"], resources: ["nodes"], names: ["node-0001"] },
@@ -30,7 +30,7 @@ describe("rule drafts", () => {
     expect(rulesOf(draftsOf(rules))).toEqual(rules);
   });
 
-  it("number each draft differently, also after one was taken out", () => {
+  it("keep distinct numbers after one is removed", () => {
     const drafts = addDraft(addDraft(addDraft(addDraft([]))).slice(1));
     expect(new Set(drafts.map(({ number }) => number)).size).toBe(3);
   });
@@ -43,19 +43,19 @@ describe("rule drafts", () => {
 });
 
 describe("toggled", () => {
-  it("puts a word in and takes it out", () => {
+  it("adds and removes a word", () => {
     expect(toggled(["get"], "list")).toEqual(["get", "list"]);
     expect(toggled(["get", "list"], "get")).toEqual(["list"]);
   });
 
-  it("lets all stand alone", () => {
+  it("never combines * with other words", () => {
     expect(toggled(["get", "list"], "*")).toEqual(["*"]);
     expect(toggled(["*"], "get")).toEqual(["get"]);
   });
 });
 
 describe("problemText", () => {
-  it("says what is still to be chosen instead of how long a list must be", () => {
+  it("says what is still to be chosen, instead of the schema's minimum length", () => {
     const [draft] = addDraft([]);
     if (draft === undefined) throw new Error("A draft was added");
     expect(problemText(draft, undefined)).toBeUndefined();

@@ -1,6 +1,6 @@
 import type { Rule } from "@pi-controller/schema";
 
-/** A rule in words, as `get, list nodes and metrics` or `everything with gpio (namespace home)`. */
+/** Describes a rule, such as `get and list nodes` or `all actions on gpio, in namespace home`. */
 export function ruleText({ verbs, resources, namespaces, names }: Rule): string {
   const allResources = (resources as readonly string[]).includes("*");
   const allVerbs = (verbs as readonly string[]).includes("*");
@@ -21,9 +21,9 @@ function enumerate(words: readonly string[]): string {
   return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
 }
 
-/** A rule while it is being edited: nothing may be chosen yet, and names are one line of text. */
+/** A rule being edited. Its lists may still be empty, and names are a single string. */
 export interface RuleDraft {
-  /** Stays with the draft whatever is changed in it. */
+  /** A stable key for rendering. */
   readonly number: number;
   readonly verbs: readonly string[];
   readonly resources: readonly string[];
@@ -41,13 +41,13 @@ export function draftsOf(rules: readonly Rule[]): readonly RuleDraft[] {
   }));
 }
 
-/** The drafts with one more, in which one may look at something that is still to be chosen. */
+/** Appends a draft with read-only verbs and no resources. */
 export function addDraft(drafts: readonly RuleDraft[]): readonly RuleDraft[] {
   const number = 1 + Math.max(-1, ...drafts.map((draft) => draft.number));
   return [...drafts, { number, verbs: ["get", "list", "watch"], resources: [], namespaces: "", names: "" }];
 }
 
-/** What the drafts stand for, to be parsed by the schema of a rule: it says what is missing. */
+/** Converts drafts to unvalidated rules. The rule schema then reports what is missing. */
 export function rulesOf(drafts: readonly RuleDraft[]): readonly object[] {
   return drafts.map(({ verbs, resources, namespaces, names }) => ({
     verbs: simplified(verbs),
@@ -57,13 +57,13 @@ export function rulesOf(drafts: readonly RuleDraft[]): readonly object[] {
   }));
 }
 
-/** The chosen words with `word` put in or taken out. All, `*`, leaves no other; any other takes it out. */
+/** Toggles `word`. Selecting `*` clears the other words, and selecting another word clears `*`. */
 export function toggled(chosen: readonly string[], word: string): readonly string[] {
   if (chosen.includes(word)) return chosen.filter((other) => other !== word);
   return word === "*" ? ["*"] : [...chosen.filter((other) => other !== "*"), word];
 }
 
-/** What is wrong with a draft, for people: what is still to be chosen, or else what the schema says. */
+/** A draft's error: what is still to be chosen, or else the schema's message. */
 export function problemText(draft: RuleDraft, problem: string | undefined): string | undefined {
   if (problem === undefined) return undefined;
   if (draft.verbs.length === 0) return "Choose at least one action.";

@@ -34,7 +34,7 @@ describe("changesOf", () => {
     });
   });
 
-  it("takes a name away that was emptied", () => {
+  it("removes a name that was cleared", () => {
     expect(changesOf({ ...user, displayName: "Ann" }, draft)).toEqual({ displayName: null });
     expect(changesOf(user, { ...draft, displayName: " Änne " })).toEqual({ displayName: "Änne" });
   });

@@ -16,7 +16,7 @@ import { NewPassword, newPasswordProblem } from "../../forms/new-password.tsx";
 import { useProblems } from "../../forms/submission.tsx";
 import { useLoaded } from "../../session/session-context.ts";
 
-/** Makes a user with a first password, which an admin hands over. */
+/** Creates a user with an initial password. */
 export function CreateUserDialog(dialog: DialogCallbacks) {
   const client = useClient();
   const provider = useIdentity().status.value?.oidc ?? null;
@@ -64,7 +64,7 @@ interface ChangeUserProperties extends DialogCallbacks {
   readonly user: UserView;
 }
 
-/** Changes a user's roles and whether they may log in, and resets a password that they have lost. */
+/** Edits a user's roles, disables their login, or resets their password. */
 export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
   const client = useClient();
   const provider = useIdentity().status.value?.oidc ?? null;
@@ -119,7 +119,7 @@ export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
   );
 }
 
-/** What is in the form of a user. Empty text stands for nothing. */
+/** The form values of a user. An empty string means none. */
 interface UserDraft {
   readonly displayName: string;
   readonly roles: readonly string[];
@@ -128,7 +128,7 @@ interface UserDraft {
   readonly newPassword: string;
 }
 
-/** Only what differs: somebody else may have changed the rest in the meantime. */
+/** Only the changed fields, so that a concurrent edit of the others is not overwritten. */
 export function changesOf(user: UserView, draft: UserDraft): Omit<UserChange, "password"> {
   const subject = draft.oidcSubject.trim() || null;
   const displayName = draft.displayName.trim() || null;
@@ -151,7 +151,7 @@ function RoleChoice({ chosen, onChange }: RoleChoiceProperties) {
   const loaded = useLoaded(async (peer, call) => (await peer.call(listRoles, {}, call)).items.map(joinRules));
   const problem = useProblems("roles").problemUnder("roles");
   const known = loaded.value ?? [];
-  // A role that was removed meanwhile can still be taken away.
+  // Lists deleted roles that the user still has, so that they can be unticked.
   const gone =
     loaded.value === null ? [] : chosen.filter((name) => !known.some((role) => role.name === name));
   const choices = [...known, ...gone.map((name) => ({ name, description: "no longer exists" }))];

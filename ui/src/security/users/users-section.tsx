@@ -10,7 +10,6 @@ import { CONFIRMED, ConfirmDialog } from "../../forms/form.tsx";
 import { useLoaded } from "../../session/session-context.ts";
 import { ChangeUserDialog, CreateUserDialog } from "./user-dialogs.tsx";
 
-/** Who may log in. */
 export function UsersSection() {
   const client = useClient();
   const identity = useIdentity();
@@ -21,7 +20,7 @@ export function UsersSection() {
   const may = useMayWithAuthority();
   const saved = () => {
     loaded.reload();
-    // One's own roles may be among what has changed.
+    // The user may have changed their own roles.
     void identity.refresh();
   };
   return (

@@ -5,13 +5,13 @@ import {
   CredentialAuthenticator,
   createEvidence,
   createOidcLogins,
-  createSessions,
   defaultSessionOptions,
   Intents,
   type OidcOptions,
   parseOidcOptions,
   type SecurityUseCases,
   SessionStore,
+  Sessions,
   TerminalLogins,
   Users,
 } from "@pi-controller/access";
@@ -71,7 +71,7 @@ export function createAuthentication(config: Config, components: AuthenticationC
     idleMs: config.sessionIdleHours * HOUR_MS,
     absoluteMs: config.sessionDays * DAY_MS,
   });
-  const sessions = createSessions({
+  const sessions = new Sessions({
     ...common,
     // Not the limited keyring: logins have their own limit, by user name and address.
     keyring: passwords,

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import {
   AuditLog,
   authorize,
-  certificateUseCases,
+  CertificateUseCases,
   type SecurityUseCases,
   sessionStatus,
 } from "@pi-controller/access";
@@ -101,7 +101,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     ...authentication.useCases,
     authorize: (principal, access) => authorize(principal, access, nameOf),
     enrolment,
-    certificates: certificateUseCases(
+    certificates: new CertificateUseCases(
       { ...component("certificates"), node, trust, keyring, certificates, signCertificates },
       { hsts: config.hsts },
     ),

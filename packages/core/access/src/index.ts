@@ -1,8 +1,10 @@
 export { AuditLog } from "./audit/audit-log.ts";
+export type { AuditEntry } from "./audit/audit-record.ts";
 export { CredentialAuthenticator } from "./authentication/authenticator.ts";
 export { needsLogin, principalView, sessionStatus } from "./authentication/principal.ts";
 export { authorize } from "./authorize.ts";
-export { type CertificateUseCases, certificateUseCases } from "./certificates/certificate-use-cases.ts";
+export type * from "./caller.ts";
+export { CertificateUseCases } from "./certificates/certificate-use-cases.ts";
 export type { AuditedRequest } from "./gateway/audit-trail.ts";
 export type { Endpoint } from "./gateway/endpoint.ts";
 export {
@@ -22,10 +24,10 @@ export {
 } from "./procedures.ts";
 export { sessionExpired } from "./sessions/session.ts";
 export { defaultSessionOptions, SessionStore } from "./sessions/session-store.ts";
-export { createSessions } from "./sessions/sessions.ts";
+export { Sessions } from "./sessions/sessions.ts";
 export { ApiTokens } from "./tokens/api-tokens.ts";
 export { createEvidence } from "./tokens/evidence.ts";
 export { firstIntents, Intents } from "./tokens/intents.ts";
 export { TerminalLogins } from "./tokens/terminal-logins.ts";
-export type * from "./use-cases.ts";
+export type { SecurityUseCases } from "./use-cases.ts";
 export { Users } from "./users/users.ts";

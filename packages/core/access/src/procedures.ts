@@ -8,8 +8,9 @@ import {
 } from "@pi-controller/procedures";
 import { type Access, type Inventory, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
+import type { Acting, Authorize, PresentedCredentials } from "./caller.ts";
 import * as contract from "./contract/index.ts";
-import type { Acting, Authorize, PresentedCredentials, SecurityUseCases } from "./use-cases.ts";
+import type { SecurityUseCases } from "./use-cases.ts";
 
 export interface SecurityProceduresComponents {
   readonly security: Pick<

@@ -3,7 +3,7 @@ import type { Clock, Logger, Random, Unsubscribe } from "@pi-controller/runtime"
 import { MeshError, parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CallContext, Implementation } from "./call-context.ts";
-import { type FollowingComponents, follow, type StreamReader } from "./following.ts";
+import { Follower, type FollowingComponents, type StreamReader } from "./following.ts";
 import { Idempotency, nestedKey } from "./idempotency.ts";
 import { answerCalls, type CallAnswererComponents } from "./mesh/call-answerer.ts";
 import { callSender, type Forward } from "./mesh/call-sender.ts";
@@ -122,7 +122,9 @@ export class Dispatcher implements Procedures {
       const timeoutMs = poll.waitMs + poll.gatherMs + POLL_ANSWERED_WITHIN_MS;
       return this.call(definition, { ...input, ...poll }, { ...context, signal, timeoutMs });
     };
-    return follow({ ...this.#components, reader, poll }, node);
+    const follower = new Follower({ ...this.#components, reader, poll }, node);
+    follower.start();
+    return { close: () => follower.close() };
   }
 
   /** @param input parsed already */

@@ -3,7 +3,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { type Feed, pollFeed } from "./feed.ts";
-import { type FollowingComponents, follow, type StreamMessage } from "./following.ts";
+import { Follower, type FollowingComponents, type StreamMessage } from "./following.ts";
 
 const NODE = "node-with-feed";
 const CAPACITY = 4_096;
@@ -63,7 +63,7 @@ async function fixture() {
     if (state.isHostile) return { cursor: state.feed.cursor(), changes: [], coalesced: 0 };
     return pollFeed(state.feed, request, () => true, { clock, signal });
   };
-  const following = follow(
+  const following = new Follower(
     {
       clock,
       random: seededRandom(1),
@@ -93,6 +93,7 @@ async function fixture() {
     },
     NODE,
   );
+  following.start();
   await clock.advance(10);
   const kinds = () => state.messages.map(({ kind }) => kind);
   const sum = () => {
@@ -108,7 +109,7 @@ async function fixture() {
   return { clock, state, following, kinds, sum };
 }
 
-describe("follow", () => {
+describe("Follower", () => {
   it("asks a node at once that is there again, and soon again while it does not answer yet", async () => {
     const { clock, state, kinds, following } = await fixture();
     state.failure = new MeshError("UNAVAILABLE", "It is away");

@@ -51,110 +51,132 @@ const BACKOFF = { initialMs: 250, maximumMs: 5_000, jitterFraction: 0.2 };
  * Polls one node for one reader, at the reader's pace. Nothing is buffered here: changes that a slow reader or a broken link
  * leaves behind stay in the node's feed, where they are read later or counted as coalesced.
  */
-export function follow<Change>(components: FollowingComponents<Change>, node: NodeId): { close(): void } {
-  const { clock, random, logger, nodes, poll, reader } = components;
-  const closed = new AbortController();
-  const { signal } = closed;
+export class Follower<Change> {
+  readonly #components: FollowingComponents<Change>;
+  readonly #node: NodeId;
+  readonly #closed = new AbortController();
+  readonly #signal = this.#closed.signal;
+  #unsubscribe: Unsubscribe | undefined;
   /** Undefined until the node has first answered. */
-  let cursor: string | undefined;
-  let isTold = false;
-  let failures = 0;
-  /** Since the node was last said to be there. */
-  let attempts = 0;
-  let lastChangeMs = Number.NEGATIVE_INFINITY;
+  #cursor: string | undefined;
+  #isGreeted = false;
+  /** Failed polls in a row. */
+  #failures = 0;
+  /** Failed polls since the node was last reported alive; sets the backoff. */
+  #attempts = 0;
+  #lastChangeMs = Number.NEGATIVE_INFINITY;
   /** Set while the reader is too slow. */
-  let blocked: PromiseWithResolvers<void> | undefined;
+  #blocked: PromiseWithResolvers<void> | undefined;
 
-  async function run(): Promise<void> {
-    while (!signal.aborted) {
-      await blocked?.promise;
-      if (signal.aborted) return;
+  constructor(components: FollowingComponents<Change>, node: NodeId) {
+    this.#components = components;
+    this.#node = node;
+  }
+
+  /** Polls until `close` is called. */
+  start(): void {
+    const { logger, reader } = this.#components;
+    this.#unsubscribe = reader.ready(() => this.#unblock());
+    this.#run().catch((error: unknown) => {
+      if (!this.#signal.aborted) logger.error({ error, node: this.#node }, "Following changes failed.");
+    });
+  }
+
+  close(): void {
+    this.#closed.abort(new MeshError("CANCELLED", "The stream was closed"));
+    this.#unsubscribe?.();
+    this.#unblock();
+  }
+
+  async #run(): Promise<void> {
+    const { clock } = this.#components;
+    while (!this.#signal.aborted) {
+      await this.#blocked?.promise;
+      if (this.#signal.aborted) return;
       const startedMs = clock.monotonic();
-      const isFirst = cursor === undefined;
-      const batch = await nextBatch();
-      if (signal.aborted) return;
-      if (batch !== undefined) take(batch);
+      const isFirst = this.#cursor === undefined;
+      const batch = await this.#nextBatch();
+      if (this.#signal.aborted) return;
+      if (batch !== undefined) this.#deliver(batch);
       const isEmpty = batch?.changes.length === 0 && batch.coalesced === 0;
       const intervalMs = isEmpty && !isFirst ? MIN_EMPTY_INTERVAL_MS : MIN_INTERVAL_MS;
       const leftMs = intervalMs - (clock.monotonic() - startedMs);
-      if (leftMs > 0) await sleep(clock, leftMs, signal);
+      if (leftMs > 0) await sleep(clock, leftMs, this.#signal);
     }
   }
 
-  async function nextBatch(): Promise<Batch<Change> | undefined> {
-    const isBusy = clock.monotonic() - lastChangeMs < PAUSE_MS;
+  async #nextBatch(): Promise<Batch<Change> | undefined> {
+    const { clock, poll } = this.#components;
+    const isBusy = clock.monotonic() - this.#lastChangeMs < PAUSE_MS;
     // The first response only sets the cursor: if it carried changes and got lost, nobody could count them.
-    const waitMs = cursor === undefined ? 0 : WAIT_MS;
-    const request = { cursor, limit: LIMIT, waitMs, gatherMs: isBusy ? GATHER_MS : 0 };
+    const waitMs = this.#cursor === undefined ? 0 : WAIT_MS;
+    const request = { cursor: this.#cursor, limit: LIMIT, waitMs, gatherMs: isBusy ? GATHER_MS : 0 };
     try {
-      return await poll(request, signal);
+      return await poll(request, this.#signal);
     } catch (error) {
-      if (!signal.aborted) await fail(error);
+      if (!this.#signal.aborted) await this.#fail(error);
       return undefined;
     }
   }
 
-  function take(batch: Batch<Change>): void {
+  #deliver(batch: Batch<Change>): void {
+    const { clock } = this.#components;
     const { changes, coalesced } = batch;
-    cursor = batch.cursor;
-    greet();
-    attempts = 0;
-    if (failures > 0) {
-      failures = 0;
-      tell({ kind: "interrupted", interrupted: false, reason: "" });
+    this.#cursor = batch.cursor;
+    this.#greet();
+    this.#attempts = 0;
+    if (this.#failures > 0) {
+      this.#failures = 0;
+      this.#send({ kind: "interrupted", interrupted: false, reason: "" });
     }
     if (changes.length === 0 && coalesced === 0) return;
-    lastChangeMs = clock.monotonic();
-    tell({ kind: "changes", changes, coalesced });
+    this.#lastChangeMs = clock.monotonic();
+    this.#send({ kind: "changes", changes, coalesced });
   }
 
-  async function fail(error: unknown): Promise<void> {
-    failures++;
-    attempts++;
-    if (!(error instanceof MeshError)) logger.error({ error, node }, "Asking for changes failed.");
-    if (failures === 1) {
+  async #fail(error: unknown): Promise<void> {
+    const { clock, logger, random } = this.#components;
+    this.#failures++;
+    this.#attempts++;
+    if (!(error instanceof MeshError))
+      logger.error({ error, node: this.#node }, "Asking for changes failed.");
+    if (this.#failures === 1) {
       const reason = error instanceof MeshError ? error.message : "This node failed";
-      greet();
-      tell({ kind: "interrupted", interrupted: true, reason });
+      this.#greet();
+      this.#send({ kind: "interrupted", interrupted: true, reason });
     }
-    await sleepUntilWoken(clock, backoffMs(attempts, BACKOFF, random), whenBack, signal);
+    await sleepUntilWoken(
+      clock,
+      backoffMs(this.#attempts, BACKOFF, random),
+      (wake) => this.#onNodeBack(wake),
+      this.#signal,
+    );
   }
 
-  function whenBack(wake: () => void): Unsubscribe {
+  #onNodeBack(wake: () => void): Unsubscribe {
+    const { nodes } = this.#components;
     return nodes.observe((changed) => {
-      if (changed !== node || nodes.stateOf(changed) !== "alive") return;
+      if (changed !== this.#node || nodes.stateOf(changed) !== "alive") return;
       // It may not answer at once, so retry as often as for a node that has just gone.
-      attempts = 0;
+      this.#attempts = 0;
       wake();
     });
   }
 
-  function greet(): void {
-    if (isTold) return;
-    isTold = true;
-    tell({ kind: "hello", node });
+  #greet(): void {
+    if (this.#isGreeted) return;
+    this.#isGreeted = true;
+    this.#send({ kind: "hello", node: this.#node });
   }
 
-  function tell(message: StreamMessage<Change>): void {
-    if (signal.aborted) return;
-    const takesMore = reader.tell(message);
-    if (!takesMore) blocked ??= Promise.withResolvers();
+  #send(message: StreamMessage<Change>): void {
+    if (this.#signal.aborted) return;
+    const takesMore = this.#components.reader.tell(message);
+    if (!takesMore) this.#blocked ??= Promise.withResolvers();
   }
 
-  function unblock(): void {
-    blocked?.resolve();
-    blocked = undefined;
+  #unblock(): void {
+    this.#blocked?.resolve();
+    this.#blocked = undefined;
   }
-
-  const unsubscribe = reader.ready(unblock);
-  run().catch((error: unknown) => {
-    if (!signal.aborted) logger.error({ error, node }, "Following changes failed.");
-  });
-  return {
-    close() {
-      closed.abort(new MeshError("CANCELLED", "Nobody follows any more"));
-      unsubscribe();
-      unblock();
-    },
-  };
 }

@@ -43,7 +43,12 @@ export function createSetupApi(components: SetupApiComponents, options: ApiOptio
     },
     settings,
   );
-  return { ...edge, name: "setup-api" };
+  return {
+    name: "setup-api",
+    start: (signal) => edge.start(signal),
+    stop: () => edge.stop(),
+    url: () => edge.url(),
+  };
 }
 
 /** 403, not the 412 that usually stands for this code: nothing about the request would change it. */

@@ -6,8 +6,8 @@ import { type Logger, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type AuditPage, auditPageSchema } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { AuditEntry } from "../use-cases.ts";
 import { AuditLog, type AuditLogOptions } from "./audit-log.ts";
+import type { AuditEntry } from "./audit-record.ts";
 
 const NODE = "node-0001";
 

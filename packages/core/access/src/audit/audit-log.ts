@@ -17,7 +17,7 @@ import {
   type Timer,
 } from "@pi-controller/runtime";
 import { type AuditPage, type AuditQuery, MeshError, type NodeId } from "@pi-controller/schema";
-import type { AuditEntry } from "../use-cases.ts";
+import type { AuditEntry } from "./audit-record.ts";
 import { bounded, parseRecord, type UnchainedRecord } from "./audit-record.ts";
 import { type AuditRetention, AuditStore, BLOCK, cutUpTo } from "./audit-store.ts";
 import { type ChainState, ChainWatch } from "./chain-check.ts";

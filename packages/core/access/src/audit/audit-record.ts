@@ -1,12 +1,23 @@
 import { createHash } from "node:crypto";
 import { type AuditRecord, auditRecordSchema, parseJson } from "@pi-controller/schema";
-import type { AuditEntry } from "../use-cases.ts";
+
+/** The fields of a record that its writer supplies. */
+export type AuditEntry = Pick<
+  AuditRecord,
+  "actor" | "userId" | "via" | "address" | "action" | "target" | "outcome" | "detail" | "correlationId"
+>;
 
 /** A record as it is chained: its text, byte for byte, and the hash over the hash before and this text. */
 export interface ChainedText {
   readonly sequence: number;
   readonly text: string;
   /** SHA-256, hexadecimal. */
+  readonly hash: string;
+}
+
+/** A place in a chain: a record and its hash. */
+export interface ChainPoint {
+  readonly sequence: number;
   readonly hash: string;
 }
 

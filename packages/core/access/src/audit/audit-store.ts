@@ -2,8 +2,8 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { type DatabaseFile, inTransaction, openDatabase, type Tables } from "@pi-controller/database";
 import type { AuditQuery } from "@pi-controller/schema";
 import * as z from "zod";
+import type { ChainPoint } from "./audit-record.ts";
 import { type ChainedText, chained, FIRST_HASH, fieldPath, type UnchainedRecord } from "./audit-record.ts";
-import type { ChainPoint } from "./chain-check.ts";
 
 const rowSchema = z.object({ sequence: z.int(), text: z.string(), hash: z.string() });
 const pointSchema = z.object({ sequence: z.int(), hash: z.string() });

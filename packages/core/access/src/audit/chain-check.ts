@@ -1,12 +1,6 @@
 import { type Clock, sleep } from "@pi-controller/runtime";
-import { type ChainedText, hashOf, parseRecord } from "./audit-record.ts";
+import { type ChainedText, type ChainPoint, hashOf, parseRecord } from "./audit-record.ts";
 import type { AuditStore } from "./audit-store.ts";
-
-/** A place in a chain: a record and its hash. */
-export interface ChainPoint {
-  readonly sequence: number;
-  readonly hash: string;
-}
 
 export interface ChainCheck {
   readonly last: ChainPoint;

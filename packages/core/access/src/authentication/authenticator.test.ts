@@ -3,8 +3,8 @@ import type { MeshError, Resource, Verb } from "@pi-controller/schema";
 import { TEST_PASSWORD, type TestMesh, testMesh, testNode } from "@pi-controller/trust/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { authorize } from "../authorize.ts";
+import type { Principal } from "../caller.ts";
 import { acting, addAdmin, origin, type TestLogins, testLogins } from "../testing/logins.ts";
-import type { Principal } from "../use-cases.ts";
 
 const FINGERPRINT = "ab".repeat(32);
 

@@ -8,9 +8,9 @@ import {
   type Trust,
   type TrustView,
 } from "@pi-controller/trust";
+import type { PresentedCredentials, Principal } from "../caller.ts";
 import { nowOf, principalOfSession, type Session, sessionExpired } from "../sessions/session.ts";
 import type { SessionStore } from "../sessions/session-store.ts";
-import type { PresentedCredentials, Principal } from "../use-cases.ts";
 import { type Bearer, findBearer } from "./bearer.ts";
 import { principalOfCredential, principalOfUnixUser } from "./principal.ts";
 

@@ -6,9 +6,9 @@ import {
   publicKeyOfSeed,
   type TrustView,
 } from "@pi-controller/trust";
+import type { Principal } from "../caller.ts";
 import { accessJwt, isStopPass, stopPass, stopPassScope } from "../tokens/access-jwt.ts";
 import { type VerifiedJwt, verifyUserJwt } from "../tokens/user-jwt.ts";
-import type { Principal } from "../use-cases.ts";
 import { type ApiToken, credentialState, principalOf, principalOfCredential } from "./principal.ts";
 
 const API_TOKEN_PREFIX = "pic_";
@@ -37,7 +37,7 @@ export async function findBearer(text: string, view: TrustView, nowMs: number): 
   if (isPass && jwt.apiToken !== undefined) refuse();
   const renewed = (later: TrustView, laterMs: number) => {
     const principal = principalOfJwt(jwt, later, laterMs, isPass ? stopPassScope : jwt.apiToken?.scope);
-    return isPass && principal !== undefined ? { ...principal, rulesAlone: true as const } : principal;
+    return isPass && principal !== undefined ? { ...principal, rulesOnly: true as const } : principal;
   };
   return { principal: renewed(view, nowMs) ?? refuse(), renewed };
 }

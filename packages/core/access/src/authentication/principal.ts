@@ -8,7 +8,7 @@ import {
 } from "@pi-controller/schema";
 import { fingerprintOf, type StatementOf, type Trust, type TrustView } from "@pi-controller/trust";
 import { effectiveRules } from "../authorize.ts";
-import type { Principal } from "../use-cases.ts";
+import type { Principal } from "../caller.ts";
 
 /** What a credential adds to, or takes from, the user that it belongs to. */
 export interface CredentialFacts {
@@ -100,7 +100,7 @@ export function principalOfUnixUser(name: string, node: NodeId): Principal {
     idleExpiresAt: null,
     expiresAt: null,
     canUnseal: false,
-    rulesAlone: true,
+    rulesOnly: true,
   };
 }
 

@@ -14,14 +14,14 @@ import {
 import { newKeyPair } from "@pi-controller/trust/testing";
 import { buildRequest } from "@pi-controller/trust/x509";
 import { describe, expect, it } from "vitest";
-import type { Acting } from "../use-cases.ts";
-import { certificateUseCases } from "./certificate-use-cases.ts";
+import type { Acting } from "../caller.ts";
+import { CertificateUseCases } from "./certificate-use-cases.ts";
 
 async function start(mesh: CertificateMesh) {
   const door = await startCertified(mesh, "door", ["192.168.1.20"]);
   const { trust, keyring, signCertificates } = mesh;
   const { certificates, node } = door;
-  const useCases = certificateUseCases(
+  const useCases = new CertificateUseCases(
     { node: node.node, trust, keyring, signCertificates, certificates, logger: silentLogger },
     { hsts: false },
   );

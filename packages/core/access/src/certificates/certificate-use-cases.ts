@@ -24,7 +24,7 @@ import {
   waitingRequests,
 } from "@pi-controller/trust";
 import { credentialState } from "../authentication/principal.ts";
-import type { Acting } from "../use-cases.ts";
+import type { Acting } from "../caller.ts";
 import { withOwnAuthority } from "../users/user-rules.ts";
 
 export interface CertificateUseCaseComponents {
@@ -39,90 +39,26 @@ export interface CertificateUseCaseComponents {
 
 type ClientCertificate = StatementOf<"client-certificate">;
 
-export type CertificateUseCases = ReturnType<typeof certificateUseCases>;
+/** Lists and renews the mesh's certificates, and issues and revokes client certificates. */
+export class CertificateUseCases {
+  readonly #components: CertificateUseCaseComponents;
+  readonly #hsts: boolean;
+  /** A cache, because parsing the certificates of a thousand nodes takes a Pi a second. */
+  readonly #parsed = new WeakMap<StatementOf<"certificate">, CertificateFacts>();
 
-/** @param options.hsts whether browsers are told to ask over TLS alone */
-export function certificateUseCases(
-  components: CertificateUseCaseComponents,
-  options: { readonly hsts: boolean },
-) {
-  const { certificates, keyring, logger, node, signCertificates, trust } = components;
-  /** Of a thousand nodes: reading them all takes a Pi a second. */
-  const known = new WeakMap<StatementOf<"certificate">, CertificateFacts>();
+  /** @param options.hsts whether browsers are told to use only TLS */
+  constructor(components: CertificateUseCaseComponents, options: { readonly hsts: boolean }) {
+    this.#components = components;
+    this.#hsts = options.hsts;
+  }
 
-  return {
-    list,
-    /** Of the mesh: PEM. */
-    rootCertificate: (): string => trust.view.rootCertificate,
-    /** Renews this node's leaf now. */
-    async renew(): Promise<CertificateList> {
-      await certificates.renew();
-      return list();
-    },
-    /** Certificates that programs of users prove themselves with: those of the acting user, or all; newest first. */
-    clientCertificates: (acting: Acting, all: boolean): readonly ClientCertificateView[] =>
-      [...trust.view.clientCertificates.values()]
-        .filter(({ user }) => all || user === acting.principal.userId)
-        .toSorted((one, other) => other.createdAt.localeCompare(one.createdAt))
-        .map(clientViewOf),
-    /** Certifies a key for a user. @throws MeshError INVALID_ARGUMENT naming `request` or `userId`, UNAUTHENTICATED, PERMISSION_DENIED */
-    async issueClientCertificate(
-      request: ClientCertificateRequest,
-      acting: Acting,
-    ): Promise<NewClientCertificate> {
-      const user = trust.view.users.get(request.userId);
-      if (user === undefined || user.disabled) {
-        const message = "The user does not exist or is disabled";
-        throw new MeshError("INVALID_ARGUMENT", message, { fields: [{ field: "userId", message }] });
-      }
-      const key = await readRequest(request.request);
-      return withAuthorityThenWaiting(acting, request.password, async (authority) => {
-        const { buildCertificate } = await import("@pi-controller/trust/x509");
-        const root = rootIssuer(trust.view, authority);
-        const nowMs = trust.now();
-        const subject = { commonName: user.name, key, days: request.expiresInDays };
-        const { pem, fingerprint, notAfterMs } = readCertificate(
-          buildCertificate(clientTemplate(subject, root, nowMs), root),
-        );
-        const at = new Date(nowMs).toISOString();
-        const statement: ClientCertificate = {
-          kind: "client-certificate",
-          // No other certificate has its fingerprint.
-          version: 1,
-          issuedAt: at,
-          fingerprint,
-          user: user.id,
-          name: request.name,
-          createdAt: at,
-          expiresAt: new Date(notAfterMs).toISOString(),
-          revoked: false,
-        };
-        await trust.publish([trust.sign(statement, [authority])]);
-        return { ...clientViewOf(statement), certificate: pem + trust.view.rootCertificate };
-      });
-    },
-    /** @throws MeshError NOT_FOUND, UNAUTHENTICATED, PERMISSION_DENIED */
-    revokeClientCertificate: (
-      fingerprint: string,
-      { password }: Confirmation,
-      acting: Acting,
-    ): Promise<void> =>
-      withAuthorityThenWaiting(acting, password, async (authority) => {
-        const certificate = trust.view.clientCertificates.get(fingerprint);
-        if (certificate === undefined) throw new MeshError("NOT_FOUND", "Client certificate not found");
-        if (certificate.revoked) return;
-        const version = trust.nextVersion(`client-certificate/${fingerprint}`);
-        const issuedAt = new Date(trust.now()).toISOString();
-        await trust.publish([trust.sign({ ...certificate, version, issuedAt, revoked: true }, [authority])]);
-      }),
-  };
-
-  function list(): CertificateList {
+  list(): CertificateList {
+    const { certificates, trust, node } = this.#components;
     const { view } = trust;
     const { leaf, authority: issuer, renewsAtMs } = certificates.served();
     const authorities = [...view.certificates.values()].map((statement) => {
-      const certificate = known.get(statement) ?? readCertificate(statement.certificate);
-      known.set(statement, certificate);
+      const certificate = this.#parsed.get(statement) ?? readCertificate(statement.certificate);
+      this.#parsed.set(statement, certificate);
       return viewOf(certificate, "node-authority", statement.node);
     });
     const renewsAt = new Date(renewsAtMs).toISOString();
@@ -133,16 +69,87 @@ export function certificateUseCases(
         { ...viewOf(leaf, issuer === undefined ? "self-signed" : "leaf", node), renewsAt },
       ],
       waiting: waitingRequests(view).map((request) => request.node),
-      hsts: options.hsts,
+      hsts: this.#hsts,
     };
   }
 
+  /** The mesh's root certificate, as PEM. */
+  rootCertificate(): string {
+    return this.#components.trust.view.rootCertificate;
+  }
+
+  /** Renews this node's leaf certificate now. */
+  async renew(): Promise<CertificateList> {
+    await this.#components.certificates.renew();
+    return this.list();
+  }
+
+  /** The acting user's client certificates, or those of all users; newest first. */
+  clientCertificates(acting: Acting, all: boolean): readonly ClientCertificateView[] {
+    return [...this.#components.trust.view.clientCertificates.values()]
+      .filter(({ user }) => all || user === acting.principal.userId)
+      .toSorted((one, other) => other.createdAt.localeCompare(one.createdAt))
+      .map((certificate) => this.#clientViewOf(certificate));
+  }
+
+  /** Certifies a key for a user. @throws MeshError INVALID_ARGUMENT naming `request` or `userId`, UNAUTHENTICATED, PERMISSION_DENIED */
+  async issueClientCertificate(
+    request: ClientCertificateRequest,
+    acting: Acting,
+  ): Promise<NewClientCertificate> {
+    const { trust } = this.#components;
+    const user = trust.view.users.get(request.userId);
+    if (user === undefined || user.disabled) {
+      const message = "The user does not exist or is disabled";
+      throw new MeshError("INVALID_ARGUMENT", message, { fields: [{ field: "userId", message }] });
+    }
+    const key = await readRequest(request.request);
+    return this.#withAuthority(acting, request.password, async (authority) => {
+      const { buildCertificate } = await import("@pi-controller/trust/x509");
+      const root = rootIssuer(trust.view, authority);
+      const nowMs = trust.now();
+      const subject = { commonName: user.name, key, days: request.expiresInDays };
+      const { pem, fingerprint, notAfterMs } = readCertificate(
+        buildCertificate(clientTemplate(subject, root, nowMs), root),
+      );
+      const at = new Date(nowMs).toISOString();
+      const statement: ClientCertificate = {
+        kind: "client-certificate",
+        // No other certificate has its fingerprint.
+        version: 1,
+        issuedAt: at,
+        fingerprint,
+        user: user.id,
+        name: request.name,
+        createdAt: at,
+        expiresAt: new Date(notAfterMs).toISOString(),
+        revoked: false,
+      };
+      await trust.publish([trust.sign(statement, [authority])]);
+      return { ...clientViewOf(statement), certificate: pem + trust.view.rootCertificate };
+    });
+  }
+
+  /** @throws MeshError NOT_FOUND, UNAUTHENTICATED, PERMISSION_DENIED */
+  revokeClientCertificate(fingerprint: string, { password }: Confirmation, acting: Acting): Promise<void> {
+    const { trust } = this.#components;
+    return this.#withAuthority(acting, password, async (authority) => {
+      const certificate = trust.view.clientCertificates.get(fingerprint);
+      if (certificate === undefined) throw new MeshError("NOT_FOUND", "Client certificate not found");
+      if (certificate.revoked) return;
+      const version = trust.nextVersion(`client-certificate/${fingerprint}`);
+      const issuedAt = new Date(trust.now()).toISOString();
+      await trust.publish([trust.sign({ ...certificate, version, issuedAt, revoked: true }, [authority])]);
+    });
+  }
+
   /** Unseals the authority for some work, and then has it sign the nodes' certificates that wait for it. */
-  function withAuthorityThenWaiting<T>(
+  #withAuthority<T>(
     acting: Acting,
     password: string,
     work: (authority: AuthorityKey) => Promise<T>,
   ): Promise<T> {
+    const { keyring, logger, signCertificates } = this.#components;
     return withOwnAuthority(keyring, acting, password, async (authority) => {
       const result = await work(authority);
       try {
@@ -155,7 +162,8 @@ export function certificateUseCases(
     });
   }
 
-  function clientViewOf(certificate: ClientCertificate): ClientCertificateView {
+  #clientViewOf(certificate: ClientCertificate): ClientCertificateView {
+    const { trust } = this.#components;
     const { fingerprint, name, user: userId, createdAt, expiresAt } = certificate;
     const userName = trust.view.users.get(userId)?.name ?? userId;
     const state = credentialState(certificate, trust.view, trust.now());

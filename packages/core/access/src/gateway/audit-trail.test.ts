@@ -1,6 +1,6 @@
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
-import type { AuditEntry } from "../use-cases.ts";
+import type { AuditEntry } from "../audit/audit-record.ts";
 import { type AuditedRequest, AuditTrail } from "./audit-trail.ts";
 
 const ada = { userId: "user-ada0000000000000", userName: "ada", via: "session" };

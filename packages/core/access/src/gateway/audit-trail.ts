@@ -1,7 +1,7 @@
 import { type Clock, RateLimiter, RecentMap, senderOf } from "@pi-controller/runtime";
 import type { ErrorCode } from "@pi-controller/schema";
 import type { RequestOrigin } from "@pi-controller/trust";
-import type { AuditEntry } from "../use-cases.ts";
+import type { AuditEntry } from "../audit/audit-record.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { FrequentCalls } from "./frequent-calls.ts";
 

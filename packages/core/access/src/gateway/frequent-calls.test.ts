@@ -1,6 +1,6 @@
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
-import type { AuditEntry } from "../use-cases.ts";
+import type { AuditEntry } from "../audit/audit-record.ts";
 import { FrequentCalls } from "./frequent-calls.ts";
 
 function write(number: number, target = "pump"): AuditEntry {

@@ -1,5 +1,5 @@
 import { type Clock, SingleTimer } from "@pi-controller/runtime";
-import type { AuditEntry } from "../use-cases.ts";
+import type { AuditEntry } from "../audit/audit-record.ts";
 
 interface Repeated {
   /** The latest call. */

@@ -12,9 +12,10 @@ import { type Access, type ErrorCode, MeshError, requireNoWait } from "@pi-contr
 import type { RequestOrigin } from "@pi-controller/trust";
 import type * as z from "zod";
 import { needsLogin } from "../authentication/principal.ts";
+import type { PresentedCredentials, Principal } from "../caller.ts";
 import { LocalRequester } from "../procedures.ts";
 import { sessionExpired } from "../sessions/session.ts";
-import type { PresentedCredentials, Principal, SecurityUseCases } from "../use-cases.ts";
+import type { SecurityUseCases } from "../use-cases.ts";
 import { type AuditedRequest, AuditTrail } from "./audit-trail.ts";
 import type { Endpoint } from "./endpoint.ts";
 
@@ -170,7 +171,7 @@ export class Gateway implements Service {
     const { allUsersRight, right, withForce } = endpoint;
     if (right === "public") return;
     if (principal === undefined) throw notLoggedIn();
-    if (principal.rulesAlone === true && right === "authenticated") {
+    if (principal.rulesOnly === true && right === "authenticated") {
       if (principal.via === "unix-group") throw needsLogin();
       throw new MeshError("PERMISSION_DENIED", "This token can only be used for emergency stops");
     }

@@ -5,10 +5,10 @@ import * as z from "zod";
 import type { SessionStore } from "../sessions/session-store.ts";
 import { type BegunSession, beginSession } from "../sessions/sessions.ts";
 import {
-  createOidcProvider,
   type IdentityClaims,
   type OidcOptions,
-  type OidcProvider,
+  OidcProvider,
+  type PendingLogin,
   type ProviderComponents,
 } from "./provider.ts";
 
@@ -39,7 +39,7 @@ export function createOidcLogins(components: OidcLoginsComponents, options: Oidc
   const { clock, trust } = components;
   const { node } = options;
   const { label = "", roleClaim } = options.provider ?? {};
-  const configured = options.provider && createOidcProvider(components, options.provider);
+  const configured = options.provider && new OidcProvider(components, options.provider);
   const pending = new PendingLogins(components);
   const begun = new RateLimiter(BEGIN_LIMIT);
 
@@ -110,14 +110,6 @@ export function createOidcLogins(components: OidcLoginsComponents, options: Oidc
     if (configured !== undefined) return configured;
     throw new MeshError("UNIMPLEMENTED", "This node has no OpenID provider");
   }
-}
-
-/** A login that was sent to the provider and has not come back. */
-export interface PendingLogin {
-  readonly nonce: string;
-  /** PKCE's secret (RFC 7636). */
-  readonly codeVerifier: string;
-  readonly callbackUrl: string;
 }
 
 const LIFETIME_MS = 10 * 60_000;

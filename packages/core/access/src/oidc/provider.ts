@@ -4,7 +4,6 @@ import { describeNetworkError, MeshError, parseInput } from "@pi-controller/sche
 import type * as OpenIdClient from "openid-client";
 import type { ClientAuth, Configuration, ServerMetadata } from "openid-client";
 import * as z from "zod";
-import type { PendingLogin } from "./oidc.ts";
 
 /** The OpenID provider that a node lets people log in through; each node may have its own, or none. */
 const oidcOptionsSchema = z.strictObject({
@@ -67,74 +66,86 @@ const TIMEOUT_SECONDS = 10;
 /** For how long what the provider says of itself is believed. */
 const METADATA_LIFETIME_MS = 60 * 60_000;
 
-export type OidcProvider = ReturnType<typeof createOidcProvider>;
+/** A login that was sent to the provider and has not come back yet. */
+export interface PendingLogin {
+  readonly nonce: string;
+  /** The PKCE secret (RFC 7636). */
+  readonly codeVerifier: string;
+  readonly callbackUrl: string;
+}
 
 /**
- * The OpenID provider of a node: authorization code flow with PKCE, state and nonce (OpenID Connect Core section
- * 3.1, RFC 9700). Nothing of it is loaded or asked before somebody wants to log in through it.
+ * A client of the node's OpenID provider: the authorization code flow with PKCE, state and nonce (OpenID Connect Core section
+ * 3.1, RFC 9700). The library is loaded, and the provider contacted, only at the first login.
  */
-export function createOidcProvider({ clock, logger, trust }: ProviderComponents, options: OidcOptions) {
-  const { clientId, clientSecret, issuer, label, scope } = options;
-  let known: { readonly found: Promise<ServerMetadata>; readonly untilMs: number } | undefined;
+export class OidcProvider {
+  readonly #components: ProviderComponents;
+  readonly #options: OidcOptions;
+  /** The cached discovery document. */
+  #metadata: { readonly found: Promise<ServerMetadata>; readonly untilMs: number } | undefined;
 
-  return {
-    /**
-     * Begins a login.
-     *
-     * @returns where to send the browser, and what has to be kept until it comes back
-     * @throws MeshError UNAVAILABLE when the provider cannot be asked
-     */
-    async begin(
-      callbackUrl: string,
-    ): Promise<{ readonly location: string; readonly state: string; readonly login: PendingLogin }> {
-      const client = await import("openid-client");
-      const configuration = await configure(client);
-      const state = client.randomState();
-      const nonce = client.randomNonce();
-      const codeVerifier = client.randomPKCECodeVerifier();
-      const location = client.buildAuthorizationUrl(configuration, {
-        redirect_uri: callbackUrl,
-        scope,
-        code_challenge: await client.calculatePKCECodeChallenge(codeVerifier),
-        code_challenge_method: "S256",
-        state,
-        nonce,
+  constructor(components: ProviderComponents, options: OidcOptions) {
+    this.#components = components;
+    this.#options = options;
+  }
+
+  /**
+   * Begins a login.
+   *
+   * @returns where to send the browser, and what has to be kept until it comes back
+   * @throws MeshError UNAVAILABLE when the provider cannot be asked
+   */
+  async begin(
+    callbackUrl: string,
+  ): Promise<{ readonly location: string; readonly state: string; readonly login: PendingLogin }> {
+    const client = await import("openid-client");
+    const configuration = await this.#configure(client);
+    const state = client.randomState();
+    const nonce = client.randomNonce();
+    const codeVerifier = client.randomPKCECodeVerifier();
+    const location = client.buildAuthorizationUrl(configuration, {
+      redirect_uri: callbackUrl,
+      scope: this.#options.scope,
+      code_challenge: await client.calculatePKCECodeChallenge(codeVerifier),
+      code_challenge_method: "S256",
+      state,
+      nonce,
+    });
+    return { location: location.href, state, login: { nonce, codeVerifier, callbackUrl } };
+  }
+
+  /**
+   * Ends a login: exchanges the code for an ID token, and verifies that.
+   *
+   * @param query of the address that the provider has sent the browser back to
+   * @throws MeshError UNAUTHENTICATED when the provider refuses, or says what is not good; UNAVAILABLE
+   */
+  async complete(query: string, state: string, login: PendingLogin): Promise<IdentityClaims> {
+    const client = await import("openid-client");
+    const configuration = await this.#configure(client);
+    // The address as it was begun: what a Host header says now is of no account.
+    const url = new URL(login.callbackUrl);
+    url.search = query;
+    try {
+      const tokens = await client.authorizationCodeGrant(configuration, url, {
+        expectedState: state,
+        expectedNonce: login.nonce,
+        pkceCodeVerifier: login.codeVerifier,
+        idTokenExpected: true,
       });
-      return { location: location.href, state, login: { nonce, codeVerifier, callbackUrl } };
-    },
-
-    /**
-     * Ends a login: exchanges the code for an ID token, and verifies that.
-     *
-     * @param query of the address that the provider has sent the browser back to
-     * @throws MeshError UNAUTHENTICATED when the provider refuses, or says what is not good; UNAVAILABLE
-     */
-    async complete(query: string, state: string, login: PendingLogin): Promise<IdentityClaims> {
-      const client = await import("openid-client");
-      const configuration = await configure(client);
-      // The address as it was begun: what a Host header says now is of no account.
-      const url = new URL(login.callbackUrl);
-      url.search = query;
-      try {
-        const tokens = await client.authorizationCodeGrant(configuration, url, {
-          expectedState: state,
-          expectedNonce: login.nonce,
-          pkceCodeVerifier: login.codeVerifier,
-          idTokenExpected: true,
-        });
-        const claims = tokens.claims();
-        if (claims !== undefined) return claims;
-        throw new MeshError("UNAUTHENTICATED", `${label} did not identify you`);
-      } catch (error) {
-        throw describe(error, client);
-      }
-    },
-  };
+      const claims = tokens.claims();
+      if (claims !== undefined) return claims;
+      throw new MeshError("UNAUTHENTICATED", `${this.#options.label} did not identify you`);
+    } catch (error) {
+      throw this.#toMeshError(error, client);
+    }
+  }
 
   /** Made anew each time: the clock may have been set since. */
-  async function configure(client: Client): Promise<Configuration> {
-    const metadata = await serverMetadata(client);
-    const skewSeconds = Math.round((trust.now() - Date.now()) / 1_000);
+  async #configure(client: Client): Promise<Configuration> {
+    const { clientId, clientSecret, issuer } = this.#options;
+    const metadata = await this.#serverMetadata(client);
+    const skewSeconds = Math.round((this.#components.trust.now() - Date.now()) / 1_000);
     const configuration = new client.Configuration(
       metadata,
       clientId,
@@ -148,22 +159,23 @@ export function createOidcProvider({ clock, logger, trust }: ProviderComponents,
     return configuration;
   }
 
-  async function serverMetadata(client: Client): Promise<ServerMetadata> {
-    const nowMs = clock.monotonic();
-    if (known === undefined || nowMs >= known.untilMs) {
-      known = { found: discover(client), untilMs: nowMs + METADATA_LIFETIME_MS };
+  async #serverMetadata(client: Client): Promise<ServerMetadata> {
+    const nowMs = this.#components.clock.monotonic();
+    if (this.#metadata === undefined || nowMs >= this.#metadata.untilMs) {
+      this.#metadata = { found: this.#discover(client), untilMs: nowMs + METADATA_LIFETIME_MS };
     }
-    const asked = known;
+    const asked = this.#metadata;
     try {
       return await asked.found;
     } catch (error) {
       // The next one asks again.
-      if (known === asked) known = undefined;
+      if (this.#metadata === asked) this.#metadata = undefined;
       throw error;
     }
   }
 
-  async function discover(client: Client): Promise<ServerMetadata> {
+  async #discover(client: Client): Promise<ServerMetadata> {
+    const { clientId, issuer } = this.#options;
     try {
       const found = await client.discovery(new URL(issuer), clientId, undefined, client.None(), {
         timeout: TIMEOUT_SECONDS,
@@ -171,29 +183,29 @@ export function createOidcProvider({ clock, logger, trust }: ProviderComponents,
       });
       return found.serverMetadata();
     } catch (error) {
-      logger.warn({ reason: reasonOf(error), issuer }, "Cannot reach the OpenID provider.");
-      throw unavailable();
+      this.#components.logger.warn({ reason: reasonOf(error), issuer }, "Cannot reach the OpenID provider.");
+      throw this.#unavailable();
     }
   }
 
-  function describe(error: unknown, client: Client): MeshError {
+  #toMeshError(error: unknown, client: Client): MeshError {
     if (error instanceof MeshError) return error;
     if (error instanceof client.AuthorizationResponseError || error instanceof client.ResponseBodyError) {
       // As `access_denied` (RFC 6749 sections 4.1.2.1 and 5.2): the provider's own words stay in the log.
       const code = error.error.replaceAll(/[^a-z_]/g, "").slice(0, 40);
-      logger.info({ reason: reasonOf(error) }, "The OpenID provider refused a login.");
-      return new MeshError("UNAUTHENTICATED", `${label} refused the login: ${code}`);
+      this.#components.logger.info({ reason: reasonOf(error) }, "The OpenID provider refused a login.");
+      return new MeshError("UNAUTHENTICATED", `${this.#options.label} refused the login: ${code}`);
     }
-    logger.warn({ reason: reasonOf(error) }, "A login at the OpenID provider failed.");
+    this.#components.logger.warn({ reason: reasonOf(error) }, "A login at the OpenID provider failed.");
     const isUnreachable =
       (error instanceof TypeError && error.message === "fetch failed") ||
       (error instanceof client.ClientError && error.code === "OAUTH_TIMEOUT");
-    if (isUnreachable) return unavailable();
-    return new MeshError("UNAUTHENTICATED", `The answer of ${label} is not valid`);
+    if (isUnreachable) return this.#unavailable();
+    return new MeshError("UNAUTHENTICATED", `The answer of ${this.#options.label} is not valid`);
   }
 
-  function unavailable(): MeshError {
-    const message = `${label} cannot be reached from this node: log in with your password`;
+  #unavailable(): MeshError {
+    const message = `${this.#options.label} cannot be reached from this node: log in with your password`;
     return new MeshError("UNAVAILABLE", message);
   }
 }

@@ -3,8 +3,8 @@ import { type NodeKey, privateKeyOfSeed, signWith, type Trust } from "@pi-contro
 import { decodeJwt } from "jose";
 import { findApiToken } from "../authentication/bearer.ts";
 import { needsLogin } from "../authentication/principal.ts";
+import type { Acting, PresentedCredentials } from "../caller.ts";
 import type { JwtFacts, JwtSource } from "../tokens/user-jwt.ts";
-import type { Acting, PresentedCredentials } from "../use-cases.ts";
 import { type Session, sessionExpired } from "./session.ts";
 import type { SessionStore } from "./session-store.ts";
 

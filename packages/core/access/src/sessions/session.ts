@@ -3,7 +3,7 @@ import { MeshError, nodeIdSchema, roleNameSchema } from "@pi-controller/schema";
 import { type Trust, type TrustView, userIdSchema } from "@pi-controller/trust";
 import * as z from "zod";
 import { principalOf } from "../authentication/principal.ts";
-import type { Principal } from "../use-cases.ts";
+import type { Principal } from "../caller.ts";
 
 /** A login, as it is kept: not the secret, which the browser has alone. */
 export const sessionSchema = z.object({

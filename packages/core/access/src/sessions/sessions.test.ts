@@ -143,7 +143,7 @@ describe("Sessions", () => {
     expect(await there.authenticator.authenticate({ bearer: pass.token }, origin())).toMatchObject({
       via: "jwt",
       rules: [{ verbs: ["create"], resources: ["gpio-stops"] }],
-      rulesAlone: true,
+      rulesOnly: true,
     });
     const jwt = await here.sessions.jwt(acting(current.principal), { session: current.secret });
     expect(await there.authenticator.authenticate({ bearer: jwt.token }, origin())).toMatchObject({

@@ -1,4 +1,4 @@
-import { type Clock, type Logger, Subscriptions } from "@pi-controller/runtime";
+import { type Clock, type Logger, type Service, Subscriptions } from "@pi-controller/runtime";
 import {
   type Jwt,
   type LoginRequest,
@@ -20,10 +20,10 @@ import {
   userByName,
 } from "@pi-controller/trust";
 import { timestamp } from "../authentication/principal.ts";
+import type { Acting, PresentedCredentials, Principal } from "../caller.ts";
 import { makeJwt, stopPass } from "../tokens/access-jwt.ts";
 import { signDelegation } from "../tokens/jws.ts";
 import { makeUserJwt } from "../tokens/user-jwt.ts";
-import type { Acting, PresentedCredentials, Principal } from "../use-cases.ts";
 import { jwtSource } from "./jwt-source.ts";
 import {
   endsAt,
@@ -51,133 +51,142 @@ export interface SessionsComponents {
   readonly onAuthorityUnlocked?: (authority: AuthorityKey) => Promise<void>;
 }
 
-export type Sessions = ReturnType<typeof createSessions>;
+/** Logins on this node. A session ends as soon as a statement arrives that invalidates it. */
+export class Sessions implements Service {
+  readonly name = "logins";
+  readonly #components: SessionsComponents;
+  /** Background work that logins have started with the unsealed authority. */
+  readonly #authorityWork = new Set<Promise<void>>();
+  readonly #subscriptions = new Subscriptions();
 
-/** Logins on this node. They end when the mesh says so: as soon as its statements arrive. */
-export function createSessions(components: SessionsComponents) {
-  const { hasher, keyring, limit, logger, nodeKey, onAuthorityUnlocked, onLoginLocked, store, trust } =
-    components;
-  /** Work with the authority that a login has left behind. */
-  const unlocked = new Set<Promise<void>>();
-  const subscriptions = new Subscriptions();
+  constructor(components: SessionsComponents) {
+    this.#components = components;
+  }
 
-  return {
-    name: "logins",
+  /** The store must have been started. */
+  async start(): Promise<void> {
+    this.#subscriptions.add(this.#components.trust.observe(() => this.#endInvalidSessions()));
+    this.#endInvalidSessions();
+  }
 
-    /** The store must have been started. */
-    async start(): Promise<void> {
-      subscriptions.add(trust.observe(endVoid));
-      endVoid();
-    },
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    await Promise.all(this.#authorityWork);
+  }
 
-    async stop(): Promise<void> {
-      subscriptions.end();
-      await Promise.all(unlocked);
-    },
+  /** @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED (locked out, with `retryAfterMs`) */
+  async login({ userName, password }: LoginRequest, origin: RequestOrigin): Promise<BegunSession> {
+    const { nodeKey, trust } = this.#components;
+    // As of now: a password that is changed while this one is worked out makes this login void.
+    const { view } = trust;
+    const name = userName.trim().toLowerCase();
+    const key = await this.#unlock({ userName: name }, name, password, origin.address);
+    const { id: userId, version: userVersion } = key.user;
+    const credentialVersion = view.credentials.get(userId)?.version ?? 0;
+    const delegation = this.#delegate(key, credentialVersion);
+    const who = { node: nodeKey.node, userId, userVersion, credentialVersion };
+    const begun = beginSession(
+      this.#components,
+      { ...who, via: "password", roles: null, delegation },
+      origin,
+    );
+    this.#useAuthority(key);
+    return begun;
+  }
 
-    /** @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED (locked out, with `retryAfterMs`) */
-    async login({ userName, password }: LoginRequest, origin: RequestOrigin): Promise<BegunSession> {
-      // As of now: a password that is changed while this one is worked out makes this login void.
-      const { view } = trust;
-      const name = userName.trim().toLowerCase();
-      const key = await unlock({ userName: name }, name, password, origin.address);
-      const { id: userId, version: userVersion } = key.user;
-      const credentialVersion = view.credentials.get(userId)?.version ?? 0;
-      const delegation = delegate(key, credentialVersion);
-      const who = { node: nodeKey.node, userId, userVersion, credentialVersion };
-      const begun = beginSession(components, { ...who, via: "password", roles: null, delegation }, origin);
-      useAuthority(key);
-      return begun;
-    },
+  async logout(secret: string): Promise<void> {
+    const { store } = this.#components;
+    const session = store.find(secret, false);
+    if (session !== undefined) store.end([session.id]);
+  }
 
-    async logout(secret: string): Promise<void> {
-      const session = store.find(secret, false);
-      if (session !== undefined) store.end([session.id]);
-    },
+  /**
+   * Whether there is a user of this name: for the audit log alone, which says whose login failed, but must not keep
+   * what may be a password in the wrong field.
+   */
+  knows(userName: string): boolean {
+    const { trust } = this.#components;
+    return userByName(trust.view, userName.trim().toLowerCase()) !== undefined;
+  }
 
-    /**
-     * Whether there is a user of this name: for the audit log alone, which says whose login failed, but must not keep
-     * what may be a password in the wrong field.
-     */
-    knows(userName: string): boolean {
-      return userByName(trust.view, userName.trim().toLowerCase()) !== undefined;
-    },
+  /** One's own sessions on this node; with the right to list sessions, everybody's. */
+  list(acting: Acting, all: boolean): readonly SessionView[] {
+    const { store } = this.#components;
+    const now = nowOf(this.#components);
+    return store
+      .list()
+      .filter(({ userId }) => all || userId === acting.principal.userId)
+      .toSorted((one, other) => other.times.usedMs - one.times.usedMs)
+      .map((session) => this.#viewOf(session, now, acting));
+  }
 
-    /** One's own sessions on this node; with the right to list sessions, everybody's. */
-    list(acting: Acting, all: boolean): readonly SessionView[] {
-      const now = nowOf(components);
-      return store
-        .list()
-        .filter(({ userId }) => all || userId === acting.principal.userId)
-        .toSorted((one, other) => other.times.usedMs - one.times.usedMs)
-        .map((session) => viewOf(session, now, acting));
-    },
+  /** @throws MeshError NOT_FOUND when there is none of one's own, or at all */
+  async end(id: string, acting: Acting, all: boolean): Promise<void> {
+    const { store } = this.#components;
+    const { userId, via } = acting.principal;
+    const session = store.get(id);
+    if (session === undefined || !(all || session.userId === userId)) {
+      throw new MeshError("NOT_FOUND", "Session not found on this node");
+    }
+    // A token whose scope was narrowed must not throw its user out wherever they are logged in.
+    if (!all && via !== "session" && via !== "oidc") {
+      throw new MeshError(
+        "PERMISSION_DENIED",
+        "Log in to end your sessions: this credential has no permission to delete sessions",
+      );
+    }
+    store.end([id]);
+  }
 
-    /** @throws MeshError NOT_FOUND when there is none of one's own, or at all */
-    async end(id: string, acting: Acting, all: boolean): Promise<void> {
-      const { userId, via } = acting.principal;
-      const session = store.get(id);
-      if (session === undefined || !(all || session.userId === userId)) {
-        throw new MeshError("NOT_FOUND", "Session not found on this node");
-      }
-      // A token whose scope was narrowed must not throw its user out wherever they are logged in.
-      if (!all && via !== "session" && via !== "oidc") {
-        throw new MeshError(
-          "PERMISSION_DENIED",
-          "Log in to end your sessions: this credential has no permission to delete sessions",
-        );
-      }
-      store.end([id]);
-    },
+  /** @param credentials as presented with this very request. @throws MeshError PERMISSION_DENIED for what cannot be turned into one */
+  async jwt(acting: Acting, credentials: PresentedCredentials): Promise<Jwt> {
+    const { source, facts } = jwtSource(acting, credentials, this.#components);
+    return makeJwt(source, facts);
+  }
 
-    /** @param credentials as presented with this very request. @throws MeshError PERMISSION_DENIED for what cannot be turned into one */
-    async jwt(acting: Acting, credentials: PresentedCredentials): Promise<Jwt> {
-      const { source, facts } = jwtSource(acting, credentials, components);
-      return makeJwt(source, facts);
-    },
+  /** For an emergency stop at any other node, and nothing else. @throws MeshError PERMISSION_DENIED without a session */
+  async stopPass(acting: Acting, credentials: PresentedCredentials): Promise<Jwt> {
+    const { source, facts } = jwtSource(acting, credentials, this.#components);
+    if (source.via !== "session") {
+      throw new MeshError(
+        "PERMISSION_DENIED",
+        "An API token already works on all nodes: it does not need a stop pass",
+      );
+    }
+    return makeUserJwt(stopPass, source, facts);
+  }
 
-    /** For an emergency stop at any other node, and nothing else. @throws MeshError PERMISSION_DENIED without a session */
-    async stopPass(acting: Acting, credentials: PresentedCredentials): Promise<Jwt> {
-      const { source, facts } = jwtSource(acting, credentials, components);
-      if (source.via !== "session") {
-        throw new MeshError(
-          "PERMISSION_DENIED",
-          "An API token already works on all nodes: it does not need a stop pass",
-        );
-      }
-      return makeUserJwt(stopPass, source, facts);
-    },
-
-    /** @throws MeshError UNAUTHENTICATED */
-    async changePassword({ password, newPassword }: PasswordChange, acting: Acting): Promise<void> {
-      const { principal, address } = acting;
-      if (principal.userId === null) {
-        throw new MeshError("PERMISSION_DENIED", "Change your password at the OpenID provider");
-      }
-      // Limited as a login is: a stolen session must not help to guess its user's password.
-      const key = await unlock({ id: principal.userId }, principal.userName, password, address);
-      const { user, seed } = key;
-      const envelope = await credentialOf({ signer: trust, hasher }, user, seed, newPassword);
-      const current = store.get(principal.credentialId);
-      // Renewed first: all others end in the moment in which the credential is published.
-      if (current !== undefined && current.userId === user.id) {
-        const credentialVersion = trust.nextVersion(`credential/${user.id}`);
-        const delegation = current.delegation === null ? null : delegate(key, credentialVersion);
+  /** @throws MeshError UNAUTHENTICATED */
+  async changePassword({ password, newPassword }: PasswordChange, acting: Acting): Promise<void> {
+    const { hasher, store, trust } = this.#components;
+    const { principal, address } = acting;
+    if (principal.userId === null) {
+      throw new MeshError("PERMISSION_DENIED", "Change your password at the OpenID provider");
+    }
+    // Limited as a login is: a stolen session must not help to guess its user's password.
+    const key = await this.#unlock({ id: principal.userId }, principal.userName, password, address);
+    const { user, seed } = key;
+    const envelope = await credentialOf({ signer: trust, hasher }, user, seed, newPassword);
+    const current = store.get(principal.credentialId);
+    // Renewed first: all others end in the moment in which the credential is published.
+    if (current !== undefined && current.userId === user.id) {
+      const credentialVersion = trust.nextVersion(`credential/${user.id}`);
+      const delegation = current.delegation === null ? null : this.#delegate(key, credentialVersion);
+      store.renew(current.id, { credentialVersion, delegation });
+    }
+    try {
+      await trust.publish([envelope]);
+    } catch (error) {
+      if (current !== undefined) {
+        const { credentialVersion, delegation } = current;
         store.renew(current.id, { credentialVersion, delegation });
       }
-      try {
-        await trust.publish([envelope]);
-      } catch (error) {
-        if (current !== undefined) {
-          const { credentialVersion, delegation } = current;
-          store.renew(current.id, { credentialVersion, delegation });
-        }
-        throw error;
-      }
-    },
-  };
+      throw error;
+    }
+  }
 
-  function viewOf(session: Session, now: Now, acting: Acting): SessionView {
+  #viewOf(session: Session, now: Now, acting: Acting): SessionView {
+    const { store, trust } = this.#components;
     const { id, node, userId, via, address, userAgent, times } = session;
     const ends = endsAt(times, store.limits, now);
     return {
@@ -196,12 +205,13 @@ export function createSessions(components: SessionsComponents) {
     };
   }
 
-  async function unlock(
+  async #unlock(
     name: Parameters<Keyring["unlockUser"]>[0],
     userName: string,
     password: string,
     address: string,
   ): Promise<UserKey> {
+    const { keyring, limit, onLoginLocked, trust } = this.#components;
     const attempt = limit.attempt(address, userName);
     if ("retryAfterMs" in attempt) {
       const { retryAfterMs } = attempt;
@@ -221,7 +231,8 @@ export function createSessions(components: SessionsComponents) {
     }
   }
 
-  function delegate(key: UserKey, credentialVersion: number): string {
+  #delegate(key: UserKey, credentialVersion: number): string {
+    const { nodeKey, store, trust } = this.#components;
     const { id, version: userVersion } = key.user;
     const exp = Math.floor((trust.now() + store.limits.absoluteMs) / 1_000);
     const iss = trust.view.meshId;
@@ -229,7 +240,8 @@ export function createSessions(components: SessionsComponents) {
   }
 
   /** In the background: a login does not wait for work that is done for others. */
-  function useAuthority(key: UserKey): void {
+  #useAuthority(key: UserKey): void {
+    const { logger, onAuthorityUnlocked, trust } = this.#components;
     if (onAuthorityUnlocked === undefined) return;
     const work = (async () => {
       const authority = await openAuthority(key, trust.view);
@@ -242,12 +254,13 @@ export function createSessions(components: SessionsComponents) {
       .catch((error: unknown) =>
         logger.warn({ error }, "What waited for an admin's login could not be done."),
       )
-      .finally(() => unlocked.delete(work));
-    unlocked.add(work);
+      .finally(() => this.#authorityWork.delete(work));
+    this.#authorityWork.add(work);
   }
 
   /** Ends the sessions of those who were disabled, reset or removed, or have another password; all on a revoked node. */
-  function endVoid(): void {
+  #endInvalidSessions(): void {
+    const { nodeKey, store, trust } = this.#components;
     const { view } = trust;
     const isMember = view.members.has(nodeKey.node);
     const ended = store.list().filter((session) => !isMember || !loginHolds(session, view));

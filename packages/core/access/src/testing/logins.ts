@@ -14,10 +14,10 @@ import {
 } from "@pi-controller/trust";
 import { TEST_PASSWORD, type TestMesh, testCost } from "@pi-controller/trust/testing";
 import { CredentialAuthenticator } from "../authentication/authenticator.ts";
+import type { Acting, Principal } from "../caller.ts";
 import { defaultSessionOptions, SessionStore } from "../sessions/session-store.ts";
-import { createSessions, type Sessions } from "../sessions/sessions.ts";
+import { Sessions } from "../sessions/sessions.ts";
 import { ApiTokens } from "../tokens/api-tokens.ts";
-import type { Acting, Principal } from "../use-cases.ts";
 
 export interface TestLogins {
   readonly trust: Trust;
@@ -44,7 +44,7 @@ export async function testLogins(trust: Trust, clock: Clock, nodeKey: NodeKey): 
   const limit = new AddressLimit({ clock });
   const locked: string[] = [];
   const unlocked: AuthorityKey[] = [];
-  const sessions = createSessions({
+  const sessions = new Sessions({
     clock,
     logger,
     trust,

@@ -2,8 +2,8 @@ import type { MeshError } from "@pi-controller/schema";
 import { newUser } from "@pi-controller/trust";
 import { TEST_PASSWORD, type TestMesh, testMesh, testNode } from "@pi-controller/trust/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import type { Acting } from "../caller.ts";
 import { acting, origin, type TestLogins, testLogins } from "../testing/logins.ts";
-import type { Acting } from "../use-cases.ts";
 import { ApiTokens } from "./api-tokens.ts";
 
 const BOB_PASSWORD = "bob's own password";

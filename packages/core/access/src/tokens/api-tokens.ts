@@ -20,7 +20,7 @@ import {
   withAuthority,
 } from "@pi-controller/trust";
 import { type ApiToken, credentialState } from "../authentication/principal.ts";
-import type { Acting } from "../use-cases.ts";
+import type { Acting } from "../caller.ts";
 
 export interface ApiTokensComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "now" | "clock">;

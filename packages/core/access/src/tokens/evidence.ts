@@ -4,8 +4,8 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import { AddressLimit, type AttemptPolicy, type Trust, type TrustView } from "@pi-controller/trust";
 import type { CredentialAuthenticator } from "../authentication/authenticator.ts";
 import { principalOfJwt } from "../authentication/bearer.ts";
+import type { Acting, PresentedCredentials, Principal } from "../caller.ts";
 import { type JwtSourceComponents, jwtSource } from "../sessions/jwt-source.ts";
-import type { Acting, PresentedCredentials, Principal } from "../use-cases.ts";
 import { EVIDENCE_TYPE } from "./jws.ts";
 import { makeUserJwt, type UserJwtKind, verifyUserJwt } from "./user-jwt.ts";
 

@@ -2,8 +2,8 @@ import { type Jwt, MeshError, sha256Schema } from "@pi-controller/schema";
 import type { Envelope, NodeKey, StatementOf, TrustView, UserKey } from "@pi-controller/trust";
 import { decodeJwt } from "jose";
 import { principalOfJwt } from "../authentication/bearer.ts";
+import type { Acting, PresentedCredentials, Principal } from "../caller.ts";
 import { type JwtSourceComponents, jwtSource, type UnableToSign } from "../sessions/jwt-source.ts";
-import type { Acting, PresentedCredentials, Principal } from "../use-cases.ts";
 import { INTENT_TYPE, signDelegation } from "./jws.ts";
 import {
   type JwtFacts,

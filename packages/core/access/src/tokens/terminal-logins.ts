@@ -17,7 +17,7 @@ import {
   type RequestOrigin,
   randomCrockford,
 } from "@pi-controller/trust";
-import type { Acting } from "../use-cases.ts";
+import type { Acting } from "../caller.ts";
 import type { ApiTokens } from "./api-tokens.ts";
 
 interface Components {

@@ -10,7 +10,7 @@ import {
 } from "@pi-controller/schema";
 import type { Keyring, Trust, TrustView } from "@pi-controller/trust";
 import { isBuiltIn, rulesOfRole } from "../authorize.ts";
-import type { Acting } from "../use-cases.ts";
+import type { Acting } from "../caller.ts";
 import { withOwnAuthority } from "./user-rules.ts";
 
 export interface RolesComponents {

@@ -8,7 +8,7 @@ import {
   withAuthority,
 } from "@pi-controller/trust";
 import { isBuiltIn } from "../authorize.ts";
-import type { Acting } from "../use-cases.ts";
+import type { Acting } from "../caller.ts";
 
 type User = StatementOf<"user">;
 

@@ -3,8 +3,8 @@ import type { MeshError, UserChange, UserCreation } from "@pi-controller/schema"
 import { overdueStatements, type StatementOf, type Trust } from "@pi-controller/trust";
 import { TEST_PASSWORD, type TestMesh, testMesh } from "@pi-controller/trust/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import type { Acting, Principal } from "../caller.ts";
 import { acting, origin, type TestLogins, testLogins } from "../testing/logins.ts";
-import type { Acting, Principal } from "../use-cases.ts";
 import { Users } from "./users.ts";
 
 const BOB_PASSWORD = "bob's own password";

@@ -21,7 +21,7 @@ import {
   type Trust,
 } from "@pi-controller/trust";
 import { keepsAuthority } from "../authentication/principal.ts";
-import type { Acting } from "../use-cases.ts";
+import type { Acting } from "../caller.ts";
 import { listRoles, putRole, removeRole } from "./roles.ts";
 import {
   changedUser,

@@ -1,14 +1,8 @@
 import type { Endpoint } from "@pi-controller/access";
 import type { Right } from "@pi-controller/procedures";
 import type { Inventory } from "@pi-controller/schema";
-import type { RouteSpec } from "../routes/route.ts";
+import type { RouteAccess, RouteSpec } from "../routes/route.ts";
 import type { StreamSource } from "../stream/stream-sockets.ts";
-
-/**
- * Who may use a route: anybody (it is on the list of public ones), anybody who is logged in (it concerns only
- * themselves), or those who have a right.
- */
-export type RouteAccess = "public" | "authenticated" | Right;
 
 /**
  * As people and the inventory read it: `public`, `authenticated`, `delete nodes`, `update gpio in its namespace` or

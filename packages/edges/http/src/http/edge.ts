@@ -5,9 +5,10 @@ import type { ApiSettings } from "../options.ts";
 import type { RequestMetrics } from "../prometheus/peer-metrics.ts";
 import type { Route } from "../routes/route.ts";
 import { type Answering, answered, matched } from "./dispatch.ts";
-import { type HttpServer, httpServer, type ServerComponents } from "./http-server.ts";
+import { HttpServer } from "./http-server.ts";
 import { compressed, filtered, measured, sharedWithOtherNodes, withProblems } from "./middleware.ts";
 import type { RequestFilter } from "./request-filter.ts";
+import type { ServerComponents } from "./request-parser.ts";
 
 /** What the peer gives to each of its APIs. */
 export type EdgeBasics = Pick<ServerComponents, "clock" | "logger" | "random" | "tls">;
@@ -42,6 +43,6 @@ export function createEdge(components: Components, settings: ApiSettings): HttpS
   koa.use(answered(components, settings.limits.maxBodyBytes));
   const answer = koa.callback();
   const onRequest: RequestListener = (request, response) => void answer(request, response);
-  const server = httpServer({ ...components, onRequest }, settings);
+  const server = new HttpServer({ ...components, onRequest }, settings);
   return server;
 }

@@ -12,7 +12,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { defaultLimits } from "../options.ts";
 import { rawSocket, sendRaw, untilClosed } from "../testing/raw-http.ts";
 import { connectionInfo } from "./connection-info.ts";
-import { type HttpServer, httpServer } from "./http-server.ts";
+import { HttpServer, type HttpServerOptions } from "./http-server.ts";
 import { createRequestFilter } from "./request-filter.ts";
 import type { SecureContextSource } from "./tls.ts";
 
@@ -39,7 +39,7 @@ async function newCertificates(): Promise<NodeCertificates> {
   return certificates;
 }
 
-type Setting = Partial<Parameters<typeof httpServer>[1]> & {
+type Setting = Partial<HttpServerOptions> & {
   readonly tls?: SecureContextSource | undefined;
   readonly onRequest?: RequestListener;
   readonly allowedNetworks?: readonly string[];
@@ -64,7 +64,7 @@ async function start({ tls, onRequest, allowedNetworks, ...options }: Setting): 
       limits: { ...limits, ...rate, maxRequestsInFlight: 8 },
     },
   );
-  const server = httpServer(
+  const server = new HttpServer(
     {
       clock,
       random: seededRandom(1),

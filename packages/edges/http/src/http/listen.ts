@@ -2,9 +2,13 @@ import { once } from "node:events";
 import { chmod, chown, rm } from "node:fs/promises";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { MeshError } from "@pi-controller/schema";
-import type { ApiSettings } from "../options.ts";
 
-type ListenOptions = Pick<ApiSettings, "hosts" | "port" | "portOption">;
+interface ListenOptions {
+  readonly hosts: readonly string[];
+  readonly port: number;
+  /** The flag that sets the port, for error messages. */
+  readonly portOption: string;
+}
 
 /** How often a free port is looked for that all addresses have. */
 const PORT_ATTEMPTS = 5;

@@ -24,33 +24,36 @@ interface Components {
 }
 
 /**
- * The server's side of TLS 1.3 (RFC 8446) on sockets that others accepted. A renewed certificate counts for
- * connections from then on; those that live keep theirs. Node's TLS is loaded with the first connection: it takes 5 MB,
- * and many a peer is asked by nobody for weeks.
+ * Terminates TLS 1.3 (RFC 8446) on sockets that are already accepted. A renewed certificate applies to new connections only.
+ * Node's TLS module is loaded with the first connection, because it takes 5 MB and many peers get no request for weeks.
  */
-export function tlsHandshakes(
-  { source, logger }: Components,
-  options: { readonly handshakeTimeoutMs: number },
-) {
-  const subscriptions = new Subscriptions();
-  let isRunning = false;
-  /** What there was at the start: should what there is at the first connection not do. */
-  let initial: SecureContext | undefined;
-  /** Never listens: it is given its connections. Undefined before the first. */
-  let current: Promise<Server> | undefined;
-  /** By the four numbers of a connection, since a TLS socket does not tell which one is under it. */
-  const waiting = new Map<string, (socket: TLSSocket) => void>();
+export class TlsTerminator {
+  readonly #components: Components;
+  readonly #handshakeTimeoutMs: number;
+  readonly #subscriptions = new Subscriptions();
+  /** Handshakes in progress, by addresses and ports, because a TLS socket does not expose the socket that it wraps. */
+  readonly #waiting = new Map<string, (socket: TLSSocket) => void>();
+  #isRunning = false;
+  /** The certificate at the start: a fallback if a renewed one is unusable at the first connection. */
+  #initial: SecureContext | undefined;
+  /** Is handed its connections, and never listens. Undefined until the first one. */
+  #server: Promise<Server> | undefined;
 
-  function start(): void {
-    isRunning = true;
-    initial = source.secureContext();
-    subscriptions.add(source.observe(() => void replace()));
+  constructor(components: Components, options: { readonly handshakeTimeoutMs: number }) {
+    this.#components = components;
+    this.#handshakeTimeoutMs = options.handshakeTimeoutMs;
   }
 
-  function stop(): void {
-    isRunning = false;
-    subscriptions.end();
-    current = undefined;
+  start(): void {
+    this.#isRunning = true;
+    this.#initial = this.#components.source.secureContext();
+    this.#subscriptions.add(this.#components.source.observe(() => void this.#replaceServer()));
+  }
+
+  stop(): void {
+    this.#isRunning = false;
+    this.#subscriptions.end();
+    this.#server = undefined;
   }
 
   /**
@@ -58,60 +61,66 @@ export function tlsHandshakes(
    *
    * @param onSecure called when the handshake has ended well; otherwise the socket is closed
    */
-  function accept(socket: Socket, onSecure: (secured: TLSSocket) => void): void {
-    if (!isRunning) {
+  accept(socket: Socket, onSecure: (secured: TLSSocket) => void): void {
+    if (!this.#isRunning) {
       socket.destroy();
       return;
     }
-    current ??= first();
-    current.then(
-      (server) => handOver(server, socket, onSecure),
+    this.#server ??= this.#createFirstServer();
+    this.#server.then(
+      (server) => this.#handOver(server, socket, onSecure),
       (error: unknown) => {
         // Key and certificate are no pair, for instance: the next connection tries what is there then.
-        current = undefined;
-        logger.error({ error }, "Could not use the certificate");
+        this.#server = undefined;
+        this.#components.logger.error({ error }, "Could not use the certificate");
         socket.destroy();
       },
     );
   }
 
-  function handOver(server: Server, socket: Socket, onSecure: (secured: TLSSocket) => void): void {
-    if (socket.destroyed || !isRunning) {
+  #handOver(server: Server, socket: Socket, onSecure: (secured: TLSSocket) => void): void {
+    if (socket.destroyed || !this.#isRunning) {
       socket.destroy();
       return;
     }
     const name = nameOf(socket);
-    waiting.set(name, onSecure);
-    socket.once("close", () => void waiting.delete(name));
+    this.#waiting.set(name, onSecure);
+    socket.once("close", () => void this.#waiting.delete(name));
     // Documented by Node: a connection may be given to a server by this event.
     server.emit("connection", socket);
   }
 
-  async function first(): Promise<Server> {
+  async #createFirstServer(): Promise<Server> {
     try {
-      return await create(source.secureContext());
+      return await this.#createServer(this.#components.source.secureContext());
     } catch (error) {
-      if (initial === undefined) throw error;
-      logger.error({ error }, "Could not use the renewed certificate; still using the previous one");
-      return create(initial);
+      if (this.#initial === undefined) throw error;
+      this.#components.logger.error(
+        { error },
+        "Could not use the renewed certificate; still using the previous one",
+      );
+      return this.#createServer(this.#initial);
     }
   }
 
   /** Never rejects. */
-  async function replace(): Promise<void> {
-    if (current === undefined) return;
+  async #replaceServer(): Promise<void> {
+    if (this.#server === undefined) return;
     try {
-      const server = await create(source.secureContext());
-      if (!isRunning) return;
-      current = Promise.resolve(server);
-      logger.info({}, "Using the renewed certificate");
+      const server = await this.#createServer(this.#components.source.secureContext());
+      if (!this.#isRunning) return;
+      this.#server = Promise.resolve(server);
+      this.#components.logger.info({}, "Using the renewed certificate");
     } catch (error) {
-      logger.error({ error }, "Could not use the renewed certificate; still using the previous one");
+      this.#components.logger.error(
+        { error },
+        "Could not use the renewed certificate; still using the previous one",
+      );
     }
   }
 
   /** A new server and not `setSecureContext` on the old one: whether to ask for certificates cannot be changed there. */
-  async function create({ key, cert, ca }: SecureContext): Promise<Server> {
+  async #createServer({ key, cert, ca }: SecureContext): Promise<Server> {
     const { createServer } = await import("node:tls");
     const server = createServer({
       key,
@@ -120,7 +129,7 @@ export function tlsHandshakes(
       minVersion: "TLSv1.3",
       maxVersion: "TLSv1.3",
       ALPNProtocols: ["http/1.1"],
-      handshakeTimeout: options.handshakeTimeoutMs,
+      handshakeTimeout: this.#handshakeTimeoutMs,
       // With `ca`, browsers offer certificates issued under the mesh's root alone, and bother nobody without one.
       requestCert: ca !== undefined,
       // Who the client is gets judged for each request, by the fingerprint.
@@ -128,19 +137,17 @@ export function tlsHandshakes(
     });
     server.on("secureConnection", (socket) => {
       const name = nameOf(socket);
-      const onSecure = waiting.get(name);
-      waiting.delete(name);
+      const onSecure = this.#waiting.get(name);
+      this.#waiting.delete(name);
       if (onSecure === undefined) socket.destroy();
       else onSecure(socket);
     });
     server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => {
-      logger.debug({ code: error.code, error: error.message }, "A TLS handshake failed");
+      this.#components.logger.debug({ code: error.code, error: error.message }, "A TLS handshake failed");
       socket.destroy();
     });
     return server;
   }
-
-  return { start, stop, accept };
 }
 
 function nameOf({ remoteAddress, remotePort, localAddress, localPort }: Socket): string {

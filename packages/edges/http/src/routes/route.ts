@@ -1,12 +1,14 @@
 import { type Acting, type Endpoint, notLoggedIn, type Principal } from "@pi-controller/access";
-import type { Arrival } from "@pi-controller/procedures";
+import type { Arrival, Right } from "@pi-controller/procedures";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
 import { type ErrorCode, type MeshError, parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Caller } from "../access/caller.ts";
-import type { RouteAccess } from "../access/route-access.ts";
 
 export type Method = "GET" | "POST" | "PUT" | "DELETE";
+
+/** Who may use a route: anybody, any logged-in user (for their own data), or users with a right. */
+export type RouteAccess = "public" | "authenticated" | Right;
 
 export interface AnswerSpec {
   readonly description: string;

@@ -1,0 +1,39 @@
+import type { Access, PrincipalView, Rule } from "@pi-controller/schema";
+import type { RequestOrigin, UserId } from "@pi-controller/trust";
+
+/** An authenticated user, with the rights of the credential that they presented. */
+export interface Principal {
+  /** Null for a user who is known only to an OpenID provider, or only to this machine. */
+  readonly userId: UserId | null;
+  readonly userName: string;
+  readonly roles: readonly string[];
+  readonly rules: readonly Rule[];
+  readonly via: PrincipalView["via"] | "unix-group";
+  /** Identifies the session, token or certificate, so that it can be looked up and revoked. */
+  readonly credentialId: string;
+  readonly idleExpiresAt: string | null;
+  readonly expiresAt: string | null;
+  readonly canUnseal: boolean;
+  /** The credential grants only its rules, and not the procedures that are open to every logged-in user. */
+  readonly rulesOnly?: true;
+}
+
+/** The credentials in a request, not yet verified. */
+export interface PresentedCredentials {
+  /** Value of the session cookie. */
+  readonly session?: string;
+  /** An API token or a JWT. */
+  readonly bearer?: string;
+  /** SHA-256 of the client certificate's DER, in lower-case hexadecimal. TLS has proven that the client holds its key. */
+  readonly clientCertificate?: string;
+  /** The Unix user at the other end of the local socket, as the kernel reports it. */
+  readonly unixUser?: string;
+}
+
+/** The user on whose behalf a request runs, and where it came from. */
+export interface Acting extends RequestOrigin {
+  readonly principal: Principal;
+}
+
+/** Decides whether a principal has a right. @returns undefined if so, otherwise the reason as a sentence */
+export type Authorize = (principal: Principal, access: Access) => string | undefined;

@@ -36,7 +36,6 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
   return createApi(
     {
       ...component("api"),
-      nodes: core.nodes,
       identity,
       installation,
       gateway,
@@ -49,6 +48,7 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
       },
       downloads: features.flatMap(({ downloads = [] }) => downloads),
       uploads: features.flatMap(({ uploads = [] }) => uploads),
+      metrics: features.flatMap(({ metrics = [] }) => metrics),
       peerProtocols,
       onTrustChange: (listener) => trust.observe(listener),
       tls: security.certificates,

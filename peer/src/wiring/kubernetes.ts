@@ -1,9 +1,9 @@
 import type { Clusters } from "@pi-controller/clusters";
 import type { ReadonlyDocument } from "@pi-controller/document";
-import { openDeviceSocket } from "@pi-controller/http";
 import type { KubernetesPorts, MeshPinsPort, NodePinsPort } from "@pi-controller/kubernetes";
 import { pinOwner, reservationsCollection, stopsCollection } from "@pi-controller/pins";
 import { watchPins } from "@pi-controller/pins/contract";
+import { openDeviceSocket } from "@pi-controller/pod-socket";
 import { boardsCollection } from "@pi-controller/roster";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";

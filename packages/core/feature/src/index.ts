@@ -13,6 +13,7 @@ import type { Clock, Logger, Random, Service, Unsubscribe } from "@pi-controller
 import type { Access, Board, Health, MeshEvent, NodeId } from "@pi-controller/schema";
 import type { EventFilter, Events } from "@pi-controller/telemetry";
 import type { BackupPart } from "./backup.ts";
+import type { MetricsCollector } from "./metrics.ts";
 
 /** What a feature adds to a peer. */
 export interface Feature {
@@ -35,6 +36,8 @@ export interface Feature {
   readonly sharedAddresses?: () => readonly string[];
   /** Listed by `/healthz` and `/readyz`. They do not affect the peer's readiness, since everything else still works. */
   readonly healthChecks?: () => Health["checks"];
+  /** Its Prometheus metrics, served at `/metrics`. */
+  readonly metrics?: MetricsCollector;
 }
 
 /**

@@ -1,3 +1,4 @@
+import type { EdgeStatistics, MetricsCollector } from "@pi-controller/feature/metrics";
 import { type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { type Inventory, MeshError, type NodeId } from "@pi-controller/schema";
 import { accessed, audited } from "./access/access-middleware.ts";
@@ -5,8 +6,12 @@ import { inventoryOf } from "./access/route-access.ts";
 import { createEdge, type EdgeBasics } from "./http/edge.ts";
 import { createRequestFilter } from "./http/request-filter.ts";
 import { type ApiOptions, settingsOf } from "./options.ts";
-import { nodeMetrics } from "./prometheus/node-metrics.ts";
-import { EventCounter, processMetrics, RequestMetrics, streamMetrics } from "./prometheus/peer-metrics.ts";
+import {
+  EventCounter,
+  eventStreamMetrics,
+  processMetrics,
+  RequestMetrics,
+} from "./prometheus/peer-metrics.ts";
 import { prometheusText } from "./prometheus/text.ts";
 import { createRoutes, type RouteComponents } from "./routes/create-routes.ts";
 import { eventStreams } from "./stream/event-streams.ts";
@@ -18,6 +23,8 @@ import { UI_NOT_BUILT, uiFiles } from "./ui/ui-files.ts";
 interface ApiComponents extends RouteComponents, EdgeBasics {
   /** Calls back after who may do what has changed: streams of those who may no longer end at once. */
   readonly onTrustChange?: (listener: () => void) => Unsubscribe;
+  /** What features add to `/metrics`. */
+  readonly metrics?: readonly MetricsCollector[];
 }
 
 export interface Api extends Service {
@@ -29,22 +36,35 @@ export interface Api extends Service {
 
 /** REST, WebSocket and the web UI of a member, on one port. Holds no rules of its own: they are in the use cases. */
 export function createApi(components: ApiComponents, options: ApiOptions): Api {
-  const { clock, events, gateway, logger, nodes, onTrustChange, procedures, random, security } = components;
+  const {
+    clock,
+    events,
+    gateway,
+    logger,
+    metrics = [],
+    onTrustChange,
+    procedures,
+    random,
+    security,
+  } = components;
   const settings = settingsOf(options);
   let self: NodeId | undefined;
   const node = () => (self ??= security.status(undefined).node);
   const requestFilter = createRequestFilter({ clock }, settings);
-  const ofEvents = eventStreams(events, node);
-  const sources = [ofEvents, ...procedureStreams(procedures, gateway)];
+  const eventSource = eventStreams(events, node);
+  const sources = [eventSource, ...procedureStreams(procedures, gateway)];
   const streams = streamSockets({ sources, clock, logger }, settings.limits);
   const requests = new RequestMetrics();
   const eventCounter = new EventCounter();
+  const statistics: EdgeStatistics = {
+    streamsOf: ({ http }) => (http === undefined ? 0 : streams.size(http.path)),
+  };
   const metricsText = () =>
     prometheusText([
-      ...nodeMetrics(nodes),
+      ...metrics.flatMap((collect) => collect(statistics)),
       ...requests.collect(),
       eventCounter.collect(),
-      ...streamMetrics(streams),
+      eventStreamMetrics(streams.size(eventSource.path)),
       ...processMetrics(),
     ]);
   const routes = createRoutes(components, { version: options.version, metricsText });
@@ -74,7 +94,7 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
     name: "api",
     async start(signal) {
       subscriptions.add(
-        events.observe(() => ofEvents.wake()),
+        events.observe(() => eventSource.wake()),
         events.observe(({ event }) => eventCounter.count(event.type)),
       );
       if (onTrustChange !== undefined) subscriptions.add(onTrustChange(streams.recheck));

@@ -1,10 +1,12 @@
 // The API for nodes, their metrics and events. The rules behind it are in `core/roster`.
 import type { Feature } from "@pi-controller/feature";
+import { nodeMetrics } from "./metrics.ts";
 import { type NodeProceduresComponents, nodeProcedures } from "./procedures.ts";
 
+export { nodeMetrics } from "./metrics.ts";
 export { type NodeProceduresComponents, nodeProcedures, type ServedNodes } from "./procedures.ts";
 
 /** Lets users list, register, change and remove nodes, and read their metrics and events. */
 export function nodesFeature(components: NodeProceduresComponents): Feature {
-  return { procedures: nodeProcedures(components) };
+  return { procedures: nodeProcedures(components), metrics: () => nodeMetrics(components.nodes) };
 }

@@ -1,4 +1,5 @@
 import type { Documents } from "@pi-controller/document";
+import type { MetricsCollector } from "@pi-controller/feature/metrics";
 import {
   type HardwareEventType,
   type Machine,
@@ -12,6 +13,7 @@ import type { Board } from "@pi-controller/schema";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "./mesh/owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./mesh/ports.ts";
+import { pinMetrics } from "./metrics.ts";
 import type { AlarmKind, MachineTime, PinOwnerComponents } from "./owner/components.ts";
 import { createPinOwner } from "./owner/create-pin-owner.ts";
 import { OwnPins } from "./owner/own-pins.ts";
@@ -48,6 +50,7 @@ export interface MemberPins extends Pick<OwnPins, "expectRestart" | "pause" | "r
   /** This node's, in process. */
   readonly own: Pick<OwnPins, "changes" | "owner">;
   readonly procedures: readonly Implementation[];
+  readonly metrics: MetricsCollector;
   /** Reads what the disk says of the pins: after the documents were opened, and before the network starts. */
   readonly disk: Service;
   readonly service: Service;
@@ -103,6 +106,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
   return {
     useCases,
     own: pins,
+    metrics: pinMetrics,
     procedures: [
       ...ownerProcedures(
         () => pins.owner(),

@@ -2,6 +2,7 @@ export { reservationsCollection, stopsCollection } from "./collections.ts";
 export { createPins, type MemberPins, type PinMachine } from "./create-pins.ts";
 export { earlierPinMethods } from "./mesh/earlier-methods.ts";
 export { pinOwner } from "./mesh/owner-procedures.ts";
+export { pinMetrics } from "./metrics.ts";
 export type { MachineTime } from "./owner/components.ts";
 export { createPinOwner } from "./owner/create-pin-owner.ts";
 export type { OwnedReservation, PinOwner } from "./owner/pin-owner.ts";

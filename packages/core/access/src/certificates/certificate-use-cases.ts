@@ -126,7 +126,7 @@ export class CertificateUseCases {
         revoked: false,
       };
       await trust.publish([trust.sign(statement, [authority])]);
-      return { ...clientViewOf(statement), certificate: pem + trust.view.rootCertificate };
+      return { ...this.#clientViewOf(statement), certificate: pem + trust.view.rootCertificate };
     });
   }
 

@@ -1,6 +1,5 @@
 import {
   type CallContext,
-  type CallFacts,
   demandRight,
   type ProcedureDefinition,
   type Procedures,
@@ -70,8 +69,8 @@ export const notLoggedIn = (): MeshError => new MeshError("UNAUTHENTICATED", "Lo
 
 /**
  * The one entry for requests from outside the mesh. It authenticates, limits, authorizes, dispatches and audits, so that an
- * edge only translates its protocol. `call` does all of that. An edge that must refuse a request before it reads the input,
- * as HTTP does, takes the same steps one by one: `authenticate`, `authorize`, `dispatch` and `record`.
+ * edge only translates its protocol. An edge calls `authenticate`, `authorize`, `dispatch` and `record`, in that order. They are
+ * separate steps so that it can refuse a request before it reads the input, and audit one that never gets as far as a procedure.
  */
 export class Gateway implements Service {
   readonly name = "gateway";
@@ -98,41 +97,6 @@ export class Gateway implements Service {
   /** Stop it after the edges and before the audit log: it still has counts to write. */
   async stop(): Promise<void> {
     this.#trail.flush();
-  }
-
-  /**
-   * Answers one request of an edge, from the credentials to the audit record.
-   *
-   * @param input unchecked
-   * @throws MeshError as `authenticate`, `authorize` and `dispatch`; NOT_FOUND for a procedure that only peers may call
-   */
-  async call<Input extends z.ZodObject, Output extends z.ZodType>(
-    { credentials, edge, origin }: Omit<GatewayCaller, "principal"> & Pick<AuditedRequest, "edge">,
-    definition: ProcedureDefinition<Input, Output>,
-    input: unknown,
-    options: GatewayCallOptions = {},
-  ): Promise<z.output<Output>> {
-    let principal: Principal | undefined;
-    let facts: CallFacts = {};
-    const tell = (told: CallFacts) => {
-      facts = { ...facts, ...told };
-      options.tell?.(told);
-    };
-    const record = (code: ErrorCode | undefined) => {
-      const target = facts.target ?? targetOf(definition, input);
-      this.record({ edge, endpoint: definition, target, actor: principal, origin, code });
-    };
-    try {
-      principal = await this.authenticate(credentials, origin, definition);
-      this.authorize(principal, definition, input);
-      const caller = { credentials, origin, principal };
-      const output = await this.dispatch(caller, definition, input, { ...options, tell });
-      record(facts.refusal?.code);
-      return output;
-    } catch (error) {
-      record(codeOf(error));
-      throw error;
-    }
   }
 
   /**

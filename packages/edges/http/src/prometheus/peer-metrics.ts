@@ -1,5 +1,5 @@
+import type { MetricFamily, MetricSample } from "@pi-controller/feature/metrics";
 import { eventTypes } from "@pi-controller/schema";
-import type { MetricFamily, MetricSample } from "./text.ts";
 
 /** Upper bounds in seconds: from a cached answer on a fast machine to a join that has to dial. */
 const BUCKETS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10] as const;
@@ -93,13 +93,9 @@ export class EventCounter {
   }
 }
 
-export function streamMetrics(streams: { size(path: string): number }): readonly MetricFamily[] {
-  const clients = (name: string, help: string, path: string) =>
-    family(name, "gauge", help, streams.size(path));
-  return [
-    clients("picontroller_event_streams", "Clients that follow the events", "/api/v1/events"),
-    clients("picontroller_gpio_streams", "Clients that follow changes at pins", "/api/v1/gpio/changes"),
-  ];
+/** @param clients the number of open event streams */
+export function eventStreamMetrics(clients: number): MetricFamily {
+  return family("picontroller_event_streams", "gauge", "Clients that are watching events", clients);
 }
 
 /** Figures of this process, under the names that Prometheus' client libraries agree on. */

@@ -55,6 +55,7 @@ describe("/metrics", () => {
     expect(of("node_throttling", 0, ',flag="underVoltage"')).toBe(1);
     expect(of("node_load_average", 0, ',minutes="15"')).toBe(0.125);
     expect(of("node_disk_used_bytes", 0)).toBeUndefined();
+    expect(samples.get("picontroller_gpio_streams")).toBe(0);
     expect(samples.get("process_resident_memory_bytes")).toBeGreaterThan(1e6);
   });
 

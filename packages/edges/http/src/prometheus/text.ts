@@ -1,19 +1,4 @@
-type Labels = Readonly<Record<string, string>>;
-
-export interface MetricSample {
-  readonly labels?: Labels;
-  readonly value: number;
-  /** Appended to the family's name, as `_bucket` of a histogram. */
-  readonly suffix?: "_bucket" | "_sum" | "_count";
-}
-
-export interface MetricFamily {
-  /** With its unit, as `picontroller_node_memory_used_bytes`. */
-  readonly name: string;
-  readonly help: string;
-  readonly type: "gauge" | "counter" | "histogram";
-  readonly samples: readonly MetricSample[];
-}
+import type { MetricFamily } from "@pi-controller/feature/metrics";
 
 /** Prometheus' text format 0.0.4 (prometheus.io, "Exposition formats"). */
 export function prometheusText(families: readonly MetricFamily[]): string {
@@ -28,7 +13,7 @@ export function prometheusText(families: readonly MetricFamily[]): string {
   return `${lines.join("\n")}\n`;
 }
 
-function labelText(labels: Labels): string {
+function labelText(labels: Readonly<Record<string, string>>): string {
   const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escaped(value, /[\\\n"]/g)}"`);
   return pairs.length === 0 ? "" : `{${pairs.join(",")}}`;
 }

@@ -2,7 +2,6 @@ import type { Gateway, SecurityUseCases } from "@pi-controller/access";
 import type { Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
-import type { NodeUseCases } from "@pi-controller/roster";
 import type { Health } from "@pi-controller/schema";
 import type { Caller } from "../access/caller.ts";
 import { cookieNames } from "../access/cookies.ts";
@@ -24,7 +23,6 @@ import { oidcRoutes, sessionRoutes, terminalLoginRoutes } from "./session-routes
 
 /** What the API of a member stands on. */
 export interface RouteComponents {
-  readonly nodes: Pick<NodeUseCases, "list" | "mesh">;
   readonly events: EventReader;
   readonly health: () => Health;
   readonly security: SecurityUseCases;

@@ -83,7 +83,7 @@ function recordRefusal(
 ): void {
   const code = error instanceof MeshError ? error.code : "INTERNAL";
   gateway.record({
-    edge: "http",
+    edge: "websocket",
     endpoint: source === undefined ? { name: "GET none", effect: "read" } : endpointOf(source),
     target: "",
     actor: caller.principal,

@@ -4,7 +4,6 @@ import type { RouteComponents } from "../routes/create-routes.ts";
 import { MemoryEvents } from "./memory-events.ts";
 import { memoryIdentity } from "./memory-identity.ts";
 import { memoryInstallation } from "./memory-installation.ts";
-import { MemoryNodes } from "./memory-nodes.ts";
 import { memoryProcedures } from "./memory-procedures.ts";
 import { MemorySecurity } from "./memory-security.ts";
 
@@ -13,7 +12,6 @@ export function memoryComponents(): RouteComponents {
   const security = new MemorySecurity();
   const procedures = memoryProcedures({ security });
   return {
-    nodes: new MemoryNodes(1),
     events: new MemoryEvents(),
     health: () => ({ live: true, ready: true, checks: [] }),
     security,

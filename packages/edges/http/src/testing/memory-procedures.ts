@@ -15,6 +15,7 @@ import { MemoryEvents } from "./memory-events.ts";
 import { MemoryGpio } from "./memory-gpio.ts";
 import { MemoryNodes } from "./memory-nodes.ts";
 import { MemorySecurity } from "./memory-security.ts";
+import { routeRequests } from "./route-requests.ts";
 import { nodeId } from "./samples.ts";
 
 const thing = z.object({ id: z.string(), size: z.int(), by: z.string() });
@@ -86,7 +87,36 @@ export function memoryProcedures({
     if (found === undefined) throw new MeshError("NOT_FOUND", "There is no such thing");
     return found;
   };
-  const dispatcher = new Dispatcher({
+  const dispatcher = localDispatcher();
+  if (gpio instanceof MemoryGpio) Object.assign(dispatcher, { follow: gpio.follow.bind(gpio) });
+  dispatcher.add([
+    ...withSamples([
+      ...nodeProcedures({ clock: systemClock(), nodes, events, wear: { current: async () => unknownWear } }),
+      ...securityProcedures({ security, inventory }),
+      ...pinProcedures(gpio),
+    ]),
+    implement(listThings, ({ size, large }) => ({
+      items: [...things.values()].filter((each) => each.size >= (size ?? 0) && (!large || each.size > 10)),
+    })),
+    implement(makeThing, (made, { requester }) => {
+      const it = { ...made, by: requester.userName };
+      things.set(made.id, it);
+      return it;
+    }),
+    implement(printThing, (asked) => `size: ${find(asked.id).size}\n`),
+    implement(removeThing, ({ id: name, force }) => {
+      if (!force && find(name).size > 10) throw new MeshError("FAILED_PRECONDITION", "It is large");
+      things.delete(name);
+      return null;
+    }),
+    ...more,
+  ]);
+  return dispatcher;
+}
+
+/** A dispatcher without procedures, on a node that has no others to call. */
+export function localDispatcher(): Dispatcher {
+  return new Dispatcher({
     network: {
       self: nodeId(0),
       request: async () => {
@@ -110,26 +140,15 @@ export function memoryProcedures({
     random: seededRandom(1),
     logger: silentLogger,
   });
-  if (gpio instanceof MemoryGpio) Object.assign(dispatcher, { follow: gpio.follow.bind(gpio) });
-  dispatcher.add([
-    ...nodeProcedures({ clock: systemClock(), nodes, events, wear: { current: async () => unknownWear } }),
-    ...securityProcedures({ security, inventory }),
-    ...pinProcedures(gpio),
-    implement(listThings, ({ size, large }) => ({
-      items: [...things.values()].filter((each) => each.size >= (size ?? 0) && (!large || each.size > 10)),
-    })),
-    implement(makeThing, (made, { requester }) => {
-      const it = { ...made, by: requester.userName };
-      things.set(made.id, it);
-      return it;
-    }),
-    implement(printThing, (asked) => `size: ${find(asked.id).size}\n`),
-    implement(removeThing, ({ id: name, force }) => {
-      if (!force && find(name).size > 10) throw new MeshError("FAILED_PRECONDITION", "It is large");
-      things.delete(name);
-      return null;
-    }),
-    ...more,
-  ]);
-  return dispatcher;
+}
+
+/**
+ * Keeps the procedures that have a sample request, which the tests of the edge send. A new procedure needs none:
+ * `every-procedure.test.ts` covers it.
+ */
+function withSamples(implementations: readonly Implementation[]): readonly Implementation[] {
+  return implementations.filter(
+    ({ definition: { http, yields } }) =>
+      http === undefined || yields === true || `${http.method} ${http.path}` in routeRequests,
+  );
 }

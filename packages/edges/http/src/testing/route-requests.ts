@@ -13,7 +13,7 @@ const confirmation = { password: PASSWORD };
 const sessionId = "00000000-0000-4000-8000-000000000000";
 const rules = [{ verbs: ["get"], resources: ["nodes"] }];
 
-/** A proper request of every route of a member, by method and path as the table of routes has them. */
+/** A valid request for each route that has no procedure, and for the released procedures that the tests of the edge use. */
 export const routeRequests: Readonly<Record<string, RouteRequest>> = {
   "GET /api/v1/nodes": { path: "/api/v1/nodes" },
   "POST /api/v1/nodes": { path: "/api/v1/nodes", body: { address: "10.0.0.7" } },

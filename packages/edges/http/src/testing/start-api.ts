@@ -1,5 +1,6 @@
 import { Gateway, type GatewayLimits } from "@pi-controller/access";
-import type { GpioUseCases } from "@pi-controller/pins";
+import { nodeMetrics } from "@pi-controller/nodes";
+import { type GpioUseCases, pinMetrics } from "@pi-controller/pins";
 import type { Implementation, Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
@@ -86,7 +87,7 @@ export async function startApi(setting: Setting = {}): Promise<TestApi> {
   const gateway = new Gateway({ security, procedures, clock }, options.limits);
   const api: Api = createApi(
     {
-      nodes,
+      metrics: [() => nodeMetrics(nodes), pinMetrics],
       events,
       health,
       security,

@@ -1,3 +1,4 @@
+import type { MetricFamily, MetricSample } from "@pi-controller/feature/metrics";
 import type { NodeUseCases } from "@pi-controller/roster";
 import {
   type MeshView,
@@ -5,9 +6,8 @@ import {
   membershipStateSchema,
   type NodeView,
 } from "@pi-controller/schema";
-import type { MetricFamily, MetricSample } from "./text.ts";
 
-/** Figures of all nodes that this peer knows. What is not current is left out, never shown as if it were. */
+/** Prometheus metrics of all known nodes. Stale measurements are left out. */
 export function nodeMetrics(nodes: Pick<NodeUseCases, "list" | "mesh">): readonly MetricFamily[] {
   const views = nodes.list({ limit: Number.POSITIVE_INFINITY, sort: "name" }).items;
   return [...nodeFamilies(views), ...sampleFamilies(views), ...meshFamilies(nodes.mesh())];
@@ -15,7 +15,7 @@ export function nodeMetrics(nodes: Pick<NodeUseCases, "list" | "mesh">): readonl
 
 function nodeFamilies(views: readonly NodeView[]): MetricFamily[] {
   return [
-    gauge("node_info", "What a node is; always 1", views, (view) => [
+    gauge("node_info", "The node's name, kind, version and board; always 1", views, (view) => [
       {
         labels: {
           name: view.name,
@@ -35,10 +35,10 @@ function nodeFamilies(views: readonly NodeView[]): MetricFamily[] {
         value: view.membership.state === state ? 1 : 0,
       })),
     ),
-    gauge("node_boot_epoch", "Grows with every start of a node's peer", views, (view) =>
+    gauge("node_boot_epoch", "Increases with every start of a node's peer", views, (view) =>
       one(view.membership.bootEpoch),
     ),
-    gauge("node_metrics_age_seconds", "How long ago this peer heard a node's metrics", views, (view) =>
+    gauge("node_metrics_age_seconds", "Time since this peer received a node's metrics", views, (view) =>
       one(view.metrics.ageMs === null ? null : view.metrics.ageMs / 1_000),
     ),
   ];
@@ -47,10 +47,10 @@ function nodeFamilies(views: readonly NodeView[]): MetricFamily[] {
 type Figure = (sample: MetricsSample) => number | null;
 
 const plainGauges: readonly (readonly [name: string, help: string, value: Figure])[] = [
-  ["node_uptime_seconds", "How long the machine is up", (sample) => sample.uptimeSeconds],
+  ["node_uptime_seconds", "Uptime of the machine", (sample) => sample.uptimeSeconds],
   ["node_cpu_usage_ratio", "Share of all cores in use", (sample) => sample.cpuUsage],
   ["node_memory_used_bytes", "Memory in use", (sample) => sample.memoryUsedBytes],
-  ["node_memory_total_bytes", "Memory of the machine", (sample) => sample.memoryTotalBytes],
+  ["node_memory_total_bytes", "Total memory of the machine", (sample) => sample.memoryTotalBytes],
   ["node_disk_used_bytes", "Root file system in use", (sample) => sample.diskUsedBytes],
   ["node_disk_total_bytes", "Size of the root file system", (sample) => sample.diskTotalBytes],
   ["node_temperature_celsius", "Temperature of the processor", (sample) => sample.temperatureCelsius],
@@ -65,7 +65,7 @@ function sampleFamilies(views: readonly NodeView[]): MetricFamily[] {
   ) => gauge(name, help, views, ({ metrics }) => (metrics.value === null ? [] : samplesOf(metrics.value)));
   return [
     ...plainGauges.map(([name, help, value]) => measured(name, help, (sample) => one(value(sample)))),
-    measured("node_load_average", "Load average over the minutes of the label", ({ load }) =>
+    measured("node_load_average", "Load average over the number of minutes in the label", ({ load }) =>
       ["1", "5", "15"].map((minutes, at) => ({ labels: { minutes }, value: load[at] ?? 0 })),
     ),
     measured("node_throttling", "1 for each flag of the firmware that is set", (sample) => {
@@ -76,7 +76,7 @@ function sampleFamilies(views: readonly NodeView[]): MetricFamily[] {
     {
       ...measured(
         "node_network_bytes_total",
-        "What went over a network interface since it came up",
+        "Bytes transferred over a network interface since it came up",
         ({ network }) =>
           network.flatMap((card) => [
             { labels: { interface: card.name, direction: "received" }, value: card.receivedBytes },

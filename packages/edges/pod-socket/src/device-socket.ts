@@ -2,6 +2,15 @@ import { once } from "node:events";
 import { chmod } from "node:fs/promises";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { Gateway } from "@pi-controller/access";
+import {
+  clientGone,
+  correlationIdOf,
+  loggedProblem,
+  methodNotAllowed,
+  parseJson,
+  parseTarget,
+  readBytes,
+} from "@pi-controller/http/messages";
 import type { HeldDevice } from "@pi-controller/kubernetes";
 import {
   busResultSchema,
@@ -19,9 +28,6 @@ import {
 import type { ProcedureDefinition } from "@pi-controller/procedures";
 import { type Clock, type Logger, type Random, RateLimiter } from "@pi-controller/runtime";
 import { fieldError, MeshError, parseInput, requireNoWait } from "@pi-controller/schema";
-import { parseJson, readBytes } from "../http/body.ts";
-import { clientGone, correlationIdOf, loggedProblem, methodNotAllowed } from "../http/problem.ts";
-import { parseTarget } from "../routes/router.ts";
 
 /** Has the gateway authorize and audit a pod's request, as the procedure that does the same for users. */
 type Guard = <Result>(definition: ProcedureDefinition, work: () => Promise<Result>) => Promise<Result>;

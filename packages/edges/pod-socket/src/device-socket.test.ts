@@ -4,14 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { Gateway } from "@pi-controller/access";
+import { MemorySecurity, memoryProcedures } from "@pi-controller/http/testing";
 import type { HeldDevice } from "@pi-controller/kubernetes";
 import type { GpioChange, GpioValue, Observed } from "@pi-controller/pins/contract";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { memoryProcedures } from "../testing/memory-procedures.ts";
-import { MemorySecurity } from "../testing/memory-security.ts";
 import { deviceLimits, openDeviceSocket } from "./device-socket.ts";
 
 const change: GpioChange = {

@@ -1,0 +1,2 @@
+export { memoryProcedures } from "./memory-procedures.ts";
+export { MemorySecurity } from "./memory-security.ts";

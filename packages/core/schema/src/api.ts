@@ -48,6 +48,8 @@ export const nodeViewSchema = z.object({
   version: z.string().nullable(),
   /** Whether a TPM protects its private keys, so that its card starts on no other machine. Left out where none does. */
   keysInTpm: z.boolean().optional(),
+  /** Explains a planned absence, such as `restarting`; `pictl` and the web UI show it instead of the membership state. */
+  activity: z.string().optional(),
   board: boardSchema.nullable(),
   metrics: remoteValueSchema(metricsSampleSchema),
   /**

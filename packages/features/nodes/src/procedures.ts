@@ -1,7 +1,7 @@
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { NodeUseCases, Revised } from "@pi-controller/roster";
 import type { Clock } from "@pi-controller/runtime";
-import type { NodeWear } from "@pi-controller/schema";
+import type { NodeId, NodeView, NodeWear } from "@pi-controller/schema";
 import { type EventLog, eventFilter } from "@pi-controller/telemetry";
 import * as contract from "./contract/index.ts";
 
@@ -14,18 +14,27 @@ export interface NodeProceduresComponents {
   readonly clock: Pick<Clock, "now">;
   /** Of this node's own disk. */
   readonly wear: { current(): Promise<Omit<NodeWear, "node">> };
+  /** Supplies `NodeView.activity`. */
+  readonly activityOf?: (node: NodeId) => string | undefined;
 }
 
 export function nodeProcedures(components: NodeProceduresComponents): readonly Implementation[] {
-  const { clock, events, nodes, wear } = components;
+  const { activityOf, clock, events, nodes, wear } = components;
+  const withActivity = (node: NodeView): NodeView => {
+    const activity = activityOf?.(node.id);
+    return activity === undefined ? node : { ...node, activity };
+  };
   return [
-    implement(contract.listNodes, (query) => nodes.list(query)),
+    implement(contract.listNodes, (query) => {
+      const page = nodes.list(query);
+      return { ...page, items: page.items.map(withActivity) };
+    }),
     implement(contract.registerNode, async (registration, context) => {
       const registered = await nodes.register(registration, requestOf(context));
       context.tell?.({ isNew: registered.created });
       return shown(registered, context);
     }),
-    implement(contract.getNode, ({ id }, context) => shown(nodes.get(id), context)),
+    implement(contract.getNode, ({ id }, context) => withActivity(shown(nodes.get(id), context))),
     implement(contract.updateNode, async ({ id, ...update }, context) =>
       shown(await nodes.update(id, update, context.ifMatch, requestOf(context)), context),
     ),

@@ -12,7 +12,15 @@ export interface MachineContext extends Pick<FeatureContext, "calls" | "confirm"
   readonly host: Pick<Host, "protectSystem" | "reboot" | "systemProtection">;
 }
 
-export function machineFeature({ calls, confirm, hasRoot, host }: MachineContext): Feature {
+export interface MachinePorts {
+  /** Restarts this machine. Defaults to a plain reboot. */
+  readonly restart?: () => Promise<void>;
+}
+
+export function machineFeature(
+  { calls, confirm, hasRoot, host }: MachineContext,
+  { restart = () => host.reboot() }: MachinePorts = {},
+): Feature {
   const procedures = [
     implement(showProtection, async () => ({
       ...(await host.systemProtection()),
@@ -30,7 +38,7 @@ export function machineFeature({ calls, confirm, hasRoot, host }: MachineContext
       return calls.call(changeMachine, { id, change: "restart" }, context);
     }),
     implement(changeMachine, async ({ change }) => {
-      if (change === "restart") await host.reboot();
+      if (change === "restart") await restart();
       else await host.protectSystem(change === "protect");
       return null;
     }),

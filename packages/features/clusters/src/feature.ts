@@ -168,7 +168,7 @@ export function clustersFeature(
         .map(({ record }) => record)
         .filter(({ state }) => state === "member"),
     askServer,
-    maintenance: new ClusterMaintenance({ ...peer, directory, isBusy: (id) => runningOn(id) !== undefined }),
+    maintenance: new ClusterMaintenance({ ...peer, directory }),
     procedures,
     actions: clusterSteps(components),
     services: [

@@ -7,8 +7,6 @@ import type { ClustersComponents } from "./ports.ts";
 
 interface MaintenanceComponents extends Pick<ClustersComponents, "host" | "nodes"> {
   readonly directory: Directory;
-  /** Whether an operation is changing the cluster with this id. */
-  readonly isBusy: (cluster: string) => boolean;
 }
 
 /** For other features that take nodes down: what their clusters need before and after. */
@@ -19,11 +17,9 @@ export class ClusterMaintenance {
     this.#components = components;
   }
 
-  /** @returns the node's cluster and whether an operation is changing it; undefined if it is in none */
-  clusterOf(node: NodeId): { readonly id: string; readonly isBusy: boolean } | undefined {
-    const { directory, isBusy } = this.#components;
-    const record = directory.clusterOf(node);
-    return record && { id: record.id, isBusy: isBusy(record.id) };
+  /** @returns the id of the node's cluster; undefined if it is in none */
+  clusterOf(node: NodeId): string | undefined {
+    return this.#components.directory.clusterOf(node)?.id;
   }
 
   /** Counts the pods on this node, except those of DaemonSets. @throws KubeError or MeshError if Kubernetes does not answer */

@@ -10,6 +10,7 @@ import {
 import type { Implementation } from "@pi-controller/procedures";
 import type { Service, UnsyncedPage } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
+import { reservationsIn } from "./collections.ts";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "./mesh/owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./mesh/ports.ts";
@@ -54,6 +55,8 @@ export interface MemberPins extends Pick<OwnPins, "expectRestart" | "pause" | "r
   /** Reads what the disk says of the pins: after the documents were opened, and before the network starts. */
   readonly disk: Service;
   readonly service: Service;
+  /** Counts the pins and bus devices of this node that are reserved now. */
+  countReserved(): number;
   /** Has the pins react to what the board suffers from. */
   onHardwareEvent(type: HardwareEventType): void;
   /** What outputs are stopped for since before the start, or since it: the end of that ends the stop. */
@@ -124,6 +127,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     },
     service: pins,
     suspend: (reason) => pins.suspend(reason),
+    countReserved: () => reservationsIn(own, self).filter(({ state }) => state === "granted").length,
     pause: (reason) => pins.pause(reason),
     resume: () => pins.resume(),
     expectRestart: () => pins.expectRestart(),

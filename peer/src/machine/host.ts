@@ -55,7 +55,9 @@ async function createOwnHost(components: HostComponents, config: HostConfig): Pr
   if (isSimulated(config)) {
     const { SimulatedMachine } = await import("@pi-controller/hosts/simulated");
     const options = { dataDirectory: config.dataDir, version: productVersion(), allowList };
-    const machine = new SimulatedMachine(components, options);
+    // As systemd ends the peer of a real machine.
+    const onPowerOff = () => void process.kill(process.pid, "SIGTERM");
+    const machine = new SimulatedMachine({ ...components, onPowerOff }, options);
     const { rootClient } = machine;
     const podDevices = podDevicesIn(resolve(config.dataDir));
     return {

@@ -27,6 +27,8 @@ export interface SimulatedMachineComponents {
   readonly logger: Logger;
   /** Determines the machine's memory, disk and kernel. */
   readonly board: () => Promise<Board>;
+  /** Called when the machine switches itself off. The caller then ends whatever runs on it, and stops the machine. */
+  readonly onPowerOff?: () => void;
 }
 
 export interface SimulatedMachineOptions {
@@ -188,6 +190,7 @@ export class SimulatedMachine implements Service {
       nowMs: () => this.#kernel.nowMs(),
       setClock: (nowMs) => this.#kernel.setClock(nowMs),
       isTaken: (port) => this.#isTaken(port),
+      powerOff: () => this.#components.onPowerOff?.(),
     };
   }
 

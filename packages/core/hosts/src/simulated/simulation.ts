@@ -54,6 +54,8 @@ export interface MachineView extends Pick<RootAccess, "run"> {
   nowMs(): Promise<number>;
   setClock(nowMs: number): void;
   isTaken(port: number): Promise<boolean>;
+  /** Switches the machine off, which also ends its peer. */
+  powerOff(): void;
 }
 
 /** The result of a program that has succeeded. */

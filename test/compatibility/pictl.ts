@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { testTerminal } from "@pi-controller/cli-kit/testing";
 import type { run } from "../../packages/cli/src/run.ts";
-import { testTerminal } from "../../packages/cli/src/testing/test-terminal.ts";
 import { fill, named } from "./match.ts";
 import type { SentRequest, WatchedPeer } from "./watched-peer.ts";
 

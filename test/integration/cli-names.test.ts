@@ -1,17 +1,16 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Command, commands, nounOf, verbOf } from "@pi-controller/cli/commands";
-import { createClient } from "@pi-controller/client";
+import { NODE_ID } from "@pi-controller/cli-kit";
+import { testTerminal } from "@pi-controller/cli-kit/testing";
+import { Reservations } from "@pi-controller/pins/cli";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { builtIn } from "../../packages/cli/src/built-in.ts";
 import { complete } from "../../packages/cli/src/completion/complete.ts";
+import { MeshSession } from "../../packages/cli/src/connection/mesh-session.ts";
 import { type Field, fieldsOf, type ValueType } from "../../packages/cli/src/input/fields.ts";
 import { type Names, readValue } from "../../packages/cli/src/input/read-value.ts";
-import { NODE_ID } from "../../packages/cli/src/names/catalogs.ts";
-import { MeshNames } from "../../packages/cli/src/names/mesh-names.ts";
-import { Reservations } from "../../packages/cli/src/names/reservations.ts";
 import { run } from "../../packages/cli/src/run.ts";
-import { testTerminal } from "../../packages/cli/src/testing/test-terminal.ts";
 import { Cleanup, startMesh } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
@@ -62,15 +61,13 @@ async function expectAccepted(word: string, { flag, schema, type }: Field): Prom
 beforeAll(async () => {
   const [peer] = await startMesh(cleanup, 1, { meshName: "home" });
   if (peer === undefined) throw new Error("A peer was started");
-  const { apiToken, password, userName } = peer.access;
+  const { password, userName } = peer.access;
   dataDirectory = peer.dataDirectory;
   env = { PICTL_CONFIG: join(cleanup.temporaryDirectory(), "config.json"), PICTL_PASSWORD: password };
   await succeed(`login ${peer.url} --user ${userName}`);
-  const client = createClient({ baseUrl: peer.url, credentials: { bearer: apiToken } });
-  const meshNames = new MeshNames(async () => client);
-  const connected = async () => ({ client, userName });
-  const reservations = new Reservations({ connected, names: meshNames, terminal: testTerminal().terminal });
-  names = { id: (kind, text) => meshNames.id(kind, text), reservation: (text) => reservations.find(text) };
+  const mesh = new MeshSession(env, undefined);
+  const reservations = new Reservations({ mesh, terminal: testTerminal().terminal });
+  names = { id: (kind, text) => mesh.names.id(kind, text), reservation: (text) => reservations.find(text) };
   for (const line of [
     "nodes register 127.1.0.9 --name printer",
     "users create mona monitor",

@@ -1,9 +1,13 @@
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
-import { requireUnit } from "./input/durations.ts";
+import {
+  ArgumentsError,
+  parseErrorText,
+  type parseWords,
+  plainSwitches,
+  requireUnit,
+  switchesOf,
+} from "@pi-controller/cli-kit";
 import { type Field, shownFlag } from "./input/fields.ts";
-import { didYouMean } from "./suggest.ts";
-import { plainSwitches } from "./switches.ts";
-import { ArgumentsError, UsageError } from "./usage-error.ts";
 
 /** What every command takes. */
 export const commonOptions = {
@@ -29,19 +33,6 @@ export interface CommandLine {
 export function wordsOf(argv: readonly string[]): readonly string[] {
   return parseArgs({ args: [...argv], options: commonOptions, strict: false, allowPositionals: true })
     .positionals;
-}
-
-/** For the few commands that are the program's own. @throws UsageError for a flag that is not of these options, or lacks its value */
-export function parseWords<const Options extends ParseArgsOptionsConfig>(
-  args: readonly string[],
-  options: Options,
-) {
-  const plain = plainSwitches(args, switchesOf(options));
-  try {
-    return parseArgs({ args: plain, options, allowPositionals: true, allowNegative: true });
-  } catch (error) {
-    throw new UsageError(messageOf(error as Error, Object.keys(options)), { cause: error });
-  }
 }
 
 /** @throws ArgumentsError for a flag that the command does not take, or that lacks its value */
@@ -70,9 +61,12 @@ export function parseCommandLine(argv: readonly string[], fields: readonly Field
     };
   } catch (error) {
     if (error instanceof TypeError && "code" in error && String(error.code).startsWith("ERR_PARSE_ARGS")) {
-      throw new ArgumentsError(messageOf(error, [...fields.map(shownFlag), ...Object.keys(commonOptions)]), {
-        cause: error,
-      });
+      throw new ArgumentsError(
+        parseErrorText(error, [...fields.map(shownFlag), ...Object.keys(commonOptions)]),
+        {
+          cause: error,
+        },
+      );
     }
     throw error;
   }
@@ -83,22 +77,4 @@ function typedFor(field: Field, given: CommandLine["flags"]): CommandLine["flags
   if (shown === field.flag) return given[shown];
   for (const text of given[shown] ?? []) requireUnit(`--${shown}`, String(text));
   return given[shown] ?? given[field.flag];
-}
-
-function switchesOf(options: ParseArgsOptionsConfig): string[] {
-  return Object.keys(options).filter((name) => options[name]?.type === "boolean");
-}
-
-/** The first sentence of an error from parseArgs, whose further hints are for programmers, and the closest known flag. */
-function messageOf({ message }: Error, flags: readonly string[]): string {
-  const sentence = message.split(". ")[0] ?? message;
-  const unknown = /^Unknown option '(--[^']+)'/.exec(message)?.[1];
-  const hint =
-    unknown === undefined
-      ? ""
-      : didYouMean(
-          unknown,
-          flags.map((flag) => `--${flag}`),
-        );
-  return hint === "" ? sentence : `${sentence}.${hint}`;
 }

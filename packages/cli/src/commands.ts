@@ -1,11 +1,10 @@
+import { didYouMean, UsageError } from "@pi-controller/cli-kit";
 import { definitions } from "@pi-controller/client/procedures";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import * as z from "zod";
-import { didYouMean } from "./suggest.ts";
-import { UsageError } from "./usage-error.ts";
-import { preferredVerbs, synonyms } from "./verbs.ts";
+import { optionsOf } from "./features.ts";
 
 /** A procedure; or an upload, which has `maxBytes`, or a download, which has `mediaType`. */
 export type Command = ProcedureDefinition &
@@ -16,6 +15,21 @@ export const commands: readonly Command[] = definitions.map((definition) => {
   if ("maxBytes" in definition) return { ...definition, effect: "write" };
   return "mediaType" in definition ? { ...definition, output: z.null(), effect: "read" } : definition;
 });
+
+/** Verbs that people know from other tools. Each applies where a noun has no verb of that name. */
+const synonyms: ReadonlyMap<string, string> = new Map([
+  ["add", "create"],
+  ["describe", "get"],
+  ["edit", "update"],
+  ["get", "list"],
+  ["inspect", "get"],
+  ["ls", "list"],
+  ["reboot", "restart"],
+  ["remove", "delete"],
+  ["rm", "delete"],
+  ["show", "get"],
+  ["view", "get"],
+]);
 
 export interface FoundCommand {
   readonly procedure: Command;
@@ -115,5 +129,5 @@ export function nounOf(name: string): string {
 
 /** The verb that help, completion and messages show for a procedure. */
 export function verbOf(name: string): string {
-  return preferredVerbs.get(name) ?? name.slice(name.indexOf(".") + 1);
+  return optionsOf(name).verb ?? name.slice(name.indexOf(".") + 1);
 }

@@ -1,5 +1,5 @@
+import { exitCodeOf, exitCodes } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
-import { exitCodeOf, exitCodes } from "./exit-codes.ts";
 
 /** A node that restarts is back by then. */
 const AWAY_FOR_MS = 60_000;

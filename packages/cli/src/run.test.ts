@@ -3,9 +3,9 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { run } from "./run.ts";
-import { testTerminal } from "./testing/test-terminal.ts";
 
 /** Without a login: what is refused here is refused before a mesh is asked for anything. */
 async function notesOf(typed: string): Promise<string> {
@@ -229,21 +229,15 @@ it("uploads a file by its path, and names it only where the mesh wants to know",
 });
 
 it("fails when one of several nodes has not done its part", async () => {
-  const result = (problem: string | null) => ({
-    id: "12D3KooWBeijxU46Bb9Y4FzMVMUXBYWzeSE8xbMhy2G9Lr2qXzTo",
-    name: "pi-a",
-    state: "on",
-    problem,
-  });
-  const confirmedBy = async (...problems: readonly (string | null)[]) => {
-    const { url } = await node(200, { items: problems.map(result) });
-    const { printed, terminal } = testTerminal();
-    const code = await run(["firewall", "confirm"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } });
-    return { code, text: printed.join("") };
+  const stoppedExcept = async (...unconfirmed: readonly string[]) => {
+    const { url } = await node(200, { mesh: [], nodes: [], unconfirmed });
+    const { notes, terminal } = testTerminal();
+    const code = await run(["pins", "stop-all"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } });
+    return { code, text: notes.join("") };
   };
-  expect(await confirmedBy(null, null)).toMatchObject({ code: 0 });
-  const late = "It is too late";
-  expect(await confirmedBy(null, late)).toEqual({ code: 1, text: expect.stringContaining(late) });
+  expect(await stoppedExcept()).toMatchObject({ code: 0 });
+  const late = "12D3KooWBeijxU46Bb9Y4FzMVMUXBYWzeSE8xbMhy2G9Lr2qXzTo";
+  expect(await stoppedExcept(late)).toEqual({ code: 1, text: expect.stringContaining(late) });
 });
 
 describe("deleting a cluster", () => {

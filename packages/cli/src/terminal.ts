@@ -2,35 +2,8 @@ import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
+import { type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
-import { UsageError } from "./usage-error.ts";
-
-/** Port: where the user sits. */
-export interface Terminal {
-  /** What was asked for. */
-  print(text: string): void;
-  /** A file that was asked for, as it comes. */
-  printFile(content: AsyncIterable<Uint8Array>): Promise<void>;
-  /** Everything else: questions, progress, errors. */
-  note(text: string): void;
-  /** Whether somebody can answer questions. */
-  readonly isInteractive: boolean;
-  /** Characters in a line; undefined where the output goes to a file or another program. */
-  readonly columns: number | undefined;
-  /** Whether notes can be overwritten, as a progress bar is. */
-  readonly isAnimated: boolean;
-  /** @throws UsageError when nobody can answer; MeshError CANCELLED on Ctrl-C */
-  ask(question: string): Promise<string>;
-  /** What is typed is not shown. @throws as `ask` */
-  askSecret(question: string): Promise<string>;
-  /** All of standard input. */
-  readInput(): Promise<Uint8Array>;
-}
-
-export interface Environment {
-  readonly terminal: Terminal;
-  readonly env: NodeJS.ProcessEnv;
-}
 
 export const processTerminal: Terminal = {
   print: (shown) => void process.stdout.write(shown),

@@ -1,10 +1,9 @@
+import { testTerminal } from "@pi-controller/cli-kit/testing";
 import type { Client, GpioStreamHandlers } from "@pi-controller/client";
-import type { GpioChange } from "@pi-controller/pins/contract";
-import { watchPins } from "@pi-controller/pins/contract";
+import { type GpioChange, watchPins } from "@pi-controller/pins/contract";
 import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { run } from "./run.ts";
-import { testTerminal } from "./testing/test-terminal.ts";
 import { watch } from "./watch.ts";
 
 const NODE = "12D3KooWBeijxU46Bb9Y4FzMVMUXBYWzeSE8xbMhy2G9Lr2qXzTo";

@@ -1,20 +1,23 @@
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
+import {
+  dataText,
+  type Format,
+  interruptible,
+  isForPeople,
+  plainText,
+  type Terminal,
+} from "@pi-controller/cli-kit";
 import type { Client, EventFilter } from "@pi-controller/client";
-import { showLog } from "@pi-controller/logs/contract";
-import type { GpioStreamQuery } from "@pi-controller/pins/contract";
-import { watchPins } from "@pi-controller/pins/contract";
+import { listEvents } from "@pi-controller/nodes/contract";
+import { type GpioStreamQuery, watchPins } from "@pi-controller/pins/contract";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { MeshEvent } from "@pi-controller/schema";
-import { interruptible } from "./interruptible.ts";
-import { showLogs } from "./logs/show-logs.ts";
+import { optionsOf } from "./features.ts";
 import type { MeshNames } from "./names/mesh-names.ts";
 import { hasIds, withNames } from "./names/show-names.ts";
-import { eventLine } from "./output/cells.ts";
-import { plainText } from "./output/plain-text.ts";
-import { type Format, outputText } from "./output/show.ts";
+import { outputText } from "./output/show.ts";
 import { patient } from "./patient.ts";
-import type { Terminal } from "./terminal.ts";
 
 const EVERY_MS = 2_000;
 
@@ -34,12 +37,9 @@ export interface Watching {
  */
 export function watch(client: Pick<Client, "call" | "events" | "gpio">, watching: Watching): Promise<number> {
   const { call, format, input, names, procedure, terminal } = watching;
-  if (procedure.name === "events.list") return followEvents(client, input, watching);
-  if (procedure.name === showLog.name) {
-    const { id, ...query } = input;
-    const nodes = [{ id: String(id), name: String(id) }];
-    return showLogs(client, { nodes, query, isFollowed: true, format }, terminal);
-  }
+  if (procedure.name === listEvents.name) return followEvents(client, input, watching);
+  const custom = optionsOf(procedure.name).watch?.(client, input, watching);
+  if (custom !== undefined) return custom;
   if (procedure.name === watchPins.name) return followPins(client, input, watching);
   const look = patient(call);
   return interruptible(async (signal) => {
@@ -106,7 +106,7 @@ interface Printer {
 
 /** Prints one line for each event, in order: as text with names, or as JSON. */
 function printer({ format, names, terminal }: Watching): Printer {
-  const isText = format === undefined || format === "table" || format === "wide";
+  const isText = isForPeople(format);
   let queue = Promise.resolve();
   let fetchedAtMs = performance.now();
   const named = async (line: string) => {
@@ -149,4 +149,13 @@ function untilInterrupted(
       await flushed();
     }
   });
+}
+
+function eventLine({
+  data,
+  node,
+  timestamp,
+  type,
+}: Pick<MeshEvent, "data" | "node" | "timestamp" | "type">): string {
+  return [timestamp, node, type, dataText(data)].join("  ");
 }

@@ -1,12 +1,16 @@
+import {
+  type Column,
+  type CustomCommand,
+  plainText,
+  readArguments,
+  readDuration,
+  tableText,
+  UsageError,
+} from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
 import { type Context, readSettings, settingsFile, writeSettings } from "../connection/contexts.ts";
 import { findPages, pageTable } from "../connection/discover.ts";
 import { login } from "../connection/login.ts";
-import { readDuration } from "../input/durations.ts";
-import { plainText } from "../output/plain-text.ts";
-import { type Column, tableText } from "../output/table.ts";
-import { UsageError } from "../usage-error.ts";
-import { type BuiltIn, readArguments } from "./definition.ts";
 
 const TOKEN_DAYS = 90;
 
@@ -18,7 +22,7 @@ const loginFlags = {
   name: { value: "NAME", help: "What to call the mesh on this computer (default: its own name)" },
 } as const;
 
-export const loginCommand: BuiltIn = {
+export const loginCommand: CustomCommand = {
   summary: "Log in to a mesh",
   description: `ADDRESS is any node, such as pi-a.local or https://192.168.1.20:8080. Without it, pictl uses this machine's node, or lets
 you choose one on your network. Scripts pass the password in the environment variable PICTL_PASSWORD.`,
@@ -43,7 +47,7 @@ you choose one on your network. Scripts pass the password in the environment var
   },
 };
 
-export const logoutCommand: BuiltIn = {
+export const logoutCommand: CustomCommand = {
   summary: "Forget the login to a mesh",
   usage: "[NAME]",
   flags: {},
@@ -62,7 +66,7 @@ export const logoutCommand: BuiltIn = {
   },
 };
 
-export const contextsCommand: BuiltIn = {
+export const contextsCommand: CustomCommand = {
   summary: "List the meshes that you are logged in to, or switch to one",
   usage: "[NAME]",
   flags: {},
@@ -86,7 +90,7 @@ export const contextsCommand: BuiltIn = {
   },
 };
 
-export const discoverCommand: BuiltIn = {
+export const discoverCommand: CustomCommand = {
   summary: "List the nodes on your network, including those that are not set up yet",
   flags: {},
   example: "",

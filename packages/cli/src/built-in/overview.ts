@@ -1,43 +1,46 @@
+import {
+  allPages,
+  type CustomCommand,
+  contextFlag,
+  marked,
+  outputFlag,
+  plainText,
+  printAs,
+  readArguments,
+  UsageError,
+} from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import { listClusters } from "@pi-controller/clusters/contract";
 import { getMesh, listNodes } from "@pi-controller/nodes/contract";
 import { listOperations } from "@pi-controller/operations/contract";
 import { listStops } from "@pi-controller/pins/contract";
 import { MeshError } from "@pi-controller/schema";
-import { allPages } from "../all-pages.ts";
-import { withMesh } from "../connection/connect.ts";
-import { marked } from "../output/cells.ts";
-import { plainText } from "../output/plain-text.ts";
-import { tableText } from "../output/table.ts";
-import { usageColumns } from "../output/tables.ts";
-import { UsageError } from "../usage-error.ts";
+import { withMesh } from "../connection/mesh-session.ts";
 import { VERSION } from "../version.ts";
-import { type BuiltIn, contextFlag, outputFlag, printAs, readArguments, selectorFlag } from "./definition.ts";
 
 const flags = { output: outputFlag, context: contextFlag } as const;
-const topFlags = { selector: selectorFlag, ...flags } as const;
 
-export const statusCommand: BuiltIn = {
+export const statusCommand: CustomCommand = {
   summary: "Show the state of the mesh at a glance",
   flags,
   example: "",
   run(args, { env, terminal }) {
     const { values } = readArguments(args, flags, 0);
-    return withMesh(env, values.context, async (client) => {
-      const status = await readStatus(client);
+    return withMesh(env, values.context, async (mesh) => {
+      const status = await readStatus(await mesh.client());
       await printAs(values.output, { data: status, text: statusText(status) }, terminal);
     });
   },
 };
 
-export const whoamiCommand: BuiltIn = {
+export const whoamiCommand: CustomCommand = {
   summary: "Show who you are logged in as",
   flags,
   example: "",
   run(args, { env, terminal }) {
     const { values } = readArguments(args, flags, 0);
-    return withMesh(env, values.context, async (client) => {
-      const { meshName, principal } = await client.session.status();
+    return withMesh(env, values.context, async (mesh) => {
+      const { meshName, principal } = await (await mesh.client()).session.status();
       if (principal === null) throw new MeshError("UNAUTHENTICATED", "Your login has ended");
       const { roles, userName } = principal;
       await printAs(
@@ -51,13 +54,13 @@ export const whoamiCommand: BuiltIn = {
   },
 };
 
-export const versionCommand: BuiltIn = {
+export const versionCommand: CustomCommand = {
   summary: "Show the versions of pictl and of the node that it talks to",
   flags,
   example: "",
   async run(args, { env, terminal }) {
     const { values } = readArguments(args, flags, 0);
-    const mesh = await withMesh(env, values.context, (client) => client.call(getMesh, {})).catch(
+    const mesh = await withMesh(env, values.context, (session) => session.call(getMesh, {})).catch(
       (error: unknown) => {
         // The version of pictl is worth knowing without a mesh too.
         if (!(error instanceof MeshError || error instanceof UsageError)) throw error;
@@ -68,32 +71,6 @@ export const versionCommand: BuiltIn = {
     const node = mesh === undefined ? null : { name: mesh.name, version: mesh.version };
     const text = `pictl ${VERSION}\n${node === null ? "" : `${plainText(`Pi-Controller ${node.version} on ${node.name}`)}\n`}`;
     await printAs(values.output, { data: { pictl: VERSION, node }, text }, terminal);
-  },
-};
-
-export const topCommand: BuiltIn = {
-  summary: "Show the load of all nodes, busiest first",
-  usage: "[nodes]",
-  flags: topFlags,
-  example: "-l room=garden",
-  run(args, { env, terminal }) {
-    const { values, words } = readArguments(args, topFlags);
-    if (!/^(nodes?)?$/.test(words[0] ?? ""))
-      throw new UsageError("pictl top shows nodes. For one of them: pictl nodes metrics NODE");
-    const filter = values.selector === undefined ? {} : { label: values.selector.join(",") };
-    return withMesh(env, values.context, async (client) => {
-      const { items } = await allPages((page) =>
-        client.call(listNodes, { ...page, ...filter, kind: "peer" }),
-      );
-      const cpu = ({ metrics }: (typeof items)[number]): number => metrics.value?.cpuUsage ?? -1;
-      const nodes = items.toSorted((one, other) => cpu(other) - cpu(one));
-      const data = { items: nodes.map(({ id, metrics, name }) => ({ id, name, metrics })) };
-      await printAs(
-        values.output,
-        { data, text: await tableText(nodes, usageColumns, terminal.columns) },
-        terminal,
-      );
-    });
   },
 };
 

@@ -1,11 +1,9 @@
 import { readFile } from "node:fs/promises";
+import { type CustomCommand, type Environment, readArguments, UsageError } from "@pi-controller/cli-kit";
 import { createClient } from "@pi-controller/client";
 import { decodeTyped } from "@pi-controller/runtime";
 import { OWN_PEER, urlOf } from "../connection/login.ts";
 import { PASSWORD_VARIABLE } from "../input/read-input.ts";
-import type { Environment } from "../terminal.ts";
-import { UsageError } from "../usage-error.ts";
-import { type BuiltIn, readArguments } from "./definition.ts";
 
 const NOTHING_REPLACED = `This machine has not replaced any node of the backup, so it drives no outputs.
 If it is wired like one of them, give it that node's name and reservations: pictl backups replace-node --help
@@ -23,7 +21,7 @@ const flags = {
   "code-file": { value: "FILE", help: "File with the node's set-up code; asked for when left out" },
 } as const;
 
-export const restoreCommand: BuiltIn = {
+export const restoreCommand: CustomCommand = {
   summary: "Restore a mesh from a backup, on a node that is not set up yet",
   description: "Scripts pass the password in the environment variable PICTL_PASSWORD.",
   usage: "FILE",

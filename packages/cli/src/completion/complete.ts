@@ -1,11 +1,11 @@
+import { type Environment, formats } from "@pi-controller/cli-kit";
+import { isPinOfNode, reservedPins } from "@pi-controller/pins/cli";
 import { builtIn, builtInNames } from "../built-in.ts";
 import { parseCommandLine } from "../command-line.ts";
 import { type Command, findCommand, findNoun, hasVerb, nouns, verbsOf } from "../commands.ts";
+import { optionsOf } from "../features.ts";
 import { commonFlagsOf } from "../help/help.ts";
 import { fieldsOf, shownFlag, type ValueType } from "../input/fields.ts";
-import { isPinOfNode } from "../names/reservations.ts";
-import { formats } from "../output/show.ts";
-import type { Environment } from "../terminal.ts";
 import { ValueSource } from "./values.ts";
 
 /**
@@ -68,11 +68,8 @@ async function argumentsOf(
   }
   const line = parseCommandLine(before, all);
   const words = line.words.slice(2);
-  // The second argument of these belongs to the first.
-  const [owner] = words.length === 1 ? words : [];
-  if (owner !== undefined && command.name === "backups.remove-target")
-    return values.names("backup target", owner);
-  if (owner !== undefined && command.name === "clusters.remove-node") return values.clusterNodes(owner);
+  const own = optionsOf(command.name).complete?.(values, words);
+  if (own !== undefined) return own;
   for (const { type } of positional.filter(({ flag }) => line.flags[flag] === undefined)) {
     const candidates = await consume(type, words, values);
     if (candidates !== undefined) return candidates;
@@ -89,7 +86,7 @@ async function consume(
   const [first] = words;
   if (first === undefined || type.kind === "list") return values.of(type);
   if (type.kind === "reservation" && words.length === 1) {
-    const pins = await values.reservedPins(first);
+    const pins = await reservedPins(values.mesh, first);
     if (pins !== undefined) return pins;
   }
   words.splice(0, type.kind === "reservation" && isPinOfNode(words) ? 2 : 1);

@@ -1,4 +1,4 @@
-import { UsageError } from "../usage-error.ts";
+import { UsageError } from "@pi-controller/cli-kit";
 
 /** Each hands over the words up to the cursor, and gets a candidate a line. */
 const scripts: Readonly<Record<string, string>> = {

@@ -1,27 +1,21 @@
-import { listClusterNodes } from "@pi-controller/clusters/contract";
-import type { GpioView } from "@pi-controller/pins/contract";
-import { allPages } from "../all-pages.ts";
-import { connectTo } from "../connection/connect.ts";
-import { connectionOf, readSettings, settingsFile } from "../connection/contexts.ts";
+import { type Completions, labelOf, type Mesh, matching } from "@pi-controller/cli-kit";
+import { reservationNames } from "@pi-controller/pins/cli";
+import { readSettings, settingsFile } from "../connection/contexts.ts";
+import { MeshSession } from "../connection/mesh-session.ts";
 import type { ValueType } from "../input/fields.ts";
-import { type CatalogName, labelOf, matching } from "../names/catalogs.ts";
-import { MeshNames } from "../names/mesh-names.ts";
-import { once } from "../once.ts";
 
 /** Bash inserts a candidate unquoted, so any other name is replaced with its id. */
 const SHELL_SAFE = /^[\w/][\w.+@/-]*$/;
 
 /** The values that completion offers for an argument. */
-export class ValueSource {
+export class ValueSource implements Completions {
+  readonly mesh: Mesh;
   readonly #env: NodeJS.ProcessEnv;
-  readonly #client: () => ReturnType<typeof connectTo>;
-  readonly #names: MeshNames;
 
   /** @param context the mesh to ask; the current one when left out */
   constructor(env: NodeJS.ProcessEnv, context?: string) {
+    this.mesh = new MeshSession(env, context);
     this.#env = env;
-    this.#client = once(async () => connectTo(await connectionOf(env, context)));
-    this.#names = new MeshNames(this.#client);
   }
 
   async of(type: ValueType): Promise<readonly string[]> {
@@ -39,7 +33,7 @@ export class ValueSource {
       case "reference":
         return this.names(type.to);
       case "reservation":
-        return this.#reservations();
+        return reservationNames(this.mesh);
       case "duration":
       case "entries":
       case "number":
@@ -49,11 +43,10 @@ export class ValueSource {
     }
   }
 
-  /** @param node the name of the node whose objects are wanted */
-  async names(kind: CatalogName, node?: string): Promise<readonly string[]> {
-    const entries = await this.#names.entries(
+  async names(kind: string, node?: string): Promise<readonly string[]> {
+    const entries = await this.mesh.names.entries(
       kind,
-      node === undefined ? {} : { node: await this.#names.id("node", node) },
+      node === undefined ? {} : { node: await this.mesh.names.id("node", node) },
     );
     return entries.flatMap((entry) => {
       const label = labelOf(entry, entries);
@@ -63,39 +56,7 @@ export class ValueSource {
     });
   }
 
-  async clusterNodes(id: string): Promise<readonly string[]> {
-    const client = await this.#client();
-    const [{ items }, labels] = await Promise.all([
-      client.call(listClusterNodes, { id }),
-      this.#names.labels("node"),
-    ]);
-    return items.map(({ node }) => labels.get(node) ?? node);
-  }
-
   async contexts(): Promise<readonly string[]> {
     return Object.keys((await readSettings(settingsFile(this.#env))).contexts);
-  }
-
-  /** Nodes, or after a node its reserved pins. @param words the arguments so far */
-  async pins([node, pin]: readonly string[]): Promise<readonly string[]> {
-    if (node === undefined) return this.names("node");
-    return pin === undefined ? ((await this.reservedPins(node)) ?? []) : [];
-  }
-
-  /** @returns undefined if `node` is not a node */
-  async reservedPins(node: string): Promise<readonly string[] | undefined> {
-    const [found] = matching(await this.#names.entries("node"), node);
-    if (found === undefined) return undefined;
-    return (await this.#granted()).filter((each) => each.node === found.id).map(({ resource }) => resource);
-  }
-
-  async #reservations(): Promise<readonly string[]> {
-    const [granted, labels] = await Promise.all([this.#granted(), this.#names.labels("node")]);
-    return granted.map(({ node, resource }) => `${labels.get(node) ?? node}/${resource}`);
-  }
-
-  async #granted(): Promise<readonly GpioView[]> {
-    const client = await this.#client();
-    return (await allPages((page) => client.gpio.list({ ...page, state: "granted" }))).items;
   }
 }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Terminal } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import { MeshError, type TerminalLoginState } from "@pi-controller/schema";
-import type { Terminal } from "../terminal.ts";
 
 const EVERY_MS = 2_000;
 

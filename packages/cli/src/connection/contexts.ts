@@ -1,10 +1,10 @@
 import { access, constants, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
+import { UsageError } from "@pi-controller/cli-kit";
 import { errorCode, makeDirectory } from "@pi-controller/runtime";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
-import { UsageError } from "../usage-error.ts";
 
 /** A mesh that somebody has logged in to. */
 const contextSchema = z.object({

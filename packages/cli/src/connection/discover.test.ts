@@ -1,7 +1,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { expect, it, onTestFinished } from "vitest";
-import { testTerminal } from "../testing/test-terminal.ts";
 import { chooseAddress } from "./discover.ts";
 
 const page = (nodeName: string, meshName: string | null) => ({

@@ -1,11 +1,8 @@
 import { connect } from "node:net";
+import { type Column, plainText, type Terminal, tableText, UsageError } from "@pi-controller/cli-kit";
 import type { FoundPages } from "@pi-controller/mesh/browse-pages";
 import { systemClock, systemRandom } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { plainText } from "../output/plain-text.ts";
-import { type Column, tableText } from "../output/table.ts";
-import type { Terminal } from "../terminal.ts";
-import { UsageError } from "../usage-error.ts";
 
 /** Within it a hundred nodes answer. */
 const LISTEN_MS = 2_000;

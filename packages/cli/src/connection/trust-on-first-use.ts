@@ -1,9 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { request } from "node:https";
 import { buffer } from "node:stream/consumers";
+import { type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { describeNetworkError, MeshError } from "@pi-controller/schema";
-import type { Terminal } from "../terminal.ts";
-import { UsageError } from "../usage-error.ts";
 
 const TIMEOUT_MS = 10_000;
 

@@ -1,5 +1,5 @@
 import { createJoinToken } from "@pi-controller/access/contract";
-import { tryFirewall } from "@pi-controller/firewall/contract";
+import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { protectNode } from "@pi-controller/machine/contract";
 import { releasePin, reservePin } from "@pi-controller/pins/contract";
 import { describe, expect, it } from "vitest";
@@ -10,7 +10,6 @@ import { fieldsOf } from "../input/fields.ts";
 import { readInput } from "../input/read-input.ts";
 import type { Names } from "../input/read-value.ts";
 import { run } from "../run.ts";
-import { testTerminal } from "../testing/test-terminal.ts";
 import { descriptionOf } from "./describe-field.ts";
 import { exampleOf } from "./examples.ts";
 import { generalHelp, procedureHelp, usageOf } from "./help.ts";
@@ -29,7 +28,10 @@ describe("the usage of a command", () => {
   });
 
   it("speaks of flags where the definition speaks of fields", () => {
-    expect(procedureHelp(tryFirewall)).toContain("unless the firewall is confirmed within --within,");
+    const description = "It ends unless it is renewed within `ttlMs`, as `remainingMs` shows.";
+    expect(procedureHelp({ ...reservePin, description })).toContain(
+      "renewed within --ttl, as `remainingMs` shows.",
+    );
   });
 
   it("is shown when an argument is missing", async () => {

@@ -1,39 +1,18 @@
-import type { BuiltIn } from "../built-in/definition.ts";
+import type { CommonCommand, CustomCommand } from "@pi-controller/cli-kit";
 import { builtIn, builtInNames } from "../built-in.ts";
 import type { commonOptions } from "../command-line.ts";
 import { type Command, nounOf, nouns, proceduresOf, verbOf, verbsOf } from "../commands.ts";
+import { commonCommands } from "../features.ts";
 import { type Field, fieldsOf, isNeeded, shownFlag, type ValueType } from "../input/fields.ts";
 import { argumentName, referenceName } from "../input/read-input.ts";
 import { selectorField } from "../input/selector.ts";
 import { describeField } from "./describe-field.ts";
 import { exampleOf } from "./examples.ts";
 
-/** The first help screen: the commands that most people need, by topic. */
-const TOPICS: Readonly<Record<string, readonly Row[]>> = {
-  "Getting started": [
-    ["login [ADDRESS]", "Log in to a mesh"],
-    ["status", "Show the state of the mesh at a glance"],
-  ],
-  Nodes: [
-    ["nodes list", "List the nodes"],
-    ["top", "Show their load, busiest first"],
-    ["nodes restart NODE", "Restart a node"],
-  ],
-  Pins: [
-    ["pins read NODE PIN", "Print the level of a pin"],
-    ["pins set NODE PIN VALUE", "Set a pin high or low, or its PWM"],
-    ["pins stop-all", "Emergency stop: turn off all outputs"],
-  ],
-  "Clusters and backups": [
-    ["clusters create NAME NODE...", "Create a Kubernetes cluster"],
-    ["backups create", "Back up the mesh now"],
-  ],
-  Troubleshooting: [
-    ["logs [NODE...]", "Show logs; -f follows them"],
-    ["events --watch", "Follow what happens in the mesh"],
-    ["doctor NODE", "Check a node, and show how to fix each problem"],
-  ],
-};
+const GETTING_STARTED: readonly CommonCommand[] = [
+  { topic: "Getting started", rank: 10, usage: "login [ADDRESS]", summary: "Log in to a mesh" },
+  { topic: "Getting started", rank: 11, usage: "status", summary: "Show the state of the mesh at a glance" },
+];
 
 const COMMON_FLAGS: Readonly<Record<Exclude<keyof typeof commonOptions, "help">, Row>> = {
   output: ["-o, --output FORMAT", "table, wide, json, yaml or name"],
@@ -47,12 +26,20 @@ const COMMON_FLAGS: Readonly<Record<Exclude<keyof typeof commonOptions, "help">,
 
 type Row = readonly [string, string];
 
+/** The first help screen: the commands that most people need, by topic. */
 export function generalHelp(): string {
-  const width = Math.max(...Object.values(TOPICS).flatMap((rows) => rows.map(([left]) => left.length)));
+  const common = [...GETTING_STARTED, ...commonCommands].toSorted((one, other) => one.rank - other.rank);
+  const width = Math.max(...common.map(({ usage }) => usage.length));
+  const topics = [...new Set(common.map(({ topic }) => topic))].map((topic) => {
+    const rows = common
+      .filter((each) => each.topic === topic)
+      .map(({ summary, usage }): Row => [usage, summary]);
+    return `${topic}:\n${columns(rows, width)}`;
+  });
   return sections([
     "pictl controls a Pi-Controller mesh.",
     "Usage: pictl NOUN VERB [ARGUMENT ...] [--FLAG VALUE ...]",
-    ...Object.entries(TOPICS).map(([topic, rows]) => `${topic}:\n${columns(rows, width)}`),
+    ...topics,
     `More help:\n${columns(
       [
         ["help all", "List all commands"],
@@ -140,7 +127,7 @@ export function builtInHelp({
   name,
   summary,
   usage,
-}: BuiltIn & { readonly name: string }): string {
+}: CustomCommand & { readonly name: string }): string {
   const rows = Object.entries(flags).map(([flag, { help, short, value }]) => {
     const spelling = `${short === undefined ? "" : `-${short}, `}--${flag} ${value ?? ""}`;
     return [spelling.trimEnd(), help] as const;

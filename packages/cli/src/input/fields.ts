@@ -1,12 +1,11 @@
 import { userIdSchema } from "@pi-controller/access/contract";
+import { type DurationField, durationField } from "@pi-controller/cli-kit";
 import { fencingTokenSchema, gpioValueSchema, reservationIdSchema } from "@pi-controller/pins/contract";
 import { type ProcedureDefinition, pathFields, subjectOf } from "@pi-controller/procedures/contract";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import type { CatalogName } from "../names/catalogs.ts";
-import { type DurationField, durationField } from "./durations.ts";
-import { referenceOf } from "./references.ts";
+import { optionsOf, referenceOf } from "../features.ts";
 
 /** How what is typed becomes a value. */
 export type ValueType =
@@ -65,7 +64,11 @@ export function fieldsOf(
     withReference(field, procedure.name ?? ""),
   );
   const first = inPath.flatMap((name) => fields.filter(({ path }) => path.length === 1 && path[0] === name));
-  const needed = fields.filter((field) => isNeeded(field) && !first.includes(field));
+  const { positional: optional = [] } = optionsOf(procedure.name ?? "");
+  const needed = [
+    ...fields.filter((field) => isNeeded(field) && !first.includes(field)),
+    ...fields.filter(({ path }) => optional.includes(path.join("."))),
+  ];
   // Nobody could tell where a list in the middle ends.
   const listAt = needed.findIndex(({ type }) => type.kind === "list");
   const positional = [...first, ...(listAt < 0 ? needed : needed.slice(0, listAt + 1))];

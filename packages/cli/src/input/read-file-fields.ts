@@ -1,3 +1,4 @@
+import { requireUnit, UsageError, yesOrNo } from "@pi-controller/cli-kit";
 import { withoutQuotes } from "@pi-controller/runtime";
 import {
   matchKey,
@@ -10,9 +11,6 @@ import {
   USE_QUOTES,
   uncutText,
 } from "@pi-controller/runtime/yaml";
-import { yesOrNo } from "../switches.ts";
-import { UsageError } from "../usage-error.ts";
-import { requireUnit } from "./durations.ts";
 import type { Field, ValueType } from "./fields.ts";
 
 type Values = Record<string, unknown>;

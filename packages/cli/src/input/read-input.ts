@@ -1,8 +1,7 @@
 import { readFile } from "node:fs/promises";
+import { ArgumentsError, type Terminal, UsageError } from "@pi-controller/cli-kit";
+import { isPinOfNode } from "@pi-controller/pins/cli";
 import { decodeTyped } from "@pi-controller/runtime";
-import { isPinOfNode } from "../names/reservations.ts";
-import type { Terminal } from "../terminal.ts";
-import { ArgumentsError, UsageError } from "../usage-error.ts";
 import { type Field, type InputFields, isNeeded } from "./fields.ts";
 import { type Names, readField, readFields, readGiven, readList, readValue } from "./read-value.ts";
 
@@ -18,6 +17,8 @@ export interface InputHelpers {
   readonly terminal: Terminal;
   readonly names: Names;
   readonly env: NodeJS.ProcessEnv;
+  /** Called with the input so far, before the user is asked for any secret. */
+  readonly beforeSecrets?: (input: Readonly<Fields>) => Promise<void>;
 }
 
 type Fields = Record<string, unknown>;
@@ -53,12 +54,14 @@ export async function readInput(
   );
   for (const field of all) {
     const given = texts.get(field);
-    if (field.secret === "asked") {
-      if (given !== undefined || isMissing(field)) put(input, field.path, await askFor(field, helpers));
-    } else if (given !== undefined) {
+    if (given !== undefined && field.secret !== "asked") {
       const value = await valueOf(given, field, { ...helpers, names: atNode(helpers.names, input["node"]) });
       put(input, field.path, await overFile(value, inFile[field.path[0] ?? ""], field, helpers.names));
     }
+  }
+  await helpers.beforeSecrets?.({ ...input });
+  for (const field of all.filter(({ secret }) => secret === "asked")) {
+    if (texts.has(field) || isMissing(field)) put(input, field.path, await askFor(field, helpers));
   }
   if (reservation === undefined) return input;
   // Last, because it may reserve the pin: everything else has been read without an error by now.

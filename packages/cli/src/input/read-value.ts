@@ -1,15 +1,12 @@
+import { readDuration, readTime, requireUnit, UsageError, yesOrNo } from "@pi-controller/cli-kit";
+import type { Reservation } from "@pi-controller/pins/cli";
 import { type GpioValue, gpioValueSchema, pinValueOf } from "@pi-controller/pins/contract";
-import type { CatalogName } from "../names/catalogs.ts";
-import type { Reservation } from "../names/reservations.ts";
-import { yesOrNo } from "../switches.ts";
-import { UsageError } from "../usage-error.ts";
-import { readDuration, readTime, requireUnit } from "./durations.ts";
 import { type Field, isTimeField, shownFlag, type ValueType } from "./fields.ts";
 
 /** Port: finds the ids of the objects that people name. */
 export interface Names {
   /** @throws MeshError */
-  id(kind: CatalogName, text: string, node?: string): Promise<string>;
+  id(kind: string, text: string, node?: string): Promise<string>;
   /** @param value about to be written; the pin is reserved first if the user does not hold it. @throws MeshError */
   reservation(text: string, value?: GpioValue): Promise<Reservation>;
 }

@@ -1,9 +1,5 @@
-import type { Client } from "@pi-controller/client";
-import { listNodes } from "@pi-controller/nodes/contract";
-import { MeshError } from "@pi-controller/schema";
-import { allPages } from "../all-pages.ts";
+import { ArgumentsError, type Mesh } from "@pi-controller/cli-kit";
 import type { CommandLine } from "../command-line.ts";
-import { ArgumentsError } from "../usage-error.ts";
 import type { Field, InputFields, ValueType } from "./fields.ts";
 
 /** The field that `-l` fills: a label filter, the labels of a node, or a list of nodes. */
@@ -23,12 +19,12 @@ function isNode(type: ValueType): boolean {
 /**
  * The flags of a command line, with `-l` turned into the flag that it stands for.
  *
- * @throws ArgumentsError for a command that takes no `-l`; MeshError as `selectNodes`
+ * @throws ArgumentsError for a command that takes no `-l`; MeshError as `Mesh.selectNodes`
  */
 export async function withSelector(
   { common: { selector }, flags, words }: CommandLine,
   fields: InputFields,
-  client: () => Promise<Pick<Client, "call">>,
+  mesh: Pick<Mesh, "selectNodes">,
 ): Promise<CommandLine["flags"]> {
   if (selector === undefined) return flags;
   const field = selectorField(fields);
@@ -41,18 +37,7 @@ export async function withSelector(
   if (field.type.kind === "text") return { ...flags, [field.flag]: [[...given, ...selector].join(",")] };
   const added =
     field.type.kind === "list"
-      ? await selectNodes(await client(), selector)
+      ? await mesh.selectNodes(selector)
       : selector.flatMap((each) => each.split(","));
   return { ...flags, [field.flag]: [...given, ...added] };
-}
-
-/** @returns the ids of the nodes with all these labels. @throws MeshError NOT_FOUND for none, since an empty list may mean all nodes */
-export async function selectNodes(
-  client: Pick<Client, "call">,
-  selector: readonly string[],
-): Promise<readonly string[]> {
-  const label = selector.join(",");
-  const { items } = await allPages((page) => client.call(listNodes, { ...page, label }));
-  if (items.length === 0) throw new MeshError("NOT_FOUND", `No node matches -l ${label}`);
-  return items.map(({ id }) => id);
 }

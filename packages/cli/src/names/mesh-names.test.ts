@@ -1,10 +1,10 @@
-import type { Client } from "@pi-controller/client";
+import type { Caller } from "@pi-controller/cli-kit";
 import { expect, it } from "vitest";
 import { MeshNames } from "./mesh-names.ts";
 
 it("looks for a backup target among those of the given node", async () => {
   const targets = ["a", "b"].map((node) => ({ id: `target-${node}`, node, place: "/media/usb" }));
-  const names = new MeshNames(async () => ({ call: async () => ({ targets }) }) as unknown as Client);
+  const names = new MeshNames({ call: async () => ({ targets }) } as unknown as Caller);
   expect(await names.id("backup target", "/media/usb", "b")).toBe("target-b");
   await expect(names.id("backup target", "/media/usb")).rejects.toThrow("Several backup targets");
 });

@@ -1,24 +1,28 @@
-import type { Client } from "@pi-controller/client";
+import {
+  type Caller,
+  type CatalogQuery,
+  didYouMean,
+  type Entry,
+  labelOf,
+  matching,
+  type NameCatalog,
+  type NameLookup,
+} from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
-import { didYouMean } from "../suggest.ts";
-import { type CatalogName, type CatalogQuery, catalogs, type Entry, labelOf, matching } from "./catalogs.ts";
+import { catalogs } from "../features.ts";
 
 /** Translates between the names that people use and the ids that the API takes. Each list is fetched once. */
-export class MeshNames {
-  readonly #client: () => Promise<Pick<Client, "call">>;
+export class MeshNames implements NameLookup {
+  readonly #client: Caller;
   readonly #lists = new Map<string, Promise<readonly Entry[]>>();
   readonly #found = new Map<string, Entry>();
 
-  constructor(client: () => Promise<Pick<Client, "call">>) {
+  constructor(client: Caller) {
     this.#client = client;
   }
 
-  /**
-   * @param node see `CatalogQuery.node`
-   * @throws MeshError NOT_FOUND for an unknown name; INVALID_ARGUMENT for a name that several objects have
-   */
-  async id(kind: CatalogName, text: string, node?: string): Promise<string> {
-    const { idPattern } = catalogs[kind];
+  async id(kind: string, text: string, node?: string): Promise<string> {
+    const { idPattern } = catalogOf(kind);
     if (idPattern === undefined) return text;
     const mayBeId = idPattern.test(text);
     // No name looks like a node's id, which saves a request.
@@ -43,22 +47,20 @@ export class MeshNames {
     );
   }
 
-  /** The text to show in place of each id. */
-  async labels(kind: CatalogName): Promise<ReadonlyMap<string, string>> {
+  async labels(kind: string): Promise<ReadonlyMap<string, string>> {
     const entries = await this.#entriesOrNone(kind);
     return new Map(entries.map((entry) => [entry.id, labelOf(entry, entries)]));
   }
 
-  /** Those of the given nodes that have a simulated board. */
   async simulated(ids: readonly string[]): Promise<readonly Entry[]> {
     const seen = ids.flatMap((id) => this.#found.get(id) ?? []);
     const nodes = seen.length === ids.length ? seen : await this.#entriesOrNone("node");
     return [...new Set(nodes)].filter(({ id, isSimulated }) => isSimulated === true && ids.includes(id));
   }
 
-  entries(kind: CatalogName, query: CatalogQuery = {}): Promise<readonly Entry[]> {
+  entries(kind: string, query: CatalogQuery = {}): Promise<readonly Entry[]> {
     const key = JSON.stringify([kind, query]);
-    const list = this.#lists.get(key) ?? this.#client().then((client) => catalogs[kind].list(client, query));
+    const list = this.#lists.get(key) ?? catalogOf(kind).list(this.#client, query);
     this.#lists.set(key, list);
     return list;
   }
@@ -69,18 +71,18 @@ export class MeshNames {
   }
 
   /** Output with ids is better than no output, so a list that cannot be fetched counts as empty. */
-  #entriesOrNone(kind: CatalogName): Promise<readonly Entry[]> {
+  #entriesOrNone(kind: string): Promise<readonly Entry[]> {
     return this.entries(kind).catch((error: unknown) => {
       if (error instanceof MeshError) return [];
       throw error;
     });
   }
 
-  async #find(kind: CatalogName, text: string, node?: string): Promise<readonly Entry[]> {
+  async #find(kind: string, text: string, node?: string): Promise<readonly Entry[]> {
     const own = matching(await this.entries(kind, { search: text, node }), text);
-    // It may have been approved already, which the node then explains.
-    if (own.length === 0 && kind === "pending node") return this.#find("node", text);
-    if (own.length > 0 || catalogs[kind].isPerUser !== true) return own;
+    const { fallback, isPerUser } = catalogOf(kind);
+    if (own.length === 0 && fallback !== undefined) return this.#find(fallback, text);
+    if (own.length > 0 || isPerUser !== true) return own;
     try {
       return matching(await this.entries(kind, { all: true }), text);
     } catch (error) {
@@ -88,6 +90,13 @@ export class MeshNames {
       throw error;
     }
   }
+}
+
+function catalogOf(kind: string): NameCatalog {
+  const catalog = catalogs.get(kind);
+  if (catalog === undefined)
+    throw new MeshError("INTERNAL", `No feature declares the name catalog “${kind}”`);
+  return catalog;
 }
 
 function isDenied(error: unknown): boolean {

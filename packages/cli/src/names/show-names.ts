@@ -1,4 +1,4 @@
-import { NODE_ID } from "./catalogs.ts";
+import { NODE_ID } from "@pi-controller/cli-kit";
 import type { MeshNames } from "./mesh-names.ts";
 
 const IDS = new RegExp(`${NODE_ID}|\\buser-[a-z0-9]{16}\\b`, "g");

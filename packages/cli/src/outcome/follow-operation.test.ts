@@ -1,7 +1,7 @@
+import { testTerminal } from "@pi-controller/cli-kit/testing";
 import type { OperationView } from "@pi-controller/operations/contract";
 import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
-import { testTerminal } from "../testing/test-terminal.ts";
 import { followOperation } from "./follow-operation.ts";
 
 const running = {

@@ -1,11 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { exitCodes, interruptible, plainText, type Terminal } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
-import { exitCodes } from "../exit-codes.ts";
-import { interruptible } from "../interruptible.ts";
-import { plainText } from "../output/plain-text.ts";
 import { patient } from "../patient.ts";
-import type { Terminal } from "../terminal.ts";
 
 const EVERY_MS = 500;
 const BAR_CHARACTERS = 24;

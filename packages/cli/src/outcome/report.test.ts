@@ -1,7 +1,7 @@
+import { testTerminal } from "@pi-controller/cli-kit/testing";
 import type { OperationView } from "@pi-controller/operations/contract";
 import { describe, expect, it } from "vitest";
 import { findCommand } from "../commands.ts";
-import { testTerminal } from "../testing/test-terminal.ts";
 import { type Reporting, report } from "./report.ts";
 
 const NODE = "12D3KooWBeijxU46Bb9Y4FzMVMUXBYWzeSE8xbMhy2G9Lr2qXzTo";

@@ -1,19 +1,13 @@
+import { exitCodes, type Format, isForPeople, plainText, type Terminal } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
-import { clusterChangeSchema } from "@pi-controller/clusters/contract";
 import { cancelOperation, type OperationView, operationViewSchema } from "@pi-controller/operations/contract";
-import { listStops } from "@pi-controller/pins/contract";
 import { type Command, nounOf, verbOf } from "../commands.ts";
-import { exitCodes } from "../exit-codes.ts";
+import { optionsOf } from "../features.ts";
 import type { MeshNames } from "../names/mesh-names.ts";
 import { withNames } from "../names/show-names.ts";
-import { plainText } from "../output/plain-text.ts";
-import { volumesText } from "../output/plan-text.ts";
-import { type Format, outputText } from "../output/show.ts";
-import { tables } from "../output/tables.ts";
-import type { Terminal } from "../terminal.ts";
-import { awaitWork, backgroundWork } from "./background-work.ts";
+import { outputText } from "../output/show.ts";
+import { awaitWork } from "./background-work.ts";
 import { followOperation } from "./follow-operation.ts";
-import { problemsOf } from "./problems.ts";
 
 export interface Reporting {
   readonly client: Pick<Client, "call" | "operations">;
@@ -31,13 +25,14 @@ export async function report(command: Command, output: unknown, reporting: Repor
   const { client, format, skippedQuestion, terminal, waits } = reporting;
   const print = (final: unknown) => printResult(command, final, reporting);
   if (!waits) return print(output);
-  const work = backgroundWork.get(command.name);
-  if (work !== undefined) return awaitWork(work, { client, output, terminal }, print);
+  const { affectedData, waitFor } = optionsOf(command.name);
+  if (waitFor !== undefined) return awaitWork(waitFor, { client, output, terminal }, print);
   const operation = operationIn(output);
   // `operations get` follows a running operation for people, and gives programs its current state.
   const onlyShows = command.effect === "read" && (format !== undefined || operation?.endedAt !== null);
   if (operation === undefined || operation.state === "planned" || onlyShows) return print(output);
-  if (skippedQuestion && format === undefined) terminal.note(await volumesOf(output));
+  if (skippedQuestion && format === undefined && affectedData !== undefined)
+    terminal.note(await affectedData(output));
   return followOperation(client, operation, {
     terminal,
     goal: command.name === cancelOperation.name ? "cancelled" : "done",
@@ -56,9 +51,8 @@ async function printResult(command: Command, output: unknown, reporting: Reporti
   const { format, names, terminal } = reporting;
   const text = await outputText(command, output, { format, columns: terminal.columns, names });
   terminal.print(text);
-  const isForPeople = format === undefined || format === "table" || format === "wide";
-  const notes = isForPeople ? await notesOf(command, output, reporting) : [];
-  const problems = problemsOf(command, output, format);
+  const notes = isForPeople(format) ? await notesOf(command, output, reporting) : [];
+  const problems = optionsOf(command.name).problems?.(output, format) ?? [];
   const lines = [...notes, ...problems];
   if (lines.length === 0 && text === "") lines.push(emptyText(command, reporting));
   for (const line of lines) terminal.note(`${plainText(await withNames(line, names))}\n`);
@@ -66,9 +60,9 @@ async function printResult(command: Command, output: unknown, reporting: Reporti
 }
 
 async function notesOf({ name }: Command, output: unknown, { names }: Reporting): Promise<readonly string[]> {
-  const table = tables.get(name);
-  const note = table?.note(output);
-  const boards = [...(table?.boards(output) ?? []), ...nodesOf(operationIn(output))];
+  const options = optionsOf(name);
+  const note = options.note?.(output);
+  const boards = [...(options.boards?.(output) ?? []), ...nodesOf(operationIn(output))];
   return [...(note ? [note] : []), ...(await simulatedNotes(boards, names))];
 }
 
@@ -81,15 +75,10 @@ function nodesOf(operation: OperationView | undefined): readonly string[] {
   return operation?.steps.flatMap(({ node }) => node ?? []) ?? [];
 }
 
-/** Lists the volumes that a change of a cluster affects; empty for any other answer. */
-export function volumesOf(output: unknown): Promise<string> {
-  return volumesText(clusterChangeSchema.safeParse(output).data?.volumes ?? []);
-}
-
 function emptyText({ effect, name }: Command, { waits }: Reporting): string {
-  if (name === "nodes.restart") return "The node is restarting";
-  if (name === listStops.name) return "No emergency stop is active";
-  if (effect !== "read") return !waits && backgroundWork.has(name) ? "Started" : "Done";
+  const options = optionsOf(name);
+  if (options.emptyText !== undefined) return options.emptyText;
+  if (effect !== "read") return !waits && options.waitFor !== undefined ? "Started" : "Done";
   return verbOf(name) === "list" ? `There are no ${nounOf(name)}` : "There is nothing";
 }
 

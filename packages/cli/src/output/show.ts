@@ -1,26 +1,19 @@
-import { clusterChangeSchema } from "@pi-controller/clusters/contract";
+import {
+  type Column,
+  type Entry,
+  type Format,
+  labelOf,
+  plainText,
+  type Terminal,
+  tableText,
+} from "@pi-controller/cli-kit";
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
-import { type Entry, labelOf } from "../names/catalogs.ts";
+import { optionsOf } from "../features.ts";
 import { type Labels, namer, withNamedFields } from "../names/show-names.ts";
-import type { Terminal } from "../terminal.ts";
-import { UsageError } from "../usage-error.ts";
-import { plainText } from "./plain-text.ts";
-import { operationPlanText, planText } from "./plan-text.ts";
-import { type Column, tableText } from "./table.ts";
-import { tables } from "./tables.ts";
-
-export const formats = ["table", "wide", "json", "yaml", "name"] as const;
-export type Format = (typeof formats)[number];
+import { operationPlanText } from "./operation-plan.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
-
-/** @throws UsageError */
-export function formatOf(text: string | undefined): Format | undefined {
-  const format = formats.find((each) => each === text);
-  if (text === undefined || format !== undefined) return format;
-  throw new UsageError(`-o must be one of ${formats.join(", ")}, not “${text}”`);
-}
 
 interface Showing extends Pick<Terminal, "columns"> {
   readonly format: Format | undefined;
@@ -39,22 +32,25 @@ export async function outputText(
   if (output === null) return "";
   if (format === "json") return `${JSON.stringify(output, null, 2)}\n`;
   if (typeof output === "string") return output.endsWith("\n") ? output : `${output}\n`;
-  const plan = format === undefined ? clusterChangeSchema.safeParse(output).data : undefined;
-  if (plan !== undefined) return planText(plan, width);
+  const options = optionsOf(name);
+  if (format === undefined && options.text !== undefined) return options.text(output, width);
   const planned = format === undefined ? operationViewSchema.safeParse(output).data : undefined;
   if (planned?.state === "planned") return operationPlanText(planned);
-  const rows = rowsOf(name, output);
+  const rows = options.rows?.(output) ?? itemsOf(output);
   if (format === "name") return namesText(rows ?? [output]);
   if (format === "yaml" || rows === undefined) {
     const { default: yaml } = await import("yaml");
     return yaml.stringify(format === "yaml" ? output : await withNamedFields(output, names));
   }
-  const { columns, more = [] } = tables.get(name) ?? {};
-  const parts = [{ rows, columns }, ...more.map((table) => ({ ...table, rows: table.rows(output) ?? [] }))];
+  const { columns, moreTables = [] } = options;
+  const parts = [
+    { rows, columns },
+    ...moreTables.map((each) => ({ columns: each.columns, rows: each.rows(output) })),
+  ];
   const texts = parts
     .filter((part) => part.rows.length > 0)
     .map(async (part) => {
-      const all = (part.columns ?? ownColumns(part.rows)) as readonly Column<unknown>[];
+      const all = part.columns ?? derivedColumns(part.rows);
       const shown = all
         .filter(({ isWide }) => format === "wide" || isWide === undefined)
         .filter(({ isOptional, of }) => isOptional === undefined || part.rows.some((row) => of(row)));
@@ -80,20 +76,18 @@ async function namedColumns<Row>(
   );
 }
 
-function rowsOf(name: string, output: unknown): readonly unknown[] | undefined {
-  const table = tables.get(name);
-  if (table !== undefined) return table.rows(output);
+function itemsOf(output: unknown): readonly unknown[] | undefined {
   if (Array.isArray(output)) return output;
   const { items } = output as { readonly items?: unknown };
   return Array.isArray(items) ? items : undefined;
 }
 
 /** Where no table was made by hand: what each row says in one word. */
-function ownColumns(rows: readonly unknown[]): readonly Column<never>[] {
+function derivedColumns(rows: readonly unknown[]): readonly Column<unknown>[] {
   const titles = Object.entries(rows[0] as Fields).flatMap(([key, value]) =>
     textOf(value) === null ? [] : [key],
   );
-  return titles.map((title) => ({ title, of: (row: Fields) => textOf(row[title]) }));
+  return titles.map((title) => ({ title, of: (row) => textOf((row as Fields)[title]) }));
 }
 
 /** Null for what does not fit into a cell. */

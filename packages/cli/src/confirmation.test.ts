@@ -1,0 +1,53 @@
+import type { Caller, CommandOptions, Terminal } from "@pi-controller/cli-kit";
+import { testTerminal } from "@pi-controller/cli-kit/testing";
+import { describe, expect, it, vi } from "vitest";
+import { parseCommandLine } from "./command-line.ts";
+import { findCommand } from "./commands.ts";
+import { Confirmation } from "./confirmation.ts";
+
+const { procedure } = findCommand(["users", "delete"]);
+
+function confirmationOf(options: CommandOptions, { answer = "n", isInteractive = true } = {}) {
+  const ask = vi.fn<Terminal["ask"]>(async () => answer);
+  const { notes, terminal } = testTerminal({ ask, isInteractive });
+  const line = parseCommandLine(["users", "delete", "mona"], []);
+  const confirmation = new Confirmation({ client: {} as Caller, terminal }, { line, options, procedure });
+  return { ask, confirmation, notes };
+}
+
+describe("a destructive command with a plan", () => {
+  const options: CommandOptions = { plan: async (_client, input) => `Plan for ${JSON.stringify(input)}\n` };
+
+  it("is confirmed by the password that is typed below the plan", async () => {
+    const { ask, confirmation, notes } = confirmationOf(options);
+    await confirmation.showPlan({ id: "mona" });
+    await confirmation.askSecret("Your password: ");
+    expect(await confirmation.confirm({})).toBe(true);
+    expect(notes).toEqual(['Plan for {"id":"mona"}\n']);
+    expect(ask).not.toHaveBeenCalled();
+  });
+
+  it.each([
+    ["y", true],
+    ["", false],
+  ])("asks if the password was not typed: “%s” means %s", async (answer, expected) => {
+    const { confirmation, notes } = confirmationOf(options, { answer });
+    await confirmation.showPlan({ id: "mona", password: "from a file" });
+    expect(await confirmation.confirm({})).toBe(expected);
+    expect(notes).toEqual(['Plan for {"id":"mona"}\n']);
+  });
+
+  it("needs --yes in a script", async () => {
+    const { confirmation } = confirmationOf(options, { isInteractive: false });
+    await confirmation.showPlan({});
+    await expect(confirmation.confirm({})).rejects.toThrow("needs --yes");
+  });
+});
+
+it("a password does not confirm a destructive command without a plan", async () => {
+  const { confirmation, notes } = confirmationOf({});
+  await confirmation.showPlan({});
+  await confirmation.askSecret("Your password: ");
+  expect(await confirmation.confirm({})).toBe(false);
+  expect(notes).toEqual([`${procedure.summary}: mona\n`]);
+});

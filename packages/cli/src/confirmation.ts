@@ -1,0 +1,75 @@
+import {
+  type Caller,
+  type CommandOptions,
+  plainText,
+  type Terminal,
+  UsageError,
+} from "@pi-controller/cli-kit";
+import { pathFields } from "@pi-controller/procedures/contract";
+import type { CommandLine } from "./command-line.ts";
+import { type Command, nounOf, verbOf } from "./commands.ts";
+
+type Input = Readonly<Record<string, unknown>>;
+
+interface ConfirmationComponents {
+  readonly client: Caller;
+  readonly terminal: Terminal;
+}
+
+interface ConfirmationOptions {
+  readonly procedure: Command;
+  readonly options: Pick<CommandOptions, "affectedData" | "plan">;
+  readonly line: CommandLine;
+}
+
+/** Asks the user once before a destructive command runs: with the password below its plan, or else with a yes-or-no question. */
+export class Confirmation {
+  readonly #components: ConfirmationComponents;
+  readonly #options: ConfirmationOptions;
+  #state: "new" | "plan shown" | "confirmed" = "new";
+
+  constructor(components: ConfirmationComponents, options: ConfirmationOptions) {
+    this.#components = components;
+    this.#options = options;
+  }
+
+  /** Prints the command's plan, if its feature declares one. */
+  async showPlan(input: Input): Promise<void> {
+    const { client, terminal } = this.#components;
+    // A password from a --file is not part of the plan.
+    const { password: _, ...rest } = input;
+    const plan = await this.#options.options.plan?.(client, rest);
+    if (plan === undefined) return;
+    terminal.note(plan);
+    this.#state = "plan shown";
+  }
+
+  /** Like `Terminal.askSecret`. An answer that is typed below the plan confirms it. */
+  async askSecret(question: string): Promise<string> {
+    const answer = await this.#components.terminal.askSecret(question);
+    if (this.#state === "plan shown") this.#state = "confirmed";
+    return answer;
+  }
+
+  /** @returns whether the command may run. @throws UsageError if it needs an answer and there is no terminal */
+  async confirm(input: Input): Promise<boolean> {
+    const { terminal } = this.#components;
+    const { line, procedure } = this.#options;
+    const { effect, name } = procedure;
+    if (effect !== "destructive" || input["dryRun"] === true) return true;
+    if (line.common.yes === true || this.#state === "confirmed") return true;
+    if (!terminal.isInteractive)
+      throw new UsageError(`${nounOf(name)} ${verbOf(name)} needs --yes where nobody can be asked`);
+    if (this.#state === "new") terminal.note(await this.#describe(input));
+    return /^y(es)?$/i.test((await terminal.ask("Go on? [y/N] ")).trim());
+  }
+
+  async #describe(input: Input): Promise<string> {
+    const { line, options, procedure } = this.#options;
+    const ids = pathFields(procedure.http?.path ?? "").map((field) => String(input[field]));
+    const heading = `${procedure.summary}: ${plainText(line.words.slice(2).join(" ") || ids.join(" "))}\n`;
+    if (options.affectedData === undefined) return heading;
+    const dryRun = await this.#components.client.call(procedure, { ...input, dryRun: true });
+    return heading + (await options.affectedData(dryRun));
+  }
+}

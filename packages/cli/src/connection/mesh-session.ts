@@ -1,0 +1,68 @@
+import { allPages, type Mesh } from "@pi-controller/cli-kit";
+import type { Client } from "@pi-controller/client";
+import { listNodes } from "@pi-controller/nodes/contract";
+import { MeshError, type NodeView } from "@pi-controller/schema";
+import { MeshNames } from "../names/mesh-names.ts";
+import { once } from "../once.ts";
+import { addAdvice, isConnectionError } from "./advice.ts";
+import { connectTo } from "./connect.ts";
+import { type Connection, connectionOf } from "./contexts.ts";
+
+/** The mesh as one command sees it. It connects at the first request, so that a usage error needs no connection. */
+export class MeshSession implements Mesh {
+  readonly names: MeshNames = new MeshNames(this);
+  readonly client: () => Promise<Client>;
+  readonly #connection: () => Promise<Connection>;
+
+  /** @param context the value of `--context` @param options.streams whether the command follows a WebSocket */
+  constructor(
+    env: NodeJS.ProcessEnv,
+    context: string | undefined,
+    options: { readonly streams?: boolean } = {},
+  ) {
+    this.#connection = once(() => connectionOf(env, context));
+    this.client = once(async () => connectTo(await this.#connection(), options));
+  }
+
+  readonly call: Mesh["call"] = async (definition, input) => (await this.client()).call(definition, input);
+
+  async nodes(): Promise<readonly NodeView[]> {
+    return (await allPages((page) => this.call(listNodes, page))).items;
+  }
+
+  async selectNodes(selector: readonly string[]): Promise<readonly string[]> {
+    const label = selector.join(",");
+    const { items } = await allPages((page) => this.call(listNodes, { ...page, label }));
+    // To a procedure, an empty list may mean all nodes.
+    if (items.length === 0) throw new MeshError("NOT_FOUND", `No node matches -l ${label}`);
+    return items.map(({ id }) => id);
+  }
+
+  async userName(): Promise<string | undefined> {
+    const { userName } = await this.#connection();
+    // Without a login, only the node knows what it calls the Unix user.
+    return userName === "" ? (await (await this.client()).session.status()).principal?.userName : userName;
+  }
+
+  /** Runs `work`. @throws its error, with advice on what to type next if the mesh is unreachable or refuses the login */
+  async withAdvice<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      throw isConnectionError(error) ? addAdvice(error, await this.#connection()) : error;
+    }
+  }
+}
+
+/** Implements `CommandEnvironment.withMesh`. */
+export function withMesh<T>(
+  env: NodeJS.ProcessEnv,
+  context: string | undefined,
+  use: (mesh: MeshSession) => Promise<T>,
+): Promise<T> {
+  const mesh = new MeshSession(env, context);
+  return mesh.withAdvice(async () => {
+    await mesh.client();
+    return use(mesh);
+  });
+}

@@ -1,0 +1,38 @@
+import { cli } from "@pi-controller/catalog/cli";
+import type {
+  CommandOptions,
+  CommonCommand,
+  CustomCommand,
+  FeatureCli,
+  NameCatalog,
+} from "@pi-controller/cli-kit";
+
+// What the features declare for pictl, merged into one lookup for each kind of declaration.
+const features: readonly FeatureCli[] = Object.values(cli);
+
+export const catalogs: ReadonlyMap<string, NameCatalog> = merged((each) => each.catalogs);
+export const references: ReadonlyMap<string, string | null> = merged((each) => each.references);
+export const featureCommands: ReadonlyMap<string, CustomCommand> = merged((each) => each.customCommands);
+export const commonCommands: readonly CommonCommand[] = features.flatMap((each) => each.commonCommands ?? []);
+
+const options = new Map<string, CommandOptions>();
+for (const entry of features.flatMap(({ commands = [] }) => commands)) {
+  for (const name of entry.procedures) options.set(name, { ...options.get(name), ...entry.options });
+}
+
+/** @param procedure its name, such as `pins.reserve` */
+export function optionsOf(procedure: string): CommandOptions {
+  return options.get(procedure) ?? {};
+}
+
+/** @returns the name of the catalog that a procedure's flag refers to, if any */
+export function referenceOf(procedure: string, flag: string): string | undefined {
+  const own = references.get(`${procedure} ${flag}`);
+  return (own === undefined ? references.get(`${procedure.split(".")[0]} ${flag}`) : own) ?? undefined;
+}
+
+function merged<T>(
+  part: (feature: FeatureCli) => Readonly<Record<string, T>> | undefined,
+): ReadonlyMap<string, T> {
+  return new Map(features.flatMap((feature) => Object.entries(part(feature) ?? {})));
+}

@@ -1,0 +1,116 @@
+import { type Environment, exitCodes, type Format, formatOf, UsageError } from "@pi-controller/cli-kit";
+import { operationViewSchema } from "@pi-controller/operations/contract";
+import { Reservations } from "@pi-controller/pins/cli";
+import { MeshError } from "@pi-controller/schema";
+import * as z from "zod";
+import { callWhole } from "./call-whole.ts";
+import { type CommandLine, parseCommandLine } from "./command-line.ts";
+import { type Command, findCommand } from "./commands.ts";
+import { Confirmation } from "./confirmation.ts";
+import { MeshSession } from "./connection/mesh-session.ts";
+import { optionsOf } from "./features.ts";
+import { downloadFile, uploadFile } from "./file-transfer.ts";
+import { procedureHelp } from "./help/help.ts";
+import { fieldsOf, type InputFields } from "./input/fields.ts";
+import { readInput } from "./input/read-input.ts";
+import type { Names } from "./input/read-value.ts";
+import { withSelector } from "./input/selector.ts";
+import { report } from "./outcome/report.ts";
+import { watch } from "./watch.ts";
+
+interface Invocation extends Environment {
+  readonly procedure: Command;
+  readonly fields: InputFields;
+  readonly line: CommandLine;
+  readonly format: Format | undefined;
+  readonly isWatching: boolean;
+  readonly mesh: MeshSession;
+}
+
+/**
+ * Runs the command of a procedure: reads its input, asks for confirmation, calls it and reports the result.
+ *
+ * @returns the exit code
+ * @throws UsageError, MeshError
+ */
+export async function runProcedure(
+  procedure: Command,
+  argv: readonly string[],
+  { env, terminal }: Environment,
+): Promise<number> {
+  const fields = fieldsOf(procedure);
+  const line = parseCommandLine(argv, [...fields.positional, ...fields.flags]);
+  if (line.common.help === true) {
+    terminal.print(procedureHelp(procedure));
+    return exitCodes.done;
+  }
+  const format = formatOf(line.common.output);
+  const isWatching = line.common.watch === true || procedure.yields === true;
+  if (isWatching && procedure.effect !== "read")
+    throw new UsageError("--watch is for commands that only read");
+  const mesh = new MeshSession(env, line.common.context, { streams: isWatching });
+  try {
+    return await mesh.withAdvice(() =>
+      invoke({ env, fields, format, isWatching, line, mesh, procedure, terminal }),
+    );
+  } catch (error) {
+    if (!(error instanceof MeshError && error.code === "DEADLINE_EXCEEDED" && startsOperation(procedure)))
+      throw error;
+    const message = `${error.message}\nIt may have started. Before you try again, see: pictl operations list`;
+    throw new MeshError(error.code, message, { ...error.details, cause: error });
+  }
+}
+
+async function invoke(invocation: Invocation): Promise<number> {
+  const { format, isWatching, line, mesh, procedure, terminal } = invocation;
+  const input = await confirmedInput(invocation);
+  if (input === undefined) return exitCodes.failed;
+  if (procedure.mediaType !== undefined) {
+    await downloadFile(mesh.client, { command: procedure, input }, terminal);
+    return exitCodes.done;
+  }
+  const client = await mesh.client();
+  const { names } = mesh;
+  const call = () => (procedure.maxBytes === undefined ? callWhole : uploadFile)(client, procedure, input);
+  if (isWatching) return watch(client, { call, format, input, names, procedure, terminal });
+  const waits = line.common["no-wait"] !== true;
+  const skippedQuestion = line.common.yes === true;
+  return report(procedure, await call(), { client, format, names, skippedQuestion, terminal, waits });
+}
+
+/** @returns undefined if the user declines */
+async function confirmedInput({
+  env,
+  fields,
+  line,
+  mesh,
+  procedure,
+  terminal,
+}: Invocation): Promise<Record<string, unknown> | undefined> {
+  const flags = await withSelector(line, fields, mesh);
+  const typed = { words: findCommand(line.words).words, flags, file: line.common.file };
+  const prefersQueue =
+    typed.words.at(-1) === "release" && flags.force?.at(-1) !== true && typed.file === undefined;
+  const reservations = new Reservations({ mesh, terminal, prefersQueue });
+  const names: Names = {
+    id: (kind, text, node) => mesh.names.id(kind, text, node),
+    reservation: (text, value) => reservations.find(text, value),
+  };
+  const confirmation = new Confirmation(
+    { client: mesh, terminal },
+    { line, options: optionsOf(procedure.name), procedure },
+  );
+  const input = await readInput(fields, typed, {
+    env,
+    names,
+    terminal: { ...terminal, askSecret: (question) => confirmation.askSecret(question) },
+    beforeSecrets: (partial) => confirmation.showPlan(partial),
+  });
+  return (await confirmation.confirm(input)) ? input : undefined;
+}
+
+function startsOperation({ effect, output }: Command): boolean {
+  const isOperation =
+    output === operationViewSchema || (output instanceof z.ZodObject && "operation" in output.shape);
+  return effect !== "read" && isOperation;
+}

@@ -1,0 +1,52 @@
+import { command, type FeatureCli } from "@pi-controller/cli-kit";
+import {
+  approveNode,
+  approveTerminalLogin,
+  createApiToken,
+  createJoinToken,
+  createUser,
+  endSession,
+  findTerminalLogin,
+  issueClientCertificate,
+  listAuditRecords,
+  lookUpPendingNode,
+  putRole,
+  removeRole,
+  removeUser,
+  updateUser,
+} from "../contract/index.ts";
+import { catalogs } from "./catalogs.ts";
+import { tables } from "./tables.ts";
+
+export const cli: FeatureCli = {
+  catalogs,
+  references: {
+    "api-tokens id": "API token",
+    "client-certificates fingerprint": "client certificate",
+    "client-certificates user-id": "user",
+    "join-tokens id": "join token",
+    "pending-nodes id": "pending node",
+    "roles name": "role",
+    "sessions id": "session",
+  },
+  commands: [
+    ...tables,
+    command(createApiToken, { example: "deploy 90d" }),
+    command(listAuditRecords, { example: "--node kitchen --actor mona", newestPageOnly: true }),
+    command(issueClientCertificate, {
+      verb: "create",
+      example: "mona sensor --expires-in 365d --file request.yaml",
+    }),
+    command(createJoinToken, { example: "24h 5 --label garden" }),
+    command(lookUpPendingNode, { example: "192.168.1.30" }),
+    command(approveNode, { example: "porch ABCD-EFGH" }),
+    command(putRole, { verb: "set", example: "gardener get,list,resources=gpio" }),
+    command(removeRole, { verb: "delete" }),
+    command(endSession, { verb: "revoke" }),
+    command(findTerminalLogin, { verb: "get", example: "ABCD-EFGH" }),
+    command(approveTerminalLogin, { example: "ABCD-EFGH" }),
+    command(createUser, { example: "mona monitor" }),
+    command(updateUser, { example: "mona --roles admin" }),
+    command(removeUser, { verb: "delete" }),
+  ],
+};

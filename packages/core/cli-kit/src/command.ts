@@ -1,0 +1,86 @@
+import type * as z from "zod";
+import type { Completions } from "./custom-command.ts";
+import type { Format } from "./format.ts";
+import type { Caller } from "./mesh.ts";
+import type { Table } from "./table.ts";
+import type { Terminal } from "./terminal.ts";
+
+/** Work that continues after its procedure has answered, and is not an operation. */
+export interface BackgroundWork<Output = unknown> {
+  /** Completes "Waiting for ...". */
+  readonly what: string;
+  /** @returns undefined while the work runs, and then the final output. @throws MeshError if the work has failed or is lost */
+  poll(client: Caller, started: Output): Promise<{ readonly output: Output } | undefined>;
+}
+
+/** How `pictl` presents a procedure. Without `columns`, it derives them from the output's `items`, or prints YAML. */
+export interface CommandOptions<Input = unknown, Output = unknown, Row = unknown>
+  extends Partial<Table<Output, Row>> {
+  /** The verb that help and completion show. The procedure's own verb stays valid as a hidden alias. */
+  readonly verb?: string;
+  /** The arguments of a typical call. By default they are generated from sample values. */
+  readonly example?: string;
+  /** Optional fields that may be typed without their flag, after the required arguments. */
+  readonly positional?: readonly string[];
+  /** Completes an argument that depends on the ones before it. @returns undefined to use the default completion */
+  complete?(values: Completions, words: readonly string[]): Promise<readonly string[]> | undefined;
+
+  /** Describes what is about to happen. It is shown before the password prompt, and typing the password confirms it. */
+  plan?(client: Caller, input: Omit<Input, "password">): Promise<string>;
+  /** Lists the data that a change affects. `pictl` shows it when it asks for confirmation, from a call with `dryRun`. */
+  affectedData?(this: void, output: Output): Promise<string>;
+
+  /** For logs, which go back for months: fetch the first page, and not all pages. */
+  readonly newestPageOnly?: true;
+  /** Work to wait for before the result is printed. */
+  readonly waitFor?: BackgroundWork<Output>;
+  /** Implements `--watch`, which by default repeats the call. @returns the exit code */
+  watch?(client: Caller, input: Input, display: Display): Promise<number>;
+
+  /** Replaces the default output, unless `-o` is given. @param width of the terminal */
+  text?(output: Output, width: number | undefined): Promise<string>;
+  /** Tables that follow the first one; see `table`. */
+  readonly moreTables?: readonly Table<Output>[];
+  /** A remark to print below the table. */
+  note?(output: Output): string | null;
+  /** The ids of the nodes whose hardware is shown, so that simulated boards can be pointed out. */
+  boards?(output: Output): readonly string[];
+  /** The message to print when there is no output. */
+  readonly emptyText?: string;
+  /** One message for each part that failed, although the call succeeded. Any message makes `pictl` exit with 1. */
+  problems?(output: Output, format: Format | undefined): readonly string[];
+}
+
+export interface Display {
+  readonly format: Format | undefined;
+  readonly terminal: Terminal;
+}
+
+export interface CommandEntry {
+  /** Names of the procedures that the options apply to. */
+  readonly procedures: readonly string[];
+  readonly options: CommandOptions;
+}
+
+/** A procedure, an upload or a download. */
+interface Definition<Input, Output> {
+  readonly name: string;
+  readonly input: Input;
+  readonly output?: Output;
+}
+
+/** Declares options for one procedure, or for several with the same output. Entries for the same procedure are merged. */
+export function command<Input extends z.ZodType, Output extends z.ZodType, Row>(
+  procedure: Definition<Input, Output>,
+  options: CommandOptions<z.input<Input>, z.output<Output>, Row>,
+): CommandEntry;
+export function command<Output extends z.ZodType, Row>(
+  procedures: readonly Definition<unknown, Output>[],
+  options: CommandOptions<unknown, z.output<Output>, Row>,
+): CommandEntry;
+export function command(
+  procedures: Definition<unknown, unknown> | readonly Definition<unknown, unknown>[],
+  options: CommandOptions,
+): CommandEntry {
+  return { procedures: [procedures].flat().map(({ name }) => name), options };
+}

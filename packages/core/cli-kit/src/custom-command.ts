@@ -1,0 +1,98 @@
+import type { Mesh } from "./mesh.ts";
+import { parseWords } from "./parse-words.ts";
+import type { Environment } from "./terminal.ts";
+import { UsageError } from "./usage-error.ts";
+
+export interface Flag {
+  /** Placeholder for the value in the help; left out for a switch. */
+  readonly value?: string;
+  readonly choices?: readonly string[];
+  readonly short?: string;
+  /** It may be given several times. */
+  readonly multiple?: true;
+  readonly help: string;
+}
+
+type Flags = Readonly<Record<string, Flag>>;
+
+/** Port: the values that shell completion can offer. */
+export interface Completions {
+  readonly mesh: Mesh;
+  /** @param kind the name of a catalog @param node the name of the node whose objects are wanted */
+  names(kind: string, node?: string): Promise<readonly string[]>;
+  /** The names of the meshes that the user is logged in to. */
+  contexts(): Promise<readonly string[]>;
+}
+
+export interface CommandEnvironment extends Environment {
+  /**
+   * Connects to a mesh and calls `use`.
+   *
+   * @param context the value of `--context`; undefined for the current mesh
+   * @throws UsageError without a login; MeshError with advice if the mesh is unreachable or refuses the login
+   */
+  withMesh<T>(this: void, context: string | undefined, use: (mesh: Mesh) => Promise<T>): Promise<T>;
+}
+
+/** A hand-written command. Its help, completion and parsing all come from this definition. */
+export interface CustomCommand {
+  readonly summary: string;
+  readonly description?: string;
+  /** Its arguments, as in the usage line. */
+  readonly usage?: string;
+  readonly flags: Flags;
+  /** Arguments and flags of a typical call. */
+  readonly example: string;
+  /** Candidates for its arguments. */
+  complete?(values: Completions, words: readonly string[]): Promise<readonly string[]>;
+  /** @param args the words after the command's name @returns the exit code, unless it is 0 */
+  run(args: readonly string[], environment: CommandEnvironment): Promise<number | void>;
+}
+
+export const contextFlag = {
+  value: "NAME",
+  help: "Use another mesh than the current one",
+} as const satisfies Flag;
+
+export const outputFlag = {
+  value: "json|yaml",
+  short: "o",
+  choices: ["json", "yaml"],
+  help: "Output format for programs",
+} as const satisfies Flag;
+
+export const selectorFlag = {
+  value: "KEY=VALUE",
+  short: "l",
+  multiple: true,
+  help: "Only nodes with this label",
+} as const satisfies Flag;
+
+type ValueOf<Given extends Flag> = Given extends { multiple: true }
+  ? readonly string[]
+  : Given extends { value: string }
+    ? string
+    : boolean;
+
+interface Arguments<Given extends Flags> {
+  readonly words: readonly string[];
+  readonly values: {
+    -readonly [Name in keyof Given]?: ValueOf<Given[Name]>;
+  };
+}
+
+/** @throws UsageError for an unknown flag, a flag without its value, or more than `maxWords` arguments */
+export function readArguments<const Given extends Flags>(
+  args: readonly string[],
+  flags: Given,
+  maxWords = 1,
+): Arguments<Given> {
+  const options = Object.entries(flags).map(([name, { multiple = false, short, value }]) => {
+    const type = value === undefined ? "boolean" : "string";
+    return [name, { type, multiple, ...(short === undefined ? {} : { short }) }] as const;
+  });
+  const { positionals, values } = parseWords(args, Object.fromEntries(options));
+  const extra = positionals[maxWords];
+  if (extra !== undefined) throw new UsageError(`“${extra}” is one argument too many`);
+  return { words: positionals, values: values as Arguments<Given>["values"] };
+}

@@ -1,0 +1,46 @@
+export { allPages, type Page } from "./all-pages.ts";
+export { ageText, dataText, marked } from "./cells.ts";
+export {
+  type BackgroundWork,
+  type CommandEntry,
+  type CommandOptions,
+  command,
+  type Display,
+} from "./command.ts";
+export {
+  type CommandEnvironment,
+  type Completions,
+  type CustomCommand,
+  contextFlag,
+  type Flag,
+  outputFlag,
+  readArguments,
+  selectorFlag,
+} from "./custom-command.ts";
+export { type DurationField, durationField, readDuration, readTime, requireUnit } from "./durations.ts";
+export { exitCodeOf, exitCodes } from "./exit-codes.ts";
+export { type CommonCommand, type FeatureCli } from "./feature-cli.ts";
+export { type Format, formatOf, formats, isForPeople, printAs } from "./format.ts";
+export { unconfirmedHostKey } from "./host-key.ts";
+export { interruptible } from "./interruptible.ts";
+export { type Caller, type Mesh } from "./mesh.ts";
+export {
+  ANY_ID_PATTERN,
+  type CatalogQuery,
+  type Entry,
+  idsOnly,
+  labelOf,
+  matching,
+  type NameCatalog,
+  type NameLookup,
+  NODE_ID,
+  NODE_ID_PATTERN,
+  SAMPLE_ULID,
+} from "./name-catalog.ts";
+export { parseErrorText, parseWords, switchesOf } from "./parse-words.ts";
+export { numberedLines, plainText } from "./plain-text.ts";
+export { didYouMean } from "./suggest.ts";
+export { plainSwitches, yesOrNo } from "./switches.ts";
+export { type Column, type Table, table, tableText } from "./table.ts";
+export { type Environment, type Terminal } from "./terminal.ts";
+export { ArgumentsError, UsageError } from "./usage-error.ts";

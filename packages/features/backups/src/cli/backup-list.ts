@@ -1,0 +1,58 @@
+import { ageText, type CommandEntry, command, table } from "@pi-controller/cli-kit";
+import type * as z from "zod";
+import { listBackups } from "../contract/index.ts";
+
+type BackupList = z.infer<typeof listBackups.output>;
+
+export const backupList: CommandEntry = command(listBackups, {
+  rows: ({ items }) => items,
+  columns: [
+    { title: "Id", of: ({ id }) => id },
+    { title: "Age", of: ({ madeAt }) => ageText(madeAt) },
+    { title: "Trial", of: ({ trial }) => trial.state },
+    { title: "By", of: ({ by }) => by ?? "schedule" },
+    { title: "Copies", of: ({ holders }) => holders.length },
+    { title: "Problem", of: ({ trial }) => trial.problem },
+  ],
+  note: backupsNote,
+  moreTables: [
+    table(
+      ({ clusters }: BackupList) => clusters,
+      [
+        { title: "Id", of: ({ id }) => id },
+        { title: "Age", of: ({ madeAt }) => ageText(madeAt) },
+        { title: "Trial", of: ({ trial }) => trial.state },
+        { title: "Cluster", of: ({ cluster }) => cluster },
+        { title: "Copies", of: ({ holders }) => holders.length },
+        { title: "Problem", of: ({ trial }) => trial.problem },
+      ],
+    ),
+    table(
+      ({ targets }: BackupList) => targets,
+      [
+        { title: "Target", of: ({ place }) => place },
+        { title: "Node", of: ({ nodeName }) => nodeName },
+        {
+          title: "Copies",
+          of: ({ copies, problem }) => (problem === null ? copies : `${copies} when last seen`),
+        },
+        { title: "Id", isWide: true, of: ({ id }) => id },
+        { title: "Problem", of: ({ problem }) => problem },
+      ],
+    ),
+    table(
+      ({ lostNodes }: BackupList) => lostNodes,
+      [
+        { title: "Lost node", of: ({ name }) => name },
+        { title: "Model", of: ({ model }) => model },
+        { title: "Reservations", of: ({ reservations }) => reservations },
+      ],
+    ),
+  ],
+});
+
+function backupsNote({ problem, targets }: BackupList): string | null {
+  const failing = targets.filter((target) => target.problem !== null).length;
+  const notes = [problem, failing > 1 ? `(${failing} targets have a problem: see above)` : null];
+  return notes.filter((note) => note !== null).join(" ") || null;
+}

@@ -1,0 +1,80 @@
+import {
+  type BackgroundWork,
+  command,
+  type FeatureCli,
+  SAMPLE_ULID,
+  unconfirmedHostKey,
+} from "@pi-controller/cli-kit";
+import { MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
+import {
+  addBackupTarget,
+  createBackup,
+  createKit,
+  downloadBackup,
+  downloadClusterBackup,
+  listBackups,
+  removeBackupTarget,
+  replaceLostNode,
+  restoreBackupPart,
+  scheduleBackups,
+  uploadClusterBackup,
+} from "../contract/index.ts";
+import { backupList } from "./backup-list.ts";
+import { catalogs } from "./catalogs.ts";
+
+const trialRestore: BackgroundWork<z.infer<typeof createBackup.output>> = {
+  what: "the trial restore",
+  async poll(client, started) {
+    if (started.trial.state !== "running") return { output: started };
+    const backup = (await client.call(listBackups, {})).items.find(({ id }) => id === started.id);
+    if (backup === undefined)
+      throw new MeshError("ABORTED", "The backup was deleted before its trial restore ended");
+    return backup.trial.state === "running" ? undefined : { output: backup };
+  },
+};
+
+export const cli: FeatureCli = {
+  catalogs,
+  references: {
+    "backups id": "backup",
+    "backups lost-node": "lost node",
+    "backups.download-cluster id": "cluster backup",
+    "backups.remove-target id": "backup target",
+  },
+  commonCommands: [
+    { topic: "Clusters and backups", rank: 41, usage: "backups create", summary: "Back up the mesh now" },
+  ],
+  commands: [
+    backupList,
+    command(createBackup, { waitFor: trialRestore, problems: trialProblems }),
+    command(createKit, { example: "> kit.txt" }),
+    command(scheduleBackups, { verb: "set-schedule", example: "24h 14" }),
+    command(downloadBackup, { example: `${SAMPLE_ULID} > home.age` }),
+    command(downloadClusterBackup, { example: `${SAMPLE_ULID} > lab.age` }),
+    command(uploadClusterBackup, { example: "lab lab.age", problems: trialProblems }),
+    command(replaceLostNode, { problems: ({ problems }) => problems }),
+    command(restoreBackupPart, {
+      example: `${SAMPLE_ULID} settings --dry-run`,
+      problems: ({ changes }) =>
+        changes.flatMap(({ name, problem, state }) =>
+          state === "impossible" ? [`${name}: ${problem}`] : [],
+        ),
+    }),
+    command(addBackupTarget, {
+      verb: "create-target",
+      example: "kitchen folder /media/usb",
+      problems: ({ hostKey, target }, format) => (target === null ? unconfirmedHostKey(hostKey, format) : []),
+    }),
+    command(removeBackupTarget, {
+      verb: "delete-target",
+      complete: (values, words) => (words.length === 1 ? values.names("backup target", words[0]) : undefined),
+    }),
+  ],
+};
+
+function trialProblems({ trial }: Pick<z.infer<typeof createBackup.output>, "trial">): readonly string[] {
+  return trial.state === "failed"
+    ? [`The backup is stored, but its trial restore failed: ${trial.problem}`]
+    : [];
+}

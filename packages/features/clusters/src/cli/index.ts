@@ -1,0 +1,103 @@
+import { ageText, command, type FeatureCli, idsOnly, type Mesh, marked } from "@pi-controller/cli-kit";
+import {
+  addClusterNodes,
+  clusterKubeconfig,
+  createCluster,
+  deleteCluster,
+  listClusterNodes,
+  listClusters,
+  listReleases,
+  removeClusterNode,
+  restoreCluster,
+  updateCluster,
+  upgradeCluster,
+} from "../contract/index.ts";
+import { planText, volumesText } from "./plan-text.ts";
+import { releaseCommands, SAMPLE_VERSION } from "./releases.ts";
+
+export const cli: FeatureCli = {
+  catalogs: {
+    cluster: {
+      sample: "home",
+      list: async (client) => idsOnly((await client.call(listClusters, {})).items),
+    },
+    "K3s release": {
+      sample: SAMPLE_VERSION,
+      list: async (client) =>
+        (await client.call(listReleases, {})).items.map(({ version }) => ({ id: version })),
+    },
+  },
+  references: {
+    "clusters id": "cluster",
+    "clusters.create id": null,
+    "clusters.restore backup": "cluster backup",
+    "k3s-releases.confirm version": "K3s release",
+    "k3s-releases.delete version": "K3s release",
+  },
+  commonCommands: [
+    {
+      topic: "Clusters and backups",
+      rank: 40,
+      usage: "clusters create NAME NODE...",
+      summary: "Create a Kubernetes cluster",
+    },
+  ],
+  commands: [
+    ...releaseCommands,
+    command(listClusters, {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Name", of: ({ id }) => id },
+        {
+          title: "State",
+          of: ({ nodes, state }) =>
+            marked(
+              state,
+              nodes.some(({ simulated }) => simulated),
+            ),
+        },
+        { title: "Nodes", of: ({ nodes }) => nodes.length },
+        { title: "Version", of: ({ version }) => version },
+        { title: "Age", of: ({ createdAt }) => ageText(createdAt) },
+        { title: "Data in", isWide: true, of: ({ datastore }) => datastore },
+        { title: "API", isWide: true, of: ({ apiUrls }) => apiUrls[0] },
+        { title: "Description", isWide: true, of: ({ description }) => description },
+      ],
+    }),
+    command(listClusterNodes, {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Name", of: ({ name }) => name },
+        { title: "Role", of: ({ role }) => role },
+        { title: "State", of: ({ simulated, state }) => marked(state, simulated) },
+        { title: "Version", of: ({ version }) => version },
+        { title: "Certificates end", isWide: true, of: ({ certificateExpiresAt }) => certificateExpiresAt },
+        { title: "Not as it should be", of: ({ drift }) => drift.join("; ") },
+      ],
+    }),
+    command(
+      [createCluster, restoreCluster, upgradeCluster, deleteCluster, addClusterNodes, removeClusterNode],
+      {
+        text: planText,
+        affectedData: ({ volumes }) => volumesText(volumes),
+        problems: ({ canStart }) => (canStart ? [] : ["This cannot start yet: see the problems above."]),
+      },
+    ),
+    command(createCluster, { example: "home kitchen porch garden --dry-run" }),
+    command(updateCluster, { example: "home 'Home automation'" }),
+    command(upgradeCluster, { example: `home ${SAMPLE_VERSION}` }),
+    command(clusterKubeconfig, { example: "home > ~/.kube/config" }),
+    command(removeClusterNode, {
+      complete: ({ mesh }, [cluster, node]) =>
+        cluster === undefined || node !== undefined ? undefined : nodeNamesOf(mesh, cluster),
+    }),
+  ],
+};
+
+async function nodeNamesOf(mesh: Mesh, id: string): Promise<readonly string[]> {
+  const [{ items }, labels] = await Promise.all([
+    mesh.call(listClusterNodes, { id }),
+    mesh.names.labels("node"),
+  ]);
+  return items.map(({ node }) => labels.get(node) ?? node);
+}

@@ -1,0 +1,28 @@
+import { command, type FeatureCli, marked } from "@pi-controller/cli-kit";
+import { confirmFirewall, listFirewalls, removeFirewall, tryFirewall } from "../contract/index.ts";
+
+export const cli: FeatureCli = {
+  commands: [
+    command(listFirewalls, {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Name", of: ({ name }) => name },
+        { title: "Firewall", of: ({ simulated, state }) => marked(state, simulated) },
+        { title: "Further ports", of: ({ settings }) => settings?.ports.join(", ") ?? null },
+        { title: "Note", of: ({ obstacle }) => obstacle },
+      ],
+    }),
+    command([tryFirewall, confirmFirewall, removeFirewall], {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Name", of: ({ name }) => name },
+        { title: "Firewall", of: ({ simulated, state }) => marked(state, simulated) },
+        { title: "Problem", of: ({ problem }) => problem },
+      ],
+      problems: ({ items }) =>
+        items.flatMap(({ name, problem }) => (problem === null ? [] : [`${name}: ${problem}`])),
+    }),
+    command(tryFirewall, { example: "-l room=garden --within 2m" }),
+    command(removeFirewall, { verb: "delete" }),
+  ],
+};

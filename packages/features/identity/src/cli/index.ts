@@ -1,0 +1,7 @@
+import type { FeatureCli } from "@pi-controller/cli-kit";
+
+export const cli: FeatureCli = {
+  references: {
+    "nodes.keep-machine run": "machine",
+  },
+};

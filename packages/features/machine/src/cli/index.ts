@@ -1,0 +1,81 @@
+import { type Column, type CommandOptions, command, type FeatureCli } from "@pi-controller/cli-kit";
+import type * as z from "zod";
+import {
+  type Check,
+  diagnoseNode,
+  hasFailedCheck,
+  headerInterfaces,
+  restartNode,
+  setInterface,
+  showInterfaces,
+  testPins,
+} from "../contract/index.ts";
+import { doctorCommand } from "./doctor.ts";
+
+type CheckResults = z.infer<typeof testPins.output>;
+
+const checkColumns: readonly Column<Check>[] = [
+  { title: "Check", of: ({ name }) => name },
+  { title: "Result", of: ({ status }) => status },
+  { title: "Details", of: ({ detail }) => detail },
+];
+
+const checkReport: CommandOptions<unknown, CheckResults, Check> = {
+  rows: ({ checks }) => checks,
+  columns: checkColumns,
+  note: checksNote,
+  problems: ({ checks }) => (hasFailedCheck(checks) ? ["A check failed"] : []),
+};
+
+export const cli: FeatureCli = {
+  customCommands: {
+    doctor: doctorCommand,
+  },
+  commonCommands: [
+    { topic: "Nodes", rank: 22, usage: "nodes restart NODE", summary: "Restart a node" },
+    {
+      topic: "Troubleshooting",
+      rank: 52,
+      usage: "doctor NODE",
+      summary: "Check a node, and show how to fix each problem",
+    },
+  ],
+  commands: [
+    command(diagnoseNode, checkReport),
+    command(testPins, { ...checkReport, example: "kitchen GPIO23 GPIO24" }),
+    command([showInterfaces, setInterface], {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Interface", of: ({ name }) => name },
+        { title: "Now", of: ({ active }) => (active ? "on" : "off") },
+        { title: "After a restart", of: ({ afterRestart }) => (afterRestart ? "on" : "off") },
+        {
+          title: "Default pins",
+          of: ({ name }) => headerInterfaces[name].pins.map((pin) => `GPIO${pin}`).join(" "),
+        },
+      ],
+      note: interfacesNote,
+    }),
+    command(showInterfaces, { verb: "list-interfaces" }),
+    command(restartNode, { emptyText: "The node is restarting" }),
+  ],
+};
+
+/** Below the table, where a command is not cut to the width of a column. */
+function checksNote({ checks, simulated }: CheckResults): string | null {
+  const fixes = checks.flatMap(({ fix, name }) => (fix === undefined ? [] : [`${name}: ${fix}`]));
+  return [...(simulated ? ["This board is simulated."] : []), ...fixes].join("  ") || null;
+}
+
+function interfacesNote({
+  items,
+  restartNeeded,
+  simulated,
+}: z.infer<typeof showInterfaces.output>): string | null {
+  if (items.length === 0) return "This machine has no config.txt, so it has no interfaces to turn on or off";
+  const notes = [
+    ...(simulated ? ["Simulated: these switches do not change the board's buses."] : []),
+    ...(restartNeeded ? ["Restart the node to apply the change: pictl nodes restart NODE"] : []),
+  ];
+  return notes.join(" ") || null;
+}

@@ -1,0 +1,94 @@
+import {
+  ANY_ID_PATTERN,
+  allPages,
+  type Caller,
+  command,
+  dataText,
+  type FeatureCli,
+  NODE_ID_PATTERN,
+} from "@pi-controller/cli-kit";
+import type { NodeView } from "@pi-controller/schema";
+import type * as z from "zod";
+import {
+  getNodeMetrics,
+  getNodeWear,
+  listEvents,
+  listNodes,
+  registerNode,
+  removeNode,
+  updateNode,
+} from "../contract/index.ts";
+import { nodeColumns } from "./columns.ts";
+import { topCommand } from "./top.ts";
+
+export const cli: FeatureCli = {
+  catalogs: {
+    node: {
+      sample: "kitchen",
+      idPattern: NODE_ID_PATTERN,
+      list: async (client, { search }) =>
+        (await allNodes(client, search)).map(({ board, displayName, id, name }) => ({
+          id,
+          name,
+          alias: displayName,
+          isSimulated: board?.simulated === true,
+        })),
+    },
+    machine: {
+      sample: "raspberrypi",
+      idPattern: ANY_ID_PATTERN,
+      list: async (client) =>
+        (await allNodes(client))
+          .flatMap(({ machines = [] }) => machines)
+          .map(({ hostName, run }) => ({ id: run, name: hostName })),
+    },
+  },
+  customCommands: {
+    top: topCommand,
+  },
+  commonCommands: [
+    { topic: "Nodes", rank: 20, usage: "nodes list", summary: "List the nodes" },
+    { topic: "Nodes", rank: 21, usage: "top", summary: "Show their load, busiest first" },
+    {
+      topic: "Troubleshooting",
+      rank: 51,
+      usage: "events --watch",
+      summary: "Follow what happens in the mesh",
+    },
+  ],
+  commands: [
+    command(listNodes, {
+      example: "-l room=garden",
+      rows: ({ items }) => items,
+      columns: nodeColumns,
+      note: copiedCardsNote,
+    }),
+    command(registerNode, { verb: "create", example: "192.168.1.30 --name printer" }),
+    command(updateNode, { example: "kitchen --labels room=kitchen" }),
+    command(removeNode, { verb: "delete" }),
+    command(getNodeMetrics, { example: "kitchen --since 5m", boards: ({ node }) => [node] }),
+    command(getNodeWear, { boards: ({ node }) => [node] }),
+    command(listEvents, {
+      example: "--node kitchen --since 10m",
+      newestPageOnly: true,
+      rows: ({ items }) => items.toReversed(),
+      columns: [
+        { title: "Time", of: ({ timestamp }) => timestamp },
+        { title: "Event", of: ({ type }) => type },
+        { title: "Node", of: ({ node }) => node },
+        { title: "What", of: ({ data }) => dataText(data) },
+      ],
+    }),
+  ],
+};
+
+async function allNodes(client: Caller, search?: string): Promise<readonly NodeView[]> {
+  const filter = search === undefined ? {} : { search };
+  return (await allPages((page) => client.call(listNodes, { ...page, ...filter }))).items;
+}
+
+function copiedCardsNote({ items }: z.infer<typeof listNodes.output>): string | null {
+  const names = items.filter(({ machines = [] }) => machines.length > 1).map(({ name }) => name);
+  if (names.length === 0) return null;
+  return `Several machines run as ${names.join(", ")}, and drive no pins until you choose one: pictl nodes keep-machine --help`;
+}

@@ -1,0 +1,99 @@
+import { type BackgroundWork, command, type FeatureCli } from "@pi-controller/cli-kit";
+import { MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
+import {
+  clearStopOfAll,
+  getReservation,
+  listPinQuotas,
+  listStops,
+  removePinQuota,
+  reservePin,
+  scanI2c,
+  setPinPolicy,
+  setPinQuota,
+  showPins,
+  stopAllPins,
+  transferI2c,
+  transferPin,
+  transferSpi,
+  watchPins,
+  writePin,
+  writePins,
+} from "../contract/index.ts";
+import { readPinCommand, togglePinCommand } from "./pin-commands.ts";
+import { tables } from "./tables.ts";
+
+// For pictl's argument parser, which accepts a reservation as a node and its pin.
+export { reservationNames, reservedPins } from "./completion.ts";
+export { isPinOfNode, type Reservation, Reservations } from "./reservations.ts";
+
+const queue: BackgroundWork<z.infer<typeof reservePin.output>> = {
+  what: "the pin",
+  async poll(client, started) {
+    if (started.state !== "waiting") return { output: started };
+    const reservation = await client.call(getReservation, { id: started.id }).catch((error: unknown) => {
+      if (!(error instanceof MeshError) || error.code !== "NOT_FOUND") throw error;
+      throw new MeshError(
+        "ABORTED",
+        `${started.resource} of ${started.nodeName} did not become free in time`,
+      );
+    });
+    return reservation.state === "waiting" ? undefined : { output: reservation };
+  },
+};
+
+export const cli: FeatureCli = {
+  catalogs: {
+    quota: {
+      sample: "garden",
+      list: async (client) =>
+        (await client.call(listPinQuotas, {})).items.map(({ namespace }) => ({ id: namespace })),
+    },
+  },
+  references: {
+    "pin-quotas namespace": "quota",
+  },
+  customCommands: {
+    "pins read": readPinCommand,
+    "pins toggle": togglePinCommand,
+  },
+  commonCommands: [
+    { topic: "Pins", rank: 30, usage: "pins read NODE PIN", summary: "Print the level of a pin" },
+    {
+      topic: "Pins",
+      rank: 31,
+      usage: "pins set NODE PIN VALUE",
+      summary: "Set a pin high or low, or its PWM",
+    },
+    { topic: "Pins", rank: 32, usage: "pins stop-all", summary: "Emergency stop: turn off all outputs" },
+  ],
+  commands: [
+    ...tables,
+    command(showPins, { verb: "header" }),
+    command(reservePin, { example: "kitchen GPIO17 output --ttl 30s", waitFor: queue }),
+    command(transferPin, { example: "kitchen GPIO17 mona" }),
+    command(writePin, { verb: "set" }),
+    command(writePins, {
+      verb: "set-batch",
+      example: "kitchen/GPIO17,value=high porch/GPIO17,value=low",
+      problems: ({ results }) =>
+        results.flatMap(({ error }, index) =>
+          error === null ? [] : [`Write ${index + 1}: ${error.detail}`],
+        ),
+    }),
+    command(watchPins, { example: "--node kitchen" }),
+    command(scanI2c, { example: "kitchen 1" }),
+    command(transferI2c, { example: "kitchen i2c-1:0x48 read,length=2" }),
+    command(transferSpi, { example: "kitchen spi-0.0 0x01,0x80,0x00" }),
+    command(listStops, { emptyText: "No emergency stop is active" }),
+    command(stopAllPins, { example: "--reason 'Water leak'", problems: unconfirmedNodes }),
+    command(clearStopOfAll, { verb: "clear-stop-all", problems: unconfirmedNodes }),
+    command(setPinPolicy, { example: "--on-over-temperature stop" }),
+    command(setPinQuota, { example: "garden --pins 4" }),
+    command(removePinQuota, { verb: "delete" }),
+  ],
+};
+
+function unconfirmedNodes({ unconfirmed }: z.infer<typeof stopAllPins.output>): readonly string[] {
+  return unconfirmed.map((node) => `${node} has not confirmed this. It follows as soon as it can be reached`);
+}

@@ -1,0 +1,91 @@
+import { ArgumentsError, type Mesh, type NameLookup, plainText, type Terminal } from "@pi-controller/cli-kit";
+import {
+  type GpioValue,
+  type GpioView,
+  gpioResourceTextSchema,
+  reservationIdSchema,
+} from "@pi-controller/hardware/schemas";
+import { MeshError } from "@pi-controller/schema";
+import { getReservation, listReservations, reservePin } from "../contract/index.ts";
+
+export type Reservation = Pick<GpioView, "id" | "token"> & Partial<Pick<GpioView, "mode">>;
+
+interface ReservationsComponents {
+  readonly mesh: Pick<Mesh, "call" | "userName"> & { readonly names: Pick<NameLookup, "id"> };
+  readonly terminal: Pick<Terminal, "note">;
+  /** Whether a pin means the user's own place in its queue, rather than somebody else's reservation of it. */
+  readonly prefersQueue?: boolean;
+}
+
+/** Whether the first two words are a node and a pin, which together stand for a reservation. */
+export function isPinOfNode([node, pin]: readonly string[]): boolean {
+  const isWhole = node === undefined || node.includes("/") || reservationIdSchema.safeParse(node).success;
+  return !isWhole && gpioResourceTextSchema.safeParse(pin).success;
+}
+
+/** Finds a reservation by its id, its name, or its node and pin. */
+export class Reservations {
+  readonly #components: ReservationsComponents;
+
+  constructor(components: ReservationsComponents) {
+    this.#components = components;
+  }
+
+  /**
+   * @param text an id, a name, or `NODE/PIN`
+   * @param value about to be written; the pin is reserved first if the user does not hold it
+   * @throws MeshError; ArgumentsError for a word that is neither an id nor a reservation's name
+   */
+  async find(text: string, value?: GpioValue): Promise<Reservation> {
+    const { mesh } = this.#components;
+    if (reservationIdSchema.safeParse(text).success) return mesh.call(getReservation, { id: text });
+    const slash = text.lastIndexOf("/");
+    return slash < 0 ? this.#byName(text) : this.#byPin(text.slice(0, slash), text.slice(slash + 1), value);
+  }
+
+  async #byName(name: string): Promise<Reservation> {
+    const { mesh } = this.#components;
+    const { items } = await mesh.call(listReservations, { name }).catch((error: unknown) => {
+      if (error instanceof MeshError && error.code === "INVALID_ARGUMENT") return { items: [] };
+      throw error;
+    });
+    const [first, second] = items;
+    if (first === undefined) {
+      throw new ArgumentsError(
+        `“${name}” must be a node and its pin, such as kitchen GPIO17, or the name of a reservation`,
+      );
+    }
+    if (second === undefined) return first;
+    const pins = items.map(({ nodeName, resource }) => `${nodeName}/${resource}`).join(", ");
+    throw new MeshError("INVALID_ARGUMENT", `Several reservations are called ${name}; give one of: ${pins}`);
+  }
+
+  async #byPin(nodeName: string, resource: string, value: GpioValue | undefined): Promise<Reservation> {
+    const { mesh, prefersQueue, terminal } = this.#components;
+    const node = await mesh.names.id("node", nodeName);
+    const { items } = await mesh.call(listReservations, { node, resource });
+    const userName = items.length === 0 ? undefined : await mesh.userName();
+    const own = items.filter(({ holder }) => holder.userName === userName);
+    const isGranted = ({ state }: GpioView) => state === "granted";
+    const held = own.find(isGranted);
+    if (held !== undefined) return held;
+    if (value === undefined) {
+      const granted = items.find(isGranted);
+      const found = prefersQueue === true ? (own[0] ?? granted) : (granted ?? own[0]);
+      if (found !== undefined) return found;
+      throw new MeshError("NOT_FOUND", `${resource} of ${nodeName} is not reserved`);
+    }
+    const mode = modeFor(value);
+    const reserved = await mesh.call(reservePin, { node, resource, mode, ttlMs: null, purpose: "pictl" });
+    const name = plainText(reserved.nodeName);
+    terminal.note(`You hold ${resource} of ${name} now, until: pictl pins release ${name} ${resource}\n`);
+    return reserved;
+  }
+}
+
+/** The frequency belongs in the reservation, because the default one is too high for a pin without hardware PWM. */
+function modeFor(value: GpioValue) {
+  if ("level" in value) return { kind: "output" } as const;
+  const { frequencyHz } = value;
+  return { kind: "pwm", ...(frequencyHz === undefined ? {} : { frequencyHz }) } as const;
+}

@@ -1,0 +1,80 @@
+import { type BackgroundWork, command, type FeatureCli, table } from "@pi-controller/cli-kit";
+import { MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
+import { listSystems, listUpgrades, sharePackage, uploadPackage } from "../contract/index.ts";
+
+type UpgradeList = z.infer<typeof listUpgrades.output>;
+
+const packing: BackgroundWork<null> = {
+  what: "the node to pack its version",
+  async poll(client) {
+    const { sharing } = await client.call(listUpgrades, {});
+    if (sharing?.state === "failed")
+      throw new MeshError("INTERNAL", `The version was not shared: ${sharing.reason}`);
+    return sharing === null ? { output: null } : undefined;
+  },
+};
+
+export const cli: FeatureCli = {
+  catalogs: {
+    package: {
+      sample: "0.1.0",
+      list: async (client) =>
+        (await client.call(listUpgrades, {})).packages.map(({ version }) => ({ id: version })),
+    },
+  },
+  references: {
+    "upgrades version": "package",
+  },
+  commands: [
+    command(listUpgrades, {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Name", of: ({ name }) => name },
+        { title: "Version", of: ({ version }) => version ?? "unknown" },
+        { title: "Architecture", isWide: true, of: ({ architecture }) => architecture },
+        { title: "Note", of: upgradeNote },
+      ],
+      note: ({ sharing }) =>
+        sharing?.state === "failed" ? `A version was not shared: ${sharing.reason}` : null,
+      moreTables: [
+        table(
+          ({ packages }: UpgradeList) => packages,
+          [
+            { title: "Package", of: ({ version }) => version },
+            { title: "Architecture", of: ({ architecture }) => architecture },
+            { title: "Nodes", of: ({ holders }) => holders.length },
+            { title: "Confirmed", of: ({ confirmed }) => (confirmed ? "yes" : "no") },
+          ],
+        ),
+      ],
+    }),
+    command(listSystems, {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Name", of: ({ name }) => name },
+        { title: "System", of: ({ operatingSystem }) => operatingSystem ?? "unknown" },
+        { title: "Kernel", of: ({ kernel }) => kernel },
+        { title: "Note", of: upgradeNote },
+      ],
+    }),
+    command(sharePackage, { waitFor: packing }),
+    command(uploadPackage, { example: "pi-controller_0.2.0_arm64.deb" }),
+  ],
+};
+
+interface UpgradedNode {
+  readonly isAlive: boolean;
+  readonly obstacle: string | null;
+  readonly simulated?: boolean | undefined;
+  readonly heldPackages?: readonly string[] | undefined;
+}
+
+function upgradeNote({ heldPackages = [], isAlive, obstacle, simulated }: UpgradedNode): string {
+  const notes = [
+    obstacle ?? (isAlive ? null : "offline"),
+    simulated === true ? "simulated: upgrades install nothing" : null,
+    heldPackages.length === 0 ? null : `on hold: ${heldPackages.join(", ")}`,
+  ];
+  return notes.filter((note) => note !== null).join("; ");
+}

@@ -26,13 +26,14 @@ import {
   type UserCreation,
 } from "@pi-controller/schema";
 import * as z from "zod";
-import { type CallOptions, type HttpConnection, segment } from "./http.ts";
+import type { CallOptions } from "./call-options.ts";
+import { type HttpConnection, segment } from "./http.ts";
 import type { ProcedureCalls } from "./procedure-client.ts";
 
-/** A Pi Zero takes its time to check a password, and all that people have signed in years. */
+/** A Pi Zero is slow to check a password and years of signatures. */
 const RESTORE_TIMEOUT_MS = 5 * 60_000;
 
-/** Lists one's own, or everybody's, which takes the right to list them. */
+/** A list has your own objects; with `all`, those of all users, which needs the right to list them. */
 export interface OwnOrAll {
   readonly all?: boolean;
 }
@@ -42,11 +43,14 @@ export type SessionClient = ReturnType<typeof sessionClient>;
 const SESSION = "/api/v1/session";
 const TERMINAL_LOGINS = "/api/v1/terminal-logins";
 
-/** Who asks: logging in and out, sessions, API tokens; and the set-up of a node that belongs to no mesh. */
-export function sessionClient(http: HttpConnection, { act, call }: ProcedureCalls) {
+/**
+ * Logins, sessions, API tokens, and the set-up of a new node. Logging in and setting up are plain HTTP routes and not
+ * procedures, because they set cookies or have no user yet. Everything else goes through `call`.
+ */
+export function sessionClient(http: HttpConnection, { callVoid, call }: ProcedureCalls) {
   return {
     session: {
-      /** What this peer is, and who one is to it; anybody may ask. */
+      /** The state of this peer, and who you are logged in as. Needs no login. */
       status: async (options?: CallOptions) =>
         withAllRules(await http.read({ method: "GET", path: SESSION }, sessionStatusSchema, options)),
       /** Sets the session cookie in a browser. @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED (locked out) */
@@ -55,16 +59,16 @@ export function sessionClient(http: HttpConnection, { act, call }: ProcedureCall
       async logout(options?: CallOptions): Promise<void> {
         await http.read({ method: "DELETE", path: SESSION }, z.null(), options);
       },
-      /** @throws MeshError UNAUTHENTICATED with the field `password` when the present one is wrong */
+      /** @throws MeshError UNAUTHENTICATED with the field `password` if the current password is wrong */
       changePassword: (change: PasswordChange, options?: CallOptions) =>
-        act(contract.changePassword, change, options),
+        callVoid(contract.changePassword, change, options),
       jwt: (options?: CallOptions) => call(contract.createJwt, {}, options),
-      /** A token for an emergency stop at any node, and nothing else, for when this one has gone. */
+      /** A token that only allows emergency stops, on any node, in case this one becomes unreachable. */
       stopPass: (options?: CallOptions) => call(contract.createStopPass, {}, options),
-      /** Asks for a login that somebody approves on the page of the node. */
+      /** Requests a login that the user approves on the node's web page. */
       beginTerminalLogin: (body: TerminalLoginRequest, options?: CallOptions) =>
         http.read({ method: "POST", path: TERMINAL_LOGINS, body }, newTerminalLoginSchema, options),
-      /** Whether somebody has. @throws MeshError NOT_FOUND once it is over */
+      /** Whether the login has been approved. @throws MeshError NOT_FOUND once it has expired */
       terminalLogin(id: string, options?: CallOptions) {
         const path = `${TERMINAL_LOGINS}/${segment(id)}`;
         return http.read({ method: "GET", path }, terminalLoginStateSchema, options);
@@ -76,25 +80,25 @@ export function sessionClient(http: HttpConnection, { act, call }: ProcedureCall
       list: async (query?: OwnOrAll, options?: CallOptions) =>
         (await call(contract.listSessions, queryOf(query), options)).items,
       /** @throws MeshError NOT_FOUND */
-      end: (id: string, options?: CallOptions) => act(contract.endSession, { id }, options),
+      end: (id: string, options?: CallOptions) => callVoid(contract.endSession, { id }, options),
     },
     apiTokens: {
       list: async (query?: OwnOrAll, options?: CallOptions) =>
         (await call(contract.listApiTokens, queryOf(query), options)).items.map(joinScope),
-      /** The answer is the one time that the token is shown. */
+      /** The token is returned only this once. */
       create: async (request: ApiTokenRequest, options?: CallOptions) =>
         joinScope(await call(contract.createApiToken, request, options)),
       /** @throws MeshError NOT_FOUND */
       revoke: (id: string, confirmation: Confirmation, options?: CallOptions) =>
-        act(contract.revokeApiToken, { ...confirmation, id }, options),
+        callVoid(contract.revokeApiToken, { ...confirmation, id }, options),
     },
-    /** Makes a mesh, on a node that belongs to none. @throws MeshError INVALID_ARGUMENT with the field `code` */
+    /** Creates a mesh, on a node that is not set up yet. @throws MeshError INVALID_ARGUMENT with the field `code` */
     setup: (body: SetupRequest, options?: CallOptions) =>
       http.read({ method: "POST", path: "/api/v1/setup", body }, setupResultSchema, options),
-    /** Makes a mesh of a backup, on a node that belongs to none. @throws MeshError INVALID_ARGUMENT naming what is wrong */
+    /** Restores a mesh from a backup, on a node that is not set up yet. @throws MeshError INVALID_ARGUMENT naming what is wrong */
     restore: (body: RestoreRequest, options?: CallOptions) =>
       http.read(
-        // A large backup is taken from those alone who show at once that they may send it.
+        // The node accepts a large body only if the set-up code is in the header.
         { method: "POST", path: "/api/v1/setup/restore", body, bearer: encodeURIComponent(body.code) },
         setupResultSchema,
         { timeoutMs: RESTORE_TIMEOUT_MS, ...options },
@@ -106,18 +110,17 @@ function withAllRules(status: SessionStatus): SessionStatus {
   return { ...status, principal: status.principal && joinRules(status.principal) };
 }
 
-/** The query of a list that has one's own, or everybody's. */
 function queryOf({ all }: OwnOrAll = {}): { readonly all?: "true" } {
   return all === true ? { all: "true" } : {};
 }
 
-/** As `GET /api/v1/audit` takes it. */
+/** The query of `GET /api/v1/audit`. */
 export type AuditListQuery = Partial<AuditQuery>;
 
 export type PeopleClient = ReturnType<typeof peopleClient>;
 
-/** Who may do what, and who did. What changes something asks for the acting user's password again. */
-export function peopleClient({ act, call }: ProcedureCalls) {
+/** Users, roles and the audit log. Changes need the acting user's password. */
+export function peopleClient({ callVoid, call }: ProcedureCalls) {
   return {
     users: {
       list: async (options?: CallOptions) => (await call(contract.listUsers, {}, options)).items,
@@ -130,20 +133,20 @@ export function peopleClient({ act, call }: ProcedureCalls) {
         call(contract.updateUser, { ...change, id }, options),
       /** @throws MeshError as `update` */
       remove: (id: string, confirmation: Confirmation, options?: CallOptions) =>
-        act(contract.removeUser, { ...confirmation, id }, options),
+        callVoid(contract.removeUser, { ...confirmation, id }, options),
     },
     roles: {
       list: async (options?: CallOptions) =>
         (await call(contract.listRoles, {}, options)).items.map(joinRules),
-      /** Makes the role or replaces it. @throws MeshError FAILED_PRECONDITION for a built-in one */
+      /** Creates or replaces the role. @throws MeshError FAILED_PRECONDITION for a built-in one */
       put: async (name: string, change: RoleChange, options?: CallOptions) =>
         joinRules(await call(contract.putRole, { ...change, name }, options)),
       /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION while users have it */
       remove: (name: string, confirmation: Confirmation, options?: CallOptions) =>
-        act(contract.removeRole, { ...confirmation, name }, options),
+        callVoid(contract.removeRole, { ...confirmation, name }, options),
     },
     audit: {
-      /** Newest first; of this peer, or of the one that the query names. */
+      /** Newest first; from this peer, unless the query names another. */
       list: (query: AuditListQuery = {}, options?: CallOptions) =>
         call(contract.listAuditRecords, query, options),
     },
@@ -153,12 +156,12 @@ export function peopleClient({ act, call }: ProcedureCalls) {
 
 export type EnrolmentClient = ReturnType<typeof enrolmentClient>;
 
-/** Which nodes belong to the mesh, and their certificates. */
-export function enrolmentClient(http: HttpConnection, { act, call }: ProcedureCalls) {
+/** Enrolment and revocation of nodes, and certificates. */
+export function enrolmentClient(http: HttpConnection, { callVoid, call }: ProcedureCalls) {
   return {
     pendingNodes: {
       list: async (options?: CallOptions) => (await call(contract.listPendingNodes, {}, options)).items,
-      /** Where multicast does not reach. @throws MeshError NOT_FOUND */
+      /** Finds a new node by its address, for networks without multicast. @throws MeshError NOT_FOUND */
       lookUp: (lookup: PendingNodeLookup, options?: CallOptions) =>
         call(contract.lookUpPendingNode, lookup, options),
       /** @throws MeshError INVALID_ARGUMENT with the field `code`, UNAUTHENTICATED with `password`, RESOURCE_EXHAUSTED */
@@ -167,17 +170,17 @@ export function enrolmentClient(http: HttpConnection, { act, call }: ProcedureCa
     },
     joinTokens: {
       list: async (options?: CallOptions) => (await call(contract.listJoinTokens, {}, options)).items,
-      /** The answer is the one time that the token is shown. */
+      /** The token is returned only this once. */
       create: (request: JoinTokenRequest, options?: CallOptions) =>
         call(contract.createJoinToken, request, options),
       revoke: (id: string, confirmation: Confirmation, options?: CallOptions) =>
-        act(contract.revokeJoinToken, { ...confirmation, id }, options),
+        callVoid(contract.revokeJoinToken, { ...confirmation, id }, options),
     },
     certificates: {
       list: (options?: CallOptions) => call(contract.listCertificates, {}, options),
-      /** Renews the one that this peer serves with. */
+      /** Renews this peer's server certificate. */
       renew: (options?: CallOptions) => call(contract.renewCertificate, {}, options),
-      /** The root to install, for browsers to open: PEM, and DER, which phones take. */
+      /** Links to the root certificate: as PEM, and as DER for phones. */
       rootPemUrl: http.url({ path: "/root.pem" }).href,
       rootDerUrl: http.url({ path: "/root.crt" }).href,
     },
@@ -187,13 +190,13 @@ export function enrolmentClient(http: HttpConnection, { act, call }: ProcedureCa
       issue: (request: ClientCertificateRequest, options?: CallOptions) =>
         call(contract.issueClientCertificate, request, options),
       revoke: (fingerprint: string, confirmation: Confirmation, options?: CallOptions) =>
-        act(contract.revokeClientCertificate, { ...confirmation, fingerprint }, options),
+        callVoid(contract.revokeClientCertificate, { ...confirmation, fingerprint }, options),
     },
-    /** Cuts a member off for good. @throws MeshError NOT_FOUND */
+    /** Removes a member permanently. @throws MeshError NOT_FOUND */
     revokeNode: (id: NodeId, request: RevocationRequest, options?: CallOptions) =>
-      act(contract.revokeNode, { ...request, id }, options),
+      callVoid(contract.revokeNode, { ...request, id }, options),
     /** The peer that answers leaves the mesh and wipes its keys. */
     leaveMesh: (confirmation: Confirmation, options?: CallOptions) =>
-      act(contract.leaveMesh, confirmation, options),
+      callVoid(contract.leaveMesh, confirmation, options),
   };
 }

@@ -13,9 +13,9 @@ import {
   stepOf,
 } from "./stream-status.ts";
 
-/** Which events to send. All that is given must match. */
+/** Which events to send. All given fields must match. */
 export interface EventFilter {
-  /** Event types, separated by commas; `cluster.node.*` stands for all that start so. */
+  /** Event types, separated by commas; `cluster.node.*` matches all types with that prefix. */
   readonly type?: string;
   readonly node?: NodeId;
   readonly correlationId?: string;
@@ -23,27 +23,27 @@ export interface EventFilter {
 
 export interface EventStreamOptions {
   readonly filter?: EventFilter;
-  /** Where to go on; without it, the stream starts with what happens from now on. */
+  /** Where to resume; by default the stream has only new events. */
   readonly after?: StreamPosition;
-  /** Each event once, in the order in which this peer came to know of them. */
+  /** Called once for each event, in the order in which this peer learned of them. */
   readonly onEvent: (event: MeshEvent, position: StreamPosition) => void;
   readonly onStatus?: (status: StreamStatus) => void;
   readonly onGap?: (gap: StreamGap) => void;
-  /** The link is taken for dead when nothing came for so long. The peer sends something every 15 s. */
+  /** The connection counts as dead after this much silence. The peer sends something every 15 s. */
   readonly deadAfterMs?: number;
 }
 
 export interface EventStream {
-  /** Ends it; nothing is called after that but `onStatus` with `closed`. */
+  /** Ends the stream. The only callback after this is `onStatus` with `closed`. */
   close(): void;
-  /** Connects at once when it waits: say, as the browser is online again. */
+  /** Skips the delay before the next attempt, for example when the browser is back online. */
   retryNow(): void;
   readonly status: StreamStatus;
   /** Undefined until the first peer has answered. */
   readonly position: StreamPosition | undefined;
 }
 
-/** Follows the events over one WebSocket after the other, each from where the one before had got to, once it is opened. */
+/** A stream of events that reconnects and resumes at its last position. It starts with `open`. */
 export function eventStream(
   components: SocketComponents,
   options: EventStreamOptions & SocketLink,
@@ -57,7 +57,7 @@ export function eventStream(
       if (message === undefined) return;
       const { position: next, gap, fresh } = stepOf(position, message);
       position = next;
-      if (message.kind === "hello") socket.greeted({ state: "live", node: message.node, log: message.log });
+      if (message.kind === "hello") socket.markLive({ state: "live", node: message.node, log: message.log });
       if (gap !== undefined && socket.status.state !== "closed") options.onGap?.(gap);
       if (fresh && message.kind === "event" && next !== undefined) options.onEvent(message.event, next);
     },

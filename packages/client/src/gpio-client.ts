@@ -15,36 +15,28 @@ import type {
 import * as contract from "@pi-controller/pins/contract";
 import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
+import type { CallOptions, ChangeOptions } from "./call-options.ts";
 import type { GpioStream, GpioStreamHandlers } from "./gpio-stream.ts";
-import type { CallOptions } from "./http.ts";
 import type { ProcedureCalls } from "./procedure-client.ts";
 
-/** As `GET /api/v1/gpio` takes it; what is left out has the server's default. */
+/** The query of `GET /api/v1/gpio`; omitted fields get the server's defaults. */
 export type GpioListQuery = Partial<Omit<z.input<typeof gpioQuerySchema>, "limit">> & {
   readonly limit?: number;
 };
 
-/** As `POST /api/v1/gpio` takes it: node, resource and mode, and what shall not have its default. */
+/** The body of `POST /api/v1/gpio`. Only node, resource and mode are required. */
 export type ReservationTerms = z.input<typeof reservationRequestSchema>;
-
-export interface ChangeOptions extends CallOptions {
-  /**
-   * 8 to 64 letters, digits, dots, dashes and underscores of one's own making: the same request with the same key is
-   * done once. Give one to what may have to be sent again after DEADLINE_EXCEEDED or UNAVAILABLE.
-   */
-  readonly idempotencyKey?: string;
-}
 
 export type GpioClient = ReturnType<typeof gpioClient>;
 
 /**
- * Pins and devices of all nodes. A holder shows the token with every request; all of these throw MeshError
- * ABORTED when it is not that of the grant that stands, and UNAVAILABLE when the node with the pin cannot be reached.
+ * Pins and devices of all nodes. The holder sends its fencing token with every request. The methods throw MeshError
+ * ABORTED if the token is outdated, and UNAVAILABLE if the node with the pin cannot be reached.
  *
  * @param openStream opens the stream of changes of one node
  */
 export function gpioClient(
-  { act, call }: ProcedureCalls,
+  { callVoid, call }: ProcedureCalls,
   openStream: (query: GpioStreamQuery, handlers: GpioStreamHandlers) => GpioStream,
 ) {
   return {
@@ -54,34 +46,34 @@ export function gpioClient(
       /** @throws MeshError NOT_FOUND */
       get: (id: ReservationId, options?: CallOptions) => call(contract.getReservation, { id }, options),
       /**
-       * `state` says whether it is granted, or waits in line.
+       * `state` says whether it is granted or queued.
        *
        * @throws MeshError ALREADY_EXISTS when it is taken, FAILED_PRECONDITION, RESOURCE_EXHAUSTED (quota, power)
        */
       reserve: (terms: ReservationTerms, options?: ChangeOptions) =>
         call(contract.reservePin, terms, options),
-      /** `pending` is set when the node is away and will see it when it returns. @throws MeshError FAILED_PRECONDITION (stop) */
+      /** `pending` is set if the node is offline and will apply the value when it returns. @throws MeshError FAILED_PRECONDITION (stop) */
       write: (id: ReservationId, write: GpioWrite, options?: ChangeOptions) =>
         call(contract.writePin, { ...write, id }, options),
-      /** Never throws for one write: each has its result. */
+      /** A failed write does not throw: each write has its own result. */
       batch: (batch: GpioBatch, options?: ChangeOptions) => call(contract.writePins, batch, options),
       renew: (id: ReservationId, renewal: Renewal, options?: ChangeOptions) =>
         call(contract.renewPin, { ...renewal, id }, options),
       transfer: (id: ReservationId, transfer: Transfer, options?: ChangeOptions) =>
         call(contract.transferPin, { ...transfer, id }, options),
-      /** `token` of one's own grant; nothing to leave the line; `force` to take it from somebody. */
+      /** Pass `token` to release your own grant, nothing to leave the queue, or `force` to revoke somebody else's. */
       release: (
         id: ReservationId,
         { token, force }: { readonly token?: string; readonly force?: boolean } = {},
         options?: ChangeOptions,
-      ) => act(contract.releasePin, { id, token, force: force === true ? "true" : undefined }, options),
+      ) => callVoid(contract.releasePin, { id, token, force: force === true ? "true" : undefined }, options),
       i2c: (id: ReservationId, transaction: z.input<typeof i2cTransactionSchema>, options?: ChangeOptions) =>
         call(contract.transferI2c, { ...transaction, id }, options),
       spi: (id: ReservationId, transaction: z.input<typeof spiTransactionSchema>, options?: ChangeOptions) =>
         call(contract.transferSpi, { ...transaction, id }, options),
       scan: (id: NodeId, bus: number, options?: ChangeOptions) =>
         call(contract.scanI2c, { id, bus: String(bus) }, options),
-      /** The header of a node, and what holds its pins. */
+      /** The header of a node, with the reservations of its pins. */
       node: (id: NodeId, options?: CallOptions) => call(contract.showPins, { id }, options),
       stops: (options?: CallOptions) => call(contract.listStops, {}, options),
       /** Emergency stop. @param id of a node; null: all nodes */
@@ -95,11 +87,11 @@ export function gpioClient(
       setQuota: (quota: GpioQuota, options?: ChangeOptions) => call(contract.setPinQuota, quota, options),
       /** @throws MeshError NOT_FOUND */
       removeQuota: (namespace: string, options?: ChangeOptions) =>
-        act(contract.removePinQuota, { namespace }, options),
+        callVoid(contract.removePinQuota, { namespace }, options),
       policy: (options?: CallOptions) => call(contract.getPinPolicy, {}, options),
       setPolicy: (policy: Partial<GpioPolicy>, options?: ChangeOptions) =>
         call(contract.setPinPolicy, policy, options),
-      /** Starts at once and goes on until it is closed. */
+      /** Connects immediately, and reconnects until it is closed. */
       follow: openStream,
     },
   };

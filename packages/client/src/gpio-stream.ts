@@ -10,39 +10,39 @@ import type { LinkStatus } from "./stream-status.ts";
 
 interface LiveGpio {
   readonly state: "live";
-  /** Whose pins they are. */
+  /** The node that has the pins. */
   readonly node: NodeId;
 }
 export type GpioStreamStatus = LinkStatus<LiveGpio>;
 
 export interface GpioStreamHandlers {
   /**
-   * Some changes, oldest first.
+   * A batch of changes, oldest first.
    *
-   * @param coalesced how many older ones were left out, as reader, link or kernel was too slow; the last level of each
+   * @param coalesced how many older ones were dropped because the reader, network or kernel was too slow; the last level of each
    *   pin is among `changes`
    */
   readonly onChanges: (changes: readonly GpioChange[], coalesced: number) => void;
   /**
-   * The node with the pins does not answer (true), or does again, though the peer does. What happened in between may
-   * be missing. The link to the peer itself is told of by `onStatus`.
+   * Called when the peer loses (true) or regains (false) contact with the node that has the pins. Changes in between may
+   * be missing. `onStatus` reports on the connection to the peer itself.
    */
   readonly onInterruption?: (interrupted: boolean, reason: string) => void;
-  /** After each `live` the levels of before may be old: what happened while there was no link is not sent later. */
+  /** After each `live`, known levels may be stale: changes while the stream was disconnected are not sent later. */
   readonly onStatus?: (status: GpioStreamStatus) => void;
-  /** The link is taken for dead when nothing came for so long. The peer sends something every 15 s. */
+  /** The connection counts as dead after this much silence. The peer sends something every 15 s. */
   readonly deadAfterMs?: number;
 }
 
 export interface GpioStream {
-  /** Ends it; nothing is called after that but `onStatus` with `closed`. */
+  /** Ends the stream. The only callback after this is `onStatus` with `closed`. */
   close(): void;
-  /** Connects at once when it waits. */
+  /** Skips the delay before the next attempt. */
   retryNow(): void;
   readonly status: GpioStreamStatus;
 }
 
-/** Follows the changes over one WebSocket after the other, once it is opened. */
+/** A stream of pin changes that reconnects. It starts with `open`. */
 export function gpioStream(
   components: SocketComponents,
   query: GpioStreamQuery,
@@ -56,7 +56,7 @@ export function gpioStream(
       const message = messageOf(data, gpioStreamMessageSchema);
       switch (message?.kind) {
         case "hello":
-          return socket.greeted({ state: "live", node: message.node });
+          return socket.markLive({ state: "live", node: message.node });
         case "changes":
           return onChanges(message.changes, message.coalesced);
         case "interrupted":

@@ -1,35 +1,26 @@
 import type { GpioView } from "@pi-controller/pins/contract";
 import { MeshError } from "@pi-controller/schema";
 import type { GpioClient, ReservationTerms } from "./gpio-client.ts";
-import { type HeldReservation, renewLease } from "./lease.ts";
+import { type HeldReservation, type LeaseOptions, renewLease } from "./lease.ts";
 import { type ClientClock, type ClientRandom, hostClock, hostRandom } from "./time.ts";
 
-export interface HoldOptions {
-  /** Gives it back when it aborts; while it waits in line, leaves the line. */
-  readonly signal?: AbortSignal;
-  /**
-   * It is not held any more though nobody here gave it back: nothing that is written arrives. Called once at most,
-   * and at the latest when the lease may have ended, whether the peer can be reached or not. Called too when
-   * `signal` had it given back and the peer could not be told: it stands until the lease ends.
-   */
-  readonly onLost?: (reason: MeshError) => void;
-  /** It is taken, and stands in line now, as `waitMs` asked for. */
+export interface HoldOptions extends LeaseOptions {
+  /** Called if the pin is taken and the request has joined its queue, as `waitMs` allows. */
   readonly onWaiting?: (view: GpioView) => void;
   readonly clock?: ClientClock;
   readonly random?: ClientRandom;
 }
 
-/** Its turn is noticed within this time, and well within the lease that starts with it. */
+/** A grant must be noticed well within the lease that starts with it. */
 const MAX_POLL_MS = 1_000;
 const MIN_POLL_MS = 100;
 const ATTEMPTS = 3;
 const RETRY_MS = 500;
 
 /**
- * Reserves a pin or device, waits for its turn where `waitMs` asks for that, and renews the lease until it is given
- * back or lost.
+ * Reserves a pin or device, waits in its queue if `waitMs` is set, and renews the lease until it is released or lost.
  *
- * @throws MeshError as `GpioClient.gpio.reserve`; DEADLINE_EXCEEDED when its turn did not come; CANCELLED
+ * @throws MeshError as `client.gpio.reserve`; DEADLINE_EXCEEDED if the pin did not become free in time; CANCELLED
  * @example
  * const pump = await holdReservation(client, { node, resource: "GPIO17", mode: { kind: "output" } }, {
  *   onLost: (reason) => console.error(`The pump is off: ${reason.message}`),
@@ -43,13 +34,13 @@ export async function holdReservation(
   options: HoldOptions = {},
 ): Promise<HeldReservation> {
   const { clock = hostClock, random = hostRandom, signal } = options;
-  let { view, askedMs } = await reserved(client, terms, { clock, random });
+  let { view, requestedMs } = await reserveWithRetries(client, terms, { clock, random });
   if (view.state === "waiting") options.onWaiting?.(view);
   while (view.state === "waiting" && !signal?.aborted) {
     const pollMs = Math.max(MIN_POLL_MS, Math.min(MAX_POLL_MS, (view.ttlMs ?? Number.POSITIVE_INFINITY) / 5));
     await pause(clock, pollMs, signal);
-    askedMs = clock.monotonic();
-    view = await turnOf(client, view);
+    requestedMs = clock.monotonic();
+    view = await pollQueue(client, view);
   }
   const { token } = view;
   if (signal?.aborted) {
@@ -57,14 +48,13 @@ export async function holdReservation(
     throw new MeshError("CANCELLED", "The reservation is no longer wanted");
   }
   if (token === null) throw new MeshError("INTERNAL", "The peer granted the reservation without a token");
-  return renewLease(client, { view, token, askedMs }, { ...options, clock });
+  return renewLease({ gpio: client.gpio, clock }, { view, token, requestedMs }, options);
 }
 
 /**
- * Renews the lease of a reservation that one holds already, at once and from then on in time, as after a program or a
- * page was started anew.
+ * Takes over a reservation that you already hold, for example after a restart. Renews it now, and from then on in time.
  *
- * @throws MeshError FAILED_PRECONDITION when it still waits in line, and as `GpioClient.gpio.renew`
+ * @throws MeshError FAILED_PRECONDITION if it is still in the queue; otherwise as `client.gpio.renew`
  */
 export async function keepReservation(
   client: GpioClient,
@@ -74,45 +64,49 @@ export async function keepReservation(
   const { clock = hostClock } = options;
   const { id, token } = view;
   if (token === null) throw new MeshError("FAILED_PRECONDITION", `${view.resource} is still in the queue`);
-  const askedMs = clock.monotonic();
+  const requestedMs = clock.monotonic();
   const { remainingMs } = await client.gpio.renew(id, { token });
-  return renewLease(client, { view: { ...view, remainingMs }, token, askedMs }, { ...options, clock });
+  return renewLease(
+    { gpio: client.gpio, clock },
+    { view: { ...view, remainingMs }, token, requestedMs },
+    options,
+  );
 }
 
-/** Asks again where no answer came: by its key the same grant is found, which would stand unknown otherwise. */
-async function reserved(
+/** Retries with the same idempotency key, so that a lost response does not leave an orphaned reservation. */
+async function reserveWithRetries(
   client: GpioClient,
   terms: ReservationTerms,
   { clock, random }: Required<Pick<HoldOptions, "clock" | "random">>,
 ) {
   const idempotencyKey = newKey(random);
   for (let left = ATTEMPTS - 1; ; left--) {
-    const askedMs = clock.monotonic();
+    const requestedMs = clock.monotonic();
     try {
-      return { view: await client.gpio.reserve(terms, { idempotencyKey }), askedMs };
+      return { view: await client.gpio.reserve(terms, { idempotencyKey }), requestedMs };
     } catch (error) {
-      if (left === 0 || !isOutOfReach(error)) throw error;
+      if (left === 0 || !isUnreachable(error)) throw error;
     }
     await pause(clock, RETRY_MS, undefined);
   }
 }
 
-async function turnOf(client: GpioClient, waiting: GpioView): Promise<GpioView> {
+async function pollQueue(client: GpioClient, waiting: GpioView): Promise<GpioView> {
   try {
     return await client.gpio.get(waiting.id);
   } catch (error) {
-    // The place in line stands while the link is away.
-    if (isOutOfReach(error)) return waiting;
+    // The request keeps its place in the queue while the peer is unreachable.
+    if (isUnreachable(error)) return waiting;
     if (!(error instanceof MeshError) || error.code !== "NOT_FOUND") throw error;
     throw new MeshError("DEADLINE_EXCEEDED", `${waiting.resource} was not free in time`);
   }
 }
 
-function isOutOfReach(error: unknown): boolean {
+function isUnreachable(error: unknown): boolean {
   return error instanceof MeshError && (error.code === "UNAVAILABLE" || error.code === "DEADLINE_EXCEEDED");
 }
 
-/** Ends early when the signal aborts; rejects never. */
+/** Resolves early when the signal aborts, and never rejects. */
 function pause(clock: ClientClock, delayMs: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {
@@ -126,7 +120,7 @@ function pause(clock: ClientClock, delayMs: number, signal: AbortSignal | undefi
   });
 }
 
-/** No secret: it only has to differ from the other keys of the same user within ten minutes. */
+/** Not a secret: it only has to differ from the other keys of the same user within ten minutes. */
 function newKey(random: ClientRandom): string {
   const word = () => Math.floor(random.next() * 2 ** 32).toString(36);
   return `hold-${word()}${word()}${word()}`;

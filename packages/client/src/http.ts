@@ -1,21 +1,11 @@
-import {
-  fieldProblems,
-  MeshError,
-  networkErrorCause,
-  parseJson,
-  plainWords,
-  problemText,
-} from "@pi-controller/schema";
+import { fieldProblems, MeshError, parseJson, plainWords, problemText } from "@pi-controller/schema";
 import type * as z from "zod";
+import type { CallOptions } from "./call-options.ts";
+import { authorizationOf, type ClientCredentials } from "./credentials.ts";
+import type { ClientFetch, ClientResponse } from "./fetch-types.ts";
 import { errorOfAnswer } from "./problem.ts";
+import { RequestTimeout } from "./request-timeout.ts";
 import type { ClientClock } from "./time.ts";
-
-export interface CallOptions {
-  /** Gives up after this time with DEADLINE_EXCEEDED; the client's own default otherwise. */
-  readonly timeoutMs?: number;
-  /** Gives up with CANCELLED when it aborts. */
-  readonly signal?: AbortSignal;
-}
 
 export interface HttpRequest {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
@@ -29,9 +19,9 @@ export interface HttpRequest {
   readonly idempotencyKey?: string | undefined;
   /** Sent in place of the client's own credentials. */
   readonly bearer?: string;
-  /** Media type of an answer that is text; JSON when left out. */
+  /** Media type of a text response; JSON by default. */
   readonly accept?: string | undefined;
-  /** Statuses beside 2xx that are answers too and no errors. */
+  /** Statuses besides 2xx that do not count as errors. */
   readonly alsoAccept?: readonly number[];
 }
 
@@ -42,146 +32,98 @@ export interface HttpAnswer<Body> {
   readonly revision: string;
 }
 
-export interface ClientRequest {
-  readonly method: string;
-  readonly headers: Record<string, string>;
-  readonly body: string | Blob | null;
-  readonly signal: AbortSignal;
-  readonly cache: "no-store";
-  readonly credentials: "same-origin";
-  readonly redirect: "error";
-}
-
-/** As much of `fetch` as a client needs. */
-export type ClientFetch = (url: URL, request: ClientRequest) => Promise<ClientResponse>;
-
-export interface ClientResponse {
-  readonly ok: boolean;
-  readonly status: number;
-  /** @param name in lower case */
-  readonly headers: { get(name: string): string | null };
-  text(): Promise<string>;
-  /** Needed for downloads alone. */
-  readonly body?: ReadableStream<Uint8Array> | null;
-}
-
 export interface Download {
-  /** Under which to save it; empty when the peer gave none. */
+  /** The suggested file name; empty if the peer gave none. */
   readonly fileName: string;
   readonly bytes: number | undefined;
   /** Throws a MeshError when it ends too early. */
   readonly content: ReadableStream<Uint8Array>;
 }
 
-interface Components {
+interface HttpComponents {
   readonly fetch: ClientFetch;
   readonly clock: ClientClock;
 }
 
-interface Options {
+interface HttpOptions {
   readonly baseUrl: URL;
   readonly timeoutMs: number;
   readonly credentials: ClientCredentials | undefined;
 }
 
-export type HttpConnection = ReturnType<typeof httpConnection>;
+/** Sends requests to one peer's API, and turns every failure into a MeshError. */
+export class HttpConnection {
+  readonly #components: HttpComponents;
+  readonly #options: HttpOptions;
 
-/** Makes requests to one peer's API; turns all that can go wrong into MeshErrors. */
-export function httpConnection({ fetch, clock }: Components, options: Options) {
-  const { baseUrl, credentials } = options;
+  constructor(components: HttpComponents, options: HttpOptions) {
+    this.#components = components;
+    this.#options = options;
+  }
 
   /**
-   * @param schema what the body of the answer must be; null when there is none
-   * @throws MeshError what the peer said; UNAVAILABLE when it could not be reached; DEADLINE_EXCEEDED;
-   *   CANCELLED; INTERNAL when the answer makes no sense
+   * @param schema validates the body of the response, which is null if there is none
+   * @throws MeshError the peer's error; UNAVAILABLE if it is unreachable; DEADLINE_EXCEEDED; CANCELLED; INTERNAL if the response
+   *   does not match the schema
    */
-  async function ask<Schema extends z.ZodType>(
+  async send<Schema extends z.ZodType>(
     request: HttpRequest,
     schema: Schema,
     call: CallOptions = {},
   ): Promise<HttpAnswer<z.infer<Schema>>> {
     const readAll = async (response: ClientResponse) => ({ response, text: await response.text() });
-    const { response, text } = await within(request, call, readAll);
+    const { response, text } = await this.#exchange(request, call, readAll);
     const body = response.ok && request.accept !== undefined ? text : parseJson(text || "null");
-    if (!response.ok && !request.alsoAccept?.includes(response.status)) {
-      throw errorOfAnswer(response.status, body, response.headers.get("retry-after"));
-    }
+    if (!response.ok && !request.alsoAccept?.includes(response.status)) throw errorOf(response, body);
     const parsed = schema.safeParse(body, { error: plainWords });
     if (!parsed.success) {
-      // A half-right answer to a failed request is a problem; to a good one, a peer that speaks differently.
-      if (!response.ok) throw errorOfAnswer(response.status, body, response.headers.get("retry-after"));
+      if (!response.ok) throw errorOf(response, body);
+      const problem = problemText(fieldProblems(parsed.error).slice(0, 1));
       throw new MeshError(
         "INTERNAL",
-        `Unexpected answer from the peer to ${request.method} ${request.path}: ` +
-          problemText(fieldProblems(parsed.error).slice(0, 1)),
+        `Unexpected answer from the peer to ${request.method} ${request.path}: ${problem}`,
       );
     }
     const revision = (response.headers.get("etag") ?? "").replace(/^(?:W\/)?"(.*)"$/, "$1");
     return { status: response.status, body: parsed.data, revision };
   }
 
-  /** The body of the answer alone. @throws MeshError as `ask` */
-  async function read<Schema extends z.ZodType>(
+  /** Like `send`, but returns only the body. */
+  async read<Schema extends z.ZodType>(
     request: HttpRequest,
     schema: Schema,
     call?: CallOptions,
   ): Promise<z.infer<Schema>> {
-    return (await ask(request, schema, call)).body;
+    return (await this.send(request, schema, call)).body;
   }
 
   /**
-   * Asks for a file, which is handed on as it comes. The time that the caller gives is that until the answer begins, and then the
-   * longest silence.
+   * Streams a file. The timeout applies to the start of the response, and then to each pause in it.
    *
-   * @throws MeshError as `ask`, and so does the content; UNIMPLEMENTED with a `fetch` that gives no streams
+   * @throws MeshError as `send`, and so does the content; UNIMPLEMENTED if `fetch` has no streams
    */
-  async function open(request: HttpRequest, call: CallOptions = {}): Promise<Download> {
-    return within(request, call, async (response, limit) => {
-      const { headers, ok, status } = response;
-      if (!ok) throw errorOfAnswer(status, parseJson(await response.text()), headers.get("retry-after"));
-      const { body } = response;
+  download(request: HttpRequest, call: CallOptions = {}): Promise<Download> {
+    return this.#exchange(request, call, async (response, timeout) => {
+      if (!response.ok) throw errorOf(response, parseJson(await response.text()));
+      const { body, headers } = response;
       if (!body) throw new MeshError("UNIMPLEMENTED", "This fetch gives no streams");
       const length = headers.get("content-length");
       return {
         fileName: /filename="([^"]+)"/.exec(headers.get("content-disposition") ?? "")?.[1] ?? "",
         bytes: length === null ? undefined : Number(length),
-        content: limitedContent(body, limit, `The peer at ${baseUrl.host} broke the file off`),
+        content: withReadTimeout(
+          body,
+          timeout,
+          `The peer at ${this.#options.baseUrl.host} broke the file off`,
+        ),
       };
     });
   }
 
-  /** One HTTP exchange, with what `take` reads of its answer, within the time that the caller gives. */
-  async function within<T>(
-    request: HttpRequest,
-    { signal, timeoutMs = options.timeoutMs }: CallOptions,
-    take: (response: ClientResponse, limit: TimeLimit) => Promise<T>,
-  ): Promise<T> {
-    const authorization = await authorizationOf(
-      request.bearer === undefined ? credentials : { bearer: request.bearer },
-    );
-    const limit = timeLimit(clock, timeoutMs, signal);
-    try {
-      const response = await fetch(urlOf(request), {
-        method: request.method,
-        headers: headersOf(request, authorization),
-        body: request.file ?? (request.body === undefined ? null : JSON.stringify(request.body)),
-        signal: limit.signal,
-        cache: "no-store",
-        credentials: "same-origin",
-        redirect: "error",
-      });
-      return await take(response, limit);
-    } catch (error) {
-      if (error instanceof MeshError) throw error;
-      throw limit.errorOf(error, `The peer at ${baseUrl.host} cannot be reached`);
-    } finally {
-      limit.stop();
-    }
-  }
-
-  function urlOf(request: Pick<HttpRequest, "path" | "query">): URL {
-    const url = new URL(baseUrl.pathname.replace(/\/$/, "") + request.path, baseUrl);
-    for (const [name, value] of Object.entries(request.query ?? {})) {
+  url({ path, query = {} }: Pick<HttpRequest, "path" | "query">): URL {
+    const { baseUrl } = this.#options;
+    const url = new URL(baseUrl.pathname.replace(/\/$/, "") + path, baseUrl);
+    for (const [name, value] of Object.entries(query)) {
       for (const each of Array.isArray(value) ? (value as readonly string[]) : [value]) {
         if (each !== undefined) url.searchParams.append(name, String(each));
       }
@@ -189,11 +131,45 @@ export function httpConnection({ fetch, clock }: Components, options: Options) {
     return url;
   }
 
-  return { ask, read, open, url: urlOf };
+  /** Sends a request and runs `consume` on its response, both within the timeout. */
+  async #exchange<T>(
+    request: HttpRequest,
+    { signal, timeoutMs = this.#options.timeoutMs }: CallOptions,
+    consume: (response: ClientResponse, timeout: RequestTimeout) => Promise<T>,
+  ): Promise<T> {
+    const { clock, fetch } = this.#components;
+    const { baseUrl, credentials } = this.#options;
+    const authorization = await authorizationOf(
+      request.bearer === undefined ? credentials : { bearer: request.bearer },
+    );
+    const timeout = new RequestTimeout(clock, timeoutMs, signal);
+    timeout.start();
+    try {
+      const response = await fetch(this.url(request), {
+        method: request.method,
+        headers: headersOf(request, authorization),
+        body: request.file ?? (request.body === undefined ? null : JSON.stringify(request.body)),
+        signal: timeout.signal,
+        cache: "no-store",
+        credentials: "same-origin",
+        redirect: "error",
+      });
+      return await consume(response, timeout);
+    } catch (error) {
+      if (error instanceof MeshError) throw error;
+      throw timeout.errorOf(error, `The peer at ${baseUrl.host} cannot be reached`);
+    } finally {
+      timeout.stop();
+    }
+  }
 }
 
-/** An id as one segment of a path. */
-export const segment = (id: string) => encodeURIComponent(id);
+function errorOf({ headers, status }: ClientResponse, body: unknown): MeshError {
+  return errorOfAnswer(status, body, headers.get("retry-after"));
+}
+
+/** Encodes an id as one segment of a path. */
+export const segment = (id: string): string => encodeURIComponent(id);
 
 function headersOf(request: HttpRequest, authorization: string | undefined): Record<string, string> {
   const headers: Record<string, string> = { accept: request.accept ?? "application/json" };
@@ -205,90 +181,26 @@ function headersOf(request: HttpRequest, authorization: string | undefined): Rec
   return headers;
 }
 
-/** @param problem what is wrong when it ends too early */
-function limitedContent(
+/** @param problem the message for a stream that ends too early */
+function withReadTimeout(
   body: ReadableStream<Uint8Array>,
-  limit: TimeLimit,
+  timeout: RequestTimeout,
   problem: string,
 ): ReadableStream<Uint8Array> {
   const reader = body.getReader();
   return new ReadableStream({
     async pull(controller) {
-      limit.start();
+      timeout.start();
       try {
         const { done, value } = await reader.read();
         if (done) controller.close();
         else controller.enqueue(value);
       } catch (error) {
-        throw limit.errorOf(error, problem);
+        throw timeout.errorOf(error, problem);
       } finally {
-        limit.stop();
+        timeout.stop();
       }
     },
     cancel: (reason) => reader.cancel(reason),
   });
-}
-
-/**
- * Who the client says it is. A page that the peer served needs none: its session cookie goes along by itself.
- * A program has an API token or a JWT.
- */
-export interface ClientCredentials {
-  /** Sent as `Authorization: Bearer`. A function is asked before each request and each connection of a stream. */
-  readonly bearer?: string | (() => string | Promise<string>);
-}
-
-/**
- * The value of the `Authorization` header.
- *
- * @returns undefined without a bearer token; a promise only when there is a function to ask. It rejects with
- *   MeshError: the function's own, or UNAVAILABLE
- */
-export function authorizationOf(
-  credentials: ClientCredentials | undefined,
-): string | undefined | Promise<string> {
-  const bearer = credentials?.bearer;
-  if (bearer === undefined) return undefined;
-  return typeof bearer === "string" ? `Bearer ${bearer}` : askedFor(bearer);
-}
-
-async function askedFor(bearer: () => string | Promise<string>): Promise<string> {
-  try {
-    return `Bearer ${await bearer()}`;
-  } catch (error) {
-    if (error instanceof MeshError) throw error;
-    throw new MeshError("UNAVAILABLE", "No token was given", { cause: error });
-  }
-}
-
-/** Ends a request when its time is over, or when its caller gives it up. */
-interface TimeLimit {
-  readonly signal: AbortSignal;
-  /** Counts from now on, again. */
-  start(): void;
-  stop(): void;
-  /** @param problem what is wrong when the request failed by itself */
-  errorOf(cause: unknown, problem: string): MeshError;
-}
-
-function timeLimit(clock: ClientClock, timeoutMs: number, given: AbortSignal | undefined): TimeLimit {
-  const deadline = new AbortController();
-  const count = () => clock.setTimer(() => deadline.abort(), timeoutMs);
-  let timer = count();
-  return {
-    signal: given === undefined ? deadline.signal : AbortSignal.any([deadline.signal, given]),
-    start() {
-      timer.cancel();
-      timer = count();
-    },
-    stop: () => timer.cancel(),
-    errorOf(cause, problem) {
-      if (given?.aborted) return new MeshError("CANCELLED", "The request was cancelled", { cause });
-      if (!deadline.signal.aborted) {
-        const why = networkErrorCause(cause);
-        return new MeshError("UNAVAILABLE", why === undefined ? problem : `${problem}: ${why}`, { cause });
-      }
-      return new MeshError("DEADLINE_EXCEEDED", `No answer from the peer in ${timeoutMs} ms`, { cause });
-    },
-  };
 }

@@ -1,6 +1,6 @@
 import { type ErrorCode, MeshError, problemSchema, statusOfCode } from "@pi-controller/schema";
 
-/** Statuses that several codes share, or that HTTP itself has, and what they say when no problem came along. */
+/** Fallback codes for responses without a problem document, where the status alone is ambiguous. */
 const codeOfStatus: Readonly<Record<number, ErrorCode>> = {
   400: "INVALID_ARGUMENT",
   404: "NOT_FOUND",
@@ -13,9 +13,9 @@ const codeOfStatus: Readonly<Record<number, ErrorCode>> = {
 };
 
 /**
- * The error that an HTTP answer stands for.
+ * Converts an HTTP error response to a MeshError.
  *
- * @param body the parsed body, whatever it is: a proxy in between may have made it
+ * @param body the parsed body, which may be anything, since it can come from a proxy
  * @param retryAfter the `Retry-After` header, in seconds
  */
 export function errorOfAnswer(status: number, body: unknown, retryAfter: string | null): MeshError {
@@ -52,7 +52,7 @@ const permanentCodes: readonly ErrorCode[] = [
   "UNIMPLEMENTED",
 ];
 
-/** What the close code of a WebSocket says: why, and whether connecting again makes sense. */
+/** Converts the close code of a WebSocket to an error. If it is `permanent`, reconnecting is pointless. */
 export function errorOfClose(closeCode: number, reason: string): { error: MeshError; permanent: boolean } {
   const known = permanentCodes.find((code) => statusOfCode[code].webSocket === closeCode);
   if (known !== undefined) {
@@ -63,7 +63,7 @@ export function errorOfClose(closeCode: number, reason: string): { error: MeshEr
   return { error: new MeshError(code, message), permanent: false };
 }
 
-/** A MeshError as it is; anything else as the cause of an INTERNAL one with the message. */
+/** Returns a MeshError unchanged, and wraps anything else in an INTERNAL one. */
 export function meshErrorOf(error: unknown, message: string): MeshError {
   return error instanceof MeshError ? error : new MeshError("INTERNAL", message, { cause: error });
 }

@@ -4,21 +4,14 @@ import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
-import type { ChangeOptions } from "./gpio-client.ts";
-import {
-  type CallOptions,
-  type Download,
-  type HttpAnswer,
-  type HttpConnection,
-  type HttpRequest,
-  segment,
-} from "./http.ts";
+import type { CallOptions, ChangeOptions, ProcedureOptions } from "./call-options.ts";
+import { type Download, type HttpAnswer, type HttpConnection, type HttpRequest, segment } from "./http.ts";
 
 export interface ProcedureClient {
   /**
-   * Calls a procedure by its definition, as `client.call(createCluster, { id: "home", nodes })`.
+   * Calls a procedure by its definition, such as `client.call(createCluster, { id: "home", nodes })`.
    *
-   * @throws MeshError what the peer said; INVALID_ARGUMENT when the input lacks a field of the path; else as every call
+   * @throws MeshError the peer's error; INVALID_ARGUMENT if the input lacks a field of the path; or an error of the connection
    */
   readonly call: <Input extends z.ZodObject, Output extends z.ZodType>(
     definition: ProcedureDefinition<Input, Output>,
@@ -26,8 +19,8 @@ export interface ProcedureClient {
     options?: ProcedureOptions,
   ) => Promise<z.output<Output>>;
   /**
-   * Gets a file as it comes, as `(await client.download(downloadClusterBackup, { id })).content`. Its `timeoutMs` is the longest
-   * silence.
+   * Streams a file, such as `(await client.download(downloadClusterBackup, { id })).content`. `timeoutMs` limits
+   * each pause.
    *
    * @throws MeshError as `call`, and so does the content
    */
@@ -37,7 +30,7 @@ export interface ProcedureClient {
     options?: CallOptions,
   ) => Promise<Download>;
   /**
-   * Sends a file, as `client.upload(uploadReleaseFile, { version, fileName: "k3s-arm64" }, await openAsBlob(path))`. Give
+   * Sends a file, such as `client.upload(uploadReleaseFile, { version, fileName: "k3s-arm64" }, await openAsBlob(path))`. Give
    * it a `timeoutMs` that is long enough.
    *
    * @throws MeshError as `call`
@@ -50,21 +43,27 @@ export interface ProcedureClient {
   ) => Promise<z.output<Output>>;
 }
 
-export interface ProcedureOptions extends ChangeOptions {
-  /** The revision that a change is based on. It fails with FAILED_PRECONDITION if the revision has changed. */
-  readonly ifMatch?: string;
+/** A value with its revision, which `update` and `remove` take as `ifMatch`. */
+export interface Revised<T> {
+  readonly value: T;
+  readonly revision: string;
 }
 
-/** What the other parts of the client are made of. */
+/** The variants of `call` that the other parts of the client are built on. */
 export interface ProcedureCalls extends ProcedureClient {
-  /** With status and revision of the answer. */
-  readonly ask: <Input extends z.ZodObject, Output extends z.ZodType>(
+  /** Also returns the status and the revision of the response. */
+  readonly callWithResponse: <Input extends z.ZodObject, Output extends z.ZodType>(
     definition: ProcedureDefinition<Input, Output>,
     input: z.input<Input>,
     options?: ProcedureOptions,
   ) => Promise<HttpAnswer<z.output<Output>>>;
-  /** Of a procedure without an output. */
-  readonly act: <Input extends z.ZodObject>(
+  readonly callWithRevision: <Input extends z.ZodObject, Output extends z.ZodType>(
+    definition: ProcedureDefinition<Input, Output>,
+    input: z.input<Input>,
+    options?: ProcedureOptions,
+  ) => Promise<Revised<z.output<Output>>>;
+  /** For a procedure without an output. */
+  readonly callVoid: <Input extends z.ZodObject>(
     definition: ProcedureDefinition<Input, z.ZodNull>,
     input: z.input<Input>,
     options?: ProcedureOptions,
@@ -72,22 +71,29 @@ export interface ProcedureCalls extends ProcedureClient {
 }
 
 export function procedureCalls(http: HttpConnection): ProcedureCalls {
-  const ask: ProcedureCalls["ask"] = (definition, input, { idempotencyKey, ifMatch, ...options } = {}) =>
-    http.ask({ ...requestOf(definition, input), idempotencyKey, ifMatch }, definition.output, options);
+  const callWithResponse: ProcedureCalls["callWithResponse"] = (
+    definition,
+    input,
+    { idempotencyKey, ifMatch, ...options } = {},
+  ) => http.send({ ...requestOf(definition, input), idempotencyKey, ifMatch }, definition.output, options);
   return {
-    ask,
-    call: async (definition, input, options) => (await ask(definition, input, options)).body,
+    callWithResponse,
+    call: async (definition, input, options) => (await callWithResponse(definition, input, options)).body,
+    async callWithRevision(definition, input, options) {
+      const { body, revision } = await callWithResponse(definition, input, options);
+      return { value: body, revision };
+    },
     download({ http: binding, mediaType, name }, input, options) {
       const { others, path } = pathOf(name, binding.path, input);
-      return http.open({ method: binding.method, path, query: others, accept: mediaType }, options);
+      return http.download({ method: binding.method, path, query: others, accept: mediaType }, options);
     },
     upload(definition, input, file, options) {
       const { http: binding, name, output } = definition;
       const { others, path } = pathOf(name, binding.path, input);
       return http.read({ method: binding.method, path, query: others, file }, output, options);
     },
-    async act(definition, input, options) {
-      await ask(definition, input, options);
+    async callVoid(definition, input, options) {
+      await callWithResponse(definition, input, options);
     },
   };
 }
@@ -103,7 +109,7 @@ function requestOf(
   return { method, path, ...fields, accept: mediaType };
 }
 
-/** @returns the path with its fields filled in, and the fields that it has no place for */
+/** @returns the path with its fields filled in, and the remaining fields */
 function pathOf(name: string, template: string, input: Readonly<Record<string, unknown>>) {
   const inPath = pathFields(template);
   const path = inPath.reduce((text, field) => {
@@ -123,7 +129,7 @@ export function operationsClient({ call }: ProcedureClient) {
       /** Newest first. */
       list: (query: z.input<typeof listOperations.input> = {}, options?: CallOptions) =>
         call(listOperations, query, options),
-      /** As it is now: ask again every second or two while it runs. @throws MeshError NOT_FOUND */
+      /** Its current state; poll every second or two while it runs. @throws MeshError NOT_FOUND */
       get: (id: string, options?: CallOptions) => call(getOperation, { id }, options),
       /** @throws MeshError FAILED_PRECONDITION when it has ended */
       cancel: (id: string, options?: ChangeOptions) => call(cancelOperation, { id }, options),

@@ -1,11 +1,11 @@
-// `@pi-controller/client/procedures`: all that a mesh can be asked for. An entry of its own, as it loads the contracts of all features.
+// `@pi-controller/client/procedures`: every procedure of a mesh. A separate entry point, because it loads the contracts of all features.
 import { contracts } from "@pi-controller/catalog/contracts";
 import type { Named, ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import type * as z from "zod";
-import type { ChangeOptions } from "./gpio-client.ts";
-import type { CallOptions, Download } from "./http.ts";
+import type { CallOptions, ChangeOptions } from "./call-options.ts";
+import type { Download } from "./http.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
 
 export type Definition = ProcedureDefinition | UploadDefinition | DownloadDefinition;

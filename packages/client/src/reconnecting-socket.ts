@@ -10,7 +10,7 @@ export interface SocketComponents {
 }
 
 interface SocketTiming {
-  /** Within this time the peer must have said something. */
+  /** How long to wait for the peer's first message. */
   readonly connectTimeoutMs: number;
   readonly retryInitialMs: number;
   readonly retryMaximumMs: number;
@@ -24,9 +24,9 @@ export interface SocketLink {
 }
 
 interface Options<Live> extends SocketLink {
-  /** As of now, for the next connection. */
+  /** Called before each connection. */
   readonly query: () => Readonly<Record<string, string | number | undefined>>;
-  /** The link is taken for dead when nothing came for so long. The peer sends something every 15 s. */
+  /** The connection counts as dead after this much silence. The peer sends something every 15 s. */
   readonly deadAfterMs?: number | undefined;
   readonly onMessage: (data: unknown) => void;
   readonly onStatus?: ((status: LinkStatus<Live>) => void) | undefined;
@@ -34,7 +34,7 @@ interface Options<Live> extends SocketLink {
 
 const DEAD_AFTER_MS = 40_000;
 
-/** Keeps one WebSocket to the peer: connects again with backoff and jitter until it is closed, or refused for good. */
+/** A WebSocket that reconnects with backoff and jitter, until it is closed or permanently refused. */
 export class ReconnectingSocket<Live extends { readonly state: "live" }> {
   readonly #components: SocketComponents;
   readonly #options: Options<Live>;
@@ -60,12 +60,12 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
     this.#end(null);
   }
 
-  /** Connects at once when it waits. */
+  /** Skips the delay before the next attempt. */
   retryNow(): void {
     if (this.#status.state === "waiting") this.#connect();
   }
 
-  greeted(status: Live): void {
+  markLive(status: Live): void {
     this.#failures = 0;
     this.#report(status);
   }
@@ -95,7 +95,7 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
     const socket = this.#newSocket(url, authorization);
     if (socket === undefined) return;
     this.#socket = socket;
-    // An abandoned socket may still call back: only the present one counts.
+    // An abandoned socket may still call back: only the current one counts.
     const current = (handle: () => void) => {
       if (this.#socket === socket) handle();
     };
@@ -128,7 +128,7 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
     );
   }
 
-  /** Of whatever kind it is: it has shown that the peer lives. */
+  /** Any message shows that the peer is alive. */
   #receive(data: unknown): void {
     this.#expectMessage(this.#options.deadAfterMs ?? DEAD_AFTER_MS);
     this.#options.onMessage(data);
@@ -145,7 +145,7 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
     this.#failures += 1;
     const { retryInitialMs, retryMaximumMs } = this.#options.timing;
     const waitMs = Math.min(retryInitialMs * 2 ** Math.min(this.#failures - 1, 20), retryMaximumMs);
-    // Half of it at random, so that the pages of a whole site do not come back in step.
+    // Jitter keeps many clients from reconnecting at the same moment.
     const retryInMs = Math.round(waitMs * (0.5 + this.#components.random.next() / 2));
     this.#timer = this.#components.clock.setTimer(() => this.#connect(), retryInMs);
     this.#report({ state: "waiting", retryInMs, error });
@@ -176,7 +176,7 @@ type WebSocketWithHeaders = new (
   options: { readonly headers: Readonly<Record<string, string>> },
 ) => WebSocket;
 
-/** What a message is, or undefined when it is none that this version knows. */
+/** Parses a message. @returns undefined for one that this version does not know. */
 export function messageOf<Message>(
   data: unknown,
   schema: { safeParse(input: unknown): { data?: Message | undefined } },

@@ -1,20 +1,20 @@
 import type { EventStreamMessage, MeshError, NodeId } from "@pi-controller/schema";
 
-/** Where a stream has got to. Keep it to go on from there later, with the option `after`. */
+/** A position in the event log. Pass it as `after` to resume from there. */
 export interface StreamPosition {
   /** Names the log that `sequence` counts in: each peer has its own. */
   readonly log: string;
   readonly sequence: number;
 }
 
-/** How the link to the peer is. @typeParam Live what is known of it once the peer has answered */
+/** The state of the connection to the peer. @typeParam Live the state once the peer has answered */
 export type LinkStatus<Live> =
   /** @see EventStream.retryNow */
   | { readonly state: "connecting"; readonly attempt: number }
   | Live
   /** The link is lost, `error` says why; the next attempt is made after `retryInMs`. */
   | { readonly state: "waiting"; readonly retryInMs: number; readonly error: MeshError }
-  /** For good: `close` was called, or the peer said with `error` that it makes no sense to go on. */
+  /** Final: `close` was called, or the peer refused the stream with `error`. */
   | { readonly state: "closed"; readonly error: MeshError | null };
 
 export interface LiveEvents {
@@ -24,27 +24,27 @@ export interface LiveEvents {
 }
 export type StreamStatus = LinkStatus<LiveEvents>;
 
-/** Events were missed. Who shows a full picture loads it again with `events.list`. */
+/** Events were missed. A client that needs all of them should reload with `events.list`. */
 export interface StreamGap {
   /**
    * `expired`: the peer no longer has what came after the last position.
-   * `other-log`: another peer answers, or the peer has lost its log; the stream goes on with what is new.
+   * `other-log`: another peer answers, or the peer has lost its log; the stream continues with new events.
    * `dropped`: this client read too slowly.
    */
   readonly reason: "expired" | "other-log" | "dropped";
-  /** How many at most; null when nobody can know. */
+  /** Upper bound of the missed events; null if unknown. */
   readonly count: number | null;
 }
 
-/** What a message means to a client that has got to `position`. */
+/** The effect of one message on a stream. */
 interface StreamStep {
   readonly position: StreamPosition | undefined;
   readonly gap?: StreamGap;
-  /** True when the message carries an event that the client has not had. */
+  /** True when the message carries an event that the client has not seen. */
   readonly fresh: boolean;
 }
 
-/** Pure: the next position, and what to tell, from the position before and one message. */
+/** Computes the next position, and what to report, from the current position and one message. */
 export function stepOf(position: StreamPosition | undefined, message: EventStreamMessage): StreamStep {
   switch (message.kind) {
     case "hello":
@@ -72,7 +72,7 @@ function stepOfHello(
     return { position: newest, gap: { reason: "other-log", count: null }, fresh: false };
   }
   if (!hello.gap) return { position, fresh: false };
-  // Never ahead of the log: what it counts from now on is new.
+  // Never ahead of the log, or its next events would be skipped as duplicates.
   const sequence = Math.min(position.sequence, hello.sequence);
   return { position: { log: hello.log, sequence }, gap: { reason: "expired", count: null }, fresh: false };
 }

@@ -1,5 +1,5 @@
 /**
- * Port: the part of time and chance that a client needs. It is a subset of the peer's own Clock and Random,
+ * Port: the clock and random numbers that a client needs. They are a subset of the peer's own Clock and Random,
  * so that a test can hand in a virtual clock; a browser gets {@link hostClock} and {@link hostRandom}.
  */
 export interface ClientClock {
@@ -14,7 +14,7 @@ export interface ClientRandom {
   next(): number;
 }
 
-/** The clock of the browser or of Node. Its timers keep a Node process alive: somebody waits for an answer. */
+/** The clock of the browser or of Node. Its timers keep a Node process alive, because a caller is waiting. */
 export const hostClock: ClientClock = {
   monotonic: () => performance.now(),
   setTimer(callback, delayMs) {

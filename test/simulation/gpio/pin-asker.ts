@@ -120,9 +120,10 @@ export class PinAsker {
 export function pinsOf({ core }: RunningPeer, context: CallContext): GpioClient["gpio"] {
   const call: ProcedureCalls["call"] = (definition, input) =>
     core.procedures.call(definition, input, context);
-  const act: ProcedureCalls["act"] = async (definition, input) => void (await call(definition, input));
+  const callVoid: ProcedureCalls["callVoid"] = async (definition, input) =>
+    void (await call(definition, input));
   const follow = () => {
     throw new Error("Nobody follows pins in a simulation");
   };
-  return gpioClient({ act, call } as ProcedureCalls, follow).gpio;
+  return gpioClient({ call, callVoid } as ProcedureCalls, follow).gpio;
 }

@@ -1,0 +1,19 @@
+export interface CallOptions {
+  /** The call fails with DEADLINE_EXCEEDED after this time. Defaults to the client's `timeoutMs`. */
+  readonly timeoutMs?: number;
+  /** The call fails with CANCELLED when this aborts. */
+  readonly signal?: AbortSignal;
+}
+
+export interface ChangeOptions extends CallOptions {
+  /**
+   * A key that you choose: 8 to 64 letters, digits, dots, dashes and underscores. The same request with the same key runs only
+   * once, so it is safe to retry after DEADLINE_EXCEEDED or UNAVAILABLE.
+   */
+  readonly idempotencyKey?: string;
+}
+
+export interface ProcedureOptions extends ChangeOptions {
+  /** The revision that a change is based on. It fails with FAILED_PRECONDITION if the revision has changed. */
+  readonly ifMatch?: string;
+}

@@ -1,5 +1,11 @@
-import { securityProcedures } from "@pi-controller/access";
-import { type BackupsFeature, backupsFeature } from "@pi-controller/backups";
+import { join } from "node:path";
+import { securityProcedures, usersBackupPart } from "@pi-controller/access";
+import {
+  type BackupsFeature,
+  type BackupsOptions,
+  type BackupsPorts,
+  backupsFeature,
+} from "@pi-controller/backups";
 import { clustersFeature, releasesFeature } from "@pi-controller/clusters";
 import type { Cleanup, Feature } from "@pi-controller/feature";
 import { firewallFeature, removeFirewall } from "@pi-controller/firewall";
@@ -13,10 +19,12 @@ import { nodesFeature } from "@pi-controller/nodes";
 import { operationProcedures } from "@pi-controller/operations";
 import { provisioningFeature } from "@pi-controller/provisioning";
 import { upgradesFeature } from "@pi-controller/upgrades";
+import { PeerTrial } from "./backup-trial/peer-trial.ts";
 import { type Member, openShared } from "./member/feature-context.ts";
+import { ownVault } from "./member/own-seal.ts";
 import { portsForOthers } from "./network/addresses.ts";
+import { CLUSTER_DATA, CLUSTER_KEYS, RESTORED, SCHEDULE, TARGETS, TRIAL } from "./storage/data-directory.ts";
 import { buildDateMs, productVersion } from "./version.ts";
-import { backupsOptions, backupsPorts } from "./wiring/backups/ports.ts";
 import { kubernetesPorts } from "./wiring/kubernetes.ts";
 import { doctorPorts, interfacesPorts } from "./wiring/machine.ts";
 import { provisioningPorts } from "./wiring/provisioning.ts";
@@ -48,11 +56,15 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
   );
   const backups: BackupsFeature = backupsFeature(
     context("backups"),
-    backupsPorts(member, clusters.saved),
+    {
+      ...backupsPorts(member),
+      clusterToBackUp: clusters.clusterToBackUp,
+      parts: () => features.flatMap(({ backupParts = [] }) => backupParts),
+    },
     backupsOptions(config.dataDir),
   );
   const address = meshAddressFeature(context("mesh-address"));
-  return [
+  const features: readonly MemberFeature[] = [
     member.pins,
     { earlyServices: [files], services: [packages] },
     member.identity,
@@ -83,6 +95,37 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
         security: security.useCases,
         inventory: () => member.api().inventory(),
       }),
+      backupParts: [usersBackupPart(member.trust)],
     },
   ];
+  return features;
+}
+
+function backupsPorts(member: Member): Omit<BackupsPorts, "clusterToBackUp" | "parts"> {
+  const { component, config, documents, events, network, nodes, pins, security, signer, trust } = member;
+  return {
+    trust,
+    signer,
+    pins,
+    meshSync: documents,
+    auditedCalls: member.gateway.callsFor("restore"),
+    signAsMesh: (bytes, password, call) => security.signAsMesh(bytes, password, call),
+    renameSelf: (update, correlationId) => nodes.update(network.self, update, undefined, { correlationId }),
+    trial: new PeerTrial(component("backups"), { directory: join(config.dataDir, TRIAL) }),
+    events: {
+      emit: (type, data) => void events.emit(type, { node: network.self, data: { problem: "", ...data } }),
+    },
+    vault: ownVault(member.privateKey),
+  };
+}
+
+function backupsOptions(dataDir: string): BackupsOptions {
+  return {
+    version: productVersion(),
+    restoredPath: join(dataDir, RESTORED),
+    schedulePath: join(dataDir, SCHEDULE),
+    targetsPath: join(dataDir, TARGETS),
+    clusterKeysPath: join(dataDir, CLUSTER_KEYS),
+    clusterDataPath: join(dataDir, CLUSTER_DATA),
+  };
 }

@@ -19,9 +19,9 @@ export class PlayedBackups implements ClusterBackups {
   }
 
   async save({ clusters, host }: { readonly clusters: Clusters; readonly host: Host }): Promise<void> {
-    const [record] = clusters.saved.collect();
+    const record = clusters.place()?.cluster;
     if (record === undefined) throw new Error("There is no cluster");
-    await clusterSource(clusters.saved, host).read(async ({ bytes, content, datastore, token }) => {
+    await clusterSource(clusters.clusterToBackUp, host).read(async ({ bytes, content, datastore, token }) => {
       const chunks: Uint8Array[] = [];
       for await (const chunk of content) chunks.push(chunk);
       const data = Buffer.concat(chunks);

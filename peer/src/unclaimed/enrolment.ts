@@ -84,9 +84,9 @@ export function createUnclaimedEnrolment(
     },
   );
   const restore = async (request: RestoreRequest) => {
-    const { restoreMesh } = await import("../wiring/backups/restore-mesh.ts");
+    const { restoreFromBackup } = await import("./restore-mesh.ts");
     const components = { ...founding, signer: selfReportSigner(privateKey), now: plausibleNow };
-    return restoreMesh(components, request, { dataDirectory: config.dataDir });
+    return restoreFromBackup(components, request, config.dataDir);
   };
   const setup: SetupUseCases = {
     ...node.setup,

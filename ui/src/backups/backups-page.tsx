@@ -147,7 +147,9 @@ function List({ list, onChange }: BackupsProperties) {
           </>
         )}
       />
-      {opened?.action === "restore" && <RestorePartDialog backup={opened.backup} onClose={close} />}
+      {opened?.action === "restore" && (
+        <RestorePartDialog backup={opened.backup} parts={list.parts} onClose={close} />
+      )}
       {opened?.action === "delete" && (
         <DeleteBackupDialog id={opened.backup.id} what="this backup" onDone={onChange} onClose={close} />
       )}

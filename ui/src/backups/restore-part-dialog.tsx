@@ -1,5 +1,5 @@
 import {
-  type BackupPart,
+  type BackupList,
   type BackupView,
   type PartRestoreResult,
   restoreBackupPart,
@@ -12,24 +12,19 @@ import { Checkbox, ConfirmPassword, Field, PasswordField, SelectField, toggledIn
 import { filledIn } from "../forms/filled-in.ts";
 import { FormDialog } from "../forms/form.tsx";
 
-const parts = [
-  ["settings", "Pin quotas and safety policy"],
-  ["nodes", "Node names and labels"],
-  ["users", "Users and roles"],
-] as const satisfies readonly (readonly [BackupPart, string])[];
-
 /** Restoring users hashes their passwords, which is slow on a Pi. */
 const WITHIN_MS = 120_000;
 
 interface Properties {
   readonly backup: BackupView;
+  readonly parts: BackupList["parts"];
   readonly onClose: () => void;
 }
 
 /** Restores one part of a backup. It first lists the differences, so that the user can choose among them. */
-export function RestorePartDialog({ backup, onClose }: Properties) {
+export function RestorePartDialog({ backup, onClose, parts = [] }: Properties) {
   const client = useClient();
-  const [part, setPart] = useState<BackupPart>("settings");
+  const [part, setPart] = useState("settings");
   const [kitKey, setKitKey] = useState("");
   const [password, setPassword] = useState("");
   const [newPassword, setNewPassword] = useState("");
@@ -69,7 +64,12 @@ export function RestorePartDialog({ backup, onClose }: Properties) {
       <p>
         Restores one part of the backup from {formatMoment(backup.madeAt)}. Everything else is left unchanged.
       </p>
-      <SelectField label="What to restore" value={part} onChange={resettingPlan(setPart)} choices={parts} />
+      <SelectField
+        label="What to restore"
+        value={part}
+        onChange={resettingPlan(setPart)}
+        choices={parts.map(({ description, name }) => [name, description] as const)}
+      />
       <Field
         label="Emergency kit key"
         value={kitKey}

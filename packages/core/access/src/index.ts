@@ -30,4 +30,5 @@ export { createEvidence } from "./tokens/evidence.ts";
 export { firstIntents, Intents } from "./tokens/intents.ts";
 export { TerminalLogins } from "./tokens/terminal-logins.ts";
 export type { SecurityUseCases } from "./use-cases.ts";
+export { usersBackupPart } from "./users/backup-part.ts";
 export { Users } from "./users/users.ts";

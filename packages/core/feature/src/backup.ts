@@ -1,14 +1,20 @@
 // How a feature takes part in backups.
 import { isDeepStrictEqual } from "node:util";
 import type { CallContext, Procedures } from "@pi-controller/procedures";
-import type { NodeId } from "@pi-controller/schema";
-import type * as z from "zod";
+import {
+  displayNameSchema,
+  type NodeId,
+  nodeIdSchema,
+  nodeNameSchema,
+  typedLabelsSchema,
+} from "@pi-controller/schema";
+import * as z from "zod";
 
 /** Data that a feature saves in every backup of the mesh, and the two ways in which it comes back. */
 export interface BackupPart<Saved = unknown> {
   /** Identifies the data in backup files and in `pictl backups restore-part`, so it must never change. */
   readonly name: string;
-  /** What the part contains, as a short phrase for users, such as "Names and labels of nodes". */
+  /** What the part contains, as a short phrase for users, such as "Node names and labels". */
   readonly description: string;
   /** Validates the data of a backup. It has to accept whatever earlier releases saved. */
   readonly schema: z.ZodType<Saved>;
@@ -56,6 +62,16 @@ export type Difference = {
     }
   | { readonly problem: string }
 );
+
+/** A node as a backup records it. After a restore it is listed as lost, until a machine replaces it. */
+export const savedNodeSchema = z.object({
+  id: nodeIdSchema,
+  name: nodeNameSchema,
+  displayName: displayNameSchema.optional(),
+  labels: typedLabelsSchema,
+  model: z.string().max(200).nullable(),
+});
+export type SavedNode = z.infer<typeof savedNodeSchema>;
 
 /**
  * Describes the fields of `saved` that have another value in `current`. Null and undefined count as equal.

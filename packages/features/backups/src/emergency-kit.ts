@@ -3,15 +3,16 @@ import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { KitView } from "./contract/index.ts";
 import { decrypt, encrypt, newAgeKey } from "./format/age.ts";
+import type { KitAuthority } from "./kit-authority.ts";
 import { kitText } from "./kit-text.ts";
-import type { BackupAuthority, MeshSource } from "./ports.ts";
+import type { MeshSource } from "./mesh-source.ts";
 import { type KitRecord, kitCollection, kitDigest, MESH } from "./records.ts";
 
 export interface EmergencyKitComponents {
   readonly mesh: WritableDocument;
   readonly own: WritableDocument;
   readonly source: Pick<MeshSource, "describe">;
-  readonly authority: BackupAuthority;
+  readonly authority: KitAuthority;
   readonly now: () => number;
 }
 
@@ -55,7 +56,7 @@ export class EmergencyKit {
    * Makes a new key pair, of which the mesh keeps the public half.
    *
    * @returns the page to print, with the key
-   * @throws as `BackupAuthority.sign`
+   * @throws as `KitAuthority.sign`
    */
   async create(password: string, context: CallContext): Promise<string> {
     const { authority, mesh, now, source } = this.#components;

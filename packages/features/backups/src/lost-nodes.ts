@@ -1,14 +1,15 @@
 import type { WritableDocument } from "@pi-controller/document";
+import type { SavedNode } from "@pi-controller/feature/backup";
 import type { Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { LostNode, ReplacementResult } from "./contract/index.ts";
-import type { SavedNode } from "./format/mesh-content.ts";
-import type { Places } from "./ports.ts";
+import type { PinRestores, RenameSelf } from "./ports.ts";
 import { lostNodesCollection, lostReservationsCollection } from "./records.ts";
 
 export interface LostNodesComponents {
   readonly mesh: WritableDocument;
-  readonly places: Pick<Places, "reserve" | "take">;
+  readonly renameSelf: RenameSelf;
+  readonly pins: Pick<PinRestores, "restoreReservation">;
   readonly logger: Logger;
 }
 
@@ -43,15 +44,16 @@ export class LostNodes {
    * @throws MeshError NOT_FOUND; ALREADY_EXISTS when another node has the name by now
    */
   async replaceWithSelf(name: string, correlationId: string): Promise<ReplacementResult> {
-    const { logger, mesh, places } = this.#components;
+    const { logger, mesh, pins, renameSelf } = this.#components;
     const node = this.#get(name);
-    await places.take(node, correlationId);
+    const { displayName, labels } = node;
+    await renameSelf({ name, labels, ...(displayName === undefined ? {} : { displayName }) }, correlationId);
     const reservations = mesh.collection(lostReservationsCollection);
     const problems: string[] = [];
     let made = 0;
     for (const [id, reservation] of this.#reservationsOf(node)) {
       try {
-        await places.reserve(reservation, `restored-${id}`);
+        await pins.restoreReservation(reservation, `restored-${id}`);
         await reservations.delete(id);
         made++;
       } catch (error) {

@@ -6,7 +6,8 @@ import type { BackupSummary, KitView, Trial } from "./contract/index.ts";
 import type { EmergencyKit } from "./emergency-kit.ts";
 import { newAgeKey } from "./format/age.ts";
 import { MAX_BACKUP_CHARACTERS, sealBackup } from "./format/backup-file.ts";
-import type { BackupEvents, BackupNodes, MeshSource, RestoreTrial } from "./ports.ts";
+import type { MeshSource } from "./mesh-source.ts";
+import type { BackupEvents, BackupNodes, RestoreTrial } from "./ports.ts";
 import { type BackupRecord, backupsCollection } from "./records.ts";
 import type { Schedule } from "./schedule.ts";
 
@@ -97,14 +98,10 @@ export class MakeBackups {
   async #store(by: string | null, kit: KitView, trialRecipient: string) {
     const { files, newId, nodes, now, own, schedule, sign, source } = this.#components;
     const madeAt = new Date(now()).toISOString();
-    const content = await source.collect();
-    const summary = source.summarise(content);
+    const content = await source.collect({ kit, schedule: schedule.current() });
+    const summary = source.summarize(content);
     const about = { version: this.#version, madeAt, node: nodes.self, mesh: source.describe(), summary };
-    const file = await sealBackup(
-      about,
-      { ...content, backups: { kit, schedule: schedule.current() } },
-      { recipients: [kit.recipient, trialRecipient], sign },
-    );
+    const file = await sealBackup(about, content, { recipients: [kit.recipient, trialRecipient], sign });
     const bytes = Buffer.from(file);
     const stored = await files.add(
       (async function* () {
@@ -133,7 +130,10 @@ export class MakeBackups {
     let outcome: Omit<Trial, "at"> = { state: "skipped", problem: refusal ?? null };
     if (refusal === undefined) {
       try {
-        const found = await trial.run({ backup: file, key, userName: source.admin() }, this.#stopped.signal);
+        const found = await trial.run(
+          { backup: file, key, userName: source.adminName() },
+          this.#stopped.signal,
+        );
         const missing = difference(record.summary, found);
         outcome = { state: missing === undefined ? "passed" : "failed", problem: missing ?? null };
       } catch (error) {

@@ -1,48 +1,44 @@
 import type { KnownNodes } from "@pi-controller/feature";
-import type { CallContext } from "@pi-controller/procedures";
+import type { SavedNode } from "@pi-controller/feature/backup";
 import type { NodeId } from "@pi-controller/schema";
 import type { ClusterData } from "./clusters/cluster-file.ts";
-import type { BackupPart, BackupSummary } from "./contract/index.ts";
-import type { OpenedBackup } from "./format/backup-file.ts";
-import type { MeshContent, SavedNode, SavedReservation } from "./format/mesh-content.ts";
+import type { BackupSummary } from "./contract/index.ts";
+import type { SavedReservation } from "./format/mesh-content.ts";
 
 export interface BackupNodes extends KnownNodes {
-  /** Of its board; undefined while that is not known. */
+  /** Undefined until the node has described its board. */
   memoryBytesOf(node: NodeId): number | undefined;
 }
 
-/** Port: what the mesh consists of now. */
-export interface MeshSource {
-  /** For people to tell one mesh from another. */
-  describe(): { readonly id: string; readonly name: string; readonly displayName?: string };
-  collect(): Promise<Omit<MeshContent, "backups">>;
-  /** Name of somebody who can restore it. */
-  admin(): string;
-  summarise(content: Omit<MeshContent, "backups">): BackupSummary;
-}
+/** Port: gives this node the name and labels of a lost one. @throws MeshError ALREADY_EXISTS if the name is taken */
+export type RenameSelf = (
+  update: Pick<SavedNode, "name" | "displayName" | "labels">,
+  correlationId: string,
+) => Promise<unknown>;
 
-/** Port: puts back what a node had, on this one. */
-export interface Places {
-  /** Name and labels. */
-  take(node: SavedNode, correlationId: string): Promise<void>;
-  /** On behalf of its holder. @throws MeshError as the owner of the pin does */
-  reserve(reservation: SavedReservation, correlationId: string): Promise<void>;
+/** Port: the pin data that a backup part cannot restore by itself, because it needs a signature or a replacement node. */
+export interface PinRestores {
+  /** Publishes the quotas and policy that were signed when the mesh was founded. */
+  restoreSettings(signed: readonly unknown[]): Promise<void>;
+  /** Makes a reservation again on this node, for its former holder. @throws MeshError if the pin's owner refuses */
+  restoreReservation(reservation: SavedReservation, correlationId: string): Promise<void>;
 }
 
 export interface TrialRequest {
+  /** The encrypted file. */
   readonly backup: string;
-  /** Opens it. */
+  /** A key that decrypts it. */
   readonly key: string;
-  /** An admin in it. */
+  /** An admin of the mesh that was backed up. */
   readonly userName: string;
 }
 
 /** Port: restores a backup into a peer that is thrown away afterwards. */
 export interface RestoreTrial {
-  /** Why this machine should not try now, for people, as when it has too little memory; undefined when it can. */
+  /** Why this machine cannot run a trial now, such as too little memory; undefined if it can. */
   refusal(): string | undefined;
   /**
-   * @returns what the peer has, as its API tells it
+   * @returns what the restored peer contains, according to its API
    * @throws MeshError that says what went wrong
    */
   run(request: TrialRequest, signal: AbortSignal): Promise<BackupSummary>;
@@ -52,61 +48,18 @@ export interface RestoreTrial {
 export interface SavedCluster {
   readonly id: string;
   readonly uid: string;
-  /** Of K3s. */
+  /** The K3s version. */
   readonly version: string;
-  /** As clusters keep it. */
+  /** The cluster's record, which only the clusters feature interprets. */
   readonly record: Readonly<Record<string, unknown>>;
 }
 
-/** Port: what is in the cluster of this node. */
+/** Port: the data of this node's cluster. */
 export interface ClusterSource {
-  /** The cluster that this node has to save: one of its servers does it for all. Undefined for the others. */
+  /** The cluster that this node has to back up. One server does that for each cluster; all other nodes get undefined. */
   inTurn(): SavedCluster | undefined;
-  /** Has the data read once, as they are at one moment; nothing of them is left behind. @throws MeshError as `Host` */
+  /** Takes a snapshot, lets `use` read it once, and deletes it. @throws MeshError if a root action fails */
   read<T>(use: (data: ClusterData) => Promise<T>): Promise<T>;
-}
-
-export interface PartPasswords {
-  /** Of the user who asks. */
-  readonly password?: string | undefined;
-  /** For users who are not there any more. */
-  readonly newPassword?: string | undefined;
-}
-
-/** One thing that is otherwise than in a backup. */
-export interface Difference {
-  readonly name: string;
-  /** What would be done, for people. */
-  readonly change: string;
-  /** Why it cannot be done. */
-  readonly problem: string | null;
-  /** Asked of all before anything is changed. @throws MeshError INVALID_ARGUMENT for what the request lacks */
-  readonly demandInput?: () => void;
-  /** @throws MeshError */
-  readonly apply: () => Promise<unknown>;
-}
-
-/** Port: parts of the mesh as it is now. */
-export interface MeshParts {
-  /** @returns what the backup has, by name, and what is otherwise now. @throws MeshError INVALID_ARGUMENT for a forged one */
-  compare(
-    part: BackupPart,
-    opened: OpenedBackup,
-    passwords: PartPasswords,
-    context: CallContext,
-  ): Promise<{ readonly names: readonly string[]; readonly differences: readonly Difference[] }>;
-}
-
-/** Port: who decides on the kit. */
-export interface BackupAuthority {
-  /**
-   * Has the mesh itself sign, for an admin who asks. It outlasts their password, their login and the node that they are logged in
-   * on: a kit on paper is for the time when all that has changed.
-   *
-   * @throws MeshError UNAUTHENTICATED for a wrong password, PERMISSION_DENIED for somebody who is no admin
-   */
-  sign(digest: string, password: string, context: CallContext): Promise<string>;
-  isSigned(signature: string, digest: string): Promise<boolean>;
 }
 
 export interface BackupEvents {

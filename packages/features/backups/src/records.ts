@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
+import { savedNodeSchema } from "@pi-controller/feature/backup";
 import { nodeIdSchema, sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { savedClusterIdSchema } from "./contract/cluster-backup.ts";
@@ -11,7 +12,7 @@ import {
   trialSchema,
 } from "./contract/index.ts";
 import { MAX_BACKUP_CHARACTERS } from "./format/backup-file.ts";
-import { savedNodeSchema, savedReservationSchema } from "./format/mesh-content.ts";
+import { savedReservationSchema } from "./format/mesh-content.ts";
 
 /** The one record of a collection of the mesh document that has no more. */
 export const MESH = "mesh";
@@ -70,6 +71,8 @@ export const restorationSchema = z.object({
   madeAt: timestampSchema,
   /** Nodes of that mesh: what they have signed is genuine. Left out: by an earlier version. */
   nodes: z.array(nodeIdSchema).max(MAX_FORMER_NODES).exactOptional(),
+  /** Parts of the backup that the restoring peer could not read. */
+  skippedParts: z.array(z.string()).exactOptional(),
 });
 export const restorationCollection = defineCollection({ name: "restoration", schema: restorationSchema });
 

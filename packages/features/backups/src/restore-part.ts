@@ -1,58 +1,104 @@
 import { readFile } from "node:fs/promises";
+import type {
+  BackupPart,
+  Difference,
+  PartComparison,
+  PartRestoreRequest,
+} from "@pi-controller/feature/backup";
 import type { CallContext } from "@pi-controller/procedures";
-import { MeshError } from "@pi-controller/schema";
+import { fieldError, MeshError } from "@pi-controller/schema";
 import type { PartRestore, PartRestoreResult } from "./contract/index.ts";
 import type { Directory } from "./directory.ts";
-import { readAgeKey } from "./format/age.ts";
-import { openBackup } from "./format/backup-file.ts";
-import type { MeshParts } from "./ports.ts";
+import { badBackup, readAgeKey } from "./format/age.ts";
+import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from "./format/backup-file.ts";
+import { partsOf } from "./format/mesh-content.ts";
 
 export interface RestorePartComponents {
   readonly directory: Pick<Directory, "pathOf">;
-  readonly parts: MeshParts;
+  readonly parts: () => readonly BackupPart[];
+  /** Calls through the gateway, so that each change is authorized and audited. */
+  readonly auditedCalls: PartRestoreRequest["calls"];
+  readonly signer: Pick<NodeSigner, "verify">;
+}
+
+type ComparablePart = BackupPart & Required<Pick<BackupPart, "compare">>;
+type Change = PartRestoreResult["changes"][number];
+
+/** The parts that can be restored into a running mesh. */
+export function restorableParts(parts: readonly BackupPart[]): readonly ComparablePart[] {
+  return parts.filter((part): part is ComparablePart => part.compare !== undefined);
 }
 
 /**
- * Puts one part of a living mesh back to how a backup has it. What was made since stays, and so does all that the user does
- * not choose.
+ * Restores one part of a backup into the running mesh. Objects that were created since, or that the user does not choose, stay
+ * as they are.
  *
- * @throws MeshError INVALID_ARGUMENT naming `kitKey`, `backup`, `names` or `password`; NOT_FOUND
+ * @throws MeshError INVALID_ARGUMENT naming `part`, `kitKey`, `backup`, `names` or a password; NOT_FOUND
  */
 export async function restorePart(
-  { directory, parts }: RestorePartComponents,
-  { dryRun, id, kitKey, names, part, ...passwords }: PartRestore,
+  { auditedCalls, directory, parts, signer }: RestorePartComponents,
+  { dryRun, id, kitKey, names, part: partName, ...passwords }: PartRestore,
   context: CallContext,
 ): Promise<PartRestoreResult> {
+  const part = findPart(restorableParts(parts()), partName);
   const key = await readAgeKey(kitKey, "kitKey");
   const path = await directory.pathOf(id, AbortSignal.timeout(Math.ceil(context.timeoutMs)));
-  const opened = await openBackup(await readFile(path, "utf8"), key, "kitKey");
-  const saved = await parts.compare(part, opened, passwords, context);
-  const unknown = names?.find((name) => !saved.names.includes(name));
-  if (unknown !== undefined) {
-    const message = `must be in the backup, which has ${saved.names.slice(0, 20).join(", ") || "none"}, not ${unknown}`;
-    const fields = [{ field: "names", message }];
-    throw new MeshError("INVALID_ARGUMENT", `Cannot restore: names: ${message}`, { fields });
+  const backup = await openBackup(await readFile(path, "utf8"), key, "kitKey");
+  requireSigned(backup, signer);
+  const { madeAt, mesh, node } = backup.about;
+  const request = { ...passwords, calls: auditedCalls, context, origin: { meshId: mesh.id, node } };
+  const chosen = choose(await part.compare(savedDataOf(part, backup), request), names);
+  if (!dryRun) for (const difference of chosen) if ("apply" in difference) difference.validate?.();
+  const changes: Change[] = [];
+  for (const difference of chosen) {
+    changes.push({
+      name: difference.name,
+      change: difference.change,
+      ...(await restore(difference, dryRun)),
+    });
   }
-  const chosen = saved.differences.filter(({ name }) => names === undefined || names.includes(name));
-  if (!dryRun) for (const { demandInput } of chosen) demandInput?.();
-  const changes: PartRestoreResult["changes"] = [];
-  for (const { apply, change, name, problem } of chosen) {
-    const shown = { name, change, problem };
-    if (problem !== null) changes.push({ ...shown, state: "impossible" });
-    else if (dryRun) changes.push({ ...shown, state: "planned" });
-    else changes.push({ name, change, ...(await outcomeOf(apply)) });
-  }
-  return { madeAt: opened.about.madeAt, changes };
+  return { madeAt, changes };
 }
 
-/** One that is refused keeps none of the others from being done. */
-async function outcomeOf(apply: () => Promise<unknown>) {
+function findPart(parts: readonly ComparablePart[], name: string): ComparablePart {
+  const part = parts.find((each) => each.name === name);
+  if (part !== undefined) return part;
+  throw invalid("part", `must be one of ${parts.map((each) => each.name).join(", ")}`);
+}
+
+function savedDataOf({ name, schema }: BackupPart, { content }: OpenedBackup): unknown {
+  const saved = partsOf(content)[name];
+  if (saved === undefined) throw invalid("part", `must be in the backup, which has nothing for ${name}`);
+  const parsed = schema.safeParse(saved);
+  if (parsed.success) return parsed.data;
+  throw badBackup(`has a part that this version cannot read: ${name}`, parsed.error);
+}
+
+function choose(
+  { differences, names: saved }: PartComparison,
+  names?: readonly string[],
+): readonly Difference[] {
+  if (names === undefined) return differences;
+  const unknown = names.find((name) => !saved.includes(name));
+  if (unknown === undefined) return differences.filter(({ name }) => names.includes(name));
+  const known = saved.slice(0, 20).join(", ") || "none";
+  throw invalid("names", `must be in the backup, which has ${known}, not ${unknown}`);
+}
+
+/** A change that is refused does not stop the others. */
+async function restore(difference: Difference, dryRun: boolean): Promise<Pick<Change, "state" | "problem">> {
+  if ("problem" in difference) return { state: "impossible", problem: difference.problem };
+  if (dryRun) return { state: "planned", problem: null };
   try {
-    await apply();
-    return { state: "done", problem: null } as const;
+    await difference.apply();
+    return { state: "done", problem: null };
   } catch (error) {
-    // It is the same for all.
+    // A wrong password would fail every other change too.
     if (!(error instanceof MeshError) || error.code === "UNAUTHENTICATED") throw error;
-    return { state: "impossible", problem: error.message } as const;
+    return { state: "impossible", problem: error.message };
   }
+}
+
+function invalid(field: string, message: string): MeshError {
+  return fieldError(`Cannot restore: ${field}`, field, message);
 }

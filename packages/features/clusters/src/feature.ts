@@ -2,7 +2,8 @@ import type { Feature } from "@pi-controller/feature";
 import { formatKubeconfig, parseKubeconfig, withKube } from "@pi-controller/kube";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import { backgroundService, rendezvousOrder, type Unsubscribe } from "@pi-controller/runtime";
-import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { clustersBackupPart } from "./backup-part.ts";
 import { changeProcedures } from "./change-clusters.ts";
 import {
   type ClusterView,
@@ -17,13 +18,7 @@ import { ClusterMaintenance } from "./maintenance.ts";
 import { readHostFacts, readKubeconfig, readKubeNodes } from "./node-procedures.ts";
 import { ownKubeNode } from "./own-kube-node.ts";
 import type { ClustersComponents, ClustersOptions, ClustersPorts } from "./ports.ts";
-import {
-  type ClusterKey,
-  type ClusterRecord,
-  clusterRecordSchema,
-  clustersCollection,
-  type KubeNodeRecord,
-} from "./records.ts";
+import { type ClusterKey, type ClusterRecord, type KubeNodeRecord } from "./records.ts";
 import { healthTeller, tellHealthOnJoining } from "./status/kube-node-watch.ts";
 import { answerQuestions } from "./steps/answer-questions.ts";
 import { clusterSteps } from "./steps/index.ts";
@@ -36,7 +31,8 @@ import { seenClusters } from "./views/seen-clusters.ts";
 /** What a server that cannot be asked now, or is of an older version, ends with: another one knows the same. */
 const AWAY: ReadonlySet<string> = new Set(["UNAVAILABLE", "DEADLINE_EXCEEDED", "UNIMPLEMENTED"]);
 
-export interface Clusters extends Required<Pick<Feature, "procedures" | "actions" | "services">> {
+export interface Clusters
+  extends Required<Pick<Feature, "procedures" | "actions" | "services" | "backupParts">> {
   /** What this node is in its cluster. */
   readonly ownNode: {
     /** @returns undefined until Kubernetes has called it ready for the first time, and when it is in none */
@@ -58,14 +54,10 @@ export interface Clusters extends Required<Pick<Feature, "procedures" | "actions
   /** Has a server of a cluster answer, whichever is there. @throws MeshError NOT_FOUND; UNAVAILABLE; what `ask` throws */
   askServer<T>(id: string, ask: (node: NodeId) => Promise<T>): Promise<T>;
   readonly maintenance: ClusterMaintenance;
-  /** What is agreed of clusters, for backups. Which nodes a cluster has is for those to say. */
-  readonly saved: {
-    collect(): readonly ClusterRecord[];
-    /** The cluster whose data this node has to save: one of its servers does so for all. Undefined for the others. */
-    inTurn(): (ClusterKey & { readonly version: string; readonly record: ClusterRecord }) | undefined;
-    /** @throws MeshError INVALID_ARGUMENT for what are no records of clusters */
-    putBack(records: readonly unknown[]): Promise<void>;
-  };
+  /** The cluster that this node has to back up. One server does that for each cluster; all other nodes get undefined. */
+  readonly clusterToBackUp: () =>
+    | (ClusterKey & { readonly version: string; readonly record: ClusterRecord })
+    | undefined;
 }
 
 /** Kubernetes clusters of the mesh's nodes. */
@@ -126,25 +118,16 @@ export function clustersFeature(
     }),
   ];
   return {
-    saved: {
-      collect: () => documents.mesh.collection(clustersCollection).all(),
-      inTurn() {
-        const record = directory.clusterOf(self);
-        // What changes a cluster may have stopped K3s.
-        if (record === undefined || runningOn(record.id) !== undefined) return undefined;
-        const alive = directory.serversOf(record).filter(({ isAlive }) => isAlive);
-        const servers = alive.map((server) => server.record.node);
-        const { id, uid, version } = record;
-        const [first] = rendezvousOrder(`${uid}\0`, servers);
-        return first === self ? { id, uid, version, record } : undefined;
-      },
-      putBack: (records) =>
-        documents.mesh.transact((transaction) => {
-          for (const each of records) {
-            const record = parseInput(clusterRecordSchema, each, "cluster");
-            transaction.put(clustersCollection, record.id, record);
-          }
-        }),
+    backupParts: [clustersBackupPart(documents.mesh)],
+    clusterToBackUp() {
+      const record = directory.clusterOf(self);
+      // What changes a cluster may have stopped K3s.
+      if (record === undefined || runningOn(record.id) !== undefined) return undefined;
+      const alive = directory.serversOf(record).filter(({ isAlive }) => isAlive);
+      const servers = alive.map((server) => server.record.node);
+      const { id, uid, version } = record;
+      const [first] = rendezvousOrder(`${uid}\0`, servers);
+      return first === self ? { id, uid, version, record } : undefined;
     },
     ownNode: {
       get() {

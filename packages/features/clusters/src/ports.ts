@@ -29,7 +29,7 @@ export interface SavedCluster {
   readonly madeAt: string;
   /** Null where that only shows when it is opened. */
   readonly datastore: K3sRestore["datastore"] | null;
-  /** What `Clusters.saved` had given of the cluster; null likewise. */
+  /** The cluster's record at the time of the backup; null until the backup is opened. */
   readonly record: unknown;
 }
 

@@ -1,5 +1,7 @@
 // The API for nodes, their metrics and events. The rules behind it are in `core/roster`.
 import type { Feature } from "@pi-controller/feature";
+import type { NodeUseCases } from "@pi-controller/roster";
+import { nodesBackupPart } from "./backup-part.ts";
 import { nodeMetrics } from "./metrics.ts";
 import { type NodeProceduresComponents, nodeProcedures } from "./procedures.ts";
 
@@ -7,6 +9,12 @@ export { nodeMetrics } from "./metrics.ts";
 export { type NodeProceduresComponents, nodeProcedures, type ServedNodes } from "./procedures.ts";
 
 /** Lets users list, register, change and remove nodes, and read their metrics and events. */
-export function nodesFeature(components: NodeProceduresComponents): Feature {
-  return { procedures: nodeProcedures(components), metrics: () => nodeMetrics(components.nodes) };
+export function nodesFeature(
+  components: NodeProceduresComponents & { readonly roster: Pick<NodeUseCases, "all"> },
+): Feature {
+  return {
+    procedures: nodeProcedures(components),
+    metrics: () => nodeMetrics(components.nodes),
+    backupParts: [nodesBackupPart(components.roster)],
+  };
 }

@@ -10,6 +10,7 @@ import {
 import type { Implementation } from "@pi-controller/procedures";
 import type { Service, UnsyncedPage } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
+import { type PinBackups, pinBackups } from "./backup/pin-backups.ts";
 import { reservationsIn } from "./collections.ts";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "./mesh/owner-procedures.ts";
@@ -45,7 +46,9 @@ export interface PinsComponents
     MeshCatchUpComponents["documents"];
 }
 
-export interface MemberPins extends Pick<OwnPins, "expectRestart" | "pause" | "resume" | "suspend"> {
+export interface MemberPins
+  extends PinBackups,
+    Pick<OwnPins, "expectRestart" | "pause" | "resume" | "suspend"> {
   /** For what this peer does by itself; all others ask for the procedures. */
   readonly useCases: GpioUseCases;
   /** This node's, in process. */
@@ -107,6 +110,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
   });
   const useCases = gpioUseCases({ ...components, feed: pins.changes, settings });
   return {
+    ...pinBackups({ ...components, useCases }),
     useCases,
     own: pins,
     metrics: pinMetrics,

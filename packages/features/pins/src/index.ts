@@ -1,3 +1,4 @@
+export { preparePinRestore } from "./backup/saved-pins.ts";
 export { reservationsCollection, stopsCollection } from "./collections.ts";
 export { createPins, type MemberPins, type PinMachine } from "./create-pins.ts";
 export { earlierPinMethods } from "./mesh/earlier-methods.ts";
@@ -11,5 +12,4 @@ export { StoredAtStart } from "./owner/records/sealing.ts";
 export { pinProcedures } from "./procedures.ts";
 export { boardRules } from "./resources/resource-rules.ts";
 export { AgreedSettings } from "./settings/agreed-settings.ts";
-export { firstSettings, putFirstSettings } from "./settings/setting.ts";
 export type { GpioUseCases } from "./use-cases.ts";

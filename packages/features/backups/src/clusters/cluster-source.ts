@@ -6,9 +6,9 @@ import type { ClusterSource } from "../ports.ts";
 const NAME = "backup";
 
 /** What is in the cluster of this node, by root's acts on this machine. */
-export function clusterSource(clusters: Pick<ClusterSource, "inTurn">, host: Host): ClusterSource {
+export function clusterSource(inTurn: ClusterSource["inTurn"], host: Host): ClusterSource {
   return {
-    inTurn: () => clusters.inTurn(),
+    inTurn,
     async read(use) {
       await host.removeK3sSnapshot(NAME);
       await host.saveK3sSnapshot(NAME);

@@ -89,7 +89,20 @@ export const backupListSchema = z.object({
   targets: z.array(targetViewSchema),
   lostNodes: z.array(lostNodeSchema),
   /** The backup that this mesh was made of. */
-  restoredFrom: z.object({ meshName: z.string(), madeAt: timestampSchema }).nullable(),
+  restoredFrom: z
+    .object({
+      meshName: z.string(),
+      madeAt: timestampSchema,
+      skippedParts: z
+        .array(z.string())
+        .exactOptional()
+        .describe("Parts of the backup that were not restored, because the peer lacked their feature"),
+    })
+    .nullable(),
+  parts: z
+    .array(z.object({ name: z.string(), description: z.string() }))
+    .exactOptional()
+    .describe("The parts that can be restored into the running mesh. Older peers leave this out"),
 });
 export type BackupList = z.infer<typeof backupListSchema>;
 

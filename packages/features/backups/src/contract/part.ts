@@ -1,14 +1,15 @@
 import { newPasswordSchema, passwordSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-export const backupParts = ["users", "settings", "nodes"] as const;
-export type BackupPart = (typeof backupParts)[number];
-
 export const partRestoreSchema = z.strictObject({
   id: ulidSchema,
   part: z
-    .enum(backupParts, "must be users, settings or nodes")
-    .describe("users: with their roles; settings: quotas and policy of pins; nodes: names and labels"),
+    .string()
+    .min(1)
+    .max(64)
+    .describe(
+      "users (with roles), settings (pin quotas and policy), nodes (names and labels), or another of the `parts` that the list of backups names",
+    ),
   names: z
     .array(z.string().min(1).max(100))
     .max(200)

@@ -1,5 +1,4 @@
 import { randomBytes } from "node:crypto";
-import { gpioPolicySchema } from "@pi-controller/hardware/schemas";
 import { beforeAll, describe, expect, it } from "vitest";
 import { backupRecordSchema } from "../records.ts";
 import { type AgeKey, decrypt, encrypt, newAgeKey, readAgeKey } from "./age.ts";
@@ -24,7 +23,7 @@ beforeAll(async () => {
   content = {
     statements: [{ statement: "{}" }],
     quotas: [{ namespace: "default", pins: 3 }],
-    policy: gpioPolicySchema.parse({}),
+    policy: { onUnderVoltage: "stop" },
     nodes: [{ id: "node-one-00001", name: "pi-a", labels: { room: "Küche oben" }, model: null }],
     reservations: [],
     clusters: [],

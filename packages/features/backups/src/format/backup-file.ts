@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import { type NodeId, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { backupSummarySchema } from "../contract/backup.ts";
 import { type AgeKey, badBackup, decrypt, encrypt } from "./age.ts";
@@ -39,6 +39,12 @@ export interface OpenedBackup {
   /** What the node has to have signed that made it. */
   readonly signed: Uint8Array;
   readonly signature: Uint8Array;
+}
+
+/** Signs with this node's key, and verifies what any node has signed with its own. */
+export interface NodeSigner {
+  sign(bytes: Uint8Array): Uint8Array;
+  verify(node: NodeId, bytes: Uint8Array, signature: Uint8Array): boolean;
 }
 
 const README = `A backup of a mesh of Raspberry Pis, made by Pi-Controller.
@@ -95,6 +101,19 @@ export async function openBackup(
   if (sha256Of(mesh) !== about.sha256 || !content.success) throw badBackup("is damaged", content.error);
   const signature = Buffer.from(files.get(SIGNATURE) ?? "", "base64");
   return { about, content: content.data, signed: signedBytes(text), signature };
+}
+
+/**
+ * Checks the signature of the node that made a backup. Anyone can encrypt a file for a kit, so decrypting it proves nothing.
+ *
+ * @throws MeshError INVALID_ARGUMENT naming `backup`
+ */
+export function requireSigned(
+  { about, signature, signed }: OpenedBackup,
+  signer: Pick<NodeSigner, "verify">,
+): void {
+  if (!signer.verify(about.node, signed, signature))
+    throw badBackup("is not signed by the node that made it");
 }
 
 function aboutOf(text: string): About {

@@ -1,39 +1,47 @@
-import {
-  gpioPolicySchema,
-  gpioQuotaSchema,
-  holderSchema,
-  reservationRequestSchema,
-} from "@pi-controller/hardware/schemas";
-import { displayNameSchema, nodeIdSchema, nodeNameSchema, typedLabelsSchema } from "@pi-controller/schema";
+import { savedNodeSchema } from "@pi-controller/feature/backup";
+import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { backupScheduleSchema, kitViewSchema } from "../contract/backup.ts";
 
-export const savedNodeSchema = z.object({
-  id: nodeIdSchema,
-  name: nodeNameSchema,
-  displayName: displayNameSchema.optional(),
-  labels: typedLabelsSchema,
-  model: z.string().max(200).nullable(),
-});
-export type SavedNode = z.infer<typeof savedNodeSchema>;
-
-/** What its holder would ask for to have it again. Those that end by themselves have ended by the time of a restore. */
-export const savedReservationSchema = z.object({
-  ...reservationRequestSchema.omit({ waitMs: true, preempt: true }).shape,
-  holder: holderSchema,
+/** The fields by which a lost node's reservations are listed. The pins feature defines and validates the others. */
+export const savedReservationSchema = z.looseObject({
+  node: nodeIdSchema,
+  resource: z.string().max(64),
+  name: z.string().nullish(),
 });
 export type SavedReservation = z.infer<typeof savedReservationSchema>;
 
-/** All of a mesh that a backup has: `mesh.json` in it. */
+/** The data of backup parts, by the part's name. */
+export const savedPartsSchema = z.record(z.string(), z.unknown());
+export type SavedParts = z.infer<typeof savedPartsSchema>;
+
+/**
+ * The layout of `mesh.json`. The five parts of the first release keep their own fields, where every release looks for them.
+ * All later parts go into `parts`, which older releases ignore.
+ */
 export const meshContentSchema = z.object({
-  /** Users, roles and API tokens, each as it was signed; for the security package to verify. */
+  /** Users, roles and API tokens, each as it was signed. */
   statements: z.array(z.unknown()),
-  quotas: z.array(gpioQuotaSchema),
-  policy: gpioPolicySchema,
+  quotas: z.array(z.looseObject({ namespace: z.string() })),
+  policy: z.looseObject({}),
   nodes: z.array(savedNodeSchema),
   reservations: z.array(savedReservationSchema),
-  /** Records as clusters keep them. */
   clusters: z.array(z.record(z.string(), z.unknown())),
+  parts: savedPartsSchema.exactOptional(),
   backups: z.object({ kit: kitViewSchema, schedule: backupScheduleSchema }),
 });
 export type MeshContent = z.infer<typeof meshContentSchema>;
+
+/** Lays out the saved parts for `mesh.json`. The inverse of `partsOf`. */
+export function contentOf(saved: SavedParts, backups: MeshContent["backups"]): MeshContent {
+  const { users = [], settings, nodes = [], reservations = [], clusters = [], ...parts } = saved;
+  const { quotas = [], policy = {} } = savedPartsSchema.parse(settings ?? {});
+  const content = { statements: users, quotas, policy, nodes, reservations, clusters, parts, backups };
+  // Not parsed: one odd record must not prevent a backup. The trial restore finds and reports it.
+  return content as MeshContent;
+}
+
+export function partsOf(content: MeshContent): SavedParts {
+  const { clusters, nodes, parts, policy, quotas, reservations, statements } = content;
+  return { ...parts, users: statements, settings: { quotas, policy }, nodes, reservations, clusters };
+}

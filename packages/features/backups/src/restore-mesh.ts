@@ -1,16 +1,4 @@
-import { join } from "node:path";
 import { firstIntents } from "@pi-controller/access";
-import {
-  badBackup,
-  kitDigest,
-  MAX_FORMER_NODES,
-  type OpenedBackup,
-  openBackup,
-  readAgeKey,
-  writeRestored,
-} from "@pi-controller/backups";
-import type { SelfReportSigner } from "@pi-controller/mesh";
-import { firstSettings } from "@pi-controller/pins";
 import { fieldError, MeshError, type RestoreRequest } from "@pi-controller/schema";
 import {
   type createRoot,
@@ -21,26 +9,33 @@ import {
   refoundMesh,
   verifySaved,
 } from "@pi-controller/trust";
-import { RESTORED } from "../../storage/data-directory.ts";
+import { badBackup, readAgeKey } from "./format/age.ts";
+import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from "./format/backup-file.ts";
+import type { MeshContent } from "./format/mesh-content.ts";
 import { signKit } from "./kit-authority.ts";
+import { type PendingRestore, writePendingRestore } from "./pending-restore.ts";
+import { kitDigest, MAX_FORMER_NODES } from "./records.ts";
 
 export interface RestoreMeshComponents {
   readonly nodeKey: NodeKey;
-  readonly signer: Pick<SelfReportSigner, "verify">;
+  readonly signer: Pick<NodeSigner, "verify">;
   readonly hasher: PasswordHasher;
   readonly createRoot: (meshName: string) => ReturnType<typeof createRoot>;
-  /** As of a new mesh: see `SetupComponents`. */
+  /** Signs the further statements that every new mesh starts with. See `SetupComponents`. */
   readonly signFirst: (mesh: FoundedMesh) => Promise<readonly Envelope[]>;
+  /** Creates the trust store, which makes this node a member. */
   readonly store: (meshId: string, envelopes: readonly Envelope[]) => Promise<void>;
+  /** Validates the pin data, and has the restoring admin sign its settings. @returns undefined if the data is invalid */
+  readonly preparePins: (
+    content: MeshContent,
+    sign: (digest: string) => string,
+  ) => Pick<PendingRestore, "reservations" | "settings"> | undefined;
   readonly now: () => number;
 }
 
-export interface RestoreMeshOptions {
-  readonly dataDirectory: string;
-}
-
 /**
- * Founds a mesh on this node with what a backup has. Nothing is on the disk that counts until all of it was found good.
+ * Founds a mesh from a backup, on a node that is not set up yet. Nothing takes effect until the whole backup has been
+ * verified. `RestoreFinisher` restores the rest once the node runs as a member.
  *
  * @returns the id of the new mesh
  * @throws MeshError INVALID_ARGUMENT naming `backup`, `key`, `userName`, `password` or `replaces`
@@ -48,11 +43,11 @@ export interface RestoreMeshOptions {
 export async function restoreMesh(
   components: RestoreMeshComponents,
   request: Omit<RestoreRequest, "code">,
-  { dataDirectory }: RestoreMeshOptions,
+  { restoredPath }: { readonly restoredPath: string },
 ): Promise<string> {
-  const { createRoot, hasher, nodeKey, now, signFirst, store } = components;
+  const { createRoot, hasher, nodeKey, now, preparePins, signFirst, store } = components;
   const opened = await openBackup(request.backup, await readAgeKey(request.key));
-  const saved = verified(opened, components.signer);
+  const saved = verifyStatements(opened, components.signer);
   const { about, content } = opened;
   const replaces = replacedNode(opened, request.replaces);
   const { displayName, name } = about.mesh;
@@ -74,9 +69,10 @@ export async function restoreMesh(
       },
     );
     try {
-      const sign = firstIntents({ ...mesh, nodeKey, nowMs });
+      const pins = preparePins(content, firstIntents({ ...mesh, nodeKey, nowMs }));
+      if (pins === undefined) throw badBackup("is damaged");
       const { kit, schedule } = content.backups;
-      await writeRestored(join(dataDirectory, RESTORED), {
+      await writePendingRestore(restoredPath, {
         mesh: mesh.meshId,
         from: {
           meshName: displayName ?? name,
@@ -85,11 +81,11 @@ export async function restoreMesh(
         },
         replaces,
         nodes: content.nodes,
-        reservations: content.reservations,
+        ...pins,
         clusters: content.clusters,
+        parts: content.parts ?? {},
         schedule,
         kit: { ...kit, signature: signKit(mesh.authority, kitDigest(kit)) },
-        settings: [...firstSettings(content, sign)],
       });
       await store(mesh.meshId, [...mesh.envelopes, ...(await signFirst(mesh))]);
       return mesh.meshId;
@@ -101,17 +97,13 @@ export async function restoreMesh(
   }
 }
 
-/**
- * Anybody can encrypt something for the key of a kit: a backup is good when a node of the mesh has signed it.
- *
- * @throws MeshError INVALID_ARGUMENT naming `backup`
- */
-function verified(
-  { about, content, signature, signed }: OpenedBackup,
-  signer: Pick<SelfReportSigner, "verify">,
+/** @throws MeshError INVALID_ARGUMENT naming `backup`, unless a member of the saved mesh has signed it */
+function verifyStatements(
+  backup: OpenedBackup,
+  signer: Pick<NodeSigner, "verify">,
 ): ReturnType<typeof verifySaved> {
-  if (!signer.verify(about.node, signed, signature))
-    throw badBackup("is not signed by the node that made it");
+  requireSigned(backup, signer);
+  const { about, content } = backup;
   try {
     return verifySaved(content.statements, about.mesh.id, about.node);
   } catch (error) {

@@ -1,0 +1,49 @@
+import type { BackupPart } from "@pi-controller/feature/backup";
+import { keepersOf, type Trust } from "@pi-controller/trust";
+import type { BackupSummary } from "./contract/index.ts";
+import type { About } from "./format/backup-file.ts";
+import { contentOf, type MeshContent, type SavedParts } from "./format/mesh-content.ts";
+
+export interface MeshSourceComponents {
+  readonly trust: Pick<Trust, "view">;
+  readonly parts: () => readonly BackupPart[];
+}
+
+/** Reads the current state of the mesh for a backup. */
+export class MeshSource {
+  readonly #components: MeshSourceComponents;
+
+  constructor(components: MeshSourceComponents) {
+    this.#components = components;
+  }
+
+  describe(): About["mesh"] {
+    const { meshDisplayName: displayName, meshId: id, meshName: name } = this.#components.trust.view;
+    return { id, name, ...(displayName === undefined ? {} : { displayName }) };
+  }
+
+  /** The name of a user who can restore the mesh. */
+  adminName(): string {
+    return keepersOf(this.#components.trust.view)[0]?.name ?? "";
+  }
+
+  /** Saves the parts of all features, together with the kit and schedule of the backups themselves. */
+  async collect(backups: MeshContent["backups"]): Promise<MeshContent> {
+    const saved: SavedParts = {};
+    for (const part of this.#components.parts()) {
+      const data = await part.save();
+      if (data !== undefined) saved[part.name] = data;
+    }
+    return contentOf(saved, backups);
+  }
+
+  summarize({ clusters, nodes, quotas, reservations }: MeshContent): BackupSummary {
+    return {
+      users: [...this.#components.trust.view.users.values()].map(({ name }) => name),
+      quotas: quotas.map(({ namespace }) => namespace),
+      nodes: nodes.map(({ name }) => name),
+      reservations: reservations.length,
+      clusters: clusters.map(({ id }) => String(id)),
+    };
+  }
+}

@@ -1,0 +1,124 @@
+import type { FeatureContext } from "@pi-controller/feature";
+import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import type { Access, NodeId } from "@pi-controller/schema";
+import { clusterSource } from "./clusters/cluster-source.ts";
+import {
+  type ClusterBackups,
+  type ClusterBackupsOptions,
+  createClusterBackups,
+} from "./clusters/create-cluster-backups.ts";
+import { DeletedBackups } from "./deleted-backups.ts";
+import { Directory } from "./directory.ts";
+import { EmergencyKit } from "./emergency-kit.ts";
+import type { NodeSigner } from "./format/backup-file.ts";
+import { type KitAuthorityComponents, kitAuthority } from "./kit-authority.ts";
+import { LostNodes } from "./lost-nodes.ts";
+import { MakeBackups } from "./make-backups.ts";
+import { MeshSource } from "./mesh-source.ts";
+import { RestoreFinisher } from "./pending-restore.ts";
+import type { BackupEvents, ClusterSource, PinRestores, RenameSelf, RestoreTrial } from "./ports.ts";
+import { MESH, restorationCollection } from "./records.ts";
+import { Schedule, type ScheduleComponents } from "./schedule.ts";
+import type { Vault } from "./sealed-map.ts";
+import { TargetSecrets, Targets } from "./targets/targets.ts";
+import { Upkeep } from "./upkeep.ts";
+
+const MAY_UPDATE: Access = { verb: "update", resource: "backups" };
+const MAY_DELETE: Access = { verb: "delete", resource: "backups" };
+
+/** What backups need from the peer, beyond the context of every feature. */
+export interface BackupsPorts extends KitAuthorityComponents, Pick<ScheduleComponents, "meshSync"> {
+  /** The backup parts of all features. Not called before the peer starts. */
+  readonly parts: () => readonly BackupPart[];
+  /** Calls through the gateway, so that each change of a restore is authorized and audited. */
+  readonly auditedCalls: PartRestoreRequest["calls"];
+  readonly renameSelf: RenameSelf;
+  readonly pins: PinRestores;
+  readonly clusterToBackUp: ClusterSource["inTurn"];
+  readonly trial: RestoreTrial;
+  readonly events: BackupEvents;
+  readonly signer: NodeSigner;
+  readonly vault: Vault;
+}
+
+export interface BackupsOptions extends ClusterBackupsOptions {
+  /** The file that `restoreMesh` leaves for the member to finish. */
+  readonly restoredPath: string;
+  /** The file with the credentials for this node's backup targets. */
+  readonly targetsPath: string;
+  /** The file with the schedule that this node has accepted. */
+  readonly schedulePath: string;
+}
+
+/** The stateful objects that the feature consists of. */
+export interface BackupModules {
+  readonly clusters: ClusterBackups;
+  readonly deleted: DeletedBackups;
+  readonly directory: Directory;
+  readonly finisher: RestoreFinisher;
+  readonly kit: EmergencyKit;
+  readonly lostNodes: LostNodes;
+  readonly maker: MakeBackups;
+  readonly schedule: Schedule;
+  readonly secrets: TargetSecrets;
+  readonly targets: Targets;
+  readonly upkeep: Upkeep;
+}
+
+/** Creates and connects the modules. Starts nothing. */
+export function createModules(
+  context: FeatureContext,
+  ports: BackupsPorts,
+  options: BackupsOptions,
+): BackupModules {
+  const { boardOf, documents, host, nodes, signatures } = context;
+  const { signer, trust } = ports;
+  const shared = {
+    ...context,
+    ...ports,
+    mesh: documents.mesh,
+    own: documents.own,
+    documentOf: (node: NodeId) => documents.node(node),
+    nodes: { ...nodes, memoryBytesOf: (node: NodeId) => boardOf(node)?.memoryBytes },
+    source: new MeshSource(ports),
+    sign: (bytes: Uint8Array) => signer.sign(bytes),
+  };
+  const verify: NodeSigner["verify"] = (node, bytes, signature) => signer.verify(node, bytes, signature);
+  /** Whether a node is or was a member of this mesh, or of the one that it was restored from. */
+  const wasMember = (node: NodeId): boolean =>
+    trust.view.members.has(node) ||
+    trust.view.revocations.has(node) ||
+    (documents.mesh.collection(restorationCollection).get(MESH)?.nodes ?? []).includes(node);
+
+  const deleted = new DeletedBackups({
+    ...shared,
+    verify,
+    isSigned: signatures.accepted(MAY_DELETE),
+    wasSigned: signatures.former(MAY_DELETE),
+  });
+  const directory = new Directory({ ...shared, deleted });
+  const kit = new EmergencyKit({ ...shared, authority: kitAuthority(ports) });
+  const schedule = new Schedule(
+    { ...shared, isSigned: signatures.current(MAY_UPDATE) },
+    { path: options.schedulePath },
+  );
+  const lostNodes = new LostNodes(shared);
+  const finisher = new RestoreFinisher({ ...shared, lostNodes, schedule }, { path: options.restoredPath });
+  const maker = new MakeBackups({ ...shared, kit, schedule, onTried: () => upkeep.checkSoon() }, options);
+  const secrets = new TargetSecrets(shared, { path: options.targetsPath });
+  const targets = new Targets({ ...shared, secrets });
+  const clusters = createClusterBackups(
+    {
+      ...shared,
+      deleted,
+      directory,
+      kit,
+      clusters: clusterSource(ports.clusterToBackUp, host),
+      isGenuine: (node, bytes, signature) => wasMember(node) && verify(node, bytes, signature),
+    },
+    options,
+  );
+  const modules = { deleted, directory, kit, maker, schedule, targets };
+  const upkeep: Upkeep = new Upkeep({ ...shared, ...modules, clusters: clusters.clusterDirectory });
+  return { ...modules, clusters, finisher, lostNodes, secrets, upkeep };
+}

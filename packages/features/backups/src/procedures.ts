@@ -1,0 +1,88 @@
+import { readFile } from "node:fs/promises";
+import type { FeatureContext } from "@pi-controller/feature";
+import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import { arriving } from "./arriving.ts";
+import * as contract from "./contract/index.ts";
+import type { BackupModules, BackupsPorts } from "./modules.ts";
+import { MESH, restorationCollection } from "./records.ts";
+import { restorableParts, restorePart } from "./restore-part.ts";
+import { problemOf } from "./upkeep-rules.ts";
+
+const FETCH_TIMEOUT_MS = 30_000;
+
+export interface BackupProceduresComponents
+  extends BackupModules,
+    Pick<BackupsPorts, "auditedCalls" | "parts" | "signer">,
+    Pick<FeatureContext, "clock" | "documents" | "now"> {}
+
+export function backupProcedures(components: BackupProceduresComponents): readonly Implementation[] {
+  const { clock, directory, kit, lostNodes, maker, schedule, targets, upkeep } = components;
+  return [
+    implement(contract.listBackups, () => listBackups(components)),
+    implement(contract.createBackup, async (_, { requester }) => {
+      await arriving(clock, () => kit.current());
+      const { id } = await maker.make(requester.userName);
+      return directory.viewOf(directory.get(id), await kit.current());
+    }),
+    implement(contract.downloadBackup, async ({ id }, { timeoutMs }) => {
+      const signal = AbortSignal.timeout(Math.min(Math.ceil(timeoutMs), FETCH_TIMEOUT_MS));
+      return readFile(await directory.pathOf(id, signal), "utf8");
+    }),
+    implement(contract.deleteBackup, ({ id }, context) => deleteBackup(components, id, context)),
+    implement(contract.restoreBackupPart, (request, context) => restorePart(components, request, context)),
+    implement(contract.createKit, ({ password }, context) => kit.create(password, context)),
+    implement(contract.scheduleBackups, (wanted, context) => schedule.set(wanted, context)),
+    implement(contract.replaceLostNode, async ({ lostNode }, { correlationId }) => {
+      await arriving(clock, () => lostNodes.all().find(({ name }) => name === lostNode));
+      return lostNodes.replaceWithSelf(lostNode, correlationId);
+    }),
+    implement(contract.addBackupTarget, async ({ node: _, ...settings }) => {
+      const added = await targets.add(settings);
+      if ("hostKey" in added) return { hostKey: added.hostKey, target: null };
+      upkeep.checkSoon();
+      return { hostKey: null, target: targets.all().find(({ id }) => id === added.id) ?? null };
+    }),
+    implement(contract.removeBackupTarget, ({ id }) => targets.remove(id)),
+    implement(contract.forgetLostNode, ({ lostNode }) => lostNodes.forget(lostNode)),
+  ];
+}
+
+async function listBackups(components: BackupProceduresComponents): Promise<contract.BackupList> {
+  const { directory, documents, lostNodes, now, parts } = components;
+  const { clusterDirectory } = components.clusters;
+  const kit = await components.kit.current();
+  const schedule = components.schedule.current();
+  const backups = directory.all();
+  const clusters = clusterDirectory.all();
+  components.targets.noteViewer();
+  const targets = [...components.targets.all()];
+  return {
+    items: backups.map((record) => directory.viewOf(record, kit)),
+    clusters: clusters.map((record) => clusterDirectory.viewOf(record, kit)),
+    kit: kit ?? null,
+    schedule,
+    problem: problemOf(backups, schedule, { hasKit: kit !== undefined, nowMs: now(), clusters, targets }),
+    targets,
+    lostNodes: [...lostNodes.all()],
+    restoredFrom: documents.mesh.collection(restorationCollection).get(MESH) ?? null,
+    parts: restorableParts(parts()).map(({ description, name }) => ({ name, description })),
+  };
+}
+
+/** Deletes a backup of the mesh together with its clusters' files, or the file of one cluster alone. */
+async function deleteBackup(
+  { clusters, deleted, directory, upkeep }: BackupModules,
+  id: string,
+  context: CallContext,
+): Promise<void> {
+  const clusterBackups = clusters.clusterDirectory
+    .all()
+    .filter((each) => each.id === id || each.backup === id);
+  const isClusterBackup = clusterBackups.some((each) => each.id === id);
+  const files = [
+    ...(isClusterBackup ? [] : [directory.get(id)]),
+    ...clusterBackups.flatMap(({ file }) => file ?? []),
+  ].map(({ bytes, sha256 }) => ({ bytes, sha256 }));
+  await deleted.delete({ id, files }, context);
+  upkeep.checkSoon();
+}

@@ -1,0 +1,58 @@
+import {
+  type BackupPart,
+  type Difference,
+  describeChanges,
+  type PartRestoreRequest,
+  type SavedNode,
+  savedNodeSchema,
+} from "@pi-controller/feature/backup";
+import type { NodeUseCases } from "@pi-controller/roster";
+import type { NodeView } from "@pi-controller/schema";
+import * as z from "zod";
+import { updateNode } from "./contract/index.ts";
+
+/**
+ * The names and labels of all nodes. The part has no `restore`: in a restored mesh they belong to lost nodes, until a user
+ * says which machine replaces each.
+ */
+export function nodesBackupPart(roster: Pick<NodeUseCases, "all">): BackupPart<readonly SavedNode[]> {
+  const save = () => roster.all().map(toSavedNode);
+  return {
+    name: "nodes",
+    description: "Node names and labels",
+    schema: z.array(savedNodeSchema),
+    save,
+    compare(saved, request) {
+      const current = new Map(save().map((node) => [node.id, node]));
+      return {
+        names: saved.map(({ name }) => name),
+        differences: saved.flatMap((node) => compareNode(node, current.get(node.id), request) ?? []),
+      };
+    },
+  };
+}
+
+function toSavedNode({ board, displayName, id, labelTexts, labels, name }: NodeView): SavedNode {
+  return {
+    id,
+    name,
+    ...(displayName === undefined ? {} : { displayName }),
+    labels: { ...labels, ...labelTexts },
+    model: board?.model ?? null,
+  };
+}
+
+function compareNode(
+  { displayName, id, labels, name }: SavedNode,
+  current: SavedNode | undefined,
+  { calls, context }: PartRestoreRequest,
+): Difference | undefined {
+  if (current === undefined) {
+    const problem = "This node is not in the mesh any more: add a machine, and give it this name yourself";
+    return { name, change: "Give the node its name and labels", problem };
+  }
+  const saved = { name, displayName: displayName ?? null, labels };
+  const change = describeChanges(current, saved);
+  if (change === undefined) return undefined;
+  return { name, change, apply: () => calls.call(updateNode, { id, ...saved }, context) };
+}

@@ -1,0 +1,122 @@
+import type { Documents } from "@pi-controller/document";
+import {
+  type BackupPart,
+  type Difference,
+  describeChanges,
+  type PartComparison,
+  type PartRestoreRequest,
+} from "@pi-controller/feature/backup";
+import type { CallContext } from "@pi-controller/procedures";
+import { type Holder, MeshError, type NodeId, parseInput } from "@pi-controller/schema";
+import * as z from "zod";
+import { reservationsCollection } from "../collections.ts";
+import { getPinPolicy, listPinQuotas, setPinPolicy, setPinQuota } from "../contract/index.ts";
+import { putFirstSettings } from "../settings/setting.ts";
+import type { GpioUseCases } from "../use-cases.ts";
+import {
+  type SavedReservation,
+  type SavedSettings,
+  savedReservationSchema,
+  savedSettingsSchema,
+} from "./saved-pins.ts";
+
+const RESERVE_TIMEOUT_MS = 10_000;
+/** Lists the policy among the namespaces of quotas. It is not a valid namespace, so it cannot clash with one. */
+const POLICY = "(policy)";
+
+export interface PinBackupsComponents {
+  readonly useCases: Pick<GpioUseCases, "policy" | "quotas" | "reserve">;
+  readonly documents: Pick<Documents, "mesh" | "node">;
+  readonly nodes: { all(): readonly NodeId[] };
+  readonly network: { readonly self: NodeId };
+}
+
+/** What pins save in a backup, and how a restored mesh gets it back. */
+export interface PinBackups {
+  readonly backupParts: readonly BackupPart[];
+  /** Publishes the settings that `preparePinRestore` signed. One that a user has set since then is kept. */
+  restoreSettings(signed: readonly unknown[]): Promise<void>;
+  /**
+   * Makes a lost node's reservation again on this node, for its former holder.
+   *
+   * @throws MeshError INVALID_ARGUMENT if it is not a saved reservation; otherwise as `GpioUseCases.reserve`
+   */
+  restoreReservation(saved: unknown, correlationId: string): Promise<void>;
+}
+
+export function pinBackups(components: PinBackupsComponents): PinBackups {
+  const { documents, network, useCases } = components;
+  return {
+    backupParts: [settingsPart(components), reservationsPart(components)],
+    restoreSettings: (signed) => putFirstSettings(documents.mesh, signed),
+    async restoreReservation(saved, correlationId) {
+      const { holder, ...terms } = parseInput(savedReservationSchema, saved, "reservation");
+      const request = { ...terms, node: network.self, waitMs: 0, preempt: false };
+      await useCases.reserve(request, onBehalfOf(holder, correlationId));
+    },
+  };
+}
+
+function settingsPart({ useCases }: PinBackupsComponents): BackupPart<SavedSettings> {
+  return {
+    name: "settings",
+    description: "Pin quotas and safety policy",
+    schema: savedSettingsSchema,
+    save() {
+      const context = onBehalfOf({ userName: "backup", userId: null }, "backup");
+      const quotas = useCases.quotas(context).map(({ used: _, ...quota }) => quota);
+      return { quotas, policy: useCases.policy(context) };
+    },
+    compare: compareSettings,
+  };
+}
+
+async function compareSettings(
+  { policy, quotas }: SavedSettings,
+  { calls, context }: PartRestoreRequest,
+): Promise<PartComparison> {
+  const { items } = await calls.call(listPinQuotas, {}, context);
+  const differences: Difference[] = [];
+  for (const quota of quotas) {
+    const change = describeChanges(items.find(({ namespace }) => namespace === quota.namespace) ?? {}, quota);
+    if (change === undefined) continue;
+    const apply = () => calls.call(setPinQuota, quota, context);
+    differences.push({ name: quota.namespace, change: `Quota: ${change}`, apply });
+  }
+  const change = describeChanges(await calls.call(getPinPolicy, {}, context), policy);
+  if (change !== undefined) {
+    differences.push({ name: POLICY, change, apply: () => calls.call(setPinPolicy, policy, context) });
+  }
+  return { names: [...quotas.map(({ namespace }) => namespace), POLICY], differences };
+}
+
+/** Reservations with a lease are left out: they will have expired by the time of a restore. */
+function reservationsPart({ documents, nodes }: PinBackupsComponents): BackupPart<SavedReservation[]> {
+  return {
+    name: "reservations",
+    description: "Reservations of pins and devices",
+    schema: z.array(savedReservationSchema),
+    save: () =>
+      nodes.all().flatMap((node) =>
+        documents
+          .node(node)
+          .collection(reservationsCollection)
+          .all()
+          .filter(({ state, ttlMs }) => state === "granted" && ttlMs === null)
+          .map((record) => ({ ...record, node })),
+      ),
+  };
+}
+
+/** A context for a user who has not logged in. It carries no evidence, so it works only on this node. */
+function onBehalfOf({ userId, userName }: Holder, correlationId: string): CallContext {
+  const refuse = () => Promise.reject(new MeshError("PERMISSION_DENIED", "Nobody has logged in"));
+  return {
+    requester: { userName, userId, refusal: () => undefined },
+    correlationId: correlationId.slice(0, 64),
+    idempotencyKey: correlationId,
+    timeoutMs: RESERVE_TIMEOUT_MS,
+    evidence: refuse,
+    signIntent: refuse,
+  };
+}

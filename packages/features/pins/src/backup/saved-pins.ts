@@ -1,0 +1,34 @@
+import {
+  gpioPolicySchema,
+  gpioQuotaSchema,
+  holderSchema,
+  reservationRequestSchema,
+} from "@pi-controller/schema";
+import * as z from "zod";
+import { firstSettings, type Setting } from "../settings/setting.ts";
+
+export const savedSettingsSchema = z.object({ quotas: z.array(gpioQuotaSchema), policy: gpioPolicySchema });
+export type SavedSettings = z.infer<typeof savedSettingsSchema>;
+
+/** The request that gives a holder their reservation back. */
+export const savedReservationSchema = z.object({
+  ...reservationRequestSchema.omit({ waitMs: true, preempt: true }).shape,
+  holder: holderSchema,
+});
+export type SavedReservation = z.infer<typeof savedReservationSchema>;
+
+const savedPinsSchema = savedSettingsSchema.extend({ reservations: z.array(savedReservationSchema) });
+
+/**
+ * Validates the pin data of a backup, and signs its quotas and policy for the mesh that is being founded from it.
+ *
+ * @param sign signs a digest as the admin who restores the mesh
+ * @returns undefined if the data is invalid
+ */
+export function preparePinRestore(
+  backup: unknown,
+  sign: (digest: string) => string,
+): { readonly settings: Setting[]; readonly reservations: SavedReservation[] } | undefined {
+  const { data } = savedPinsSchema.safeParse(backup);
+  return data && { settings: [...firstSettings(data, sign)], reservations: data.reservations };
+}

@@ -8,3 +8,5 @@ export {
   parseKubeAccess,
   parseKubeconfig,
 } from "./kubeconfig.ts";
+export { LeaderElection } from "./leader-election.ts";
+export { WorkQueue } from "./work-queue.ts";

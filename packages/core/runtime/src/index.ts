@@ -28,6 +28,7 @@ export { type KeyCipher, plainKeys, writePrivateFile } from "./private-file.ts";
 export { jitter, pick, type Random, randomInteger, seededRandom, shuffle, systemRandom } from "./random.ts";
 export { RateLimiter, type RateLimiterOptions } from "./rate-limiter.ts";
 export { RecentMap } from "./recent-map.ts";
+export { Reconciler } from "./reconciler.ts";
 export { rendezvousOrder } from "./rendezvous.ts";
 export { SerialQueue } from "./serial-queue.ts";
 export { type Service, startAll, stopAll } from "./service.ts";

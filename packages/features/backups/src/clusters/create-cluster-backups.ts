@@ -7,8 +7,8 @@ import { implementUpload, type UploadImplementation } from "@pi-controller/proce
 import {
   type Clock,
   type Logger,
+  Reconciler,
   repeat,
-  SerialQueue,
   type Service,
   type Timer,
 } from "@pi-controller/runtime";
@@ -74,19 +74,12 @@ export function createClusterBackups(
     { keysPath: clusterKeysPath, directory: join(clusterDataPath, "restore") },
   );
   const stopped = new AbortController();
-  const queue = new SerialQueue();
-  let isWaiting = false;
-  const check = async () => {
-    // One more look after the one that is under way sees all there is.
-    if (isWaiting) return;
-    isWaiting = true;
-    await queue.run(async () => {
-      isWaiting = false;
-      const present = stopped.signal.aborted ? undefined : await kit.current();
-      if (present !== undefined) await maker.makeIfDue(directory.all()[0], present, stopped.signal);
-    });
+  const onError = (error: unknown) => logger.warn({ error }, "Could not back up the cluster of this node");
+  const backUpIfDue = async (): Promise<void> => {
+    const present = await kit.current();
+    if (present !== undefined) await maker.makeIfDue(directory.all()[0], present, stopped.signal);
   };
-  const complain = (error: unknown) => logger.warn({ error }, "Could not back up the cluster of this node");
+  const reconciler = new Reconciler(clock, () => backUpIfDue().catch(onError));
   let timer: Timer | undefined;
   return {
     clusterDirectory,
@@ -101,19 +94,20 @@ export function createClusterBackups(
         return clusterDirectory.viewOf(await takeUpload(components, cluster, file), await kit.current());
       }),
     ],
-    checkSoon: () => void check().catch(complain),
+    checkSoon: () => reconciler.trigger(),
     service: {
       name: "backups of clusters",
       async start() {
         await restores.prepare();
         // Of a trial that a kill has cut off.
         await rm(trialDirectory, { recursive: true, force: true });
-        timer = repeat(clock, CHECK_EVERY_MS, check, complain);
+        timer = repeat(clock, CHECK_EVERY_MS, () => reconciler.trigger(), onError);
       },
       async stop() {
         timer?.cancel();
         stopped.abort(new MeshError("CANCELLED", "The peer stops"));
-        await queue.drained();
+        reconciler.stop();
+        await reconciler.settled();
       },
     },
   };

@@ -1,8 +1,7 @@
-import { KubeConnection } from "@pi-controller/kube";
+import { KubeConnection, LeaderElection } from "@pi-controller/kube";
 import { type Service, type Timer, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { OwnKubeNode, OwnKubeNodePort } from "../ports.ts";
-import { Leadership } from "./leadership.ts";
 import type { PinControllerComponents, PinControllerOptions } from "./pin-controller.ts";
 
 const RETRY_MS = 5_000;
@@ -74,25 +73,33 @@ export class ElectedController implements Service {
     const { buildDateMs, self } = this.#options;
     const kube = new KubeConnection(kubeconfig);
     let term: { stop(): Promise<void> } | undefined;
-    const leadership: Leadership = new Leadership(
+    const election: LeaderElection = new LeaderElection(
       {
         ...this.#components,
         kube,
         onTerm: async (isLeading) => {
+          logger.info(
+            {},
+            isLeading ? "Controls pins for Kubernetes" : "No longer controls pins for Kubernetes",
+          );
           await term
             ?.stop()
             .catch((error: unknown) => logger.error({ error }, "The controller of pins did not end"));
           term = isLeading
-            ? this.#begin({ account, cluster, buildDateMs, isLeading: () => leadership.isLeading })
+            ? this.#begin({ account, cluster, buildDateMs, isLeading: () => election.isLeading })
             : undefined;
         },
       },
-      { identity: self, ...(account === undefined ? {} : { namespace: account.namespace }) },
+      {
+        leaseName: "pi-controller-pins",
+        identity: self,
+        ...(account === undefined ? {} : { namespace: account.namespace }),
+      },
     );
-    await leadership.start();
+    await election.start();
     return {
       async stop() {
-        const stopped = leadership.stop();
+        const stopped = election.stop();
         kube.interrupt();
         const patience = clock.setTimer(() => kube.close(), FAREWELL_MS);
         await stopped;

@@ -1,3 +1,4 @@
+import { WorkQueue } from "@pi-controller/kube";
 import type { Clock, Logger, Random } from "@pi-controller/runtime";
 import type { ClusterNode, HeldPin } from "../ports.ts";
 import {
@@ -14,7 +15,6 @@ import { drivePin, isOver, releasePin } from "./drive-pin.ts";
 import { PinPlacement, type PinPlacementComponents } from "./pin-placement.ts";
 import { TrackedClaim } from "./tracked-claim.ts";
 import { type Claim, reservationName } from "./wanted.ts";
-import { WorkQueue } from "./work-queue.ts";
 
 /** An input may change constantly; its status is written at most this often. */
 const STATUS_INTERVAL_MS = 1_000;

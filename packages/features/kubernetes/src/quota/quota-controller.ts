@@ -1,9 +1,8 @@
 import { canonicalJson } from "@pi-controller/document";
-import { isNewer, type KubeClient, unlessNotFound } from "@pi-controller/kube";
+import { isNewer, type KubeClient, unlessNotFound, WorkQueue } from "@pi-controller/kube";
 import type { Clock, Logger, Random, Unsubscribe } from "@pi-controller/runtime";
 import { type ClaimVerdict, collectionPath, gpioQuota, type QuotaObject } from "../contract/index.ts";
 import type { ClusterReservations } from "../controller/cluster-reservations.ts";
-import { WorkQueue } from "../controller/work-queue.ts";
 import type { ResourceClaim } from "../driver/resource-claim.ts";
 import { type Charge, QuotaLedger } from "./quota-ledger.ts";
 import { podClaimUsage, quotaStatus } from "./usage.ts";

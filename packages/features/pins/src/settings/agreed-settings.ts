@@ -12,12 +12,12 @@ import {
   Emitter,
   type Logger,
   PatientChecks,
+  Reconciler,
   type Service,
   Subscriptions,
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { Lookout } from "../lookout.ts";
 import type { Seal } from "../owner/records/sealing.ts";
 import { firstReleaseSettings, observeFirstRelease, putForFirstRelease } from "./first-release-settings.ts";
 import { ObeyedSettings } from "./obeyed-settings.ts";
@@ -75,7 +75,7 @@ export class AgreedSettings implements Service {
   readonly #subscriptions = new Subscriptions();
   /** Of settings whose user may not be known here yet. */
   readonly #checks: PatientChecks<Setting>;
-  readonly #lookout: Lookout;
+  readonly #reconciler: Reconciler;
   #lastReportedStopMs: number | undefined;
   #areOutputsSettled = false;
 
@@ -83,13 +83,13 @@ export class AgreedSettings implements Service {
     this.#components = components;
     this.#self = options.self;
     this.#obeyed = new ObeyedSettings(components);
-    this.#lookout = new Lookout(components.clock, () =>
+    this.#reconciler = new Reconciler(components.clock, () =>
       this.#check().catch((error: unknown) => {
         components.logger.warn({ error }, "Could not check the settings of all nodes");
-        this.#lookout.tryAgain();
+        this.#reconciler.retryLater();
       }),
     );
-    this.#checks = new PatientChecks({ ...components, look: () => this.#lookout.look() });
+    this.#checks = new PatientChecks({ ...components, look: () => this.#reconciler.trigger() });
     this.#retirement = stopRetirement(components, this.#obeyed);
     this.#changes = new Emitter((error) =>
       components.logger.error({ error }, "A listener to settings failed"),
@@ -101,19 +101,19 @@ export class AgreedSettings implements Service {
     this.read();
     const { mesh } = this.#components;
     this.#subscriptions.add(
-      mesh.collection(settingsCollection).observe(() => this.#lookout.look()),
-      ...observeFirstRelease(mesh, () => this.#lookout.look()),
+      mesh.collection(settingsCollection).observe(() => this.#reconciler.trigger()),
+      ...observeFirstRelease(mesh, () => this.#reconciler.trigger()),
     );
-    this.#lookout.look();
+    this.#reconciler.trigger();
     this.#retirement.start();
   }
 
   async stop(): Promise<void> {
-    this.#lookout.stop();
+    this.#reconciler.stop();
     this.#checks.stop();
     this.#subscriptions.end();
     await this.#retirement.stop();
-    await this.#lookout.settled();
+    await this.#reconciler.settled();
   }
 
   /** Takes what this node's disk says, the first time that it is called. */
@@ -126,7 +126,7 @@ export class AgreedSettings implements Service {
 
   /** Resolves when what the documents had at the start is obeyed, as far as it proves to be good. Never rejects. */
   async settled(): Promise<void> {
-    await this.#lookout.settled();
+    await this.#reconciler.settled();
   }
 
   /** Calls back when something else counts than before. */

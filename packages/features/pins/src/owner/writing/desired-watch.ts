@@ -1,8 +1,7 @@
 import type { DesiredRecord } from "@pi-controller/hardware/schemas";
-import { RecentMap, type Unsubscribe } from "@pi-controller/runtime";
+import { RecentMap, Reconciler, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { desiredCollection, desiredDigest } from "../../collections.ts";
-import { Lookout } from "../../lookout.ts";
 import type { OwnerParts } from "../parts.ts";
 import { eventDataOf } from "../reporting/events.ts";
 import type { Writes } from "./writes.ts";
@@ -27,12 +26,12 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
    */
   const done = new RecentMap<string, Pick<DesiredRecord, "signature" | "writtenAt">>(MAX_REMEMBERED);
   let unsubscribe: Unsubscribe | undefined;
-  const lookout = new Lookout(clock, takeAll);
+  const reconciler = new Reconciler(clock, takeAll);
 
   async function takeAll(): Promise<void> {
     const collection = mesh.collection(desiredCollection);
     for (const desired of collection.all()) {
-      if (lookout.isStopped) return;
+      if (reconciler.isStopped) return;
       // The key that it is under is not its own: a hostile record, and not to be found again by its id.
       const isItself = collection.get(desired.id)?.signature === desired.signature;
       if (desired.node !== node || !isItself) continue;
@@ -40,7 +39,7 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
         await take(desired);
       } catch (error) {
         onError(error, "Could not take a value that was written while this node was away");
-        lookout.tryAgain();
+        reconciler.retryLater();
       }
     }
   }
@@ -106,14 +105,14 @@ export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
 
   return {
     start() {
-      unsubscribe = mesh.collection(desiredCollection).observe(() => lookout.look());
-      lookout.look();
+      unsubscribe = mesh.collection(desiredCollection).observe(() => reconciler.trigger());
+      reconciler.trigger();
     },
 
     async stop() {
-      lookout.stop();
+      reconciler.stop();
       unsubscribe?.();
-      await lookout.settled();
+      await reconciler.settled();
     },
   };
 }

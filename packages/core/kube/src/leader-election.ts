@@ -1,11 +1,11 @@
-import { type KubeClient, KubeError, type KubeObject, unlessNotFound } from "@pi-controller/kube";
 import { type Clock, type Logger, type Service, sleep } from "@pi-controller/runtime";
+import { type KubeClient, KubeError, unlessNotFound } from "./kube-client.ts";
+import type { KubeObject } from "./kube-watch.ts";
 
-const NAME = "pi-controller-pins";
-/** A leader that is silent for so long has gone: with a look of its successor after that, within 15 s. */
+/** A leader that has not renewed for this long is gone. With the polling interval, failover takes under 15 s. */
 const LEASE_MS = 10_000;
 const RENEW_MS = 3_000;
-/** A leader stops before others may begin. */
+/** A leader steps down this long before another candidate may take over. */
 const MARGIN_MS = 2_000;
 const NOT_FOUND = 404;
 const CONFLICT = 409;
@@ -18,44 +18,54 @@ interface Lease extends KubeObject {
   };
 }
 
-export interface LeadershipComponents {
+export interface LeaderElectionComponents {
   readonly kube: Pick<KubeClient, "get" | "create" | "replace">;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The term of this one begins (true) or is over. It is not renewed until this has resolved, which must not reject. */
+  /** Called when this candidate gains or loses the lead. The lease is not renewed until it resolves. Must not reject. */
   readonly onTerm: (isLeading: boolean) => Promise<void>;
 }
 
+export interface LeaderElectionOptions {
+  /** Candidates that use the same lease compete with each other. */
+  readonly leaseName: string;
+  /** The lease's namespace; `kube-system` by default. */
+  readonly namespace?: string;
+  /** Unique among the candidates. */
+  readonly identity: string;
+}
+
 /**
- * Elects one of the peers on a cluster's servers, by a `Lease` as Kubernetes' own controllers do (client-go,
- * `leaderelection`): who is silent is judged by one's own clock alone.
+ * Elects one leader through a `Lease`, as Kubernetes' own controllers do (client-go's `leaderelection`). Each candidate times
+ * the lease on its own monotonic clock, so their clocks need not agree.
  */
-export class Leadership implements Service {
-  readonly name = "leadership of pins";
-  readonly #components: LeadershipComponents;
+export class LeaderElection implements Service {
+  readonly name = "leader election";
+  readonly #components: LeaderElectionComponents;
+  readonly #leaseName: string;
   readonly #identity: string;
   readonly #namespace: string;
   readonly #stopping = new AbortController();
   #lease: Lease | undefined;
-  /** When the lease was first seen as it is. */
+  /** When the lease was last seen to change, in monotonic ms. */
   #seenMs = 0;
-  /** The last holder that was seen. It outlives a deleted lease, whose holder leads on until it notices. */
+  /** The last holder that was seen. It outlives a deleted lease, whose holder keeps leading until it notices. */
   #holder = "";
   #leadsUntilMs = Number.NEGATIVE_INFINITY;
   #isInTerm = false;
   #running: Promise<void> | undefined;
 
-  /** @param options.namespace where the lease is */
   constructor(
-    components: LeadershipComponents,
-    { identity, namespace = "kube-system" }: { readonly identity: string; readonly namespace?: string },
+    components: LeaderElectionComponents,
+    { identity, leaseName, namespace = "kube-system" }: LeaderElectionOptions,
   ) {
     this.#components = components;
+    this.#leaseName = leaseName;
     this.#identity = identity;
     this.#namespace = namespace;
   }
 
-  /** Looked at before each thing that only the leader does: a process that was stopped meanwhile finds out here. */
+  /** Check this before every action of the leader: a process that was suspended may have lost the lease meanwhile. */
   get isLeading(): boolean {
     return this.#components.clock.monotonic() < this.#leadsUntilMs;
   }
@@ -75,7 +85,7 @@ export class Leadership implements Service {
     const wasLeading = this.isLeading;
     this.#leadsUntilMs = Number.NEGATIVE_INFINITY;
     await this.#components.onTerm(false);
-    // The next one need not wait.
+    // Release the lease, so that the next leader need not wait for it to expire.
     if (wasLeading) await this.#put("").catch(() => undefined);
   }
 
@@ -84,13 +94,13 @@ export class Leadership implements Service {
     const { signal } = this.#stopping;
     let isFailing = false;
     while (!signal.aborted) {
-      // One that was stopped for a while begins anew, also when nobody else has led meanwhile.
+      // After a suspension the term ends and a new one starts, even if nobody else has led meanwhile.
       await this.#settleTerm();
       try {
         await this.#step();
         isFailing = false;
       } catch (error) {
-        if (!isFailing) logger.info({ error }, "The lease of the controller of pins cannot be looked at");
+        if (!isFailing) logger.info({ error, lease: this.#leaseName }, "Could not read or renew the lease");
         isFailing = true;
       }
       await this.#settleTerm();
@@ -99,12 +109,10 @@ export class Leadership implements Service {
   }
 
   async #settleTerm(): Promise<void> {
-    const { logger, onTerm } = this.#components;
     const { isLeading } = this;
     if (this.#isInTerm === isLeading) return;
     this.#isInTerm = isLeading;
-    logger.info({}, isLeading ? "Controls pins for Kubernetes" : "No longer controls pins for Kubernetes");
-    await onTerm(isLeading);
+    await this.#components.onTerm(isLeading);
   }
 
   #pauseMs(): number {
@@ -117,7 +125,7 @@ export class Leadership implements Service {
     const { clock, kube } = this.#components;
     const isOwn = this.#lease?.spec?.holderIdentity === this.#identity;
     if (!isOwn || !this.isLeading) {
-      const found = await kube.get<Lease>(`${this.#leases}/${NAME}`).catch(unlessNotFound);
+      const found = await kube.get<Lease>(`${this.#leases}/${this.#leaseName}`).catch(unlessNotFound);
       if (found?.metadata.resourceVersion !== this.#lease?.metadata.resourceVersion) {
         this.#seenMs = clock.monotonic();
       }
@@ -137,11 +145,15 @@ export class Leadership implements Service {
     const object = {
       apiVersion: "coordination.k8s.io/v1",
       kind: "Lease",
-      metadata: { name: NAME, namespace: this.#namespace, resourceVersion: before?.metadata.resourceVersion },
+      metadata: {
+        name: this.#leaseName,
+        namespace: this.#namespace,
+        resourceVersion: before?.metadata.resourceVersion,
+      },
       spec: {
         holderIdentity,
         leaseDurationSeconds: LEASE_MS / 1_000,
-        // With the six digits that Kubernetes asks for (`MicroTime`).
+        // Kubernetes' `MicroTime` requires six fractional digits.
         renewTime: new Date(clock.now()).toISOString().replace("Z", "000Z"),
         leaseTransitions: holder === this.#identity ? leaseTransitions : leaseTransitions + 1,
       },
@@ -150,7 +162,7 @@ export class Leadership implements Service {
       this.#lease =
         before === undefined
           ? await kube.create<Lease>(this.#leases, object)
-          : await kube.replace<Lease>(`${this.#leases}/${NAME}`, object);
+          : await kube.replace<Lease>(`${this.#leases}/${this.#leaseName}`, object);
       this.#holder = holderIdentity;
       if (holderIdentity === this.#identity) this.#leadsUntilMs = askedMs + LEASE_MS - MARGIN_MS;
     } catch (error) {

@@ -1,14 +1,14 @@
 import { backoffMs, type Clock, type Logger, type Random, type Timer } from "@pi-controller/runtime";
 
 const RETRY = { initialMs: 500, maximumMs: 30_000, jitterFraction: 0.2 } as const;
-/** Owners and the API are asked for so many things at the same time. */
+/** Limits the load on the API server, and on whatever else `work` calls. */
 const MAX_RUNNING = 16;
 
 export interface WorkQueueComponents {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Does what there is to do about one thing. @returns whether it has to be tried again, later and later */
+  /** Reconciles one key. @returns true to be retried with exponential backoff, which also follows a rejection */
   readonly work: (key: string) => Promise<boolean>;
 }
 
@@ -39,7 +39,7 @@ export class WorkQueue {
     this.#next();
   }
 
-  /** Unless it is asked for sooner. */
+  /** Adds a key after a delay, unless `add` is called for it first. */
   addLater(key: string, delayMs: number): void {
     if (this.#isStopped || this.#waiting.has(key)) return;
     this.#timers.get(key)?.cancel();
@@ -47,7 +47,7 @@ export class WorkQueue {
     this.#timers.set(key, timer);
   }
 
-  /** Resolves when nothing is under way any more. */
+  /** Drops the waiting keys, and resolves when the running ones have finished. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#waiting.clear();

@@ -1,11 +1,12 @@
-import { KubeError, type KubeObject } from "@pi-controller/kube";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { Leadership } from "./leadership.ts";
+import { KubeError } from "./kube-client.ts";
+import type { KubeObject } from "./kube-watch.ts";
+import { LeaderElection } from "./leader-election.ts";
 
 /** A lease as the API server keeps it: who writes has to know its latest version. */
-class PlayedLease {
+class FakeLease {
   #object: KubeObject | undefined;
   #version = 0;
 
@@ -50,39 +51,42 @@ class PlayedLease {
 class Candidate {
   readonly clock = new VirtualClock();
   readonly terms: boolean[] = [];
-  readonly leadership: Leadership;
+  readonly election: LeaderElection;
   isReachable = true;
 
-  constructor(identity: string, lease: PlayedLease) {
+  constructor(identity: string, lease: FakeLease) {
     const kube = lease.seenBy(() => this.isReachable);
     const onTerm = async (isLeading: boolean) => void this.terms.push(isLeading);
-    this.leadership = new Leadership({ kube, clock: this.clock, logger: silentLogger, onTerm }, { identity });
+    this.election = new LeaderElection(
+      { kube, clock: this.clock, logger: silentLogger, onTerm },
+      { identity, leaseName: "test" },
+    );
   }
 }
 
-describe("the leadership of the controller", () => {
-  let lease: PlayedLease;
+describe("leader election", () => {
+  let lease: FakeLease;
   let first: Candidate;
   let second: Candidate;
 
   beforeEach(async () => {
-    lease = new PlayedLease();
+    lease = new FakeLease();
     [first, second] = [new Candidate("pi-a", lease), new Candidate("pi-b", lease)];
-    await first.leadership.start();
+    await first.election.start();
     await run(100);
-    await second.leadership.start();
+    await second.election.start();
     await run(60_000);
     expect([first.terms, second.terms]).toEqual([[true], []]);
   });
 
   afterEach(async () => {
-    await Promise.all([first.leadership.stop(), second.leadership.stop()]);
+    await Promise.all([first.election.stop(), second.election.stop()]);
   });
 
   async function run(durationMs: number, candidates = [first, second]): Promise<void> {
     for (let passedMs = 0; passedMs < durationMs; passedMs += 100) {
       for (const { clock } of candidates) await clock.advance(100);
-      expect(first.leadership.isLeading && second.leadership.isLeading).toBe(false);
+      expect(first.election.isLeading && second.election.isLeading).toBe(false);
     }
   }
 
@@ -100,12 +104,12 @@ describe("the leadership of the controller", () => {
       await run(delayMs);
       lease.delete();
       await run(15_000);
-      expect([first.leadership.isLeading, second.leadership.isLeading]).toEqual([true, false]);
+      expect([first.election.isLeading, second.election.isLeading]).toEqual([true, false]);
     },
   );
 
   it("passes on at once when the leader stops", async () => {
-    await first.leadership.stop();
+    await first.election.stop();
     await run(3_100);
     expect([first.terms, second.terms]).toEqual([[true, false], [true]]);
   });
@@ -115,6 +119,6 @@ describe("the leadership of the controller", () => {
     expect(second.terms).toEqual([true]);
     await first.clock.advance(15_000);
     expect(first.terms).toEqual([true, false]);
-    expect(second.leadership.isLeading).toBe(true);
+    expect(second.election.isLeading).toBe(true);
   });
 });

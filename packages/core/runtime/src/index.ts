@@ -23,7 +23,6 @@ export {
   urlHost,
 } from "./network-addresses.ts";
 export type { NodeClock, NodeClockStatus, TimeBasis } from "./node-clock.ts";
-export { PatientChecks } from "./patient-checks.ts";
 export { type KeyCipher, plainKeys, writePrivateFile } from "./private-file.ts";
 export { jitter, pick, type Random, randomInteger, seededRandom, shuffle, systemRandom } from "./random.ts";
 export { RateLimiter, type RateLimiterOptions } from "./rate-limiter.ts";
@@ -36,3 +35,4 @@ export { backgroundService, SingleTimer, Subscriptions } from "./subscriptions.t
 export { decodeTyped, typedValue, withoutQuotes } from "./typed-text.ts";
 export { ulidFactory } from "./ulid.ts";
 export { decodePage, encodePage, type UnsyncedPage, unsyncedPageFile } from "./unsynced-page.ts";
+export { VerificationBackoff } from "./verification-backoff.ts";

@@ -5,10 +5,10 @@ import type { CallContext } from "@pi-controller/procedures";
 import {
   type Clock,
   type Logger,
-  PatientChecks,
   SerialQueue,
   type Service,
   Subscriptions,
+  VerificationBackoff,
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { BackupSchedule } from "./contract/index.ts";
@@ -47,7 +47,7 @@ export class Schedule implements Service {
   readonly name = "backup schedule";
   readonly #components: ScheduleComponents;
   readonly #file: SealedMap<VersionedSchedule>;
-  readonly #checks: PatientChecks<SignedSchedule>;
+  readonly #checks: VerificationBackoff<SignedSchedule>;
   readonly #queue = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
   /** Version 0 is unsigned: what the mesh had when this node first looked. */
@@ -56,7 +56,7 @@ export class Schedule implements Service {
   constructor(components: ScheduleComponents, { path }: { readonly path: string }) {
     this.#components = components;
     this.#file = new SealedMap(components, { path, schema: versionedScheduleSchema });
-    this.#checks = new PatientChecks({ clock: components.clock, look: () => void this.#check() });
+    this.#checks = new VerificationBackoff({ clock: components.clock, onRetryDue: () => void this.#check() });
   }
 
   async start(): Promise<void> {

@@ -6,10 +6,10 @@ import {
   type Clock,
   Emitter,
   type Logger,
-  PatientChecks,
   type Service,
   Subscriptions,
   type Unsubscribe,
+  VerificationBackoff,
 } from "@pi-controller/runtime";
 import {
   type Dismissal,
@@ -63,7 +63,7 @@ export class Duplicates implements Service {
   /** Verified dismissals, by the run that has to give up the identity. */
   readonly #dismissals = new Map<string, Dismissal>();
   /** Retries dismissals whose signer may not be known here yet. */
-  readonly #checks: PatientChecks<Dismissal>;
+  readonly #checks: VerificationBackoff<Dismissal>;
   /** Records are immutable, so each is verified only once. */
   readonly #seenProofs = new WeakSet<object>();
   readonly #subscriptions = new Subscriptions();
@@ -74,7 +74,7 @@ export class Duplicates implements Service {
     this.#changes = new Emitter((error) =>
       logger.error({ error }, "A listener to duplicated identities failed"),
     );
-    this.#checks = new PatientChecks({ clock, look: () => this.#refreshInBackground() });
+    this.#checks = new VerificationBackoff({ clock, onRetryDue: () => this.#refreshInBackground() });
   }
 
   async start(): Promise<void> {

@@ -11,11 +11,11 @@ import {
   type Clock,
   Emitter,
   type Logger,
-  PatientChecks,
   Reconciler,
   type Service,
   Subscriptions,
   type Unsubscribe,
+  VerificationBackoff,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Seal } from "../owner/records/sealing.ts";
@@ -74,7 +74,7 @@ export class AgreedSettings implements Service {
   readonly #changes: Emitter<void>;
   readonly #subscriptions = new Subscriptions();
   /** Of settings whose user may not be known here yet. */
-  readonly #checks: PatientChecks<Setting>;
+  readonly #checks: VerificationBackoff<Setting>;
   readonly #reconciler: Reconciler;
   #lastReportedStopMs: number | undefined;
   #areOutputsSettled = false;
@@ -89,7 +89,7 @@ export class AgreedSettings implements Service {
         this.#reconciler.retryLater();
       }),
     );
-    this.#checks = new PatientChecks({ ...components, look: () => this.#reconciler.trigger() });
+    this.#checks = new VerificationBackoff({ ...components, onRetryDue: () => this.#reconciler.trigger() });
     this.#retirement = stopRetirement(components, this.#obeyed);
     this.#changes = new Emitter((error) =>
       components.logger.error({ error }, "A listener to settings failed"),

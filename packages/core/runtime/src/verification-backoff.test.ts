@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { PatientChecks } from "./patient-checks.ts";
 import { VirtualClock } from "./testing/virtual-clock.ts";
+import { VerificationBackoff } from "./verification-backoff.ts";
 
 it("has what proves nothing checked again, ever less often, and then never", async () => {
   const clock = new VirtualClock();
@@ -13,7 +13,7 @@ it("has what proves nothing checked again, ever less often, and then never", asy
       checks.failed(item);
     }
   };
-  const checks = new PatientChecks({ clock, look });
+  const checks = new VerificationBackoff({ clock, onRetryDue: look });
   const late = items.splice(1);
   look();
   await clock.advance(5_000);

@@ -1,9 +1,9 @@
 import type { Clock, Timer } from "./clock.ts";
 
-interface PatientChecksComponents {
+interface VerificationBackoffComponents {
   readonly clock: Pick<Clock, "monotonic" | "setTimer">;
   /** Called when a retry is due. It should go through all items, and verify those for which `isDue` is true. */
-  readonly look: () => void;
+  readonly onRetryDue: () => void;
 }
 
 const FIRST_MS = 10_000;
@@ -20,14 +20,14 @@ interface Failed {
  * one that fails is retried after 10 s, 20 s, 40 s and so on, and finally given up. A changed record is a new object, and
  * starts afresh.
  */
-export class PatientChecks<Item extends object> {
-  readonly #components: PatientChecksComponents;
+export class VerificationBackoff<Item extends object> {
+  readonly #components: VerificationBackoffComponents;
   readonly #failed = new WeakMap<Item, Failed>();
   #timer: Timer | undefined;
   #wakesAtMs = Number.POSITIVE_INFINITY;
   #isStopped = false;
 
-  constructor(components: PatientChecksComponents) {
+  constructor(components: VerificationBackoffComponents) {
     this.#components = components;
   }
 
@@ -55,12 +55,12 @@ export class PatientChecks<Item extends object> {
 
   #wakeAt(dueMs: number): void {
     if (this.#isStopped || dueMs >= this.#wakesAtMs) return;
-    const { clock, look } = this.#components;
+    const { clock, onRetryDue } = this.#components;
     this.#timer?.cancel();
     this.#wakesAtMs = dueMs;
     this.#timer = clock.setTimer(() => {
       this.#wakesAtMs = Number.POSITIVE_INFINITY;
-      look();
+      onRetryDue();
     }, dueMs - clock.monotonic());
   }
 }

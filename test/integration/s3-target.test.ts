@@ -1,7 +1,8 @@
 import { existsSync, globSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { openTarget, type TargetSettings } from "../../packages/features/backups/src/targets/copy-target.ts";
+import type { TargetSettings } from "../../packages/features/backups/src/targets/copy-target.ts";
+import { openTarget } from "../../packages/features/backups/src/targets/open-target.ts";
 import { testTarget } from "../../packages/features/backups/src/targets/verify.ts";
 import { bearer } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";

@@ -1,6 +1,5 @@
 import { MeshError } from "@pi-controller/schema";
 import type { TargetAddition } from "../contract/target.ts";
-import type { KnownDrives } from "./folder/drive.ts";
 
 /** A target's address and credentials. One node stores them, encrypted. */
 export type TargetSettings = Omit<TargetAddition, "node">;
@@ -35,21 +34,6 @@ export interface CopyTarget {
   remove(name: string): Promise<void>;
   /** Closes connections and cancels transfers. May be called more than once. */
   close(): void;
-}
-
-/**
- * @param drives a folder on one of these drives opens only while that drive is mounted
- * @throws MeshError INVALID_ARGUMENT naming the field; UNAVAILABLE, PERMISSION_DENIED
- */
-export async function openTarget(settings: TargetSettings, drives?: KnownDrives): Promise<CopyTarget> {
-  switch (settings.kind) {
-    case "folder":
-      return (await import("./folder/folder-target.ts")).folderTarget(settings.place, drives);
-    case "s3":
-      return (await import("./s3/s3-target.ts")).s3Target(settings);
-    case "ssh":
-      return (await import("./ssh-target.ts")).sshTarget(settings);
-  }
 }
 
 export function wrongField(field: string, message: string): MeshError {

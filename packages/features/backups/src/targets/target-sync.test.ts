@@ -17,7 +17,8 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ListedCluster } from "../clusters/cluster-directory.ts";
 import type { Listed } from "../directory.ts";
 import type { TargetRecord } from "../records.ts";
-import { type CopyTarget, openTarget } from "./copy-target.ts";
+import type { CopyTarget } from "./copy-target.ts";
+import { openTarget } from "./open-target.ts";
 import { TargetSync } from "./target-sync.ts";
 
 let directory: string;

@@ -4,14 +4,14 @@ import { createInterface } from "node:readline";
 import { describeNetworkError } from "@pi-controller/schema";
 import { type KubeAccess, parseKubeAccess } from "./kubeconfig.ts";
 
-/** Answers of the API that are longer are of no use to us. */
+/** Longer responses are rejected, to bound memory. */
 const MAX_ANSWER_BYTES = 32 * 1024 ** 2;
 const TIMEOUT_MS = 10_000;
 
-/** The API of a cluster refused something, or could not be reached. */
+/** The Kubernetes API refused a request, or could not be reached. */
 export class KubeError extends Error {
   override readonly name = "KubeError";
-  /** Of HTTP; 0 when there was no answer. */
+  /** The HTTP status; 0 if there was no response. */
   readonly status: number;
 
   constructor(status: number, message: string, options?: ErrorOptions) {
@@ -20,13 +20,13 @@ export class KubeError extends Error {
   }
 }
 
-/** For `catch`: undefined instead of an object, or a kind of objects, that the cluster does not have. */
+/** A `catch` handler that turns a 404 into undefined, and rethrows everything else. */
 export function unlessNotFound(error: unknown): undefined {
   if (error instanceof KubeError && error.status === 404) return undefined;
   throw error;
 }
 
-/** One change of a watched list; of a `BOOKMARK` only the version counts. */
+/** One change to a watched list. A `BOOKMARK` carries only a resource version. */
 export interface KubeEvent<T> {
   readonly type: "ADDED" | "MODIFIED" | "DELETED" | "BOOKMARK";
   readonly object: T;
@@ -55,7 +55,7 @@ export class KubeClient {
     this.#agent = new Agent({ keepAlive: true, ca: pem(access.authority), ...identity });
   }
 
-  /** Ends what is being asked as well, and refuses what comes later: an API that hangs keeps nobody from stopping. */
+  /** Aborts running requests and refuses new ones, so that a hanging API cannot block a shutdown. */
   close(): void {
     this.#isClosed = true;
     this.#agent.destroy();
@@ -66,42 +66,46 @@ export class KubeClient {
     return this.#ask("GET", path) as Promise<T>;
   }
 
-  /** Changes fields of an object; null takes one out (RFC 7386). @returns it as it is now @throws KubeError */
+  /**
+   * Applies a JSON merge patch (RFC 7386); null removes a field.
+   *
+   * @returns the updated object
+   * @throws KubeError
+   */
   merge<T>(path: string, change: object): Promise<T> {
     return this.#ask("PATCH", path, { body: change, type: "application/merge-patch+json" }) as Promise<T>;
   }
 
-  /**
-   * Makes an object, or those of its fields that this product sets, what they are to be (server-side apply).
-   *
-   * @throws KubeError
-   */
+  /** Creates an object, or updates the fields that this product manages (server-side apply). @throws KubeError */
   apply<T>(path: string, object: object): Promise<T> {
     const sent = { body: object, type: "application/apply-patch+yaml" };
     return this.#ask("PATCH", `${path}?fieldManager=pi-controller&force=true`, sent) as Promise<T>;
   }
 
-  /** @returns it as it was made @throws KubeError with status 409 when there is one of that name */
+  /**
+   * @returns the created object
+   * @throws KubeError with status 409 if the name is taken
+   */
   create<T>(path: string, object: object): Promise<T> {
     return this.#ask("POST", path, asJson(object)) as Promise<T>;
   }
 
-  /** @throws KubeError with status 409 when somebody has changed it since the `resourceVersion` that it names */
+  /** @throws KubeError with status 409 if the object has changed since its `resourceVersion` */
   replace<T>(path: string, object: object): Promise<T> {
     return this.#ask("PUT", path, asJson(object)) as Promise<T>;
   }
 
-  /** No error when it is gone already. @throws KubeError */
+  /** Succeeds if the object is already gone. @throws KubeError */
   async delete(path: string): Promise<void> {
     await this.#ask("DELETE", path).catch(unlessNotFound);
   }
 
   /**
-   * Tells what happens to a list, in its order, until the server ends that, as it does every few minutes.
+   * Streams the changes to a list, in order, until the server closes the watch, which it does every few minutes.
    *
-   * @param path with its query, `watch=true` and the version to go on from included
-   * @param signal ends it early, without an error
-   * @throws KubeError, with status 410 when that version is too old
+   * @param path includes the query, with `watch=true` and the resource version to resume from
+   * @param signal ends the watch early, without an error
+   * @throws KubeError with status 410 if that version is too old
    */
   async watch<T>(path: string, onEvent: (event: KubeEvent<T>) => void, signal: AbortSignal): Promise<void> {
     const answer = await this.#send("GET", path, undefined, signal);
@@ -161,7 +165,7 @@ function unreachable(error: Error): KubeError {
   });
 }
 
-/** Of a `Status` object. */
+/** The fields that we read from a Kubernetes `Status` object. */
 interface Status {
   readonly code?: number;
   readonly message?: string;
@@ -192,10 +196,10 @@ function messageIn(text: string): string | undefined {
 }
 
 /**
- * Uses the API of the server on a machine, as its admin, for one piece of work.
+ * Connects as admin to the API server on this machine for the duration of `work`.
  *
- * @param host as the port `Host`
- * @throws MeshError as `Host.kubeconfig`; what `work` throws
+ * @param host supplies the admin kubeconfig
+ * @throws MeshError if the kubeconfig cannot be read; whatever `work` throws
  */
 export async function withKube<T>(
   host: { kubeconfig(): Promise<string> },

@@ -4,15 +4,15 @@ import { parseKubeAccess } from "./kubeconfig.ts";
 const UNAUTHORIZED = 401;
 
 /**
- * The API of Kubernetes for as long as somebody needs it. Certificates are renewed and the server may become another one, so the
- * way is looked up anew after a failure.
+ * A long-lived connection to the Kubernetes API. It reads the kubeconfig again after a failure, because certificates are renewed
+ * and the server may change.
  */
 export class KubeConnection {
   readonly #kubeconfig: () => Promise<string>;
   #client: Promise<KubeClient> | undefined;
   #isClosed = false;
 
-  /** @param kubeconfig as the ports of `Host` */
+  /** @param kubeconfig returns the text of the current kubeconfig */
   constructor(kubeconfig: () => Promise<string>) {
     this.#kubeconfig = kubeconfig;
   }
@@ -37,13 +37,13 @@ export class KubeConnection {
     return this.#use((kube) => kube.watch<T>(path, onEvent, signal));
   }
 
-  /** Ends what is being asked, and refuses what comes later. */
+  /** Aborts running requests and refuses new ones. */
   close(): void {
     this.#isClosed = true;
     this.interrupt();
   }
 
-  /** Ends what is being asked; the next request begins anew. */
+  /** Aborts running requests. The next request reconnects. */
   interrupt(): void {
     this.#client?.then(
       (kube) => kube.close(),

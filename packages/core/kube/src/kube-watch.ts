@@ -1,7 +1,7 @@
 import { backoffMs, type Clock, type Logger, type Random, type Service, sleep } from "@pi-controller/runtime";
 import { type KubeClient, KubeError } from "./kube-client.ts";
 
-/** What all objects of Kubernetes have. */
+/** The fields that all Kubernetes objects have. */
 export interface KubeObject {
   readonly metadata: {
     readonly name: string;
@@ -24,29 +24,29 @@ export interface KubeWatchComponents {
 }
 
 export interface KubeWatchOptions<T extends KubeObject> {
-  /** Of a list, as `/api/v1/pods`, perhaps with a query that selects some of it. */
+  /** The path of a list, such as `/api/v1/pods`, optionally with a selector in its query. */
   readonly path: string;
-  /** Called with what was made or changed, and, once it is not in the list any more, with what it was last. */
+  /** Called with each object that is added or changed, and with its last known state when it leaves the list. */
   readonly onChange: (object: T, isGone: boolean) => void;
-  /** The whole list is known, after the calls about what is in it: at first, and whenever it had to be read again. */
+  /** Called after each complete read of the list, once `onChange` has been called for its objects. */
   readonly onListed?: () => void;
   /** Called when the API refuses the list or the watch. The list is read again until `onListed` follows. */
   readonly onRefused?: (error: KubeError) => void;
 }
 
-/** After that long the server ends a watch, which then goes on from where it was. */
+/** The server closes a watch after this long, and it is resumed from the last version. */
 const WATCH_SECONDS = 300;
 const TOO_OLD = 410;
 /** Not authenticated, forbidden, or no such kind. */
 const REFUSED: ReadonlySet<number> = new Set([401, 403, 404]);
-/** A watch that ends sooner counts as one that failed, whatever ended it: a server that is going answers, too. */
+/** A watch that ends sooner counts as failed, whatever the cause: a server that is shutting down still accepts watches. */
 const STEADY_MS = 10_000;
-/** All is to be right a few seconds after the server is back. */
+/** Short delays, so that the list is current a few seconds after the server returns. */
 const RETRY = { initialMs: 250, maximumMs: 4_000, jitterFraction: 0.3 } as const;
 
 /**
- * Keeps a list of objects as the server has it: reads it once, and follows its changes from there. Bookmarks keep the
- * place in a quiet list current, so that it is hardly ever read again.
+ * Mirrors a list of objects: reads it once, then follows its changes. Bookmarks keep the resource version of a quiet list current,
+ * so the list rarely has to be read again.
  */
 export class KubeWatch<T extends KubeObject> implements Service {
   readonly name: string;
@@ -63,7 +63,7 @@ export class KubeWatch<T extends KubeObject> implements Service {
     this.name = `watch of ${options.path}`;
   }
 
-  /** What was in the list last. */
+  /** The objects as last seen. */
   get items(): readonly T[] {
     return [...this.#objects.values()];
   }
@@ -99,7 +99,7 @@ export class KubeWatch<T extends KubeObject> implements Service {
     }
   }
 
-  /** @returns why it ended; undefined when the server has ended it in good order */
+  /** @returns the error that ended the watch; undefined if the server closed it normally */
   async #watch(signal: AbortSignal): Promise<unknown> {
     try {
       if (this.#version === undefined) await this.#list();
@@ -132,7 +132,7 @@ export class KubeWatch<T extends KubeObject> implements Service {
         else if (type !== "BOOKMARK") this.#keep(object);
         this.#version = object.metadata.resourceVersion;
       },
-      // A link that was cut says nothing of it.
+      // A dead connection reports nothing, so the watch needs a timeout of its own.
       AbortSignal.any([signal, AbortSignal.timeout((WATCH_SECONDS + 30) * 1_000)]),
     );
   }

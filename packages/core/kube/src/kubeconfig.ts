@@ -1,27 +1,27 @@
 import { readFileSync } from "node:fs";
 import { MeshError } from "@pi-controller/schema";
 
-/** The way to one API. */
+/** The address and certificate authority of an API server. */
 interface KubeServer {
-  /** As `https://127.0.0.1:6443`. */
+  /** Such as `https://127.0.0.1:6443`. */
   readonly server: string;
-  /** PEM, in base64, as keys and certificates below. */
+  /** Base64-encoded PEM, like the key and certificate below. */
   readonly authority: string;
 }
 
-/** What a kubeconfig of K3s holds: the way to one API as the user that a certificate names. A secret. */
+/** The content of a K3s kubeconfig: a server, and a client certificate with its key. It is secret. */
 export interface KubeAdmin extends KubeServer {
   readonly certificate: string;
   readonly key: string;
 }
 
-/** By certificate, or by the token of a service account, which is renewed in its file while it is used. Secrets. */
+/** Secret credentials: a client certificate, or a service account's token, which is rotated in its file while in use. */
 export type KubeAccess = KubeAdmin | (KubeServer & { readonly token: () => string });
 
 /**
- * Reads the file that K3s writes. It has one cluster and one user, so these lines are all there is to it.
+ * Reads the kubeconfig that K3s writes. That has one cluster and one user, so no YAML parser is needed.
  *
- * @throws MeshError FAILED_PRECONDITION, which shows nothing of the text
+ * @throws MeshError FAILED_PRECONDITION, which does not reveal the text
  */
 export function parseKubeconfig(text: string): KubeAdmin {
   return {
@@ -31,7 +31,7 @@ export function parseKubeconfig(text: string): KubeAdmin {
   };
 }
 
-/** Likewise, also for a user that has a `tokenFile`. @throws MeshError as `parseKubeconfig` */
+/** Like `parseKubeconfig`, with the same errors, but also accepts a user with a `tokenFile`. */
 export function parseKubeAccess(text: string): KubeAccess {
   const tokenFile = fieldOf(text, "tokenFile", /\/[^\s"]+/);
   if (tokenFile === undefined) return parseKubeconfig(text);
@@ -57,7 +57,7 @@ function fieldOf(text: string, name: string, value: RegExp): string | undefined 
   return new RegExp(`^\\s+(?:- )?${name}: "?(${value.source})"?\\s*$`, "m").exec(text)?.[1];
 }
 
-/** A kubeconfig for people: one context, called after the cluster, so that it merges with those of others. */
+/** Writes a kubeconfig for a user. Its one context is named after the cluster, so that it can be merged with other kubeconfigs. */
 export function formatKubeconfig(cluster: string, admin: KubeAdmin): string {
   const user = `${cluster}-admin`;
   return `apiVersion: v1

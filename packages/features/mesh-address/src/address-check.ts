@@ -2,19 +2,19 @@ import { createSocket } from "node:dgram";
 import { readFile } from "node:fs/promises";
 import { type Clock, sleep } from "@pi-controller/runtime";
 
-/** What the kernel knows of its neighbours of IPv4: see arp(7) and proc_net(5). */
+/** The kernel's IPv4 neighbour table: see arp(7) and proc_net(5). */
 const NEIGHBOURS = "/proc/net/arp";
-/** Where nobody answers, and nobody minds (RFC 863). */
+/** The discard service, to which a packet is harmless (RFC 863). */
 const DISCARD_PORT = 9;
-/** The kernel asks three times, once a second. */
+/** The kernel sends three ARP requests, a second apart. */
 const ANSWERS_WITHIN_MS = 2_000;
 const LOOK_EVERY_MS = 100;
 
 /**
- * Whether a machine of the local network has an address: the kernel asks for it (ARP) when something is to be sent there. A
- * firewall does not keep a machine from answering that.
+ * Checks whether a machine on the local network uses an address. Sending a packet there makes the kernel ask by ARP, which machines
+ * answer even behind a firewall.
  *
- * @returns the machine's Ethernet address; undefined when nobody has answered
+ * @returns the machine's MAC address; undefined if none answered
  */
 export async function whoHas(address: string, clock: Clock): Promise<string | undefined> {
   const socket = createSocket("udp4");
@@ -32,7 +32,7 @@ export async function whoHas(address: string, clock: Clock): Promise<string | un
   }
 }
 
-/** Pure: reads `IP address, HW type, Flags, HW address, Mask, Device`; flags of 0 are a question that nobody has answered. */
+/** Parses the columns `IP address, HW type, Flags, HW address, Mask, Device`. Flags of 0 mark an unanswered request. */
 export function neighbourIn(table: string, address: string): string | undefined {
   for (const line of table.split("\n")) {
     const [found, , flags, macAddress] = line.trim().split(/\s+/);

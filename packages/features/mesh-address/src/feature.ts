@@ -9,14 +9,14 @@ import { OwnAddress } from "./own-address.ts";
 import { addressDigest, addressNodesCollection, MESH, meshAddressesCollection } from "./records.ts";
 
 export interface MeshAddressFeature extends Feature {
-  /** Addresses of the machines with which this one shares the address. */
+  /** The addresses of the other machines that share the mesh address. */
   peers(): readonly string[];
 }
 
-/** For the record alone: what the signature is worth later is decided by `isSigned`. */
+/** Only recorded in the signature. `isSigned` decides how long it stays valid. */
 const SIGNED_FOR_MS = 1_000;
 
-/** One address for the mesh, at which a node answers that is on. */
+/** Gives the mesh one virtual IP address, at which a running node always answers. */
 export function meshAddressFeature(context: FeatureContext): MeshAddressFeature {
   const { apiUrl, apiUrlsOf, boardOf, clock, documents, isSimulated, nodes, signatures } = context;
   const otherAddresses = () =>
@@ -82,7 +82,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
     peers: () => own.peers(),
   };
 
-  /** @throws MeshError INVALID_ARGUMENT */
+  /** @throws MeshError INVALID_ARGUMENT if the address is outside this node's networks, or in use */
   async function demandFree(address: string): Promise<void> {
     const network = demandNetwork(address, ownNetworks(networkInterfaces()));
     if (address === network.own || otherAddresses().includes(address)) {

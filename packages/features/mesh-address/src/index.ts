@@ -1,4 +1,4 @@
-// The virtual address of the mesh. What is agreed is a signed record; each node follows it for itself (`own-address.ts`), and
-// keepalived decides which of them has the address.
+// The mesh's virtual IP address. The choice is a signed record, which each node applies to its own machine (`own-address.ts`).
+// keepalived decides which node holds the address.
 export { releaseMeshAddress } from "./cleanup.ts";
 export { meshAddressFeature } from "./feature.ts";

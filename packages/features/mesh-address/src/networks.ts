@@ -2,17 +2,17 @@ import type { NetworkInterfaceInfo } from "node:os";
 import type { SharedAddress } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 
-/** A network of IPv4 that this machine is in. */
+/** An IPv4 network that this machine is attached to. */
 export interface OwnNetwork {
   readonly interface: string;
-  /** This machine's address there. */
+  /** This machine's address in that network. */
   readonly own: string;
   readonly cidr: string;
 }
 
 type Interfaces = NodeJS.Dict<NetworkInterfaceInfo[]>;
 
-/** Pure. Without virtual addresses, which have no network. */
+/** Leaves out virtual addresses, which have no network of their own. */
 export function ownNetworks(interfaces: Interfaces): readonly OwnNetwork[] {
   return Object.entries(interfaces).flatMap(([name, infos = []]) =>
     infos.flatMap(({ address, cidr, family, internal }) =>
@@ -23,17 +23,17 @@ export function ownNetworks(interfaces: Interfaces): readonly OwnNetwork[] {
   );
 }
 
-/** Pure: the network in which an address is one that machines can have. */
+/** Finds the network in which `address` is a valid host address. */
 export function networkWith(address: string, networks: readonly OwnNetwork[]): OwnNetwork | undefined {
   return networks.find(({ cidr }) => {
     const size = 2 ** (32 - bitsOf(cidr));
     const place = numberOf(address) - Math.floor(numberOf(cidr) / size) * size;
-    // The first is the network itself, the last one everybody (RFC 919).
+    // The first address names the network, and the last is its broadcast address (RFC 919).
     return place > 0 && place < size - 1;
   });
 }
 
-/** @throws MeshError INVALID_ARGUMENT for an address that this node cannot have */
+/** @throws MeshError INVALID_ARGUMENT if the address is not a host address in one of this node's networks */
 export function demandNetwork(address: string, networks: readonly OwnNetwork[]): OwnNetwork {
   const network = networkWith(address, networks);
   if (network !== undefined) return network;
@@ -51,7 +51,7 @@ export function invalidAddress(message: string): MeshError {
   });
 }
 
-/** All nodes come to the same: others' machines are told apart by their addresses, and not by this. */
+/** Every node derives the same VRRP router id. Unrelated machines are told apart by their addresses, not by this id. */
 export function routerIdOf(address: string): SharedAddress["routerId"] {
   return (numberOf(address) % 255) + 1;
 }

@@ -11,11 +11,11 @@ export interface OwnAddressComponents {
   readonly host: Pick<Host, "shareAddress" | "sharesAddress">;
   readonly documents: Pick<Documents, "mesh" | "own">;
   readonly self: NodeId;
-  /** Addresses of the other members, those that are away among them. */
+  /** The addresses of the other members, including offline ones. */
   readonly otherAddresses: () => readonly string[];
-  /** Where this node's page answers the machine itself. */
+  /** Where this node's web page answers on the loopback interface. */
   readonly page: () => SharedAddress["page"];
-  /** Whether a user made this signature who may choose the address, or might when this node first asked. */
+  /** Whether the signer has the right to choose the address, or had it when this node first checked. */
   readonly isSigned: (signature: string, digest: string) => Promise<boolean>;
   readonly interfaces: () => NodeJS.Dict<NetworkInterfaceInfo[]>;
   readonly clock: Clock;
@@ -23,22 +23,22 @@ export interface OwnAddressComponents {
 }
 
 const FOLLOW_MS = 2_000;
-/** After what did not work, as somebody may install what is missing. */
+/** The delay after a failure, which a user may fix by installing what is missing. */
 const RETRY_MS = 30_000;
 const NO_NETWORK = "This node is not in the network of the address";
-/** Where there is nobody else, keepalived would tell it to the whole network. */
+/** A placeholder peer. Without any, keepalived would multicast to the whole network. */
 const NOBODY = "127.0.0.1";
 
-/** This node's part in the address of the mesh. It follows what is agreed, and who else there is. */
+/** Keeps this node's keepalived configuration in line with the signed address and the current members. */
 export class OwnAddress implements Service {
   readonly name = "mesh-address";
   readonly #components: OwnAddressComponents;
-  /** Of the one that a user has signed. */
+  /** The address from the last validly signed record. */
   #address: string | null = null;
   #applied: string | undefined;
   #retryMs = 0;
   #problem: string | null = null;
-  /** Said once, and not every two seconds. */
+  /** Logs a failure once rather than on every poll. */
   #isFailing = false;
   #timer: Timer | undefined;
   #isStopped = false;
@@ -58,18 +58,18 @@ export class OwnAddress implements Service {
     this.#timer?.cancel();
   }
 
-  /** That the nodes share now; null when there is none. */
+  /** The address that the nodes share; null if there is none. */
   current(): string | null {
     return this.#address;
   }
 
-  /** Of machines with which this one shares it. */
+  /** The addresses of the other machines that share it. */
   peers(): readonly string[] {
     const wanted = this.#wanted();
     return wanted === null ? [] : wanted.peers.filter((peer) => peer !== NOBODY);
   }
 
-  /** Learns what is agreed now. The machine follows within seconds: that can take longer than people wait for an answer. */
+  /** Reads the signed record again. The machine is configured in the background, since that can outlast a request. */
   refresh(): Promise<void> {
     return this.#read();
   }
@@ -130,7 +130,7 @@ export class OwnAddress implements Service {
     const wanted = this.#wanted();
     const text = JSON.stringify(wanted);
     if (text === this.#applied && clock.monotonic() < this.#retryMs) return;
-    // Most machines have never had one: that takes no root to see.
+    // Most machines have never had a shared address, and checking that needs no root.
     if (wanted === null && !(await host.sharesAddress())) this.#problem = null;
     else if (text !== this.#applied || this.#problem !== null) {
       this.#problem = await host.shareAddress(wanted).then(
@@ -145,7 +145,7 @@ export class OwnAddress implements Service {
     this.#retryMs = this.#problem === null ? Number.POSITIVE_INFINITY : clock.monotonic() + RETRY_MS;
   }
 
-  /** Tells the others, when something has changed. */
+  /** Publishes this node's state if it has changed. */
   async #tell(): Promise<void> {
     const { documents, interfaces, self } = this.#components;
     const records = documents.own.collection(addressNodesCollection);

@@ -9,7 +9,7 @@ import { deprovision, provision } from "./provisioning.ts";
 import { SelfInstallation } from "./self-installation.ts";
 import { provisioningSteps } from "./steps.ts";
 
-/** The peer on machines that have none yet: by SSH, or by a script that they fetch from `installation`. */
+/** Installs the peer on new machines: over SSH, or through a script that they fetch from `installation`. */
 export function provisioningFeature(
   context: FeatureContext,
   ports: ProvisioningPorts,

@@ -11,37 +11,36 @@ import { MeshError } from "@pi-controller/schema";
 export type InstallStep = "check" | "copy" | "install" | "start";
 
 export interface PeerInstallation {
-  /** Gives our Debian package for an architecture, as Debian calls it. Throws a MeshError when there is none. */
+  /** Returns our Debian package for a Debian architecture. @throws MeshError if there is none */
   readonly packageFor: (architecture: PackageArchitecture) => Promise<SourceFile>;
-  /** With which the new peer joins the mesh by itself. A secret. */
+  /** The secret with which the new peer joins the mesh. */
   readonly joinToken: string;
   readonly onStep: (step: InstallStep) => void;
 }
 
 const PACKAGE = "pi-controller";
 const PACKAGE_FILE = "/var/cache/pi-controller-install.deb";
-/** Where people put it on the card by hand, too; the unit takes it from there, and wipes it. */
+/** The same file that users write to the card by hand. The systemd unit reads and wipes it. */
 const JOIN_TOKEN = "/boot/join-token";
 const API_PORT = 8_080;
 const NEEDED_BYTES = 600_000_000;
 const INSTALL_WITHIN_MS = 900_000;
 const APT_OPTIONS = ["--yes", "--quiet", "--no-install-recommends"];
-/** In seconds: Debian may be installing updates by itself. */
+/** In seconds. Debian may be running unattended upgrades. */
 const WAIT_FOR_DPKG = ["-o", "DPkg::Lock::Timeout=300"];
 
 /**
- * Installs the peer on a machine that has none, so that it joins the mesh of the token. A machine on which that fails is
- * as it was before.
+ * Installs the peer on a machine that has none, so that it joins the token's mesh. A failed installation is rolled back.
  *
- * @returns when the new peer runs; it joins within seconds from then
- * @throws MeshError FAILED_PRECONDITION when the machine is not fit for it or has a peer already
+ * @returns once the new peer runs; it joins a few seconds later
+ * @throws MeshError FAILED_PRECONDITION if the machine is unsuitable or already has a peer
  */
 export async function installPeer(access: RootAccess, installation: PeerInstallation): Promise<void> {
   const { packageFor, joinToken, onStep } = installation;
   onStep("check");
   const { architecture, isInterrupted } = await checkMachine(access);
   const file = await packageFor(architecture);
-  // dpkg refuses to build on what an interrupted installation has left.
+  // dpkg refuses to install over an interrupted installation.
   if (isInterrupted) await removePeer(access);
   try {
     onStep("copy");
@@ -52,7 +51,7 @@ export async function installPeer(access: RootAccess, installation: PeerInstalla
       timeoutMs: INSTALL_WITHIN_MS,
     });
     onStep("start");
-    // Does nothing where the installation has started it; resolves when the peer says that it is ready.
+    // A no-op if the package has already started the service. Resolves when the peer reports that it is ready.
     await runChecked(access, "systemctl", ["start", `${PACKAGE}.service`], { timeoutMs: INSTALL_WITHIN_MS });
   } catch (error) {
     await removePeer(access).catch(() => undefined);
@@ -62,7 +61,7 @@ export async function installPeer(access: RootAccess, installation: PeerInstalla
   }
 }
 
-/** Takes the peer off a machine, with all that it has stored. */
+/** Uninstalls the peer and deletes its data. */
 export async function removePeer(access: RootAccess): Promise<void> {
   await access.remove(JOIN_TOKEN);
   if ((await packageState(access)) === undefined) return;
@@ -112,7 +111,7 @@ async function checkMachine(
   return { architecture, isInterrupted: state !== undefined };
 }
 
-/** As dpkg calls it; undefined when it knows nothing of the package. Other states are of an interrupted installation. */
+/** The package's state in dpkg's words; undefined if dpkg does not know it. Unexpected states mean an interrupted installation. */
 async function packageState(access: RootAccess): Promise<string | undefined> {
   const { stdout } = await access.run("dpkg-query", ["--show", "--showformat=${db:Status-Status}", PACKAGE]);
   return stdout === "" || stdout === "not-installed" ? undefined : stdout;

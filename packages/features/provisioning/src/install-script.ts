@@ -1,9 +1,9 @@
 import { MeshError } from "@pi-controller/schema";
 
 /**
- * Pure: a copy of the install script that knows where it comes from. The script has a line for each value, as `made=0`.
+ * Fills in the install script's variables, each of which has a line of its own, such as `made=0`.
  *
- * @throws MeshError INVALID_ARGUMENT for a value that the shell would take for more than text
+ * @throws MeshError INVALID_ARGUMENT for a value that the shell would interpret
  */
 export function filledScript(script: string, values: Readonly<Record<string, string>>): string {
   return Object.entries(values).reduce((text, [name, value]) => {

@@ -1,4 +1,4 @@
-// What DHCP servers note of the machines that they have given an address.
+// Reads the lease files of DHCP servers.
 
 import { errorCode, errorMessage } from "@pi-controller/runtime";
 
@@ -6,7 +6,7 @@ export interface Lease {
   readonly address: string;
   /** In lower case, with colons. */
   readonly macAddress: string;
-  /** What the machine calls itself; undefined when it told none. */
+  /** The host name that the machine sent, if any. */
   readonly name: string | undefined;
 }
 

@@ -3,24 +3,24 @@ import { SshConnection, type SshLogin, type SshTarget, sshAccess } from "@pi-con
 import type { Clock, Timer } from "@pi-controller/runtime";
 import type { MeshCallContext } from "./ports.ts";
 
-/** What one operation needs to become root on a machine. All of it is secret, and in no log, error or document. */
+/** The credentials with which one operation becomes root on a machine. They never appear in a log, error or document. */
 export interface Login {
   readonly target: SshTarget;
   readonly hostKey: string;
   readonly login: SshLogin;
   readonly sudoPassword: string;
-  /** For an installation. */
+  /** Only for an installation. */
   readonly joinToken?: string;
-  /** For a removal: the user's own in the mesh. */
+  /** Only for a removal: the user's mesh login, with which the node is revoked. */
   readonly revoker?: MeshCallContext & { readonly password: string };
-  /** Whether this operation has put a peer there. */
+  /** Whether this operation has installed a peer. */
   hasInstalled?: boolean;
 }
 
-/** Longer than any operation with one machine takes. */
+/** Longer than any operation on one machine takes. */
 const KEPT_FOR_MS = 2 * 3_600_000;
 
-/** Keeps logins in memory, each for one operation, and none for longer than that can take. */
+/** Holds each operation's login in memory, for no longer than an operation can take. */
 export class Logins {
   readonly #clock: Pick<Clock, "setTimer">;
   readonly #logins = new Map<string, { readonly login: Login; readonly end: Timer }>();
@@ -45,7 +45,7 @@ export class Logins {
   }
 }
 
-/** Port: becomes root on a machine for as long as `act` takes. */
+/** Port: provides root access to a machine while the callback runs. */
 export type WithRoot = <Result>(
   login: Login,
   act: (access: RootAccess) => Promise<Result>,

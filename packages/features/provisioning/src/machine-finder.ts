@@ -9,14 +9,14 @@ import { type Lease, type LeaseFiles, readLeases } from "./leases.ts";
 import type { MachinesPort } from "./ports.ts";
 import { addressesIn, privateRanges } from "./ranges.ts";
 
-/** Of Raspberry Pi Ltd and its forerunners, in IEEE's registry of Ethernet addresses (MA-L). */
+/** The MAC address prefixes of Raspberry Pi Ltd and its predecessors, from IEEE's MA-L registry. */
 const RASPBERRY_PI = /^(?:28:cd:c1|2c:cf:67|88:a2:9e|b8:27:eb|d8:3a:dd|dc:a6:32|e4:5f:01):/;
-/** What the kernel knows of its neighbours of IPv4: see arp(7) and proc_net(5). */
+/** The kernel's IPv4 neighbour table: see arp(7) and proc_net(5). */
 const NEIGHBOURS = "/proc/net/arp";
 const SSH_PORT = 22;
-/** So that a small switch or a Wi-Fi notices nothing of it. */
+/** Few enough not to disturb a small switch or a Wi-Fi network. */
 const ASKED_TOGETHER = 32;
-/** A machine in the same network answers within a few ms; one that is asleep takes longer. */
+/** A machine on the same network answers within a few ms; one in power-saving mode takes longer. */
 const ANSWERS_WITHIN_MS = 400;
 const SEARCHES = { perSecond: 0.1, burst: 1, maxSenders: 1 };
 
@@ -26,20 +26,20 @@ export interface MachineFinderParts {
   readonly machines: Pick<MachinesPort, "isKnown">;
   readonly clock: Clock;
   readonly host: Pick<Host, "readHotspotLeases">;
-  /** These are only given in tests. */
+  /** Only tests override these. */
   readonly interfaces?: typeof networkInterfaces;
   readonly read?: LeaseFiles["read"];
   readonly list?: LeaseFiles["list"];
-  /** Has the kernel look for a machine; settles when it answers, or after a moment. */
+  /** Makes the kernel resolve an address by ARP. Settles when the machine answers, or after a short timeout. */
   readonly knock?: (address: string) => Promise<void>;
 }
 
 /**
- * Finds Raspberry Pis that run no peer yet, and so say nothing of themselves. Without a range nothing is sent: there are those
- * with a lease of a DHCP server on this machine, and those that this machine has spoken with lately.
+ * Finds Raspberry Pis that run no peer yet, and so do not announce themselves. Without a range it sends nothing, and reads only
+ * this machine's DHCP leases and neighbour table.
  *
- * @returns what takes a range, as `192.168.1.0/24`, and tries each address in it once. It throws MeshError INVALID_ARGUMENT for a
- *   range of others, and RESOURCE_EXHAUSTED soon after another search
+ * @returns a function that takes a range such as `192.168.1.0/24`, and probes each address in it once. It throws MeshError
+ *   INVALID_ARGUMENT for a range outside this machine's networks, and RESOURCE_EXHAUSTED shortly after another search
  */
 export function machineFinder(parts: MachineFinderParts): (range?: string) => Promise<FoundMachines> {
   const { clock, machines, interfaces = networkInterfaces, read = readText, knock = knockAtSsh } = parts;
@@ -57,7 +57,7 @@ export function machineFinder(parts: MachineFinderParts): (range?: string) => Pr
     const { leases, problems } = await readLeases(files, clock.now());
     const leased = leases.map((lease): Found => ({ ...lease, foundBy: "leases" }));
     const byMacAddress = new Map<string, FoundMachine>();
-    // Where it is now counts for more than where it was when it got its lease, which in turn has its name.
+    // The neighbour table has the more recent address, and the lease has the name.
     for (const { address, macAddress, name, foundBy } of [...neighbours, ...leased]) {
       if (!RASPBERRY_PI.test(macAddress)) continue;
       const before = byMacAddress.get(macAddress);
@@ -86,7 +86,7 @@ export function machineFinder(parts: MachineFinderParts): (range?: string) => Pr
     for (let begin = 0; begin < addresses.length; begin += ASKED_TOGETHER) {
       const asked = addresses.slice(begin, begin + ASKED_TOGETHER);
       await Promise.all(asked.map(knock));
-      // After each few: the kernel forgets neighbours when there are many.
+      // Read after each batch, because the kernel evicts entries from a full table.
       for (const neighbour of await readNeighbours()) {
         if (asked.includes(neighbour.address))
           found.set(neighbour.address, { ...neighbour, foundBy: "range" });
@@ -99,7 +99,7 @@ export function machineFinder(parts: MachineFinderParts): (range?: string) => Pr
     const [, ...lines] = (await read(NEIGHBOURS).catch(() => "")).trim().split("\n");
     return lines.flatMap((line) => {
       const [address = "", , flags, macAddress = ""] = line.split(/ +/);
-      // ATF_COM: it has answered.
+      // ATF_COM: the entry is complete, so the machine has answered.
       const hasAnswered = (Number(flags) & 2) !== 0;
       return hasAnswered ? [{ address, macAddress, name: undefined, foundBy: "neighbours" as const }] : [];
     });
@@ -108,11 +108,11 @@ export function machineFinder(parts: MachineFinderParts): (range?: string) => Pr
 
 const readText = (path: string) => readFile(path, "utf8");
 
-/** Up to the Pi 3 both addresses are made of the serial number, that of Wi-Fi with these bits turned over. */
+/** Up to the Pi 3, both MAC addresses derive from the serial number, and the Wi-Fi one has these bits inverted. */
 const BY_SERIAL = "b8:27:eb:";
 const WIFI_BITS = 0x55_55_55;
 
-/** Pure: the address of a Pi's Wi-Fi by that of its Ethernet, and the other way round; none where that is not certain. */
+/** Derives a Pi's Wi-Fi MAC address from its Ethernet one, or the reverse. Returns none if the model does not allow that. */
 function otherAdapterOf(macAddress: string): readonly string[] {
   if (!macAddress.startsWith(BY_SERIAL)) return [];
   const digits = (numberOf(macAddress) ^ WIFI_BITS).toString(16).padStart(6, "0");
@@ -120,8 +120,8 @@ function otherAdapterOf(macAddress: string): readonly string[] {
 }
 
 /**
- * Pure: a Pi that is on Ethernet and on Wi-Fi has two MAC addresses, and tells both networks the same name. Those of a Pi 4
- * follow each other, which those of two Pis may do as well: so nothing is left out, and two names are two Pis.
+ * Merges the entries of a Pi that is on both Ethernet and Wi-Fi, where it sends the same name. A Pi 4 has consecutive MAC
+ * addresses, but so may two different Pis. Therefore no address is dropped, and different names count as different Pis.
  */
 function onceEach(machines: readonly FoundMachine[]): FoundMachine[] {
   const items: FoundMachine[] = [];
@@ -151,12 +151,12 @@ function areOfOneBoard(one: string, other: string): boolean {
   return one.slice(0, 8) === other.slice(0, 8) && Math.abs(numberOf(one) - numberOf(other)) === 1;
 }
 
-/** Of the part that the maker of the machine gives out. */
+/** The part of a MAC address that the manufacturer assigns, as a number. */
 function numberOf(macAddress: string): number {
   return Number.parseInt(macAddress.slice(9).replaceAll(":", ""), 16);
 }
 
-/** Opens and closes a connection to where SSH would answer. Whether it does is of no interest: the kernel has asked for the machine. */
+/** Opens and closes a connection to the SSH port. The outcome is irrelevant: the attempt fills the kernel's neighbour table. */
 function knockAtSsh(address: string): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const socket = connect({ host: address, port: SSH_PORT, timeout: ANSWERS_WITHIN_MS });

@@ -3,19 +3,19 @@ import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { InstallationPage } from "./contract/index.ts";
 
-/** What provisioning needs of the roster, of enrolment and of clusters. */
+/** What provisioning needs from the roster, enrolment and clusters. */
 export interface ProvisioningPorts {
   readonly machines: MachinesPort;
   readonly mesh: MeshPort;
   readonly clusters: ClustersPort;
-  /** Where this node serves, and what with. */
+  /** This node's URL and public key. */
   readonly page: () => InstallationPage;
 }
 
 export interface MachineView {
   readonly id: NodeId;
   readonly name: string;
-  /** `manual`: no peer runs there, as far as the mesh knows. */
+  /** `manual`: registered by hand, and not known to run a peer. */
   readonly kind: "manual" | "peer";
   /** Host name or address; undefined when none is known. */
   readonly address: string | undefined;
@@ -26,25 +26,25 @@ export interface MachinesPort {
   readonly self: NodeId;
   /** @throws MeshError NOT_FOUND */
   get(id: NodeId): MachineView;
-  /** Whether a machine is in the roster, or runs a peer that waits to be admitted. */
+  /** Whether a machine is in the roster, or runs a peer that is waiting for admission. */
   isKnown(machine: { readonly address: string; readonly macAddress: string }): boolean;
   /**
-   * Gives a new member the name and labels of the machine that was registered by hand, and takes that entry away.
+   * Moves the name and labels of a hand-registered machine to the new member, and deletes the old entry.
    *
-   * @returns whether the new member is in the roster already; else nothing was done
+   * @returns false, without changing anything, if the new member is not in the roster yet
    */
   merge(registered: NodeId, member: NodeId, correlationId: string): Promise<boolean>;
 }
 
-/** As much of a `CallContext` as says on whose behalf keys of the mesh are used. */
+/** The part of a `CallContext` that identifies the user on whose behalf the mesh's keys are used. */
 export interface MeshCallContext extends Pick<CallContext, "correlationId"> {
   readonly requester: Pick<CallContext["requester"], "userId" | "userName">;
 }
 
-/** Port: who belongs to the mesh. */
+/** Port: membership of the mesh. */
 export interface MeshPort {
   /**
-   * Makes a join token for one node, good for an hour.
+   * Creates a join token for one node, valid for an hour.
    *
    * @throws MeshError UNAUTHENTICATED for a wrong password, PERMISSION_DENIED
    */
@@ -53,11 +53,11 @@ export interface MeshPort {
     password: string,
     context: MeshCallContext,
   ): Promise<{ readonly id: string; readonly token: string }>;
-  /** Whether a join token that somebody shows would let a node in now. */
+  /** Whether a join token would admit a node now. */
   isGoodToken(token: string): boolean;
   /** The member that has joined with a token. */
   joinedWith(tokenId: string): NodeId | undefined;
-  /** Looks for a pending node where multicast may not reach; finding it is enough for it to be admitted. */
+  /** Contacts a pending node that multicast may not reach. With a valid token, it is admitted as soon as it is found. */
   lookFor(address: string): Promise<void>;
   /** @throws MeshError as `createJoinToken` */
   revoke(node: NodeId, password: string, context: MeshCallContext): Promise<void>;

@@ -1,4 +1,4 @@
-// What people ask for. All that takes long is an operation.
+// The use cases of provisioning. Whatever takes long runs as an operation.
 import type { FeatureContext } from "@pi-controller/feature";
 import { decodePrivateKey, type fetchHostKey } from "@pi-controller/hosts/ssh";
 import type { OperationPlan, Operations, PlannedStep } from "@pi-controller/operations";
@@ -16,7 +16,7 @@ export interface ProvisioningParts extends Omit<ProvisioningPorts, "page">, Pick
 
 type SshInput = Omit<ProvisionInput, "cluster">;
 
-/** Left of a request's time for the answer, after a machine that does not speak. */
+/** The time reserved for sending the response when a machine does not answer. */
 const SPARE_MS = 1_000;
 
 export async function provision(
@@ -102,13 +102,13 @@ async function hostKeyOf(
   return { hostKey: await fetchHostKey({ address: addressOf(machine), port }, withinMs), operation: null };
 }
 
-/** An operation with one machine. */
+/** The plan of an operation on one machine. */
 interface MachinePlan extends Pick<OperationPlan, "kind" | "title" | "access"> {
   readonly machine: MachineView;
   readonly login: Login;
-  /** What all steps get beside the machine and the id of the login. */
+  /** Further input for every step, besides the machine and the login's id. */
   readonly input?: object;
-  /** They run at this node, one after the other. */
+  /** They run on this node, in order. */
   readonly steps: readonly Pick<PlannedStep, "id" | "action" | "title">[];
 }
 
@@ -124,7 +124,7 @@ async function start(
     input: { login: loginId, node: machine.id, name: machine.name, ...input },
     after: plan.steps.slice(0, index).map(({ id }) => id),
   }));
-  // Before the first step can look for it.
+  // Store the login before the first step can ask for it.
   logins.keep(loginId, login);
   try {
     const subject = { type: "node", id: machine.id };
@@ -146,7 +146,7 @@ function addressOf({ address, name }: MachineView): string {
   throw new MeshError("FAILED_PRECONDITION", `The address of ${name} is unknown`);
 }
 
-/** @throws MeshError INVALID_ARGUMENT that names each field that is missing, or a key that cannot be read */
+/** @throws MeshError INVALID_ARGUMENT naming each missing field, or an unreadable key */
 async function loginOf(
   machine: MachineView,
   { port, userName, sshPassword, privateKey, passphrase, sudoPassword, password }: SshInput,

@@ -1,7 +1,7 @@
 import type { NetworkInterfaceInfo } from "node:os";
 import { fieldError, type MeshError } from "@pi-controller/schema";
 
-/** Looked through in a few seconds, and as many as most home networks have. */
+/** The size of most home networks, which takes a few seconds to scan. */
 const LONGEST_PREFIX_BITS = 24;
 /** RFC 1918. */
 const privateNetworks = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"].map(networkOf);
@@ -11,7 +11,7 @@ interface Network {
   readonly last: number;
 }
 
-/** @returns the private networks of IPv4 that this machine is in, as `192.168.1.0/24` */
+/** @returns this machine's private IPv4 networks, such as `192.168.1.0/24` */
 export function privateRanges(interfaces: NodeJS.Dict<NetworkInterfaceInfo[]>): string[] {
   const own = Object.values(interfaces).flatMap((infos = []) =>
     infos.flatMap(({ cidr, family, internal }) => (family === "IPv4" && !internal && cidr ? [cidr] : [])),
@@ -21,11 +21,11 @@ export function privateRanges(interfaces: NodeJS.Dict<NetworkInterfaceInfo[]>): 
 }
 
 /**
- * All addresses of a range that machines can have.
+ * Lists the host addresses of a range.
  *
- * @param range as `192.168.1.0/24`
- * @param own what `privateRanges` gives
- * @throws MeshError INVALID_ARGUMENT when the range is too large, or not within one of this machine's own networks
+ * @param range such as `192.168.1.0/24`
+ * @param own the result of `privateRanges`
+ * @throws MeshError INVALID_ARGUMENT if the range is too large, or outside this machine's networks
  */
 export function addressesIn(range: string, own: readonly string[]): string[] {
   const network = networkOf(range);
@@ -36,7 +36,7 @@ export function addressesIn(range: string, own: readonly string[]): string[] {
     throw invalid(`must be within a private network that this node is in: ${known}`);
   }
   const all = Array.from({ length: network.last - network.first + 1 }, (_, index) => network.first + index);
-  // The first is the network itself, the last one everybody (RFC 919), unless there are no others (RFC 3021).
+  // The first address names the network and the last is for broadcast (RFC 919), except in a /31 or /32 (RFC 3021).
   return (bits < 31 ? all.slice(1, -1) : all).map(textOf);
 }
 

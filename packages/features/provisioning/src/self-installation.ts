@@ -14,12 +14,15 @@ export interface SelfInstallationParts extends Pick<ProvisioningPorts, "page"> {
   readonly clock: Clock;
 }
 
-/** What the Debian package has. */
+/** Installed by the Debian package. */
 const SCRIPT = "/usr/lib/pi-controller/install.sh";
-/** A Pi packs its own package in half a minute; the script asks again. */
+/** A Pi builds its own package in half a minute. After a timeout, the script asks again. */
 const PACKED_WITHIN_MS = 60_000;
 
-/** A new machine installs itself from this node: it shows a join token, which is good for a member of the mesh anyway. */
+/**
+ * Serves the script and package with which a new machine installs itself. A join token suffices, since that grants membership
+ * anyway.
+ */
 export class SelfInstallation {
   readonly #parts: SelfInstallationParts;
   readonly #scriptFile: string;
@@ -29,7 +32,10 @@ export class SelfInstallation {
     this.#scriptFile = scriptFile;
   }
 
-  /** @returns the install script, which knows this node and the token. @throws MeshError UNAUTHENTICATED, FAILED_PRECONDITION */
+  /**
+   * @returns the install script, filled in with this node and the token
+   * @throws MeshError UNAUTHENTICATED, FAILED_PRECONDITION
+   */
   async script(token: string): Promise<string> {
     this.#check(token);
     const { packages, page } = this.#parts;
@@ -38,12 +44,12 @@ export class SelfInstallation {
       throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
     });
     const { url, publicKey } = page();
-    // It will be asked for next. Whatever speaks against that is told then.
+    // Start building the package, which the script fetches next. That request reports any error.
     packages.find(process.arch === "arm64" ? "arm64" : "amd64").catch(() => undefined);
     return filledScript(script, { member: url, member_key: publicKey, member_token: token });
   }
 
-  /** @throws MeshError as `script`; UNAVAILABLE while the package is being made */
+  /** @throws MeshError as `script`; UNAVAILABLE while the package is being built */
   async package(
     token: string,
     architecture: "arm64" | "amd64",

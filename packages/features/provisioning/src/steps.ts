@@ -14,7 +14,7 @@ export interface StepParts extends Pick<ProvisioningPorts, "machines" | "mesh"> 
   readonly clock: Clock;
 }
 
-/** `login` names what is in this node's memory alone. */
+/** `login` is the id of credentials that exist only in this node's memory. */
 const removalSchema = z.object({ login: z.string(), node: nodeIdSchema, name: z.string() });
 const installationSchema = removalSchema.extend({ joinToken: z.string() });
 
@@ -26,7 +26,7 @@ const stages: Readonly<Record<InstallStep, readonly [message: string, progress: 
 };
 const JOINED_WITHIN_MS = 10 * 60_000;
 const LOOK_EVERY_MS = 1_000;
-/** Multicast finds a new peer sooner. */
+/** Only a fallback: multicast usually finds a new peer sooner. */
 const SEARCH_EVERY_MS = 20_000;
 const REMOVE_BY_HAND = "Remove it there with: sudo apt purge pi-controller";
 
@@ -46,7 +46,7 @@ function installStep({ logins, mesh, packages, withRoot }: StepParts): StepActio
         packageFor: (architecture) => packages.find(architecture),
         joinToken: login.joinToken,
         onStep(step) {
-          // What was put there until now is taken away again.
+          // Throwing here rolls the installation back.
           signal.throwIfAborted();
           report(...stages[step]);
         },
@@ -59,7 +59,7 @@ function installStep({ logins, mesh, packages, withRoot }: StepParts): StepActio
     async undo({ login: id, joinToken, name }) {
       const login = logins.get(id);
       logins.forget(id);
-      // A member is not thrown out because somebody cancelled too late; and a peer that was there before stays.
+      // Keep a node that has already joined, even after a late cancellation, and a peer that this operation did not install.
       if (login?.hasInstalled !== true || mesh.joinedWith(joinToken) !== undefined) return;
       await withRoot(login, removePeer).catch((error: unknown) => {
         throw asStepFailure(error, `Pi-Controller is still installed on ${name}. ${REMOVE_BY_HAND}`);
@@ -88,7 +88,7 @@ function joinStep({ clock, logins, machines, mesh }: StepParts): StepAction {
         }
         if (member === undefined && address !== undefined && nowMs > searchMs) {
           searchMs = nowMs + SEARCH_EVERY_MS;
-          // Nobody answers there until its peer has started.
+          // This fails until the new peer has started.
           await mesh.lookFor(address).catch(() => undefined);
         }
         await sleep(clock, LOOK_EVERY_MS, signal);

@@ -9,7 +9,7 @@ import { GuestNode, ownPod } from "./guest/guest-node.ts";
 import { type OverviewComponents, overviewProcedures } from "./overview/overview.ts";
 import type { MeshPinsPort, OwnKubeNode } from "./ports.ts";
 
-/** What pins for Kubernetes need of clusters, of pins, and of the HTTP edge. */
+/** What this feature needs from clusters, pins and the HTTP edge. */
 export interface KubernetesPorts extends Pick<PinDriverComponents, "openSocket"> {
   readonly clusters: Pick<OverviewComponents, "askServer" | "nodesOf" | "ownNode"> & {
     /** Marks this node's cluster as degraded; undefined clears that. */
@@ -21,13 +21,13 @@ export interface KubernetesPorts extends Pick<PinDriverComponents, "openSocket">
 
 export interface KubernetesOptions {
   readonly buildDateMs: number;
-  /** Of this process. */
+  /** The environment of this process. */
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Where the kubelet finds this peer. */
+  /** The paths at which the kubelet finds this peer. */
   readonly places: NodeHostPort["places"];
 }
 
-/** Pins for what runs in clusters: as custom resources, and as devices that pods claim. */
+/** Offers pins to cluster workloads: as custom resources, and as devices that pods claim. */
 export function kubernetesFeature(
   context: FeatureContext,
   { clusters, meshPins, openSocket, ownPins }: KubernetesPorts,
@@ -48,7 +48,7 @@ export function kubernetesFeature(
     ...machine,
     pins: meshPins,
     askServer: clusters.askServer,
-    // A peer in a pod cannot make clusters of its own.
+    // A peer in a pod cannot create clusters of its own.
     ownNode: pod === undefined ? clusters.ownNode : guest,
     nodesOf:
       pod === undefined ? clusters.nodesOf : (cluster: OwnKubeNode["cluster"]) => guest.nodesOf(cluster),

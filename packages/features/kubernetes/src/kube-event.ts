@@ -1,14 +1,14 @@
 import type { KubeClient, KubeObject } from "@pi-controller/kube";
 
-/** What people are told of an object, by `kubectl describe` and `kubectl events`. */
+/** An event, as shown by `kubectl describe` and `kubectl events`. */
 export interface KubeNews {
   readonly type: "Normal" | "Warning";
-  /** In one word, as `NodeUnreachable`. */
+  /** One word in CamelCase, such as `NodeUnreachable`. */
   readonly reason: string;
   readonly message: string;
 }
 
-/** What it is about; it need not be there any more. */
+/** The object that an event is about. It need not exist any more. */
 export interface EventObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -16,7 +16,12 @@ export interface EventObject {
     Partial<KubeObject["metadata"]>;
 }
 
-/** @param nowMs since 1970 @throws KubeError */
+/**
+ * Records an event.
+ *
+ * @param nowMs ms since 1970
+ * @throws KubeError
+ */
 export async function tellOf(
   kube: Pick<KubeClient, "create">,
   { apiVersion, kind, metadata }: EventObject,

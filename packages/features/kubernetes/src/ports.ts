@@ -14,12 +14,12 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 
 export interface OwnKubeNode {
-  /** By its name in the mesh; another one of the same name has another uid. */
+  /** `id` is the cluster's name in the mesh. A later cluster with the same name has another `uid`. */
   readonly cluster: { readonly id: string; readonly uid: string };
   readonly kubeName: string;
-  /** A server's peer may control the cluster's pins. */
+  /** Only a server's peer may become the pin controller. */
   readonly role: "server" | "agent";
-  /** Of the pod that this peer is, in a cluster that the mesh has not made: see `guest`. */
+  /** The service account of this peer's pod, in a cluster that the mesh did not create. See `guest`. */
   readonly account?: ServiceAccount;
 }
 
@@ -28,36 +28,36 @@ export interface ServiceAccount {
   readonly name: string;
 }
 
-/** Port: which node of which cluster this is. */
+/** Port: this node's place in its cluster. */
 export interface OwnKubeNodePort {
-  /** Undefined while it is in none. */
+  /** Undefined while the node is in no cluster. */
   get(): OwnKubeNode | undefined;
   /** Calls back when that may have changed. */
   observe(listener: () => void): Unsubscribe;
 }
 
-/** A node of the mesh that is one of Kubernetes. */
+/** A node of the mesh that is also a Kubernetes node. */
 export interface ClusterNode {
   readonly node: NodeId;
   readonly kubeName: string;
 }
 
-/** What an owner says of a reservation. */
+/** A reservation as its owner reports it. */
 export interface HeldPin {
   readonly record: ReservationRecord;
   readonly observed: Observed;
 }
 
 /**
- * Port: the pins of all nodes, each asked at its owner. Throws MeshError: UNAVAILABLE and DEADLINE_EXCEEDED when it is not known
- * what has become of a request.
+ * Port: the pins of all nodes, through their owners. Throws MeshError; UNAVAILABLE and DEADLINE_EXCEEDED mean that the outcome of a
+ * request is unknown.
  */
 export interface MeshPinsPort {
   describe(node: NodeId, context: CallContext): Promise<NodePinsView>;
   list(node: NodeId, context: CallContext): Promise<readonly HeldPin[]>;
   reserve(node: NodeId, request: Omit<ReservationRequest, "node">, context: CallContext): Promise<HeldPin>;
   write(node: NodeId, grant: Grant, value: GpioValue, context: CallContext): Promise<Observed>;
-  /** For as long as it was made for. */
+  /** Extends the lease by its original TTL. */
   renew(node: NodeId, grant: Grant, context: CallContext): Promise<void>;
   release(node: NodeId, grant: Grant, context: CallContext): Promise<void>;
   i2c(
@@ -66,15 +66,15 @@ export interface MeshPinsPort {
     operations: I2cTransaction["operations"],
     context: CallContext,
   ): Promise<BusResult>;
-  /** What happens at these reservations of a node. */
+  /** Streams the changes to these reservations of a node. */
   follow(
     query: { readonly node: NodeId; readonly ids: readonly ReservationId[] },
     context: CallContext,
     reader: StreamReader<GpioChange>,
   ): { close(): void };
-  /** What a node wrote down of its reservations last. */
+  /** A node's reservations as it last recorded them. */
   recordsOf(node: NodeId): readonly ReservationRecord[];
-  /** Calls back when they are others than before, the node's pins were stopped, or something else is believed of the node. */
+  /** Calls back when a node's reservations, emergency stops or membership state change. */
   observe(node: NodeId, listener: () => void): Unsubscribe;
 }
 

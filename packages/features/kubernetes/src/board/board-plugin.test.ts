@@ -52,7 +52,7 @@ async function startKubelet() {
   return { nextRegistration, stop: () => server.forceShutdown() };
 }
 
-/** What it answers to the kubelet. */
+/** Calls the plugin as the kubelet would. */
 async function ask({
   endpoint,
 }: Registered): Promise<{ readonly devices: unknown; readonly given: unknown }> {

@@ -13,23 +13,23 @@ import type { Logger, Service } from "@pi-controller/runtime";
 import { Upkeep, type UpkeepComponents } from "../driver/upkeep.ts";
 import { type AllocateRequest, devicePlugin, registration, VERSION } from "./device-plugin-protocol.ts";
 
-/** What a container asks for to have the devices of its node's board. */
+/** The resource that a container requests to get the devices of its node's board. */
 export const BOARD_RESOURCE = "pi-controller.io/board";
 const SOCKET = "pi-controller-board.sock";
 const KUBELET_SOCKET = "kubelet.sock";
-/** Pins and buses. */
+/** The device files of pins and buses. */
 const DEVICES = /^(gpiochip\d+|i2c-\d+|spidev\d+\.\d+)$/;
 const ANSWER_WITHIN_MS = 5_000;
 
 export interface BoardPluginOptions {
-  /** Where the kubelet and the plugins have their sockets: `/var/lib/kubelet/device-plugins`. */
+  /** The directory with the sockets of the kubelet and its plugins: `/var/lib/kubelet/device-plugins`. */
   readonly directory: string;
-  /** Where the node's `/dev` is here. It is only looked at. */
+  /** Where the node's `/dev` is mounted. It is only listed. */
   readonly devices: string;
 }
 
 /**
- * A device plugin of Kubernetes with one device, the board. The container that has it may open the board's devices, and no others: so a
+ * A Kubernetes device plugin that offers one device, the board. Its container may open the board's device files and no others, so a
  * peer needs no privileged container.
  */
 export class BoardPlugin implements Service {
@@ -51,7 +51,7 @@ export class BoardPlugin implements Service {
   }
 
   async start(): Promise<void> {
-    // A kubelet forgets its plugins when it restarts. Its new socket often has the inode of the old one, so only the event tells.
+    // A kubelet forgets its plugins when it restarts. Its new socket often reuses the old inode, so only the event shows a restart.
     this.#watcher = watch(this.#options.directory, (_event, name) => {
       if (name === KUBELET_SOCKET) this.#registering.ask();
     });
@@ -68,7 +68,7 @@ export class BoardPlugin implements Service {
     const { directory } = this.#options;
     const kubelet = join(directory, KUBELET_SOCKET);
     if (!existsSync(kubelet)) return;
-    // A kubelet that starts removes the sockets of all plugins.
+    // A starting kubelet removes the sockets of all plugins.
     await this.#serve(join(directory, SOCKET));
     const client = new Client(`unix:${kubelet}`, credentials.createInsecure());
     const { path, requestSerialize, responseDeserialize } = registration.Register;
@@ -96,7 +96,7 @@ export class BoardPlugin implements Service {
     const server = new Server();
     server.addService(devicePlugin, {
       GetDevicePluginOptions: (_call: unknown, answer: sendUnaryData<object>) => answer(null, {}),
-      // The stream stays open: the board does not go while its node runs.
+      // The stream stays open, because the board cannot disappear while its node runs.
       ListAndWatch: (call: ServerWritableStream<object, object>) =>
         void call.write({ devices: [{ ID: "board", health: "Healthy" }] }),
       Allocate: ({ request }: ServerUnaryCall<AllocateRequest, object>, answer: sendUnaryData<object>) => {
@@ -117,7 +117,7 @@ export class BoardPlugin implements Service {
     this.#server = server;
   }
 
-  /** Paths on the node; none where it has no pins. */
+  /** The device paths on the node; empty if it has no pins. */
   #devices(): readonly string[] {
     return readdirSync(this.#options.devices)
       .filter((name) => DEVICES.test(name))

@@ -1,7 +1,9 @@
 import type { ServiceDefinition } from "@grpc/grpc-js";
 import { methodsOf } from "../driver/grpc-method.ts";
 
-/** Between a kubelet and a device plugin. Names and numbers are those of `k8s.io/kubelet/pkg/apis/deviceplugin/v1beta1`. */
+/**
+ * The protocol between a kubelet and a device plugin. Names and numbers come from `k8s.io/kubelet/pkg/apis/deviceplugin/v1beta1`.
+ */
 const method = methodsOf(`syntax = "proto3";
 message Empty {}
 message Options { bool pre_start_required = 1; bool get_preferred_allocation_available = 2; }
@@ -16,12 +18,12 @@ message AllocateResponse { repeated ContainerResponse container_responses = 1; }
 
 export const VERSION = "v1beta1";
 
-/** Of the kubelet. */
+/** The service that the kubelet provides. */
 export const registration = {
   Register: method(`/${VERSION}.Registration/Register`, "RegisterRequest", "Empty"),
 } satisfies ServiceDefinition;
 
-/** Of the plugin. */
+/** The service that the plugin provides. */
 export const devicePlugin = {
   GetDevicePluginOptions: method(`/${VERSION}.DevicePlugin/GetDevicePluginOptions`, "Empty", "Options"),
   ListAndWatch: method(`/${VERSION}.DevicePlugin/ListAndWatch`, "Empty", "Devices", { streams: true }),

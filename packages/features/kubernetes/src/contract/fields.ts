@@ -7,7 +7,7 @@ const text = (description: string) => ({ description });
 
 const PIN = "must be a pin such as GPIO17, 17 (its BCM number) or header:11";
 
-/** Of all that is reserved at a node. */
+/** Spec fields of every kind that reserves something on a node. */
 export const placeFields = {
   nodeSelector: z
     .record(z.string(), z.string().max(63))
@@ -36,7 +36,7 @@ export const pinField = {
   ),
 };
 
-/** Of a reservation that can end by itself. */
+/** Spec fields of a reservation that can expire. */
 export const leaseFields = {
   leaseDurationSeconds: z
     .int()
@@ -55,7 +55,7 @@ export const leaseFields = {
     ),
 };
 
-/** Of a pin that is driven. */
+/** Spec fields of a driven pin. */
 export const safetyFields = {
   onExpire: onExpireSchema
     .default("input")
@@ -84,7 +84,10 @@ export function powerSchema(description: string): z.ZodString {
   ]);
 }
 
-/** @param text as `powerSchema` has it @returns mW */
+/**
+ * @param text a value that matches `powerSchema`
+ * @returns the power in mW
+ */
 export function milliwattsOf(text: string): number {
   return Number.parseFloat(text) * (text.endsWith("mW") ? 1 : 1_000);
 }
@@ -108,7 +111,7 @@ const conditionSchema = z.object({
 });
 export type Condition = z.infer<typeof conditionSchema>;
 
-/** What is told of all that is reserved. */
+/** Status fields of every kind that reserves something. */
 export const statusFields = {
   assignedNode: z.string().optional().describe("The Kubernetes node whose pin or bus it is."),
   reservation: reservationIdSchema
@@ -127,7 +130,7 @@ export const statusFields = {
     }),
 };
 
-/** A field that only some modes have. */
+/** A rule that allows a field only in some modes. */
 export function onlyIn(modes: readonly string[], field: string, except = ""): Rule {
   const isAllowed = modes.map((mode) => `self.mode == '${mode}'`).join(" || ");
   return {

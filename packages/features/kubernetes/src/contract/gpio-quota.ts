@@ -56,7 +56,7 @@ const status = z.object({
     ),
 });
 
-/** What a namespace may hold of the pins of a cluster. */
+/** Limits how many of a cluster's pins a namespace may hold. */
 export const gpioQuota = {
   kind: "GPIOQuota",
   plural: "gpioquotas",

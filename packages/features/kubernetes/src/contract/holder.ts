@@ -1,14 +1,14 @@
 export { clusterOf, holderOf, type ShownHolder, shownHolder } from "@pi-controller/hardware/schemas";
 
 /**
- * What every cluster is called in the mesh that it has not made: each node hears of its own one alone. No cluster that it makes
- * can have this name.
+ * The mesh's name for any cluster that it did not create. One name suffices, since each node deals only with its own cluster. It is
+ * not a valid id for the mesh's own clusters.
  */
 export const GUEST_CLUSTER = "Kubernetes";
-/** As long as the purpose of a reservation may be; names in Kubernetes go up to 253 characters. */
+/** The limit for a reservation's purpose. Kubernetes names can be longer, up to 253 characters. */
 const MAX_PURPOSE = 200;
 
-/** What a pin is for, by the pod or object that has it: as `GPIOPin default/pump`. */
+/** Names the pod or object that holds a pin, such as `GPIOPin default/pump`. */
 export function purposeFor(
   kind: string,
   { name, namespace = "default" }: { readonly name: string; readonly namespace?: string },

@@ -11,6 +11,6 @@ export { collectionPath, GROUP, type ResourceKind, VERSION } from "./kind.ts";
 export type { PwmControllerSpec } from "./pwm-controller.ts";
 export { gpioPin, gpioQuota, i2cDevice, pwmController, spiDevice };
 
-/** What holds a pin or a device at a node. */
+/** The kinds that hold a pin or a device on a node. */
 export const claimKinds = [gpioPin, pwmController, i2cDevice, spiDevice] as const;
 export const resourceKinds = [...claimKinds, gpioQuota] as const;

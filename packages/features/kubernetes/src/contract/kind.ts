@@ -1,11 +1,11 @@
 import type * as z from "zod";
 
-/** A rule in Kubernetes' CEL, for what a schema cannot say (`x-kubernetes-validations`). */
+/** A CEL rule for what a schema cannot express (`x-kubernetes-validations`). */
 export interface Rule {
   readonly rule: string;
-  /** For people: what is allowed. */
+  /** Tells the user what is allowed. */
   readonly message: string;
-  /** As `.spec.state`: the field that the message is about. */
+  /** The field that the message is about, such as `.spec.state`. */
   readonly fieldPath?: string;
 }
 
@@ -41,12 +41,12 @@ export function collectionPath(plural: string, namespace?: string): string {
   return `/apis/${GROUP}/${VERSION}/${scope}${plural}`;
 }
 
-/** Puts CEL rules beside the schema that they belong to. */
+/** Attaches CEL rules to a schema. */
 export function withRules<Schema extends z.ZodType>(schema: Schema, rules: readonly Rule[]): Schema {
   return schema.meta({ ...schema.meta(), "x-kubernetes-validations": rules });
 }
 
-/** Fields that stay what they were when the object was made, as the reservation is made of them. */
+/** Rules that make fields immutable, because the reservation is made from them. */
 export function unchangeable(fields: readonly string[]): readonly Rule[] {
   return fields.map((field) => ({
     rule: `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,

@@ -1,3 +1,3 @@
-/** What programs outside of peers know of this feature: without the schemas of custom resources, which a page has no use for. */
+/** The contract for clients. It leaves out the schemas of the custom resources, which the web UI does not need. */
 export * from "./cluster-pins.ts";
 export * from "./holder.ts";

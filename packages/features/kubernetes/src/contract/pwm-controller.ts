@@ -26,7 +26,7 @@ const spec = z.object({
   ...leaseFields,
 });
 
-/** A PWM signal, as for a fan, a servo or a dimmer. */
+/** A PWM signal, for example for a fan, a servo or a dimmer. */
 export const pwmController = {
   kind: "PWMController",
   plural: "pwmcontrollers",

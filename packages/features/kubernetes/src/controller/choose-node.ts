@@ -9,14 +9,14 @@ export interface Candidate {
   readonly kubeName: string;
   /** Undefined when Kubernetes does not list it. */
   readonly labels: Readonly<Record<string, string>> | undefined;
-  /** What its owner says of the header; a reason, for people, when it does not say. */
+  /** The node's pins according to their owner, or the reason why they are unknown. */
   readonly pins: NodePinsView | string;
-  /** Resources that were promised there since then. */
+  /** Resources on that node that have been promised to other objects since `pins` was read. */
   readonly promised: ReadonlySet<string>;
 }
 
 export interface Placement {
-  /** As a reservation has it. */
+  /** In the notation of a reservation. */
   readonly resource: string;
   readonly mode: GpioMode;
   readonly nodeSelector: Readonly<Record<string, string>>;
@@ -25,10 +25,10 @@ export interface Placement {
 }
 
 /**
- * Pure: which node gets an object: one with the labels, whose pin is free and can do it; of several the one that holds least. Its
- * owner has the last word.
+ * Chooses the node for an object: one that has the labels and whose pin is free and capable, preferring the node that holds the
+ * fewest. The pin's owner may still refuse.
  *
- * @returns a reason, for people, when there is none
+ * @returns the reason, for users, if no node fits
  */
 export function chooseNode(placement: Placement, candidates: readonly Candidate[]): Candidate | string {
   const judged = candidates.map((candidate) => ({ candidate, obstacle: obstacleAt(placement, candidate) }));
@@ -46,7 +46,7 @@ export function chooseNode(placement: Placement, candidates: readonly Candidate[
     : `No node fits. ${list.join("; ")}`;
 }
 
-/** Whether a node would do if it were not for an emergency stop. */
+/** Whether only an emergency stop keeps some node from fitting. */
 export function awaitsStop(placement: Placement, candidates: readonly Candidate[]): boolean {
   return candidates.some((candidate) => obstacleAt(placement, candidate) === STOPPED);
 }
@@ -62,7 +62,7 @@ function missingLabel(labels: Candidate["labels"], nodeSelector: Placement["node
   return Object.entries(nodeSelector).find(([name, value]) => labels?.[name] !== value);
 }
 
-/** How it is called whatever way it was written, for nodes whose pins are known. */
+/** The canonical name of a resource, if the node's pins are known. */
 export function promisedName(resource: string, pins: Candidate["pins"]): string {
   const gpio = typeof pins === "string" ? undefined : headerPinOf(resource, pins.header)?.gpio;
   return gpio === undefined || gpio === null ? resource : `GPIO${gpio}`;
@@ -74,7 +74,7 @@ function heldAt({ pins, promised }: Candidate): number {
   return held + promised.size;
 }
 
-/** Why a node does not come into question, for people. */
+/** Why a node does not fit, for users. */
 function obstacleAt({ mode, nodeSelector, refusals, resource }: Placement, candidate: Candidate) {
   const { labels, node, pins, promised } = candidate;
   if (labels === undefined) return "not listed by Kubernetes";
@@ -83,7 +83,7 @@ function obstacleAt({ mode, nodeSelector, refusals, resource }: Placement, candi
   const refusal = refusals.get(node);
   if (typeof pins === "string") return refusal ?? pins;
   const isStopped = pins.stops.length > 0 && (mode.kind === "output" || mode.kind === "pwm");
-  // The owner may have refused it for the stop alone.
+  // The owner may have refused only because of the stop.
   if (refusal !== undefined && !isStopped) return refusal;
   if (promised.has(promisedName(resource, pins))) return `${resource} is taken`;
   return obstacleAtPin({ mode, resource }, pins) ?? (isStopped ? STOPPED : undefined);

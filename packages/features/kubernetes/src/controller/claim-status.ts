@@ -7,19 +7,19 @@ export type Situation =
   | {
       readonly kind: "held";
       readonly held: HeldPin;
-      /** Why it does not do what the spec says; undefined when it does. */
+      /** Why the pin does not follow the spec; undefined if it does. */
       readonly problem?: { readonly reason: string; readonly message: string };
-      /** Of a device: whether it answered. */
+      /** Whether a bus device answered. */
       readonly answered?: boolean;
-      /** Whether the pin was told what the spec says now. */
+      /** Whether the current spec has been written to the pin. */
       readonly isSet: boolean;
     }
-  /** Nothing is held, for a reason that people can do something about. */
+  /** Nothing is held, for a reason that a user can fix. */
   | { readonly kind: "pending"; readonly reason: string; readonly message: string }
-  /** Its owner cannot be asked: all stays as it was agreed. */
+  /** The owner is unreachable, so the last known state stays. */
   | { readonly kind: "unknown"; readonly message: string };
 
-/** @param kubeName the node that is to be asked */
+/** @param kubeName the node that cannot be reached */
 export function unreachable(kubeName: string, why = "it does not answer"): Situation {
   return { kind: "unknown", message: `${kubeName} cannot say how the pin is: ${why}` };
 }
@@ -68,10 +68,10 @@ export function lostPin({ object, spec }: Claim, nowMs: number): Situation | und
 }
 
 /**
- * Pure: what people see of an object.
+ * Computes the status of an object.
  *
- * @param assignedNode the Kubernetes node that it is at; undefined for none
- * @param generation of the spec that `situation` is about
+ * @param assignedNode the Kubernetes node that it is assigned to, if any
+ * @param generation the generation of the spec that `situation` refers to
  * @param now ISO 8601
  */
 export function statusFor(
@@ -136,7 +136,7 @@ function conditionsOf(situation: Situation, node: string | undefined): readonly 
   }
 }
 
-/** What is seen at the pin, in the words of each kind. */
+/** The observed state of the pin, in the status fields of its kind. */
 function seenOf(
   { kind, object, spec }: Claim,
   { answered, held }: Extract<Situation, { readonly kind: "held" }>,
@@ -177,7 +177,7 @@ function fieldsOf({ kind }: Claim, before: ClaimStatus): Readonly<Record<string,
   return Object.fromEntries(seenFields[kind].map((field) => [field, before[field]]));
 }
 
-/** Whether two of them say the same, whenever they were written. */
+/** Whether two statuses are equal, apart from their timestamps. */
 export function isSameStatus(one: ClaimStatus | undefined, other: ClaimStatus): boolean {
   const plain = (status: ClaimStatus) => canonicalJson({ ...status, lastUpdated: null });
   return one !== undefined && plain(one) === plain(other);

@@ -4,7 +4,7 @@ import { claimKinds, collectionPath, GROUP, VERSION } from "../contract/index.ts
 import { type KubeNews, tellOf } from "../kube-event.ts";
 import type { Claim, ClaimObject, ClaimStatus } from "./wanted.ts";
 
-/** Keeps an object until its pin is free. */
+/** Delays an object's deletion until its pin is free. */
 const FINALIZER = `${GROUP}/pin`;
 /** A copy of `status.assignedNode`, which controllers of earlier releases read. Users can change or drop it. */
 const NODE = `${GROUP}/node`;
@@ -32,7 +32,7 @@ export function isMarked(object: ClaimObject, kubeName: string): boolean {
   return hasFinalizer(object) && annotatedNodeOf(object) === kubeName;
 }
 
-/** What the controller writes to objects. All of it throws KubeError, with status 409 when somebody else has written meanwhile. */
+/** The controller's writes to pin objects. Every method throws KubeError, with status 409 after a concurrent write. */
 export class ClaimsApi {
   readonly #components: ClaimsApiComponents;
 
@@ -70,7 +70,7 @@ export class ClaimsApi {
     });
   }
 
-  /** Nothing is held for it any more: it may go. */
+  /** Removes the finalizer, once nothing is held for the object any more. */
   async letGo({ kind, object }: Claim): Promise<void> {
     const { finalizers = [], resourceVersion } = object.metadata;
     const rest = finalizers.filter((finalizer) => finalizer !== FINALIZER);
@@ -78,7 +78,7 @@ export class ClaimsApi {
     await this.#components.kube.merge(pathOf(kind, object.metadata), change).catch(unlessNotFound);
   }
 
-  /** @returns the object as it is now; undefined when it is gone */
+  /** @returns the updated object; undefined if it is gone */
   async putStatus({ kind, object }: Claim, status: ClaimStatus): Promise<ClaimObject | undefined> {
     const removed = Object.keys(object.status ?? {}).filter((field) => status[field] === undefined);
     const lastUpdated = new Date(this.#components.clock.now()).toISOString();
@@ -91,7 +91,7 @@ export class ClaimsApi {
     return this.#components.kube.merge<ClaimObject>(path, change).catch(unlessNotFound);
   }
 
-  /** Tells people in `kubectl describe` and `kubectl events`. */
+  /** Records an event for `kubectl describe` and `kubectl events`. */
   tell({ kind, object: { metadata } }: Claim, news: KubeNews): Promise<void> {
     const about = { apiVersion: `${GROUP}/${VERSION}`, kind, metadata };
     return tellOf(this.#components.kube, about, news, this.#components.clock.now());

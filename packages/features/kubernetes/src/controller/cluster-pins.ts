@@ -6,7 +6,7 @@ import type { ClusterNode, MeshPinsPort, NodePinsView } from "../ports.ts";
 import type { Candidate } from "./choose-node.ts";
 import { NodePins } from "./node-pins.ts";
 
-/** Many objects that come together are placed by one look at the nodes. */
+/** Objects that arrive within this time are placed from one reading of the nodes. */
 const LOOK_MS = 2_000;
 
 interface KubeNodeList {
@@ -22,11 +22,11 @@ export interface ClusterPinsComponents {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly context: () => CallContext;
-  /** As that of `NodePins`, for one of the nodes. */
+  /** Like `NodePinsComponents.onChange`, with the node. */
   readonly onChange: (node: ClusterNode, name?: string) => void;
 }
 
-/** The pins of a cluster's nodes: what it holds there, and what else there is. */
+/** The pins of a cluster's nodes: those that the cluster holds, and those that are available. */
 export class ClusterPins {
   readonly #components: ClusterPinsComponents;
   readonly #held = new Map<NodeId, NodePins>();
@@ -38,7 +38,7 @@ export class ClusterPins {
     this.#components = components;
   }
 
-  /** By Kubernetes' name; undefined when it is not, or not any more, in the cluster. */
+  /** Finds a node by its Kubernetes name; undefined if it is not in the cluster. */
   find(kubeName: string | undefined): ClusterNode | undefined {
     return this.#components.nodes().find((node) => node.kubeName === kubeName);
   }
@@ -51,7 +51,7 @@ export class ClusterPins {
     return items.length > 0;
   }
 
-  /** What the cluster holds at a node, from the first time on that somebody asks. */
+  /** The pins that the cluster holds on a node. Tracking starts with the first call. */
   at(node: ClusterNode): NodePins {
     const known = this.#held.get(node.node);
     if (known !== undefined) return known;
@@ -61,7 +61,7 @@ export class ClusterPins {
     return made;
   }
 
-  /** Nodes that come into question, as they were a moment ago. @throws KubeError */
+  /** The nodes that could take an object, from a short-lived cache. @throws KubeError */
   candidates(): Promise<readonly Omit<Candidate, "promised">[]> {
     const nowMs = this.#components.clock.monotonic();
     if (this.#look !== undefined && nowMs - this.#look.atMs < LOOK_MS) return this.#look.found;
@@ -71,7 +71,7 @@ export class ClusterPins {
     return found;
   }
 
-  /** A node has said something else than what was seen. */
+  /** Drops the cache, after a node's answer has contradicted it. */
   outdated(): void {
     this.#look = undefined;
   }
@@ -80,7 +80,7 @@ export class ClusterPins {
     this.keep(() => false);
   }
 
-  /** Forgets nodes at which nothing is held. */
+  /** Stops tracking nodes on which nothing is held. */
   keep(isUsed: (node: NodeId) => boolean): void {
     for (const [node, pins] of this.#held) {
       if (isUsed(node)) continue;

@@ -4,7 +4,7 @@ import type { ClusterNode, Grant, HeldPin, MeshPinsPort } from "../ports.ts";
 import { type Situation, unreachable } from "./claim-status.ts";
 import { type Claim, hasBegunWith, valueFor } from "./wanted.ts";
 
-/** What owners answer when nothing was done, for a reason that is no fault of the moment. */
+/** The codes with which an owner refuses for good, having changed nothing. */
 const REFUSALS: ReadonlySet<ErrorCode> = new Set([
   "ALREADY_EXISTS",
   "FAILED_PRECONDITION",
@@ -20,7 +20,7 @@ export function isRefusal({ code }: MeshError): boolean {
   return REFUSALS.has(code);
 }
 
-/** Whether that is what an owner says of a reservation that has ended. */
+/** Whether an owner's error means that the reservation has ended. */
 export function isOver(error: unknown): error is MeshError {
   return error instanceof MeshError && (error.code === "ABORTED" || error.code === "NOT_FOUND");
 }
@@ -33,9 +33,9 @@ export interface DrivePinComponents {
 }
 
 /**
- * Has a pin do what its object says, once for each time that somebody has changed that.
+ * Writes an object's spec to its pin, once for each change of the spec.
  *
- * @throws MeshError for which `isOver` is true when the reservation has ended
+ * @throws MeshError for which `isOver` is true if the reservation has ended
  */
 export async function drivePin(
   components: DrivePinComponents,
@@ -61,10 +61,10 @@ export async function drivePin(
   } catch (error) {
     if (!(error instanceof MeshError) || isOver(error)) throw error;
     const { code, message } = error;
-    // Changes that come faster than their node saves them: the last one counts, and is written a moment later.
+    // The spec changes faster than the node can save it. The latest value is written a moment later.
     if (code === "RESOURCE_EXHAUSTED") return { kind: "held", held, isSet: false };
     if (!isRefusal(error)) return unreachable(kubeName, message);
-    // Not tried again by itself: under an emergency stop somebody has to decide that the pin may go on.
+    // Not retried: after an emergency stop, a user has to decide that the pin may be driven again.
     const reason = held.observed.stopped ? "Stopped" : "Refused";
     return { kind: "held", held, isSet: true, problem: { reason, message } };
   }
@@ -90,7 +90,7 @@ export async function releasePin(
   }
 }
 
-/** Reads one byte, as i2cdetect does, of a device that is nobody else's. */
+/** Probes a device that the cluster holds by reading one byte, as i2cdetect does. */
 async function answers(
   { context, pins }: DrivePinComponents,
   node: string,

@@ -5,7 +5,7 @@ import type { OwnKubeNode, OwnKubeNodePort } from "../ports.ts";
 import type { PinControllerComponents, PinControllerOptions } from "./pin-controller.ts";
 
 const RETRY_MS = 5_000;
-/** So long an API that hangs is given to let the next one lead at once. */
+/** How long a stopping leader waits for a hanging API to release its lease. */
 const FAREWELL_MS = 2_000;
 
 export interface ElectedControllerComponents extends PinControllerComponents {
@@ -17,12 +17,12 @@ export interface ElectedControllerOptions {
   readonly buildDateMs: number;
 }
 
-/** Stands for election as the one controller of its cluster's pins, for as long as this node is a server of one. */
+/** Runs for election as the cluster's pin controller while this node is one of its servers. */
 export class ElectedController implements Service {
   readonly name = "election of the controller of pins";
   readonly #components: ElectedControllerComponents;
   readonly #options: ElectedControllerOptions;
-  /** What is done when this node enters a cluster or leaves it, one after the other. */
+  /** Serializes the work of entering and leaving a cluster. */
   #work: Promise<void> = Promise.resolve();
   #unsubscribe: Unsubscribe | undefined;
   #retry: Timer | undefined;
@@ -109,14 +109,14 @@ export class ElectedController implements Service {
     };
   }
 
-  /** Begins without keeping the lease waiting, and again when the cluster does not answer. */
+  /** Starts the controller in the background, so that the lease is still renewed, and retries while the cluster does not answer. */
   #begin(options: PinControllerOptions) {
     const { clock, logger } = this.#components;
     const ending = new AbortController();
     let controller: Service | undefined;
     let retry: Timer | undefined;
     const start = async (): Promise<void> => {
-      // Peers that do not lead do without its code.
+      // Imported on demand, since only the leader needs this code.
       const { PinController } = await import("./pin-controller.ts");
       const made = new PinController(this.#components, options);
       try {

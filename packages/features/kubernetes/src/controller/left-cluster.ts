@@ -15,7 +15,7 @@ export interface LeftClusterComponents {
   readonly logger: Logger;
 }
 
-/** Releases pins of this node that custom resources of a cluster hold which it is not in any more: nobody else could. */
+/** Releases this node's pins that are held for custom resources of a cluster that it has left. No controller could do that. */
 export class LeftCluster implements Service {
   readonly name = "pins of left clusters";
   readonly #components: LeftClusterComponents;

@@ -4,9 +4,9 @@ import type { Clock, Logger, Timer, Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { HeldPin, MeshPinsPort } from "../ports.ts";
 
-/** What comes one after the other is looked at together. */
+/** Changes within this time share one refresh. */
 const GATHER_MS = 500;
-/** Changes of pins that are read are taken so often at most. */
+/** The minimum interval between updates from input pins. */
 const PACE_MS = 500;
 const RETRY_MS = 5_000;
 
@@ -14,15 +14,15 @@ export interface NodePinsComponents {
   readonly pins: Pick<MeshPinsPort, "follow" | "list" | "observe">;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** On whose behalf the owner is asked. */
+  /** The context in which the owner is called. */
   readonly context: () => CallContext;
-  /** Something is known that was not before, perhaps of one reservation alone. */
+  /** Called when something has changed, with the reservation's name if only that one has. */
   readonly onChange: (name?: string) => void;
 }
 
 /**
- * What a cluster holds at one node, as its owner tells it. It is asked again when it has written something down, or was away, and
- * not else; levels come by themselves.
+ * The pins that a cluster holds on one node, according to their owner. The owner is asked again only after it has changed its
+ * records or was offline; levels are streamed.
  */
 export class NodePins {
   readonly #components: NodePinsComponents;
@@ -30,10 +30,10 @@ export class NodePins {
   readonly #unsubscribe: Unsubscribe;
   /** By the name of the reservation. */
   readonly #held = new Map<string, HeldPin>();
-  /** What was put or dropped since the owner was last asked: its answer may be older. */
+  /** Reservations that changed here since the owner was asked, for which its answer may be outdated. */
   #touched = new Set<string>();
   #isCurrent = false;
-  /** Set until the owner is asked the next time. */
+  /** Pending while a refresh is scheduled. */
   #timer: Timer | undefined;
   #asking: Promise<void> | undefined;
   #following: { readonly ids: string; close(): void } | undefined;
@@ -47,12 +47,12 @@ export class NodePins {
     this.ask(0);
   }
 
-  /** Resolves when the owner was asked for the first time, whether it has answered or not. */
+  /** Resolves after the first attempt to ask the owner, successful or not. */
   get asked(): Promise<void> {
     return this.#first.promise;
   }
 
-  /** Whether the owner has answered since it was last away: only then is what is not here not there. */
+  /** Whether the owner has answered since it was last offline. Only then does a missing entry mean that there is no reservation. */
   get isCurrent(): boolean {
     return this.#isCurrent;
   }
@@ -61,7 +61,7 @@ export class NodePins {
     return this.#held.get(name);
   }
 
-  /** What the owner has just said of a reservation; undefined: it has ended. */
+  /** Stores the owner's latest answer about a reservation; undefined means that it has ended. */
   put(name: string, held: HeldPin | undefined): void {
     this.#touched.add(name);
     if (held === undefined) this.#held.delete(name);
@@ -69,7 +69,7 @@ export class NodePins {
     this.ask();
   }
 
-  /** Has the owner asked, as something may have changed there. */
+  /** Schedules a refresh from the owner. */
   ask(delayMs = GATHER_MS): void {
     if (this.#isStopped) return;
     this.#timer ??= this.#components.clock.setTimer(() => void this.#askNext(), delayMs);
@@ -83,7 +83,7 @@ export class NodePins {
     this.#first.resolve();
   }
 
-  /** One after the other: of two at once, the older answer could come last. */
+  /** Refreshes run in sequence, or an older answer could arrive last. */
   async #askNext(): Promise<void> {
     await this.#asking;
     this.#timer = undefined;
@@ -121,7 +121,7 @@ export class NodePins {
     onChange();
   }
 
-  /** Of what is held now, and that alone: others may read their pins a thousand times a second. */
+  /** Follows only the cluster's own pins, because other users may read theirs a thousand times a second. */
   #follow(): void {
     const ids = [...this.#held.values()]
       .filter(
@@ -161,7 +161,7 @@ export class NodePins {
     for (const { cause, dutyCycle, level, reservation } of message.changes) {
       const name = reservation === null ? undefined : this.#see(reservation, { dutyCycle, level });
       if (name !== undefined) changed.add(name);
-      // Of what made it safe, only the owner knows what it was.
+      // Only the owner knows why the pin went to its safe state.
       if (cause === "safe") this.ask(0);
     }
     for (const name of changed) this.#components.onChange(name);

@@ -14,7 +14,7 @@ const TOKEN_CHECK_MS = 60_000;
 export interface PinControllerComponents
   extends Omit<PinReconcilerComponents, "context" | "demandTerm" | "health" | "kube" | "nodes">,
     ControllerHealthComponents {
-  /** The kubeconfig of the cluster's admin: see `Host`. */
+  /** Reads the admin kubeconfig of the cluster. */
   readonly kubeconfig: () => Promise<string>;
   /** The nodes of the mesh that are in a cluster. */
   readonly nodesOf: (cluster: OwnKubeNode["cluster"]) => readonly ClusterNode[];
@@ -24,7 +24,7 @@ export interface PinControllerOptions {
   readonly cluster: OwnKubeNode["cluster"];
   /** See `OwnKubeNode`. */
   readonly account?: ServiceAccount | undefined;
-  /** When this program was built, in ms since 1970: definitions of a newer one stay. */
+  /** When this program was built, in ms since 1970. Definitions from a newer build are kept. */
   readonly buildDateMs: number;
   readonly isLeading: () => boolean;
 }
@@ -38,7 +38,7 @@ export class PinController implements Service {
   readonly #clients: KubeClient[] = [];
   #keeper: DefinitionKeeper | undefined;
   #reconciler: PinReconciler | undefined;
-  /** What runs under the account. It starts once there is a token. */
+  /** The services that run under the service account. They start once there is a token. */
   readonly #workers: Service[] = [];
   #renewals: Timer | undefined;
   #token = "";

@@ -11,7 +11,7 @@ import type {
 } from "../contract/index.ts";
 import type { HeldPin } from "../ports.ts";
 
-/** What is there of a custom resource beside its spec. */
+/** A custom resource as the API server returns it. */
 export interface ClaimObject extends KubeObject {
   readonly metadata: KubeObject["metadata"] & {
     readonly namespace: string;
@@ -21,7 +21,7 @@ export interface ClaimObject extends KubeObject {
     readonly finalizers?: readonly string[];
     readonly annotations?: Readonly<Record<string, string>>;
   };
-  /** As the schema of its kind has it, which the API server has checked. */
+  /** Matches the schema of its kind, which the API server enforces. */
   readonly spec: object;
   readonly status?: ClaimStatus;
 }
@@ -32,11 +32,11 @@ export interface ClaimStatus {
   readonly lastUpdated?: string;
   readonly observedGeneration?: number;
   readonly conditions?: readonly Condition[];
-  /** Of one kind or another. */
+  /** Fields that depend on the kind. */
   readonly [field: string]: unknown;
 }
 
-/** An object that holds a pin or a device, with what it is an object of. */
+/** An object that holds a pin or a device, with its kind and typed spec. */
 export type Claim = { readonly object: ClaimObject } & (
   | { readonly kind: "GPIOPin"; readonly spec: GpioPinSpec }
   | { readonly kind: "PWMController"; readonly spec: PwmControllerSpec }
@@ -46,17 +46,17 @@ export type Claim = { readonly object: ClaimObject } & (
 
 const NAME = /^(?:gpiopin|pwmcontroller|i2cdevice|spidevice)-([0-9a-f-]{36})$/;
 
-/** By it a reservation is found again, wherever it was made. */
+/** The name by which an object's reservation is found on any node. */
 export function reservationName({ kind, object }: Claim): string {
   return `${kind.toLowerCase()}-${object.metadata.uid}`;
 }
 
-/** @returns uid of the object that a reservation is for; undefined when it is for none */
+/** @returns the uid of the object that a reservation belongs to; undefined if it belongs to none */
 export function claimUidOf(name: string | undefined): string | undefined {
   return NAME.exec(name ?? "")?.[1];
 }
 
-/** What its owner is asked for. Only the value that the pin begins with is made of fields that can be changed. */
+/** The reservation to request for an object. Only its initial value comes from mutable fields. */
 export function reservationFor(claim: Claim): Omit<ReservationRequest, "node"> {
   const { kind, object, spec } = claim;
   const { namespace } = object.metadata;
@@ -71,7 +71,7 @@ export function reservationFor(claim: Claim): Omit<ReservationRequest, "node"> {
     ttlMs: spec.leaseDurationSeconds === undefined ? null : spec.leaseDurationSeconds * 1_000,
     onExpire: terms?.onExpire ?? "input",
     watchdogMs: isDriven && terms?.watchdogSeconds !== undefined ? terms.watchdogSeconds * 1_000 : null,
-    // After a restart of its node, too, it is as the object says, and not as it began.
+    // After its node restarts, the pin gets the object's latest value, not the initial one.
     ...(isDriven ? { keep: true } : {}),
     powerMilliwatts: powerOf(claim),
     priority: 0,
@@ -81,7 +81,7 @@ export function reservationFor(claim: Claim): Omit<ReservationRequest, "node"> {
   };
 }
 
-/** What its owner is told to do with the pin now; undefined for what is not driven. */
+/** The value to write to the pin; undefined for an object that drives nothing. */
 export function valueFor({ kind, spec }: Claim): GpioValue | undefined {
   if (kind === "PWMController") return { dutyCycle: spec.dutyCycle / 100, frequencyHz: spec.frequency };
   if (kind !== "GPIOPin" || spec.mode === "input") return undefined;
@@ -89,7 +89,7 @@ export function valueFor({ kind, spec }: Claim): GpioValue | undefined {
   return { dutyCycle: (spec.dutyCycle ?? 0) / 100, frequencyHz: spec.frequency ?? 1_000 };
 }
 
-/** Whether a pin has begun with that value and still has it: then nothing need be written. */
+/** Whether a pin started with that value and still has it, so that no write is needed. */
 export function hasBegunWith({ observed, record: { mode } }: HeldPin, value: GpioValue): boolean {
   if (mode.kind === "output")
     return "level" in value && [mode.initial, observed.level].every((it) => it === value.level);

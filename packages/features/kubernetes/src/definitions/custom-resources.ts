@@ -3,7 +3,7 @@ import { GROUP, type ResourceKind, VERSION } from "../contract/kind.ts";
 
 type JsonSchema = Readonly<Record<string, unknown>>;
 
-/** The definition that teaches Kubernetes one kind (`CustomResourceDefinition`). */
+/** The `CustomResourceDefinition` for one kind. */
 export function customResourceDefinition(resource: ResourceKind) {
   const { columns, description, kind, plural, shortNames, spec, status } = resource;
   return {
@@ -55,7 +55,7 @@ export function customResourceDefinition(resource: ResourceKind) {
 }
 
 /**
- * A schema as Kubernetes takes it: a structural one, of fewer words than JSON Schema
+ * Converts to a structural schema, the subset of JSON Schema that Kubernetes accepts
  * (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema).
  */
 function structural(schema: z.ZodType): JsonSchema {
@@ -67,7 +67,7 @@ function structural(schema: z.ZodType): JsonSchema {
       delete json["propertyNames"];
       if (json["x-kubernetes-int-or-string"] === true) delete json["anyOf"];
       if (json["additionalProperties"] === false) delete json["additionalProperties"];
-      // Kubernetes knows what such a text looks like.
+      // Kubernetes validates this format by itself.
       if (json["format"] === "date-time") delete json["pattern"];
       if (json["minimum"] === Number.MIN_SAFE_INTEGER) delete json["minimum"];
       if (json["maximum"] === Number.MAX_SAFE_INTEGER) delete json["maximum"];

@@ -11,7 +11,7 @@ export interface DefinitionKeeperComponents extends UpkeepComponents {
   readonly kube: Pick<KubeClient, "apply" | "get" | "watch">;
   /** Called whenever all definitions have been found or put in place. It is repeated if it rejects. */
   readonly onComplete: () => Promise<void>;
-  /** Called with what keeps the definitions incomplete, and with undefined once they are complete. */
+  /** Called with the reason why the definitions are incomplete, and with undefined once they are complete. */
   readonly onProblem: (problem: string | undefined) => void;
 }
 

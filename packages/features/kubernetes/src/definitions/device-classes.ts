@@ -15,7 +15,7 @@ const deviceClass = (name: string, isMeant: string) => ({
   },
 });
 
-/** By which pods claim what nodes offer: a pin of a header, or a bus. */
+/** The classes through which pods claim a header pin or a bus. */
 export const deviceClasses = [
   deviceClass("pin.pi-controller.io", "== 'pin'"),
   deviceClass("bus.pi-controller.io", "!= 'pin'"),

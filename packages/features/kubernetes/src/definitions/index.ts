@@ -3,7 +3,7 @@ import { customResourceDefinition } from "./custom-resources.ts";
 import { deviceClasses } from "./device-classes.ts";
 import { controllerAccount, nodeRole, userRoles } from "./roles.ts";
 
-/** What a cluster is taught of pins, by the files of `crds` that show it. */
+/** The objects that are installed into a cluster, keyed by the file in `crds` that shows them. */
 export const definitionFiles: Readonly<Record<string, readonly DefinedObject[]>> = {
   ...Object.fromEntries(
     resourceKinds.map((resource) => [`${resource.plural}.yaml`, [customResourceDefinition(resource)]]),
@@ -13,7 +13,7 @@ export const definitionFiles: Readonly<Record<string, readonly DefinedObject[]>>
   "deviceclasses.yaml": deviceClasses,
 };
 
-/** An object that the product puts into a cluster. */
+/** An object that the product installs into a cluster. */
 export interface DefinedObject {
   readonly apiVersion: string;
   readonly kind: string;

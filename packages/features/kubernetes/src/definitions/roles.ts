@@ -1,7 +1,7 @@
 import { GROUP } from "../contract/kind.ts";
 import type { ServiceAccount } from "../ports.ts";
 
-/** Whose tokens prove to nodes that their cluster asks, in clusters that the mesh has made. */
+/** In clusters that the mesh created, this account's tokens prove to a node that a request comes from its cluster. */
 export const ownAccount: ServiceAccount = { namespace: "pi-controller", name: "pins-controller" };
 const { name: SERVICE_ACCOUNT, namespace: NAMESPACE } = ownAccount;
 
@@ -22,7 +22,7 @@ const clusterRoleBinding = (name: string, subject: object) => ({
 const see = ["get", "list", "watch"];
 const claims = ["gpiopins", "pwmcontrollers", "i2cdevices", "spidevices"];
 
-/** To be given to people by bindings of the cluster's admins. */
+/** Roles that the cluster's admins can bind to users. */
 export const userRoles = [
   clusterRole("cluster-admin", [{ apiGroups: ["*"], resources: ["*"], verbs: ["*"] }]),
   clusterRole("gpio-operator", [
@@ -35,7 +35,7 @@ export const userRoles = [
   ]),
 ] as const;
 
-/** The controller's account, and all that it may do with it. */
+/** The controller's service account and its rights. */
 export const controllerAccount = [
   { apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } },
   {

@@ -5,15 +5,15 @@ import { makeDirectory } from "@pi-controller/runtime";
 import type { ClaimedDevice } from "./names.ts";
 import type { HeldDevice, OpenDeviceSocket } from "./ports.ts";
 
-/** Containers may run as any user; who else is on this machine does not get into the peer's directory. */
+/** Containers may run as any user. Other users of this machine cannot enter the peer's parent directory. */
 const DIRECTORY_MODE = 0o755;
-/** Beside the socket: the uid of the claim that has the device. */
+/** A file next to the socket, with the uid of the claim that holds the device. */
 const CLAIM = "claim";
 
 export interface DeviceSocketsComponents {
   readonly directoryOf: (device: string) => string;
   readonly open: OpenDeviceSocket;
-  /** @param records of the reservations by which a pod has it now */
+  /** @param records returns the reservations through which a pod currently holds the device */
   readonly held: (device: string, records: () => readonly ReservationRecord[]) => HeldDevice;
 }
 
@@ -22,7 +22,7 @@ interface OpenSocket {
   readonly close: () => Promise<void>;
 }
 
-/** One directory for each device that a pod has, with a socket in it: it is that directory which containers see. */
+/** Keeps a directory with a socket for each device that a pod holds. That directory is mounted into the pod's containers. */
 export class DeviceSockets {
   readonly #components: DeviceSocketsComponents;
   /** By device. */
@@ -32,7 +32,7 @@ export class DeviceSockets {
     this.#components = components;
   }
 
-  /** What pods have, or had until somebody took it from them: also from before a restart. */
+  /** The devices that were given to pods, including those taken away since and those from before a restart. */
   all(): readonly ClaimedDevice[] {
     // The shares of I2C buses may have a parent directory of their own.
     const parents = new Set(
@@ -45,21 +45,21 @@ export class DeviceSockets {
       .map(({ name }) => ({ device: name, claimUid: this.#claimOf(name) }));
   }
 
-  /** Whether containers reach a device by those reservations, and not by others that have ended. */
+  /** Whether the device's socket is open for exactly these reservations, rather than for ended ones. */
   isOpen({ claimUid, device }: ClaimedDevice, records: readonly ReservationRecord[]): boolean {
     const open = this.#open.get(device);
     return this.#claimOf(device) === claimUid && open !== undefined && idsOf(open.records) === idsOf(records);
   }
 
-  /** Opens one that nobody has, before its reservation is there. */
+  /** Opens the socket of an unused device before its reservation exists. */
   async prepare(claimed: ClaimedDevice): Promise<void> {
     if (!existsSync(this.#components.directoryOf(claimed.device))) await this.open(claimed, []);
   }
 
-  /** @param records of the reservations by which the claim has it; none when they have ended */
+  /** @param records the reservations through which the claim holds the device; empty if they have ended */
   async open({ claimUid, device }: ClaimedDevice, records: readonly ReservationRecord[]): Promise<void> {
     const { directoryOf, held, open } = this.#components;
-    // Containers of the pod before may still have its directory.
+    // The previous pod's containers may still have the old directory mounted.
     if (this.#claimOf(device) !== claimUid) await this.close(device);
     const known = this.#open.get(device);
     if (known !== undefined) {
@@ -81,7 +81,7 @@ export class DeviceSockets {
     rmSync(this.#components.directoryOf(device), { recursive: true, force: true });
   }
 
-  /** The directories stay, for the next life of this peer. */
+  /** Keeps the directories, so that running pods still work after the peer restarts. */
   async stop(): Promise<void> {
     await Promise.all([...this.#open.keys()].map((device) => this.#closeSocket(device)));
   }

@@ -2,7 +2,7 @@ import type { NodeGpio } from "@pi-controller/hardware/schemas";
 import type { HeldPin } from "../ports.ts";
 import { claimedDevice } from "./names.ts";
 
-/** As in a ResourceSlice (`resource.k8s.io/v1`). */
+/** A device in a ResourceSlice (`resource.k8s.io/v1`). */
 export interface SliceDevice {
   readonly name: string;
   readonly attributes: Readonly<Record<string, DeviceAttribute>>;
@@ -26,10 +26,10 @@ const NOT_APPLICABLE = {
 const MAX_SHARES = 16;
 
 /**
- * The devices of a board: pins, and buses that are on. A bus takes its pins from the moment on in which the board is set up for
- * it, so none of them is a device of its own, and no two devices ever need the same pin.
+ * Lists a board's pins and enabled buses. The pins of an enabled bus are not offered on their own, so no two devices ever need the
+ * same pin.
  *
- * @param board as `pi-5`
+ * @param board such as `pi-5`
  */
 export function devicesOf(
   { header, pwm, i2cBuses, spiDevices }: Pick<NodeGpio, "header" | "pwm" | "i2cBuses" | "spiDevices">,

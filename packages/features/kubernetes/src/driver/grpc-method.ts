@@ -3,7 +3,10 @@ import protobuf from "protobufjs";
 
 type Method = ServiceDefinition[string];
 
-/** @param messages in the language of protobuf @returns what defines a method by its path, and the messages of request and answer */
+/**
+ * @param messages protobuf message definitions
+ * @returns a function that defines a method from its path and its request and response messages
+ */
 export function methodsOf(
   messages: string,
 ): (path: string, request: string, response: string, options?: { readonly streams: boolean }) => Method {

@@ -14,7 +14,7 @@ export interface HeldDeviceComponents {
   readonly owner: () => Promise<PinOwnerPort>;
   readonly changes: () => Feed<GpioChange>;
   readonly clock: Clock;
-  /** On whose behalf, each time it is asked. */
+  /** Creates the origin of each call to the owner. */
   readonly origin: () => CallOrigin;
 }
 
@@ -23,14 +23,14 @@ interface Grant {
   readonly token: FencingToken;
 }
 
-/** So long it takes at most until somebody who only listens hears that the device is theirs no more. */
+/** The longest delay until a listener learns that the pod has lost the device. */
 const LISTEN_MS = 5_000;
 const MAX_CHANGES = 256;
 
 /**
- * What a pod's containers can do with a device: only what its reservations let them.
+ * Gives a pod's containers access to a device, within the limits of its reservations.
  *
- * @param records of the device as they are now; several for an I2C bus. None: it was the pod's, and is no more
+ * @param records the device's current reservations: several for an I2C bus, none if the pod has lost it
  */
 export function heldDevice(
   { changes, clock, origin, owner }: HeldDeviceComponents,
@@ -43,13 +43,13 @@ export function heldDevice(
     return { id, token };
   };
   const first = () => grantOf(records()[0]);
-  /** @throws MeshError ABORTED that says why when it is over */
+  /** @throws MeshError ABORTED, with the reason, if the reservation has ended */
   const demand = async () => (await owner()).renew(first().id, { token: first().token }, origin());
   const asHolder = async <T>(act: () => Promise<T>): Promise<T> => {
     try {
       return await act();
     } catch (error) {
-      // After a restart nobody knows any more what became of it.
+      // After a restart the owner no longer knows how the reservation ended.
       throw error instanceof MeshError && error.code === "NOT_FOUND" ? isOver(name) : error;
     }
   };
@@ -105,7 +105,7 @@ function isOver(name: string): MeshError {
   return new MeshError("ABORTED", `${name} is not this pod's any more: its reservation has ended`);
 }
 
-/** @param address as `0x48` */
+/** @param address such as `0x48` */
 function recordAt(name: string, records: readonly ReservationRecord[], address: string | undefined) {
   const found = records.map((record) => ({ record, address: record.resource.split(":")[1] ?? "" }));
   if (found.length === 0 || !name.startsWith("i2c-")) return records[0];

@@ -2,7 +2,7 @@ import type { ServiceDefinition } from "@grpc/grpc-js";
 import { methodsOf } from "./grpc-method.ts";
 
 /**
- * What a kubelet asks of a driver. Names and numbers are those of Kubernetes: `k8s.io/kubelet/pkg/apis/pluginregistration/v1` and
+ * The protocol between a kubelet and a DRA driver. Names and numbers come from `k8s.io/kubelet/pkg/apis/pluginregistration/v1` and
  * `k8s.io/kubelet/pkg/apis/dra/v1`.
  */
 const method = methodsOf(`syntax = "proto3";
@@ -35,11 +35,11 @@ export interface KubeletClaim {
 }
 
 export interface PreparedDevice {
-  /** Those of the claim that it is for. */
+  /** The claim's requests that this device satisfies. */
   readonly request_names: readonly string[];
   readonly pool_name: string;
   readonly device_name: string;
-  /** Of the Container Device Interface, as `pi-controller.io/pin=gpio17`. */
+  /** Container Device Interface ids, such as `pi-controller.io/pin=gpio17`. */
   readonly cdi_device_ids: readonly string[];
 }
 

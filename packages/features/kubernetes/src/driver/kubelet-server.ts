@@ -21,21 +21,21 @@ import { reasonOf } from "./prepared-claims.ts";
 
 export interface KubeletServerComponents {
   readonly logger: Logger;
-  /** @throws MeshError with words for the events of the pod */
+  /** @throws MeshError whose message appears in the pod's events */
   readonly prepare: (claim: KubeletClaim) => Promise<readonly PreparedDevice[]>;
-  /** As `prepare`. */
+  /** Throws like `prepare`. */
   readonly unprepare: (claim: KubeletClaim) => Promise<void>;
-  /** A kubelet has taken this driver: it has started anew, or this peer has. */
+  /** Called when a kubelet has registered this driver, after either of them has started. */
   readonly onRegistered: () => void;
 }
 
 export interface KubeletServerOptions {
-  /** Paths of its two sockets. */
+  /** The paths of the two sockets. */
   readonly registration: string;
   readonly driver: string;
 }
 
-/** Answers the kubelet of this machine, by gRPC on two sockets. */
+/** Serves this machine's kubelet over gRPC, on two sockets. */
 export class KubeletServer implements Service {
   readonly name = "kubelet-server";
   readonly #components: KubeletServerComponents;
@@ -59,7 +59,7 @@ export class KubeletServer implements Service {
           return {};
         }),
     });
-    // Last: the kubelet asks a driver as soon as it is told of it.
+    // Register last, because the kubelet calls a driver as soon as it learns of it.
     await this.#serve(registration, registrationService, {
       GetInfo: async () => ({
         type: "DRAPlugin",
@@ -79,7 +79,7 @@ export class KubeletServer implements Service {
     for (const server of this.#servers.splice(0)) server.forceShutdown();
   }
 
-  /** One answer for each claim, as the kubelet wants it: the trouble of one is not that of others. */
+  /** Answers each claim separately, as the kubelet expects, so that one failure does not affect the others. */
   async #each<T extends object>(claims: readonly KubeletClaim[], act: (claim: KubeletClaim) => Promise<T>) {
     const answers: Record<string, T | { readonly error: string }> = {};
     for (const claim of claims) {

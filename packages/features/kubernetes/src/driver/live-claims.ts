@@ -7,7 +7,7 @@ interface Pod extends KubeObject {
     readonly resourceClaims?: readonly { readonly name: string; readonly resourceClaimName?: string }[];
   };
   readonly status?: {
-    /** Of claims that were made from templates. */
+    /** The names of claims that were created from templates. */
     readonly resourceClaimStatuses?: readonly {
       readonly name: string;
       readonly resourceClaimName?: string;
@@ -15,11 +15,7 @@ interface Pod extends KubeObject {
   };
 }
 
-/**
- * The claims that pods of a node use, by uid; perhaps others of the cluster as well.
- *
- * @throws KubeError
- */
+/** The claims that a node's pods use, by uid. May include other claims of the cluster. @throws KubeError */
 export async function liveClaims(
   kube: Pick<KubeConnection, "get">,
   { account, kubeName }: Pick<OwnKubeNode, "account" | "kubeName">,
@@ -34,8 +30,8 @@ export async function liveClaims(
 }
 
 /**
- * It goes by the pods: a kubelet may read claims of its pods alone, and gets the same refusal for one that is gone as for one that the
- * API has not seen yet after its start.
+ * Starts from the pods. A kubelet may read only the claims of its own pods, and gets the same refusal for a deleted claim as for
+ * one that a restarted API server has not seen yet.
  */
 async function claimsOfPodsAt(
   kube: Pick<KubeConnection, "get">,

@@ -23,12 +23,14 @@ export interface NodeDriverComponents extends UpkeepComponents {
   readonly origin: () => CallOrigin;
 }
 
-/** After its start a kubelet says by itself which claims are over; those that it has forgotten are looked for then. */
+/**
+ * A restarted kubelet first unprepares the claims that it remembers. After this delay, the driver looks for those that it forgot.
+ */
 const KUBELET_SETTLES_MS = 5_000;
-/** As root's part names devices for containers. */
+/** The CDI kind under which the root helper defines the devices. */
 const DEVICE_KIND = "pi-controller.io/pin";
 
-/** The driver of Dynamic Resource Allocation while this node is one of Kubernetes. */
+/** The Dynamic Resource Allocation driver. It runs while this node is in a cluster. */
 export class NodeDriver implements Service {
   readonly name = "pin-driver";
   readonly #components: NodeDriverComponents;

@@ -14,7 +14,7 @@ export const CONFIG_VERSION = "hardware.pi-controller.io/v1";
 const CONFIG_KIND = "PinConfig";
 const MAX_ADDRESSES = 16;
 
-/** What a claim can say of its devices; names and units are those of the custom resources. */
+/** How a claim configures its devices. Names and units match the custom resources. */
 const pinConfigSchema = z.strictObject({
   apiVersion: z.literal(CONFIG_VERSION),
   kind: z.literal(CONFIG_KIND),
@@ -25,12 +25,12 @@ const pinConfigSchema = z.strictObject({
   initialState: levelSchema.optional(),
   drive: outputModeSchema.shape.drive.unwrap().optional(),
   frequency: z.number().min(0.1).max(30_000_000).optional(),
-  /** In per cent. */
+  /** In percent. */
   dutyCycle: z.number().min(0).max(100).optional(),
   activeLow: z.boolean().optional(),
   onExpire: onExpireSchema.optional(),
   watchdogSeconds: z.number().min(0.05).max(3_600).optional(),
-  /** As a reservation has it: false for what changes more than twice a second. */
+  /** As in a reservation. Set it to false for a value that changes more than twice a second. */
   keep: z.boolean().optional(),
   /** On an I2C bus. */
   addresses: z
@@ -44,7 +44,7 @@ type PinConfig = z.infer<typeof pinConfigSchema>;
 
 type Use = "input" | "output" | "pwm" | "i2c" | "spi";
 const pins = ["input", "output", "pwm"] as const;
-/** Which fields mean something for what. */
+/** The uses to which each field applies. */
 const usesOf: Readonly<Record<Exclude<keyof PinConfig, "apiVersion" | "kind">, readonly Use[]>> = {
   mode: pins,
   pullResistor: ["input"],
@@ -67,11 +67,11 @@ export interface DeviceTerms extends Pick<ReservationRequest, "mode" | "onExpire
 }
 
 /**
- * Reads what a claim, or the class of its device, says of a device (`opaque.parameters`).
+ * Parses a device's configuration from its claim or class (`opaque.parameters`).
  *
- * @param device as `gpio17`
- * @param parameters undefined when nothing was said: a pin is an input then
- * @throws MeshError INVALID_ARGUMENT that names each wrong field and what is allowed
+ * @param device such as `gpio17`
+ * @param parameters undefined if there is no configuration, which makes a pin an input
+ * @throws MeshError INVALID_ARGUMENT naming each invalid field and what is allowed
  */
 export function deviceTerms(device: string, parameters: unknown): DeviceTerms {
   const nothing = { apiVersion: CONFIG_VERSION, kind: CONFIG_KIND };

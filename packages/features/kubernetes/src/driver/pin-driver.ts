@@ -18,7 +18,7 @@ export interface PinDriverComponents extends UpkeepComponents {
   readonly openSocket: OpenDeviceSocket;
 }
 
-/** Lets pods claim pins of this node, while it is one of Kubernetes; what they hold is released when it is no more. */
+/** Lets pods claim this node's pins while it is in a cluster, and releases their pins when it leaves. */
 export class PinDriver implements Service {
   readonly name = "pin-driver";
   readonly #components: PinDriverComponents;
@@ -27,7 +27,7 @@ export class PinDriver implements Service {
   readonly #following: Upkeep;
   #unsubscribe: Unsubscribe | undefined;
   #start: Timer | undefined;
-  /** What this node was in Kubernetes when it was looked at last; undefined before. */
+  /** This node's place in Kubernetes at the last check; undefined before the first. */
   #node: string | undefined;
   #driver: Service | undefined;
 
@@ -78,7 +78,7 @@ export class PinDriver implements Service {
 
   async #drive(node: OwnKubeNode): Promise<void> {
     await this.#claims.restore();
-    // What speaks gRPC takes some MB: only nodes of Kubernetes need it.
+    // Imported on demand, because gRPC takes several MB and only cluster nodes need it.
     const { NodeDriver } = await import("./node-driver.ts");
     const { clock, host, logger, pins, random } = this.#components;
     const parts = { clock, host, logger, pins, random, claims: this.#claims, origin: () => this.#origin() };

@@ -23,7 +23,7 @@ export interface PodRetriesComponents extends UpkeepComponents {
 
 interface Refusal {
   readonly devices: readonly string[];
-  /** What stood in the way at that time, or might have. */
+  /** The obstacles that existed at that time. */
   obstacles: readonly string[];
 }
 
@@ -151,7 +151,7 @@ export class PodRetries {
       .filter((claim) => due.some(([, isDue]) => isDue(claim)))
       .flatMap(podsUsing);
     for (const pod of new Map(pods.map((each) => [each.uid, each])).values()) await this.#annotate(pod);
-    // What was scheduled again in the meantime stays.
+    // Keep entries that were scheduled again in the meantime.
     for (const [reason, filter] of due) if (this.#due.get(reason) === filter) this.#due.delete(reason);
   }
 

@@ -17,13 +17,13 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 import type { ErrorCode } from "@pi-controller/schema";
 import type { HeldPin } from "../ports.ts";
 
-/** Port: the owner of this node's pins, who grants them and checks each write. All of it throws MeshError. */
+/** Port: the owner of this node's pins, which grants them and checks each write. Every method throws MeshError. */
 export interface PinOwnerPort {
   describe(): Promise<Pick<NodeGpio, "header" | "pwm" | "i2cBuses" | "spiDevices" | "stops">>;
-  /** All reservations when no ids are named; those that stand. */
+  /** Lists the granted reservations with these ids, or all of them. */
   list(ids: readonly ReservationId[] | undefined, origin: CallOrigin): Promise<readonly HeldPin[]>;
   reserve(request: Omit<ReservationRequest, "node">, origin: CallOrigin): Promise<HeldPin>;
-  /** Without a new term it changes nothing, and says whether the reservation stands. */
+  /** Without a new TTL this changes nothing, and only checks that the reservation still exists. */
   renew(id: ReservationId, renewal: { readonly token: FencingToken }, origin: CallOrigin): Promise<unknown>;
   release(
     id: ReservationId,
@@ -48,16 +48,16 @@ type WriteResult =
 
 /** Port: the pins of this node. */
 export interface NodePinsPort {
-  /** As soon as it can be asked. @throws the reason why it cannot */
+  /** Resolves once the owner is ready. @throws the reason why it is unavailable */
   readonly owner: () => Promise<PinOwnerPort>;
   readonly changes: () => Feed<GpioChange>;
-  /** Calls back when a reservation or an emergency stop has come or gone. */
+  /** Calls back when a reservation or an emergency stop begins or ends. */
   readonly observe: (listener: () => void) => Unsubscribe;
-  /** What the board is, as `pi-5`. */
+  /** The board's model, such as `pi-5`. */
   readonly board: () => Promise<string>;
 }
 
-/** Port: root's part of this machine, as far as Kubernetes' nodes need it; see `Host` and `PodDevices` of `core/hosts`. */
+/** Port: the root actions that a Kubernetes node needs. See `PodDevices` in `core/hosts`. */
 export interface NodeHostPort {
   nodeKubeconfig(): Promise<string>;
   offerDevices(names: readonly string[]): Promise<void>;
@@ -70,17 +70,17 @@ export interface NodeHostPort {
 
 /** A device that a pod holds, as its containers see it. */
 export interface HeldDevice {
-  /** As `gpio17`. */
+  /** Such as `gpio17`. */
   readonly name: string;
   /** The cluster on whose behalf the pod acts. */
   requester(): CallOrigin["requester"];
-  /** @throws MeshError ABORTED when the pod does not hold it any more, as do all others */
+  /** @throws MeshError ABORTED if the pod no longer holds the device; so do the other methods */
   show(): Promise<HeldDeviceView>;
   write(value: GpioValue): Promise<Observed>;
-  /** @param address as `0x48`; may be left out where there is one */
+  /** @param address such as `0x48`; optional if the claim has only one */
   i2c(address: string | undefined, operations: readonly I2cOperation[]): Promise<BusResult>;
   spi(transaction: Omit<SpiTransaction, "token">): Promise<BusResult>;
-  /** Edges, writes and safe states as they come, for as long as the pod holds it. */
+  /** Streams edges, writes and safe states for as long as the pod holds the device. */
   changes(signal: AbortSignal): AsyncIterable<GpioChange>;
 }
 
@@ -92,5 +92,5 @@ export interface HeldDeviceView {
   readonly observed: Observed;
 }
 
-/** Port: opens a socket that speaks HTTP for one device. @returns what closes it */
+/** Port: opens a socket that serves HTTP for one device. @returns a function that closes it */
 export type OpenDeviceSocket = (path: string, device: HeldDevice) => Promise<() => Promise<void>>;

@@ -23,14 +23,14 @@ export interface PreparedClaimsComponents {
 type LiveClaims = () => Promise<Pick<ReadonlySet<string>, "has">>;
 
 interface Reserved extends ClaimedDevice {
-  /** One that this node was in before, perhaps. */
+  /** The cluster's id. The node may have left that cluster since. */
   readonly cluster: string;
   readonly record: ReservationRecord;
 }
 
 /**
- * The claims that are prepared on this node. Their only memory is the owner of the pins, whose reservations say by their names
- * which claim they are for: so there is nothing that could differ from what is really held.
+ * The claims that are prepared on this node. They are stored only in the names of the pins' reservations, so they cannot drift from
+ * what is really held.
  */
 export class PreparedClaims {
   readonly #components: PreparedClaimsComponents;
@@ -40,7 +40,7 @@ export class PreparedClaims {
     this.#components = components;
   }
 
-  /** Lets the pods that have something use it again, after a restart. */
+  /** Reopens the sockets of prepared claims after a restart. */
   restore(): Promise<void> {
     return this.#changes.run(async () => {
       const { sockets } = this.#components;
@@ -50,9 +50,9 @@ export class PreparedClaims {
   }
 
   /**
-   * Reserves what a claim wants, and opens its sockets; nothing of it when something can't be had. What it has already stays.
+   * Reserves a claim's devices and opens their sockets, either all or none. Reservations that it already has are kept.
    *
-   * @throws MeshError with words for the events of the pod
+   * @throws MeshError whose message appears in the pod's events
    */
   prepare(claim: ResourceClaim, pool: string): Promise<readonly WantedDevice[]> {
     const { origin, owner, sockets } = this.#components;
@@ -66,7 +66,7 @@ export class PreparedClaims {
         .flatMap((device) => requestsFor(claim, device))
         .filter(({ name }) => !names.has(name));
       try {
-        // A socket is of no use without its reservation, but both take time.
+        // Both are slow, so they run concurrently. A socket grants nothing without its reservation.
         await allDone([
           ...missing.map(async (request) => (await owner()).reserve(request, origin())),
           ...wanted.map(({ device }) => sockets.prepare({ claimUid, device })),
@@ -117,7 +117,7 @@ export class PreparedClaims {
     return this.#components.sockets.all().map(({ device }) => device);
   }
 
-  /** What pods were given and have no more, wholly or in part, since its reservation has ended. */
+  /** The devices whose pods have lost some or all of their reservations. */
   lost(): Promise<readonly ClaimedDevice[]> {
     return this.#changes.run(async () => {
       const { sockets } = this.#components;
@@ -131,7 +131,7 @@ export class PreparedClaims {
     });
   }
 
-  /** No error for a claim that is not prepared. @throws MeshError when a pin is not in its safe state yet */
+  /** Succeeds for a claim that is not prepared. @throws MeshError if a pin has not reached its safe state yet */
   unprepare(claimUid: string): Promise<void> {
     return this.#changes.run(() => this.#releaseWhere((each) => each.claimUid === claimUid));
   }
@@ -187,13 +187,13 @@ export class PreparedClaims {
   }
 }
 
-/** Resolves when nothing is under way any more. @throws what the first that failed has thrown */
+/** Waits until all promises have settled. @throws the first one's error, if any failed */
 async function allDone(acts: readonly Promise<unknown>[]): Promise<void> {
   const failed = (await Promise.allSettled(acts)).find((result) => result.status === "rejected");
   if (failed !== undefined) throw failed.reason;
 }
 
-/** What a claim reserves of a device: of an I2C bus, each address by itself. */
+/** The reservations that a claim needs for a device: one for each address on an I2C bus. */
 function requestsFor(
   claim: ResourceClaim,
   { device, parameters }: WantedDevice,
@@ -205,7 +205,7 @@ function requestsFor(
     namespace: claim.metadata.namespace ?? "default",
     name: reservationName({ claimUid: claim.metadata.uid, device }, address),
     purpose: purposeOf(claim),
-    // It is the pod's for as long as the kubelet does not say otherwise.
+    // The pod holds the device until the kubelet unprepares the claim.
     ttlMs: null,
     priority: 0,
     preemptible: false,
@@ -224,7 +224,7 @@ function recordsOf(
     .map(({ record }) => record);
 }
 
-/** What is told of a failure to the kubelet, which puts it into the events of the pod. */
+/** The error message for the kubelet, which records it in the pod's events. */
 export function reasonOf(error: unknown): string {
   return error instanceof MeshError ? error.message : "Pi-Controller failed; see its log on this node";
 }

@@ -3,15 +3,15 @@ import { MeshError } from "@pi-controller/schema";
 import { purposeFor } from "../contract/holder.ts";
 import { DRIVER } from "./names.ts";
 
-/** As far as it says what a node has to prepare (`resource.k8s.io/v1`). */
+/** The fields of a ResourceClaim (`resource.k8s.io/v1`) that a node needs to prepare it. */
 export interface ResourceClaim extends KubeObject {
   readonly status?: {
     readonly allocation?: {
       readonly devices?: {
         readonly results?: readonly AllocatedDevice[];
-        /** Of classes first, then of the claim itself. */
+        /** The classes' configuration comes first, then the claim's own. */
         readonly config?: readonly {
-          /** Left out or empty: all of the claim. */
+          /** Missing or empty means all requests of the claim. */
           readonly requests?: readonly string[];
           readonly opaque?: { readonly driver: string; readonly parameters: unknown };
         }[];
@@ -39,7 +39,7 @@ export interface PodReference {
   readonly uid: string;
 }
 
-/** A device of a claim, with what is said of it. */
+/** An allocated device with its configuration. */
 export interface WantedDevice extends AllocatedDevice {
   readonly parameters: unknown;
 }
@@ -57,7 +57,7 @@ export function podsUsing({ metadata, status }: ResourceClaim): readonly PodRefe
     .map(({ name, uid = "" }) => ({ namespace, name, uid }));
 }
 
-/** What a claim wants of this node. @throws MeshError FAILED_PRECONDITION when it was allocated nothing */
+/** The devices that a claim has on this node. @throws MeshError FAILED_PRECONDITION if it was allocated nothing */
 export function wantedDevices(claim: ResourceClaim, pool: string): readonly WantedDevice[] {
   const { metadata, status } = claim;
   const { config = [] } = status?.allocation?.devices ?? {};
@@ -76,7 +76,7 @@ export function wantedDevices(claim: ResourceClaim, pool: string): readonly Want
   });
 }
 
-/** Who holds what a claim holds, for people. */
+/** Names the holder of a claim's devices, for users. */
 export function purposeOf({ metadata, status }: ResourceClaim): string {
   const pod = status?.reservedFor?.find(({ resource }) => resource === "pods")?.name;
   const [kind, name] = pod === undefined ? ["ResourceClaim", metadata.name] : ["Pod", pod];

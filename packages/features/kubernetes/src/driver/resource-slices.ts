@@ -18,15 +18,15 @@ interface ResourceSlice extends KubeObject {
 
 export interface ResourceSlicesComponents extends UpkeepComponents {
   readonly kube: KubeConnection;
-  /** What this node offers now. */
+  /** Lists the devices that this node offers now. */
   readonly devices: () => Promise<readonly SliceDevice[]>;
-  /** The API has answered, at first or again. */
+  /** Called whenever the slice has been read from the API. */
   readonly onListed: () => void;
 }
 
 /**
- * Tells the scheduler what this node offers, in one slice: a header has fewer devices than one may have (128). The kubelet
- * deletes it when it starts, and when the driver was away for long: so it is made again whenever it is not as it should be.
+ * Publishes this node's devices to the scheduler. One slice suffices, since it holds 128. The kubelet deletes the slice when it
+ * starts or when the driver has long been absent, so it is recreated whenever it differs.
  */
 export class ResourceSlices implements Service {
   readonly name = "resource-slices";
@@ -65,7 +65,7 @@ export class ResourceSlices implements Service {
     await this.#watch.stop();
   }
 
-  /** To be called when this node may offer something else than before. */
+  /** Call this when the offered devices may have changed. */
   refresh(): void {
     if (this.#isListed) this.#upkeep.ask();
   }
@@ -95,7 +95,7 @@ export class ResourceSlices implements Service {
       if (own === undefined) await kube.create(SLICES, slice);
       else await kube.replace(`${SLICES}/${name}`, slice);
     } catch (error) {
-      // The watch is about to tell what it is like.
+      // After a conflict, the watch delivers the current slice.
       if (!(error instanceof KubeError) || error.status !== CONFLICT) throw error;
     }
   }

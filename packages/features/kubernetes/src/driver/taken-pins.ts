@@ -9,24 +9,24 @@ import type { PreparedClaims } from "./prepared-claims.ts";
 import { podsUsing, type ResourceClaim, wantedDevices } from "./resource-claim.ts";
 import { Upkeep, type UpkeepComponents } from "./upkeep.ts";
 
-/** As long as objects such as GPIOPin wait: who took the pin has wanted it. */
+/** The same delay as for objects such as GPIOPin: whoever took the pin wanted it. */
 const AFTER_LOSS_MS = 30_000;
 
 export interface TakenPinsComponents extends UpkeepComponents {
   readonly kube: Pick<KubeConnection, "create">;
   readonly claims: Pick<PreparedClaims, "lost" | "prepare">;
-  /** Those that pods of this node use, by uid. @throws KubeError */
+  /** The claims that pods of this node use, by uid. @throws KubeError */
   readonly live: () => Promise<ReadonlyMap<string, ResourceClaim>>;
   readonly isStopped: () => Promise<boolean>;
 }
 
 interface Loss {
   readonly sinceMs: number;
-  /** The pod's owner has to decide whether it goes on. */
+  /** The device is not given back; the pod's owner has to decide whether it may continue. */
   isFinal: boolean;
 }
 
-/** Tells pods of pins that somebody has taken from them in the mesh, and gives them back once they are free. */
+/** Notifies pods whose pins a user of the mesh has taken, and gives the pins back once they are free. */
 export class TakenPins implements Service {
   readonly name = "taken pins";
   readonly #components: TakenPinsComponents;
@@ -36,7 +36,7 @@ export class TakenPins implements Service {
   readonly #losses = new Map<string, Loss>();
   #later: Timer | undefined;
 
-  /** @param options.pool what this node's devices are in */
+  /** @param options.pool the pool of this node's devices */
   constructor(components: TakenPinsComponents, options: { readonly pool: string }) {
     this.#components = components;
     this.#pool = options.pool;
@@ -56,7 +56,7 @@ export class TakenPins implements Service {
     await this.#work.stop();
   }
 
-  /** To be called when a reservation has come or gone. */
+  /** Call this when a reservation begins or ends. */
   look(): void {
     this.#work.ask();
   }
@@ -100,20 +100,20 @@ export class TakenPins implements Service {
     try {
       await claims.prepare(claim, this.#pool);
     } catch (error) {
-      // Somebody has it still: when they let go this is called.
+      // The pin is still taken. Its release triggers another attempt.
       if (error instanceof MeshError && error.code !== "UNAVAILABLE") return;
       throw error;
     }
     await this.#tell(claim, { type: "Normal", reason: "PinReturned", message: `This pod has ${pin} again` });
   }
 
-  /** Whether the pod may have lost it by its own silence. */
+  /** Whether the pod may have lost the device by missing its watchdog. */
   #hasWatchdog({ device }: ClaimedDevice, claim: ResourceClaim): boolean {
     const wanted = wantedDevices(claim, this.#pool).find((each) => each.device === device);
     return wanted !== undefined && deviceTerms(device, wanted.parameters).watchdogMs !== null;
   }
 
-  /** In the events of each pod that uses the claim. */
+  /** Records an event on each pod that uses the claim. */
   async #tell(claim: ResourceClaim, news: KubeNews): Promise<void> {
     const { clock, kube, logger } = this.#components;
     for (const pod of podsUsing(claim)) {

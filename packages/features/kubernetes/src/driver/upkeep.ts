@@ -7,17 +7,17 @@ export interface UpkeepComponents {
 }
 
 export interface UpkeepOptions {
-  /** For the log: what fails. */
+  /** Names the work in the log when it fails. */
   readonly what: string;
-  /** What is asked for within this time is done once. */
+  /** Requests within this time share one run. */
   readonly gatherMs: number;
   readonly work: () => Promise<void>;
 }
 
-/** Everything is to be right a few seconds after the last thing that it needs is back. */
+/** Short delays, so that the work succeeds a few seconds after its dependencies return. */
 const RETRY = { initialMs: 500, maximumMs: 4_000, jitterFraction: 0.2 } as const;
 
-/** Work that is due whenever something has changed, and is tried again until it is done. */
+/** A debounced task that is retried with backoff until it succeeds. */
 export class Upkeep {
   readonly #components: UpkeepComponents;
   readonly #options: UpkeepOptions;
@@ -35,7 +35,7 @@ export class Upkeep {
     });
   }
 
-  /** Resolves nothing: it is done later. */
+  /** Schedules a run, and returns at once. */
   ask(): void {
     this.#isDue = true;
     this.#plan(this.#options.gatherMs);

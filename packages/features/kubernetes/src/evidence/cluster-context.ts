@@ -8,9 +8,9 @@ import { audienceOf, type ServiceAccountTokens } from "./service-account-tokens.
 const TIMEOUT_MS = 10_000;
 
 /**
- * On whose behalf pins are asked for: a cluster's.
+ * The context in which a cluster calls pin procedures.
  *
- * @param tokens with which it convinces other nodes; left out where only this one is asked
+ * @param tokens prove the cluster's identity to other nodes; not needed for calls to this node
  */
 export function clusterContext(
   { cluster, tokens }: { readonly cluster: string; readonly tokens?: Pick<ServiceAccountTokens, "get"> },

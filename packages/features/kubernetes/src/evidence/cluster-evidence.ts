@@ -7,15 +7,15 @@ import type { OwnKubeNode, OwnKubeNodePort } from "../ports.ts";
 import { clusterRequester } from "./cluster-requester.ts";
 import { audienceOf } from "./service-account-tokens.ts";
 
-/** No evidence of a user has a space in it. */
+/** A user's evidence never contains a space. */
 const PREFIX = "kubernetes ";
 const MAX_KNOWN = 64;
-/** The controller's tokens live as long. Longer ones are looked at again: their account may be gone. */
+/** The lifetime of the controller's tokens. Longer-lived ones are reviewed again, since their account may be gone. */
 const KNOWN_FOR_MS = 600_000;
 
 export interface ClusterEvidenceComponents {
   readonly ownNode: Pick<OwnKubeNodePort, "get">;
-  /** See `Host`. */
+  /** Reads the kubelet's kubeconfig. */
   readonly nodeKubeconfig: () => Promise<string>;
   readonly clock: Clock;
 }
@@ -28,19 +28,19 @@ interface Review {
   };
 }
 
-/** What a cluster proves to a node that it asks, with a token that was made for that node. */
+/** Wraps a token that was issued for one node as evidence that the caller is that node's cluster. */
 export function evidenceOf(token: string): string {
   return `${PREFIX}${token}`;
 }
 
 /**
- * Verifies that it is the cluster of this node that asks: its API reviews the token, which this node asks for as the kubelet. So
- * a cluster gets pins of its own nodes alone.
+ * Verifies that a call comes from this node's cluster, by having the cluster's API review the token with the kubelet's credentials.
+ * So a cluster can use only the pins of its own nodes.
  */
 export class ClusterEvidence {
   readonly #components: ClusterEvidenceComponents;
   readonly #audience: string;
-  /** By token: whose it is, for as long as it is good. */
+  /** Caches the result of each token's review while the token is valid. */
   readonly #known = new Map<string, { readonly untilMs: number; readonly requester: Promise<Requester> }>();
 
   constructor(components: ClusterEvidenceComponents, { self }: { readonly self: NodeId }) {
@@ -48,7 +48,10 @@ export class ClusterEvidence {
     this.#audience = audienceOf(self);
   }
 
-  /** @returns undefined for what is evidence of another kind @throws MeshError UNAUTHENTICATED, UNAVAILABLE */
+  /**
+   * @returns undefined for evidence of another kind
+   * @throws MeshError UNAUTHENTICATED, UNAVAILABLE
+   */
   verify(text: string): Promise<Requester> | undefined {
     return text.startsWith(PREFIX) ? this.#verify(text.slice(PREFIX.length)) : undefined;
   }
@@ -60,7 +63,7 @@ export class ClusterEvidence {
     const key = `${node.cluster.uid} ${token}`;
     const known = this.#known.get(key);
     if (known !== undefined && nowMs < known.untilMs) return known.requester;
-    // Looked at before the API is bothered; only what that says counts.
+    // A cheap check that spares the API server. Only its review can accept a token.
     const { aud, exp } = claimsOf(token);
     if (exp === undefined || exp * 1_000 <= nowMs || !aud.includes(this.#audience)) {
       throw notAccepted("the token is over, or for another node");
@@ -101,7 +104,7 @@ function notAccepted(reason: string): MeshError {
   );
 }
 
-/** Of a JSON web token, without checking its signature. */
+/** Decodes a JSON Web Token without checking its signature. */
 function claimsOf(token: string): { readonly aud: readonly unknown[]; readonly exp: number | undefined } {
   try {
     const claims = JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString()) as {

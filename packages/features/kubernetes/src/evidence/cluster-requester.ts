@@ -6,7 +6,7 @@ const RULES = [
   { verbs: ["get", "list", "watch", "create", "update", "delete"], resources: ["gpio"] },
 ] as const satisfies Parameters<typeof rulesAllow>[0];
 
-/** A cluster that asks for pins: that is all that it may, and only the holder of a reservation may touch it. */
+/** A cluster as a requester. It may only use pins, and only through its own reservations. */
 export function clusterRequester(cluster: string): Requester {
   return {
     userName: holderOf(cluster),

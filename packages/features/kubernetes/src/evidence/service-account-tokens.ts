@@ -3,9 +3,9 @@ import type { Clock } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { ServiceAccount } from "../ports.ts";
 
-/** The shortest that Kubernetes gives. */
+/** The shortest lifetime that Kubernetes allows. */
 const LIFETIME_SECONDS = 600;
-/** Renewed with so much left: the caller has time to use it. */
+/** A token is renewed this long before it expires, so that the caller has time to use it. */
 const SPARE_MS = 120_000;
 
 interface Token {
@@ -20,12 +20,12 @@ export function audienceOf(node: NodeId): string {
 }
 
 export interface ServiceAccountTokensComponents {
-  /** May make tokens of that account. */
+  /** A client with the right to create tokens for the account. */
   readonly kube: Pick<KubeClient, "create">;
   readonly clock: Clock;
 }
 
-/** Tokens of the controller's own account, which its cluster makes for ten minutes (`TokenRequest`). Secrets. */
+/** Requests and caches ten-minute tokens for the controller's service account (`TokenRequest`). They are secret. */
 export class ServiceAccountTokens {
   readonly #components: ServiceAccountTokensComponents;
   readonly #account: ServiceAccount;
@@ -36,7 +36,10 @@ export class ServiceAccountTokens {
     this.#account = account;
   }
 
-  /** @param audience left out: the API of Kubernetes itself @throws KubeError */
+  /**
+   * @param audience defaults to the Kubernetes API itself
+   * @throws KubeError
+   */
   async get(audience = ""): Promise<string> {
     const known = await this.#tokens.get(audience);
     if (known !== undefined && known.usableUntilMs > this.#components.clock.monotonic()) return known.text;

@@ -8,24 +8,24 @@ import { Upkeep, type UpkeepComponents } from "../driver/upkeep.ts";
 import type { ClusterNode, OwnKubeNode, OwnKubeNodePort, ServiceAccount } from "../ports.ts";
 
 /**
- * The cluster of others in which a peer runs as a pod: key `guest-kube-node/<id>` of its node's own document. It stays while the
- * API cannot be asked, so that pins do, too.
+ * The foreign cluster in which a peer runs as a pod: key `guest-kube-node/<id>` of its node's document. It is stored so that pins
+ * stay reserved while the API is unreachable.
  */
 const guestNodeSchema = z.object({
   node: nodeIdSchema,
-  /** Of the cluster's namespace `kube-system`, which exists as long as the cluster. */
+  /** The uid of the namespace `kube-system`, which lives as long as the cluster. */
   clusterUid: z.string().min(1).max(64),
   kubeName: z.string().min(1).max(253),
 });
 const guestNodesCollection = defineCollection({ name: "guest-kube-node", schema: guestNodeSchema });
 
-/** What Kubernetes tells a pod of itself, by the variables that the chart asks for. */
+/** This pod's identity, from the environment variables that the chart sets. */
 export interface OwnPod {
   readonly kubeName: string;
   readonly account: ServiceAccount;
 }
 
-/** @returns undefined for a process that no such pod has */
+/** @returns undefined if the process does not run in such a pod */
 export function ownPod({
   NODE_NAME: kubeName,
   POD_NAMESPACE: namespace,
@@ -38,7 +38,7 @@ export interface GuestNodeComponents extends UpkeepComponents {
   readonly documents: Pick<Documents, "node" | "own">;
   /** All nodes of the mesh. */
   readonly members: () => readonly NodeId[];
-  /** See `Host`. */
+  /** Reads the kubeconfig of the pod's service account. */
   readonly kubeconfig: () => Promise<string>;
 }
 
@@ -47,7 +47,7 @@ export interface GuestNodeOptions {
   readonly pod: OwnPod | undefined;
 }
 
-/** This node in a cluster that the mesh has not made, as its peer finds it from within a pod. */
+/** This node's place in a cluster that the mesh did not create, as seen from inside a pod. */
 export class GuestNode implements Service, OwnKubeNodePort {
   readonly name = "guest of a cluster";
   readonly #components: GuestNodeComponents;
@@ -67,7 +67,7 @@ export class GuestNode implements Service, OwnKubeNodePort {
   async start(): Promise<void> {
     const { pod, self } = this.#options;
     if (pod !== undefined) this.#finding.ask();
-    // The same data, in a peer that is no pod any more.
+    // The data directory is now used by a peer that is not in a pod.
     else if (this.#own.get(self) !== undefined) await this.#own.delete(self);
   }
 

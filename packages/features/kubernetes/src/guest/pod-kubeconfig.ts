@@ -2,10 +2,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 
 /**
- * The way to the API for a process in a pod, as the service account that its cluster has put there.
+ * Builds a kubeconfig from the service account that is mounted into a pod. Returns undefined outside a pod.
  *
- * @param env with the variables that Kubernetes gives containers; undefined when it has given none
- * @param directory of the account's token
+ * @param env the container's environment
+ * @param directory contains the account's token
  */
 export function podKubeconfig(
   {

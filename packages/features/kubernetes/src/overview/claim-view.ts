@@ -6,13 +6,13 @@ import type { ResourceClaim } from "../driver/resource-claim.ts";
 import type { KnownPins } from "./known-pins.ts";
 import { placeOf, shortened } from "./object-view.ts";
 
-/** What pods ask for, with all that says how it stands with that. */
+/** The claims of pods, with the objects that explain their state. */
 export interface PodClaims {
   readonly claims: readonly PodClaim[];
   readonly classes: readonly DeviceClass[];
-  /** Pods whose containers do not all run yet. */
+  /** Pods whose containers are not all running yet. */
   readonly pendingPods: readonly PendingPod[];
-  /** Of kubelets that could not prepare what a pod claims. */
+  /** Events from kubelets that could not prepare a pod's claim. */
   readonly failures: readonly PrepareFailure[];
 }
 
@@ -58,7 +58,7 @@ export interface PrepareFailure extends KubeObject {
   readonly message: string;
 }
 
-/** Pure: how it stands with each claim that is about pins, allocated or not. */
+/** The state of each claim for pins, allocated or not. */
 export function viewsOfClaims(all: PodClaims, known: KnownPins): readonly ClusterPin[] {
   const classes = new Set(
     all.classes
@@ -113,7 +113,7 @@ function viewOfClaim(claim: PodClaim, all: PodClaims, known: KnownPins): Cluster
 
 const MOST_PODS = 10;
 
-/** Those that have it, else those that wait for it. */
+/** The pods that use a claim, or else those that are waiting for it. */
 function podsOf({ metadata, status }: PodClaim, { pendingPods }: PodClaims): readonly string[] {
   const using = (status?.reservedFor ?? []).filter(({ resource }) => resource === "pods");
   if (using.length > 0) return using.map(({ name }) => name);
@@ -137,7 +137,7 @@ function whyUnallocated(pods: readonly string[], namespace: string, { pendingPod
     : `Pod ${pod} waits for a node that fits. Kubernetes says: ${told}`;
 }
 
-/** Of a claim that was given a device which its node has not reserved. */
+/** Explains why a node has not reserved the device that was allocated to a claim. */
 function whyUnprepared(
   pods: readonly string[],
   namespace: string,

@@ -4,7 +4,7 @@ import type { Claim, ClaimObject } from "../controller/wanted.ts";
 import type { DeviceClass, PendingPod, PodClaim, PodClaims, PrepareFailure } from "./claim-view.ts";
 
 export interface ClusterObjects {
-  /** Custom resources that hold something. */
+  /** The custom resources that hold a pin or a device. */
   readonly claims: readonly Claim[];
   readonly podClaims: PodClaims;
   readonly quotas: readonly QuotaObject[];
@@ -35,7 +35,7 @@ async function readPodClaims(kube: Pick<KubeClient, "get">): Promise<PodClaims> 
   return { claims, classes, pendingPods, failures };
 }
 
-/** None where the cluster does not know such objects, or not yet. */
+/** Returns an empty list if the cluster does not know the kind. */
 async function listOf<T>(kube: Pick<KubeClient, "get">, path: string): Promise<readonly T[]> {
   const list = await kube.get<{ readonly items: readonly T[] }>(path).catch(unlessNotFound);
   return list?.items ?? [];

@@ -4,11 +4,11 @@ import { claimedDevice } from "../driver/names.ts";
 import type { ClusterNode } from "../ports.ts";
 
 export interface KnownPins {
-  /** By Kubernetes' name. */
+  /** Finds a node by its Kubernetes name. */
   node(kubeName: string | undefined): (ClusterNode & { readonly isAlive: boolean }) | undefined;
-  /** By its id, as its node wrote it down. */
+  /** Finds a reservation by id, as its node last recorded it. */
   reservation(id: string | undefined): ReservationRecord | undefined;
-  /** What is reserved for a pod's claim. */
+  /** The reservations for a pod's claim. */
   claimed(claimUid: string): readonly ReservationRecord[];
 }
 

@@ -5,7 +5,7 @@ import type { KnownPins } from "./known-pins.ts";
 
 const MOST_CHARACTERS = 500;
 
-/** Pure: how it stands with a custom resource, as its status says. */
+/** The state of a custom resource, according to its status. */
 export function viewOfObject(claim: Claim, known: KnownPins): ClusterPin {
   const { kind, object } = claim;
   const { creationTimestamp, name, namespace } = object.metadata;

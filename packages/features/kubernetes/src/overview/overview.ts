@@ -21,24 +21,24 @@ import { type KnownPins, knownPins } from "./known-pins.ts";
 import { viewOfObject } from "./object-view.ts";
 import { PacedLook } from "./paced-look.ts";
 
-/** Each page that is open asks every few seconds, and whenever a pin has changed hands. */
+/** Every open page polls every few seconds, and again whenever a pin changes hands. */
 const PACE_MS = 500;
 const ASK_WITHIN_MS = 5_000;
 
 export interface OverviewComponents {
-  /** The way to the cluster as its admin: see `Host`. */
+  /** Reads the admin kubeconfig of the cluster. */
   readonly kubeconfig: () => Promise<string>;
   readonly ownNode: OwnKubeNodePort;
   readonly nodesOf: (cluster: OwnKubeNode["cluster"]) => readonly ClusterNode[];
   readonly pins: MeshPinsPort;
   readonly isAlive: (node: NodeId) => boolean;
   readonly calls: Pick<Procedures, "call">;
-  /** Has a server of a cluster answer. @throws MeshError NOT_FOUND; UNAVAILABLE when none does */
+  /** Runs `ask` against a server of the cluster. @throws MeshError NOT_FOUND; UNAVAILABLE if no server answers */
   readonly askServer: <T>(cluster: string, ask: (node: NodeId) => Promise<T>) => Promise<T>;
   readonly clock: Clock;
 }
 
-/** Asked of a server of the cluster, on behalf of the same user. */
+/** Forwards the request to a server of the cluster, on behalf of the same user. */
 const readClusterPins = procedure({
   name: "kubernetes.pins",
   summary: "Tell which pins the cluster of this server holds and asks for",
@@ -49,7 +49,7 @@ const readClusterPins = procedure({
   effect: "read",
 });
 
-/** What people see of a cluster's pins. Nothing is watched: its API is asked when somebody wants to know. */
+/** The overview of a cluster's pins. Nothing is watched; the Kubernetes API is queried on demand. */
 export function overviewProcedures(components: OverviewComponents): readonly Implementation[] {
   const { askServer, calls, isAlive, kubeconfig, nodesOf, ownNode, pins } = components;
   const look = new PacedLook(components, () => withKube({ kubeconfig }, readObjects), PACE_MS);
@@ -79,7 +79,7 @@ export function overviewProcedures(components: OverviewComponents): readonly Imp
   ];
 }
 
-/** @param wanted the one that somebody has asked for; undefined for all */
+/** @param wanted the namespace that the user asked for; undefined for all */
 function visibleTo(requester: Requester, wanted: string | undefined): (namespace: string) => boolean {
   const known = new Map<string, boolean>();
   return (namespace) => {
@@ -91,7 +91,7 @@ function visibleTo(requester: Requester, wanted: string | undefined): (namespace
   };
 }
 
-/** Pure: what is shown of a cluster's objects. @param isVisible of a namespace */
+/** Builds the overview from a cluster's objects. @param isVisible whether the user may see a namespace */
 export function clusterPins(
   { claims, podClaims, quotas }: ClusterObjects,
   known: KnownPins,

@@ -1,8 +1,8 @@
 import { type Clock, sleep } from "@pi-controller/runtime";
 
 /**
- * Has all who ask at about the same time share one look, which begins after they asked. Looks begin at least `paceMs` apart,
- * however often somebody asks.
+ * Lets concurrent callers share one read, which starts after their calls. Reads start at least `paceMs` apart, however often they
+ * are requested.
  */
 export class PacedLook<Seen> {
   readonly #clock: Clock;
@@ -24,7 +24,7 @@ export class PacedLook<Seen> {
 
   async #begin(): Promise<Seen> {
     const leftMs = this.#begunMs + this.#paceMs - this.#clock.monotonic();
-    // At the least until all who ask in this moment have asked.
+    // Always yield, so that callers in the same turn share the read.
     await (leftMs > 0 ? sleep(this.#clock, leftMs) : undefined);
     this.#next = undefined;
     this.#begunMs = this.#clock.monotonic();

@@ -4,7 +4,7 @@ import { claimUidOf } from "../controller/wanted.ts";
 import { claimedDevice } from "../driver/names.ts";
 import { quotaRefusal, reservationUsage, totalUsage, type Usage } from "./usage.ts";
 
-/** What one pin object or ResourceClaim takes from the quotas of its namespace. */
+/** The amount that one pin object or ResourceClaim takes from the quotas of its namespace. */
 export interface Charge {
   readonly uid: string;
   readonly namespace: string;

@@ -224,7 +224,7 @@ export class PlayedCluster {
     this.#random = seededRandom(seed);
   }
 
-  /** As `pi-a 17 high`. */
+  /** Such as `pi-a 17 high`. */
   get driven(): readonly string[] {
     return Object.entries(this.owners).flatMap(([node, { held }]) =>
       held.map(({ observed, record }) => `${node} ${record.resource} ${observed.level}`),

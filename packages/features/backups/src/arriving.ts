@@ -3,9 +3,9 @@ import { type Clock, pollPauseMs, sleep } from "@pi-controller/runtime";
 const WITHIN_MS = 3_000;
 
 /**
- * Looks again for what is not here yet: somebody may have written it at another node a moment ago, or this one has just joined.
+ * Polls briefly for a record that may still be replicating: it was just written on another node, or this node has just joined.
  *
- * @returns undefined when it does not come
+ * @returns undefined if it does not arrive
  */
 export async function arriving<T>(
   clock: Clock,

@@ -14,7 +14,7 @@ import { deletionsCollection } from "./deleted-backups.ts";
 import type { BackupNodes } from "./ports.ts";
 import { backupsCollection } from "./records.ts";
 
-/** What changes together is looked at once. */
+/** Changes within this time share one notification. */
 const GATHER_MS = 500;
 const NEW_NODES_EVERY_MS = 5_000;
 
@@ -23,11 +23,11 @@ export interface BackupNewsComponents {
   readonly nodes: Pick<BackupNodes, "all">;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Called soon after any node has made, taken over or deleted a backup. */
+  /** Called soon after any node has created, adopted or deleted a backup. */
   readonly onNews: () => void;
 }
 
-/** Tells when there is something to copy or to delete, rather than at the next look. */
+/** Watches all nodes' backups, so that copying and deleting need not wait for the next periodic check. */
 export function backupNews({ clock, documents, logger, nodes, onNews }: BackupNewsComponents): Service {
   const followed = new Map<NodeId, Subscriptions>();
   const news = new SingleTimer(clock, onNews);
@@ -42,7 +42,7 @@ export function backupNews({ clock, documents, logger, nodes, onNews }: BackupNe
         document.collection(clusterBackupsCollection).observe(tell),
       );
       followed.set(node, subscriptions);
-      // It may have made some since it joined.
+      // The node may have made backups before we subscribed.
       tell();
     }
     for (const [node, subscriptions] of followed) {

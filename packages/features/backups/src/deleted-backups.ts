@@ -11,18 +11,18 @@ import { type NodeId, sha256Schema, timestampSchema, ulidSchema } from "@pi-cont
 import * as z from "zod";
 import type { BackupNodes } from "./ports.ts";
 
-/** For the record alone: what a signature is worth later is decided by `isSigned`. */
+/** Only recorded in the signature. `isSigned` decides how long it stays valid. */
 const SIGNED_FOR_MS = 1_000;
-/** A node that was away for longer keeps what it has until it needs the room. */
+/** How long a deletion is remembered. A node that was offline for longer keeps its copies until it needs the space. */
 const KEPT_MS = 366 * 24 * 3_600_000;
 
 /**
- * That somebody wanted a backup gone: key `deleted-backups/<id>` of the mesh document. Signed, since any member could write
- * it, and so have all backups go.
+ * A user's deletion of a backup: key `deleted-backups/<id>` of the mesh document. It is signed, because otherwise any member could
+ * delete all backups.
  */
 export const deletionSchema = z.object({
   id: ulidSchema,
-  /** All that belonged to it. */
+  /** All files that belonged to the backup. */
   files: z.array(z.object({ sha256: sha256Schema, bytes: z.int().positive() })).max(200),
   deletedAt: timestampSchema,
   deletedBy: z.string().max(64),
@@ -32,16 +32,16 @@ export type Deletion = z.infer<typeof deletionSchema>;
 export const deletionsCollection = defineCollection({ name: "deleted-backups", schema: deletionSchema });
 
 /**
- * That a node has found a deletion genuine when it came: key `witnessed-deletions/<id>` of its own document. Signed by that node, as others
- * can have a document of its for theirs for a moment.
+ * A node's statement that it verified a deletion on arrival: key `witnessed-deletions/<id>` of its own document. The node signs it,
+ * because another member could briefly forge that document.
  */
 const witnessedSchema = z.object({ id: ulidSchema, signature: z.string().max(200) });
 const witnessedCollection = defineCollection({ name: "witnessed-deletions", schema: witnessedSchema });
-/** Before what a node signs of it. */
+/** The domain separator for a witness's signature. */
 const DOMAIN = "pi-controller deletion of a backup v1\0";
 /**
- * Who has to stand behind a deletion that nobody can sign any more: other nodes, or one and the token that was revoked since. Neither a hostile
- * member nor a stolen token is enough.
+ * How many must vouch for a deletion whose signature is no longer valid: two other nodes, or one node and the revoked token. So
+ * neither a hostile member nor a stolen token is enough.
  */
 const WITNESSES = 2;
 
@@ -50,23 +50,23 @@ export interface DeletedBackupsComponents {
   readonly own: WritableDocument;
   readonly documentOf: (node: NodeId) => ReadonlyDocument;
   readonly nodes: Pick<BackupNodes, "all" | "self">;
-  /** By this node's own key. */
+  /** Signs with this node's key. */
   readonly sign: (bytes: Uint8Array) => Uint8Array;
   readonly verify: (node: NodeId, bytes: Uint8Array, signature: Uint8Array) => boolean;
   readonly now: () => number;
   readonly logger: Logger;
-  /** Whether a user made this signature who may delete backups, or might when this node first asked. */
+  /** Whether the signer has the right to delete backups, or had it when this node first checked. */
   readonly isSigned: (signature: string, digest: string) => Promise<boolean>;
-  /** Whether a token made it that was revoked since, perhaps before. */
+  /** Whether the signature was made with a token that is now revoked, and may already have been then. */
   readonly wasSigned: (signature: string, digest: string) => Promise<boolean>;
 }
 
-/** Backups that somebody has deleted: all nodes drop what they have of them, those that are away once they are back. */
+/** Tracks the backups that users have deleted. Every node drops its copies; offline nodes do so when they return. */
 export class DeletedBackups {
   readonly #components: DeletedBackupsComponents;
-  /** Those that are genuine. */
+  /** The verified deletions. */
   #known: ReadonlyMap<string, Deletion> = new Map();
-  /** Ids of those that this process has witnessed. */
+  /** The ids of the deletions that this process has witnessed. */
   readonly #told = new Set<string>();
 
   constructor(components: DeletedBackupsComponents) {
@@ -81,7 +81,7 @@ export class DeletedBackups {
     return [...this.#known.values()].flatMap(({ files }) => files);
   }
 
-  /** Looks at what others have written, and forgets what is old. */
+  /** Verifies the deletions that other nodes have written, and forgets old ones. */
   async look(): Promise<void> {
     const { isSigned, logger, mesh, now, own } = this.#components;
     const deletions = mesh.collection(deletionsCollection);
@@ -98,7 +98,7 @@ export class DeletedBackups {
       const witnessed = own.collection(witnessedCollection);
       for (const { id } of witnessed.all()) if (deletions.get(id) === undefined) await witnessed.delete(id);
     } catch (error) {
-      // On a full disk the backup has to go all the same.
+      // Even on a full disk the backup must be deleted.
       logger.debug({ error }, "Could not tell other nodes yet that a backup was deleted");
     }
   }
@@ -119,7 +119,7 @@ export class DeletedBackups {
     );
   }
 
-  /** Tells nodes that are away now, for when the user's login or token is gone. */
+  /** Vouches for a deletion, so that offline nodes accept it even after the user's login or token has ended. */
   async #witness(deletion: Deletion): Promise<void> {
     const { own, sign } = this.#components;
     if (this.#told.has(deletion.id)) return;
@@ -128,7 +128,7 @@ export class DeletedBackups {
     this.#told.add(deletion.id);
   }
 
-  /** @throws MeshError PERMISSION_DENIED for somebody who cannot sign, such as a login by OpenID */
+  /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, such as one through OpenID */
   async delete(backup: Pick<Deletion, "id" | "files">, context: CallContext): Promise<void> {
     const { mesh, now } = this.#components;
     const signature = await context.signIntent(digestOf(backup), SIGNED_FOR_MS);

@@ -7,11 +7,11 @@ import type { BackupNodes } from "./ports.ts";
 import { type BackupRecord, backupsCollection } from "./records.ts";
 
 export interface Listed extends BackupRecord {
-  /** Which made it. */
+  /** The node that made the backup. */
   readonly node: NodeId;
 }
 
-/** Clocks of nodes differ by less. */
+/** The largest plausible difference between the clocks of nodes. */
 const AHEAD_MS = 3_600_000;
 
 export interface DirectoryComponents {
@@ -19,7 +19,7 @@ export interface DirectoryComponents {
   readonly nodes: Pick<BackupNodes, "all" | "nameOf">;
   readonly files: Pick<FileStore, "fetch" | "holders">;
   readonly now: () => number;
-  /** Left out: none was. */
+  /** If omitted, no backup counts as deleted. */
   readonly deleted?: Pick<DeletedBackups, "has">;
 }
 
@@ -31,7 +31,7 @@ export class Directory {
     this.#components = components;
   }
 
-  /** Newest first. What is dated in the future is no newer than others: a clock was wrong, or somebody wants it to stay. */
+  /** Newest first. A backup dated in the future does not count as the newest: its clock was wrong, or its date is forged. */
   all(): readonly Listed[] {
     const { deleted, documentOf, nodes, now } = this.#components;
     const latestMs = now() + AHEAD_MS;
@@ -45,7 +45,8 @@ export class Directory {
           return { listed: { ...record, node }, madeAtMs: madeAtMs > latestMs ? 0 : madeAtMs };
         }),
     );
-    // Two nodes can take over the list of a third one at the same moment. A node that describes another one's file differently hides nothing.
+    // Two nodes may both have adopted the backups of a third. Only identical records are merged, so a false one cannot hide a true
+    // one.
     const seen = new Set<string>();
     return found
       .sort((one, other) => other.madeAtMs - one.madeAtMs || (one.listed.id > other.listed.id ? -1 : 1))
@@ -73,7 +74,12 @@ export class Directory {
     };
   }
 
-  /** Has the file of a backup here. @returns its path. @throws MeshError NOT_FOUND, and as `FileStore.fetch` */
+  /**
+   * Fetches a backup's file to this node.
+   *
+   * @returns its path
+   * @throws MeshError NOT_FOUND, and as `FileStore.fetch`
+   */
   pathOf(id: string, signal: AbortSignal): Promise<string> {
     const { bytes, sha256 } = this.get(id);
     return this.#components.files.fetch({ bytes, sha256 }, { signal });

@@ -16,7 +16,7 @@ export interface EmergencyKitComponents {
   readonly now: () => number;
 }
 
-/** The key pair of the backups. Its secret half is on paper alone. */
+/** The key pair that backups are encrypted for. Its secret key exists only on paper. */
 export class EmergencyKit {
   readonly #components: EmergencyKitComponents;
 
@@ -24,7 +24,7 @@ export class EmergencyKit {
     this.#components = components;
   }
 
-  /** What the mesh knows of the kit; undefined while there is none that is signed. */
+  /** The kit's public data; undefined until there is a validly signed kit. */
   async current(): Promise<KitView | undefined> {
     const record = await this.#record();
     if (record === undefined) return undefined;
@@ -32,7 +32,9 @@ export class EmergencyKit {
     return kit;
   }
 
-  /** Has this node know the kit by itself: any member can take it out of the mesh document, and nobody would make backups any more. */
+  /**
+   * Copies the kit into this node's document. Otherwise any member could stop all backups by deleting it from the mesh document.
+   */
   async keep(): Promise<void> {
     const record = await this.#record();
     const copies = this.#components.own.collection(kitCollection);
@@ -42,7 +44,7 @@ export class EmergencyKit {
   async #record(): Promise<KitRecord | undefined> {
     const { mesh, own } = this.#components;
     const [shared, copy] = [mesh, own].map((document) => document.collection(kitCollection).get(MESH));
-    // What is beside the key is not signed.
+    // Only the key is signed, so with equal signatures this node's own copy of the other fields wins.
     if (shared?.signature !== copy?.signature && (await this.#isGenuine(shared))) return shared;
     return (await this.#isGenuine(copy)) ? copy : undefined;
   }
@@ -53,9 +55,9 @@ export class EmergencyKit {
   }
 
   /**
-   * Makes a new key pair, of which the mesh keeps the public half.
+   * Generates a new key pair, and stores its public key in the mesh.
    *
-   * @returns the page to print, with the key
+   * @returns the page to print, which contains the secret key
    * @throws as `KitAuthority.sign`
    */
   async create(password: string, context: CallContext): Promise<string> {
@@ -71,7 +73,7 @@ export class EmergencyKit {
   }
 }
 
-/** What is printed is tried first: on paper it can no longer be mended. */
+/** Tests a key before it is printed, since paper cannot be corrected. */
 async function requireThatItOpens(key: {
   readonly identity: string;
   readonly recipient: string;

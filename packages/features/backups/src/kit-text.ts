@@ -8,7 +8,7 @@ export interface KitFacts {
 
 const WIDTH = 76;
 
-/** The emergency kit, as it is printed: one page. */
+/** The emergency kit as one printable page. */
 export function kitText({ createdAt, createdBy, key, mesh }: KitFacts): string {
   const name = mesh.displayName === undefined ? mesh.name : `${mesh.displayName} (${mesh.name})`;
   return `PI-CONTROLLER EMERGENCY KIT
@@ -52,7 +52,7 @@ Without Pi-Controller
 `;
 }
 
-/** The id of a mesh in groups, for people to compare. */
+/** Groups the digits of a mesh's id, to make it easier to compare. */
 export function fingerprintOfMesh(id: string): string {
   return id.match(/.{1,4}/g)?.join(" ") ?? id;
 }

@@ -13,7 +13,7 @@ export interface LostNodesComponents {
   readonly logger: Logger;
 }
 
-/** Nodes of the mesh that this one was restored from: each waits for a machine that takes its place. */
+/** The nodes of the mesh that this one was restored from. Each waits for a machine to replace it. */
 export class LostNodes {
   readonly #components: LostNodesComponents;
 
@@ -38,10 +38,10 @@ export class LostNodes {
   }
 
   /**
-   * Gives this machine what a lost node had. What cannot be had again goes on waiting, to be tried once more, as when a bus
-   * was not turned on.
+   * Gives this machine a lost node's name, labels and reservations. A reservation that fails, for example because its bus is
+   * disabled, stays listed so that the user can try again.
    *
-   * @throws MeshError NOT_FOUND; ALREADY_EXISTS when another node has the name by now
+   * @throws MeshError NOT_FOUND; ALREADY_EXISTS if another node has taken the name
    */
   async replaceWithSelf(name: string, correlationId: string): Promise<ReplacementResult> {
     const { logger, mesh, pins, renameSelf } = this.#components;
@@ -58,7 +58,7 @@ export class LostNodes {
         made++;
       } catch (error) {
         if (!(error instanceof MeshError)) throw error;
-        // It is not the pin's fault, and passes.
+        // A temporary failure that has nothing to do with this pin.
         if (error.code === "UNAVAILABLE") throw error;
         problems.push(`${reservation.name ?? reservation.resource}: ${error.message}`);
       }
@@ -72,7 +72,7 @@ export class LostNodes {
     return { reservations: made, problems };
   }
 
-  /** Gives up what a lost node had. @throws MeshError NOT_FOUND */
+  /** Discards a lost node and its reservations. @throws MeshError NOT_FOUND */
   async forget(name: string): Promise<void> {
     const node = this.#get(name);
     const ids = this.#reservationsOf(node).map(([id]) => id);
@@ -100,7 +100,7 @@ export class LostNodes {
   }
 }
 
-/** Of one resource a node has one reservation at most that holds. */
+/** Unique, because a node has at most one granted reservation per resource. */
 export function lostReservationKey({
   node,
   resource,

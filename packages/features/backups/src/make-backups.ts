@@ -22,7 +22,7 @@ export interface MakeBackupsComponents {
   readonly source: MeshSource;
   readonly trial: RestoreTrial;
   readonly events: BackupEvents;
-  /** By this node's own key. */
+  /** Signs with this node's key. */
   readonly sign: (bytes: Uint8Array) => Uint8Array;
   readonly newId: () => string;
   readonly now: () => number;
@@ -31,7 +31,7 @@ export interface MakeBackupsComponents {
   readonly logger: Logger;
 }
 
-/** Makes backups on this node, one at a time, and tries each by restoring it. */
+/** Makes backups on this node, one at a time, and tests each with a trial restore. */
 export class MakeBackups {
   readonly #components: MakeBackupsComponents;
   readonly #version: string;
@@ -44,7 +44,7 @@ export class MakeBackups {
     this.#version = options.version;
   }
 
-  /** A trial that the end of the process before this one has cut off is over. Never rejects: nothing depends on it. */
+  /** Marks trials that the previous process left running as skipped. Never rejects, since nothing depends on it. */
   async start(): Promise<void> {
     const { logger, own } = this.#components;
     const backups = own.collection(backupsCollection);
@@ -58,17 +58,17 @@ export class MakeBackups {
     }
   }
 
-  /** Ends a trial that runs, and resolves when its peer is gone. */
+  /** Cancels a running trial, and resolves when its peer has exited. */
   async stop(): Promise<void> {
     this.#stopped.abort(new MeshError("CANCELLED", "The peer stops"));
     await this.#trials.drained();
   }
 
   /**
-   * Resolves when the backup is on the disk; its trial goes on.
+   * Resolves when the backup is on disk. Its trial continues in the background.
    *
-   * @param by who asked for it; null for the schedule
-   * @throws MeshError FAILED_PRECONDITION while there is no emergency kit; as `FileStore.add`
+   * @param by the user who asked for it; null for a scheduled backup
+   * @throws MeshError FAILED_PRECONDITION if there is no emergency kit; as `FileStore.add`
    */
   make(by: string | null): Promise<BackupRecord> {
     return this.#queue.run(async () => {
@@ -81,8 +81,8 @@ export class MakeBackups {
         );
       }
       /**
-       * Opens this one backup, beside the key of the kit, so that it can be tried. It is in memory alone and gone after the
-       * trial; until then it opens nothing that this node does not have anyway.
+       * A second key for this backup only, for the trial. It exists only in memory until the trial ends, and reveals nothing that
+       * this node does not already have.
        */
       const trialKey = await newAgeKey();
       const { file, record } = await this.#store(by, present, trialKey.recipient);
@@ -155,12 +155,12 @@ export class MakeBackups {
   }
 }
 
-/** A trial, as it stands when its node is gone. */
+/** The state of a trial whose node has stopped. */
 export function ended(trial: Trial): Trial {
   return trial.state === "running" ? { ...trial, state: "skipped", problem: STOPPED } : trial;
 }
 
-/** What was saved and is not there again, for people; undefined when all is. */
+/** Describes what was saved but is missing after the restore; undefined if nothing is. */
 export function difference(saved: BackupSummary, found: BackupSummary): string | undefined {
   const lists = ["users", "quotas", "nodes", "clusters"] as const;
   const missing = lists.flatMap((name) => {

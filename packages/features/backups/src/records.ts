@@ -14,18 +14,18 @@ import {
 import { MAX_BACKUP_CHARACTERS } from "./format/backup-file.ts";
 import { savedReservationSchema } from "./format/mesh-content.ts";
 
-/** The one record of a collection of the mesh document that has no more. */
+/** The key in collections of the mesh document that hold a single record. */
 export const MESH = "mesh";
 
 /**
- * The recipient that backups are encrypted for, signed by the authority of the mesh: any member could write another recipient here, and read
- * all that is backed up from then on.
+ * The recipient that backups are encrypted for, signed by the mesh's authority. Otherwise any member could substitute its own, and
+ * read all later backups.
  */
 export const kitRecordSchema = z.object({ ...kitViewSchema.shape, signature: z.string().max(8_192) });
 export type KitRecord = z.infer<typeof kitRecordSchema>;
 export const kitCollection = defineCollection({ name: "backup-kit", schema: kitRecordSchema });
 
-/** What is signed of a kit. @returns SHA-256, hexadecimal */
+/** @returns the SHA-256 that the authority signs, in hexadecimal */
 export function kitDigest({ recipient }: { readonly recipient: string }): string {
   return createHash("sha256")
     .update(canonicalJson({ kind: "backup kit", recipient }))
@@ -53,7 +53,7 @@ export const backupRecordSchema = z.object({
   id: ulidSchema,
   madeAt: timestampSchema,
   by: z.string().max(64).nullable(),
-  // Other nodes fetch as much as this says.
+  // Bounded, because other nodes download this many bytes.
   bytes: z.int().positive().max(MAX_BACKUP_CHARACTERS),
   sha256: sha256Schema,
   recipient: z.string().max(200),
@@ -63,20 +63,20 @@ export const backupRecordSchema = z.object({
 export type BackupRecord = z.infer<typeof backupRecordSchema>;
 export const backupsCollection = defineCollection({ name: "backups", schema: backupRecordSchema });
 
-/** As many as a record has room for. */
+/** Limited by the size of a record. */
 export const MAX_FORMER_NODES = 1_000;
-/** What this mesh was made of, once all of it has been taken over: key `mesh` of the mesh document. */
+/** The backup that this mesh was restored from, written when the restore is complete: key `mesh` of the mesh document. */
 export const restorationSchema = z.object({
   meshName: z.string().max(64),
   madeAt: timestampSchema,
-  /** Nodes of that mesh: what they have signed is genuine. Left out: by an earlier version. */
+  /** The nodes of the original mesh, whose signatures stay valid. Earlier releases did not store them. */
   nodes: z.array(nodeIdSchema).max(MAX_FORMER_NODES).exactOptional(),
   /** Parts of the backup that the restoring peer could not read. */
   skippedParts: z.array(z.string()).exactOptional(),
 });
 export const restorationCollection = defineCollection({ name: "restoration", schema: restorationSchema });
 
-/** Nodes of the mesh before, and what they had reserved, until machines take their places. */
+/** The original mesh's nodes and their reservations, until machines replace them. */
 export const lostNodesCollection = defineCollection({ name: "lost-nodes", schema: savedNodeSchema });
 export const lostReservationsCollection = defineCollection({
   name: "lost-reservations",

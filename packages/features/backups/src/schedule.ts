@@ -50,7 +50,7 @@ export class Schedule implements Service {
   readonly #checks: VerificationBackoff<SignedSchedule>;
   readonly #queue = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
-  /** Version 0 is unsigned: what the mesh had when this node first looked. */
+  /** Version 0 is unsigned: it is the schedule that this node found at its first start. */
   #accepted: VersionedSchedule = { schedule: defaultSchedule, version: 0 };
 
   constructor(components: ScheduleComponents, { path }: { readonly path: string }) {
@@ -103,7 +103,7 @@ export class Schedule implements Service {
     return schedule;
   }
 
-  /** Takes over the schedule of a backup, unless a user has set one since. */
+  /** Adopts the schedule from a backup, unless a user has set one since. */
   async restore(schedule: BackupSchedule): Promise<void> {
     if (this.#accepted.version > 0) return;
     await this.#components.documents.mesh.collection(scheduleCollection).put(MESH, schedule);
@@ -150,7 +150,7 @@ function safestOf(one: BackupSchedule, other: BackupSchedule): BackupSchedule {
   };
 }
 
-/** What a user signs. @returns SHA-256, hexadecimal */
+/** @returns the SHA-256 that the user signs, in hexadecimal */
 function scheduleDigest({ schedule, version }: VersionedSchedule): string {
   return hash("sha256", canonicalJson({ kind: "backup schedule", schedule, version }));
 }

@@ -2,14 +2,14 @@ import { readFile } from "node:fs/promises";
 import { writePrivateFile } from "@pi-controller/runtime";
 import * as z from "zod";
 
-/** Port: seals with a key that this node alone has. */
+/** Port: encrypts with a key that only this node has. */
 export interface Vault {
   seal(text: string): string;
-  /** @throws MeshError DATA_LOSS for what another node has sealed */
+  /** @throws MeshError DATA_LOSS if another node encrypted it */
   open(sealed: string): string;
 }
 
-/** Secrets that this node needs later: in one file of its own, sealed, and in no document. */
+/** Secrets that this node needs later. They are kept in an encrypted file, never in a document. */
 export class SealedMap<T> {
   readonly #vault: Vault;
   readonly #path: string;
@@ -25,7 +25,7 @@ export class SealedMap<T> {
     this.#schema = options.schema;
   }
 
-  /** Has nothing where the file cannot be read: a node does all the rest without it, and says what is missing. */
+  /** An unreadable file counts as empty. The node works without it, and reports what is missing. */
   async load(): Promise<void> {
     try {
       const sealed = await readFile(this.#path, "utf8");
@@ -43,7 +43,7 @@ export class SealedMap<T> {
     return this.#values[id];
   }
 
-  /** @param value undefined: forgets it */
+  /** @param value undefined deletes the entry */
   async set(id: string, value: T | undefined): Promise<void> {
     const { [id]: _, ...others } = this.#values;
     const next = value === undefined ? others : { ...others, [id]: value };

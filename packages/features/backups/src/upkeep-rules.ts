@@ -5,13 +5,13 @@ import type { BackupSchedule, TargetView } from "./contract/index.ts";
 import type { Listed } from "./directory.ts";
 
 const HOUR_MS = 3_600_000;
-/** The next node in line makes the backup when the one before has not for so long. */
+/** How long each node in line has to make a due backup before the next one steps in. */
 const TURN_MS = 30 * 60_000;
-/** A trial needs room for a second peer. */
+/** The memory that leaves room for a trial's second peer. */
 const ROOMY_BYTES = 900 * 1024 ** 2;
-/** Nodes that have a copy, besides the one that made it. */
+/** The number of nodes that keep a copy, besides the one that made the backup. */
 const COPIES = 2;
-/** Of so many nodes the last good backup stays, however many newer ones others make. */
+/** For this many nodes the last good backup is kept, however many newer ones other nodes make. */
 const MAKERS = 8;
 
 export interface Maker {
@@ -20,9 +20,9 @@ export interface Maker {
 }
 
 /**
- * In whose turn scheduled backups are: those with room for a trial come first.
+ * The order in which nodes take turns at scheduled backups. Those with enough memory for a trial come first.
  *
- * @param last which made the newest one: among its like it comes last
+ * @param last the node that made the newest backup, which goes last in its group
  */
 export function makersInOrder(alive: readonly Maker[], last?: NodeId): readonly NodeId[] {
   const roomy = alive.filter(({ memoryBytes = 0 }) => memoryBytes >= ROOMY_BYTES).map(({ id }) => id);
@@ -35,11 +35,11 @@ export function makersInOrder(alive: readonly Maker[], last?: NodeId): readonly 
 }
 
 /**
- * Whether this node has to make a backup now. Whatever one member says that it has made, the others make one after twice the usual time:
- * nobody can tell from outside whether a backup is any good.
+ * Whether this node has to make a backup now. One member's backups cannot be verified from outside, so the others make one after
+ * twice the interval, whatever that member claims.
  *
  * @param all newest first
- * @param options.sinceMs from when on there could be backups
+ * @param options.sinceMs the earliest time at which a backup could have been made
  */
 export function isDueHere(
   all: readonly Pick<Listed, "madeAt" | "node">[],
@@ -68,13 +68,13 @@ export function isDueHere(
     {
       nowMs,
       newestMs: other === undefined ? sinceMs : Date.parse(other.madeAt),
-      // Later than the next regular one, which makes this one needless.
+      // One turn later than the next regular backup, which would make this one unnecessary.
       turn: order.filter((node) => node !== newest.node).indexOf(self) + 1,
     },
   );
 }
 
-/** Whether a node has to make a backup now. @param newestMs when the last one was made; undefined: never */
+/** Whether a node has to make a backup now. @param newestMs when the last one was made; undefined if there is none */
 export function isDue(
   { everyHours }: Pick<BackupSchedule, "everyHours">,
   {
@@ -90,11 +90,11 @@ export function isDue(
 }
 
 /**
- * Those that are kept: the newest, and the last one that was restored for a trial, however old. What a node says of its backups
- * nobody can check, so the last proved one of each node stays as well: one that turned hostile cannot push out all others.
+ * The backups to keep: the newest ones, and the last one that passed its trial, however old. Nobody can check a node's claims about
+ * its backups, so each node's last proved one is kept too. That way a hostile node cannot push out all others.
  *
  * @param all newest first
- * @param options.recipient of the present kit; for an earlier one nothing is kept longer than need be
+ * @param options.recipient the current kit's; backups for an earlier kit get no such extension
  */
 export function kept(
   all: readonly Listed[],
@@ -112,8 +112,8 @@ export function kept(
 }
 
 /**
- * Data of clusters that is kept: for as long as the backup of the mesh that it was made with, and what was uploaded until
- * somebody deletes it. A backup that is not listed may be one of a node that was revoked, until another one lists it.
+ * The cluster backups to keep: each as long as its mesh backup, and uploads until a user deletes them. An unlisted mesh backup may
+ * belong to a revoked node, and still be adopted by another.
  */
 export function keptClusters<T extends { readonly backup: string | null }>(
   clusters: readonly T[],
@@ -124,14 +124,14 @@ export function keptClusters<T extends { readonly backup: string | null }>(
 ): readonly T[] {
   const listed = new Set(all.map(({ id }) => id));
   const ids = wanted.map(({ id }) => id).toSorted();
-  // They begin with the time.
+  // Ids sort by time.
   const isRecent = (id: string) => ids[0] === undefined || id > ids[0];
   return clusters.filter(
     ({ backup }) => backup === null || ids.includes(backup) || (!listed.has(backup) && isRecent(backup)),
   );
 }
 
-/** Who shall have a copy of a backup. */
+/** The nodes that should hold a copy of a backup. */
 export function holdersOf(
   { id, node }: Pick<Listed, "id" | "node">,
   members: readonly NodeId[],
@@ -140,7 +140,7 @@ export function holdersOf(
   return [node, ...rendezvousOrder(`${id}\0`, others).slice(0, COPIES)];
 }
 
-/** What is wrong with the backups of a mesh, for people. @param all newest first */
+/** Describes what is wrong with the mesh's backups, for users. @param all newest first */
 export function problemOf(
   all: readonly Listed[],
   { everyHours }: Pick<BackupSchedule, "everyHours">,

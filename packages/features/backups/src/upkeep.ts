@@ -27,7 +27,7 @@ const CHECK_EVERY_MS = 60_000;
 export interface UpkeepComponents {
   readonly own: WritableDocument;
   readonly directory: Pick<Directory, "all">;
-  /** Left out: clusters are not backed up. */
+  /** If omitted, clusters are not backed up. */
   readonly clusters?: Pick<ClusterDirectory, "all">;
   readonly deleted?: DeletedBackups;
   readonly files: Pick<FileStore, "fetch" | "has" | "holders" | "list" | "remove">;
@@ -41,12 +41,12 @@ export interface UpkeepComponents {
   readonly logger: Logger;
 }
 
-/** Makes backups when they are due, has copies where they belong, and drops old ones. */
+/** Makes backups when they are due, distributes their copies, and drops old ones. */
 export class Upkeep implements Service {
   readonly name = "backups";
   readonly #components: UpkeepComponents;
   readonly #stopped = new AbortController();
-  /** Backups that this node has seen, by hash: when one is not kept any more, its file goes. */
+  /** The backups that this node has seen, by hash, so that their files can be removed once they are no longer kept. */
   readonly #seen = new Map<string, BackupFile>();
   #timer: Timer | undefined;
   readonly #queue = new SerialQueue();
@@ -71,7 +71,7 @@ export class Upkeep implements Service {
     await this.#queue.drained();
   }
 
-  /** Looks at once, as there is something new to copy. */
+  /** Starts a check without waiting for it. */
   checkSoon(): void {
     this.check().catch((error: unknown) => {
       this.#components.logger.warn({ error }, "Could not look after the backups");
@@ -109,7 +109,7 @@ export class Upkeep implements Service {
     const { clusters, deleted, directory, kit, nodes, schedule, targets } = this.#components;
     const all = directory.all();
     const allClusters = clusters?.all() ?? [];
-    // Now, since a backup may be made while others are looked after.
+    // Read now, because a new backup may be made during this pass.
     const [own, ownClusters] = [this.#listed(backupsCollection), this.#listed(clusterBackupsCollection)];
     const { keep } = schedule.current();
     const wanted = kept(all, { keep, recipient: (await kit.current())?.recipient });
@@ -121,7 +121,7 @@ export class Upkeep implements Service {
     for (const file of files) {
       if (holdersOf(file, alive).includes(nodes.self)) await this.#have(file);
     }
-    // One that could not be restored is no use elsewhere, and one that is being tried is copied when that is over.
+    // A backup that failed its trial is not worth copying, and one whose trial is running is copied afterwards.
     const good = wanted.filter(({ trial }) => trial.state === "passed" || trial.state === "skipped");
     const isDeleted = (id: string) => deleted?.has(id) === true;
     const copied = { backups: good, clusters: wantedClusters, keep, isDeleted };
@@ -131,7 +131,7 @@ export class Upkeep implements Service {
     await this.#forget(new Set(files.map(({ sha256 }) => sha256)), alive);
   }
 
-  /** Records that this node has now. */
+  /** A snapshot of this node's own records. */
   #listed<T extends { readonly id: string }>(definition: CollectionDefinition<T>) {
     const collection = this.#components.own.collection(definition);
     const listed = collection.all();
@@ -166,7 +166,7 @@ export class Upkeep implements Service {
     if (isBackup) await files.remove(sha256);
   }
 
-  /** A node that was revoked or has left takes the list of its backups along. One of those who have a copy lists it from then on. */
+  /** The records of a node that was revoked or has left disappear with it, so a node that has a copy lists the backup instead. */
   async #takeOver(file: BackupFile, alive: readonly NodeId[]): Promise<void> {
     const { files, nodes, own } = this.#components;
     const { id, sha256 } = file;
@@ -190,13 +190,13 @@ export class Upkeep implements Service {
   }
 }
 
-/** A file that some node has made a backup of, whatever is in it. */
+/** The file of a mesh backup or of a cluster backup. */
 export interface BackupFile extends StoredFile {
-  /** Of its record. */
+  /** The id of its record. */
   readonly id: string;
-  /** Which lists it. */
+  /** The node that lists it. */
   readonly node: NodeId;
-  /** Lists it in the document of this node. */
+  /** Adds its record to this node's document. */
   list(own: WritableDocument): Promise<void>;
 }
 
@@ -206,7 +206,7 @@ export function fileOfMesh(backup: Listed): BackupFile {
   return { bytes, id, node, sha256, list: (own) => own.collection(backupsCollection).put(id, record) };
 }
 
-/** @returns none for a backup that could not be made */
+/** @returns an empty list for a backup that failed */
 export function filesOfCluster(backup: ListedCluster): readonly BackupFile[] {
   const { file, id, node } = backup;
   if (file === null) return [];

@@ -22,7 +22,7 @@ import type { PeerHealthPort } from "./ports.ts";
 import { upgradeSteps } from "./steps.ts";
 import { createSystemUpgrades } from "./systems/create-system-upgrades.ts";
 
-/** Other versions of Pi-Controller for all nodes of the mesh. */
+/** Upgrades Pi-Controller and the operating system on the nodes of the mesh. */
 export function upgradesFeature(context: UpgradesContext): Feature {
   const { apiUrl, clock, confirm, documents, files, host, isReady, logger, nodes, operations } = context;
   const isSigned = context.signatures.current({ verb: "create", resource: "upgrades" });
@@ -35,7 +35,7 @@ export function upgradesFeature(context: UpgradesContext): Feature {
   const add = new AddPackages({ ...context, catalogue });
   const versions = new NodeVersions(context);
   const tellVersion = () => {
-    // Nothing waits for it: a node that cannot tell its version works all the same.
+    // Not awaited, since a node works even if it cannot publish its version.
     versions.tell().catch((error: unknown) => {
       logger.warn({ error }, "The other nodes cannot be told which version this one has");
     });

@@ -33,7 +33,7 @@ export function holdWatch(
       try {
         stopWatching = watchPackages(onChange);
       } catch (error) {
-        // As on a system without dpkg.
+        // For example on a system without dpkg.
         logger.debug({ error }, "The package database cannot be watched");
       }
     },

@@ -3,22 +3,22 @@ import { type StepContext, StepFailure } from "@pi-controller/operations";
 import { type Clock, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 
-/** Something that a machine upgrades by itself, as a step follows it. */
+/** An upgrade that a machine performs by itself, while a step monitors it. */
 export interface MachineUpgrade {
-  /** What the machine says of the last one, whichever operation that belonged to. */
+  /** The machine's latest upgrade, from any operation. */
   last(): Promise<LastUpgrade | null>;
   begin(context: StepContext): Promise<unknown>;
-  /** Has what is ready tried, where that is a step of its own. */
+  /** Starts the trial of a prepared upgrade, if that is a separate step. */
   tryReady?(operation: string): Promise<unknown>;
   goBack(operation: string): Promise<unknown>;
-  /** For people. */
+  /** The messages for users. */
   readonly words: {
     readonly begin: string;
     readonly goBack: (upgrade: LastUpgrade) => string;
     readonly failed: (upgrade: LastUpgrade) => string;
     readonly advice: string;
   };
-  /** Where nothing is restarted, as on a simulated machine, this process has to show that it works. */
+  /** If nothing restarts, as on a simulated machine, this process has to pass the health check itself. */
   readonly watch: { follow(): void };
   readonly clock: Clock;
 }
@@ -32,7 +32,7 @@ const stages = {
   returning: ["It does not work: going back", 0.7],
 } as const;
 
-/** @returns null when the operation has begun none */
+/** @returns null if the operation has not begun an upgrade */
 export async function upgradeOf(
   { last }: Pick<MachineUpgrade, "last">,
   operation: string,
@@ -41,7 +41,7 @@ export async function upgradeOf(
   return upgrade?.id === operation ? upgrade : null;
 }
 
-/** Goes on until the new version is kept. This process ends on the way; the one after it is asked again, and goes on. */
+/** Runs until the new version is committed. The upgrade ends this process, and the next one resumes the step. */
 export async function carryOut(
   machine: MachineUpgrade,
   context: StepContext,
@@ -68,7 +68,7 @@ export async function carryOut(
   }
 }
 
-/** Also from a version that was kept: it was found not to work elsewhere. */
+/** Rolls back, even from a committed version, since that may have failed on another node. */
 export async function takeBack(
   machine: MachineUpgrade,
   { operation, report, signal }: StepContext,
@@ -82,7 +82,7 @@ export async function takeBack(
   }
 }
 
-/** @throws StepFailure for what people can do something about */
+/** @throws StepFailure for an error that a user can fix */
 export async function explained(work: () => Promise<unknown>): Promise<void> {
   try {
     await work();

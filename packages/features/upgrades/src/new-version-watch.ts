@@ -5,23 +5,23 @@ import { MeshError } from "@pi-controller/schema";
 import { hasCompany, type PeerHealthPort } from "./ports.ts";
 
 export interface NewVersionWatchComponents {
-  /** What may be on trial on this machine: the peer, or the whole system. */
+  /** The upgrade that may be on trial on this machine: the peer's, or the whole system's. */
   readonly trial: {
     last(): Promise<LastUpgrade | null>;
     keep(upgrade: string): Promise<void>;
   };
   readonly health: PeerHealthPort;
   readonly nodes: KnownNodes;
-  /** An upgrade of this machine is over, whichever version it has now, or waits to be tried. */
+  /** Called when an upgrade of this machine has ended either way, or is ready for its trial. */
   readonly onSettled: () => void;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 const LOOK_EVERY_MS = 1_000;
-/** In a row. */
+/** The number of consecutive checks that must pass. */
 const GOOD_LOOKS = 5;
-/** After failures, in looks. */
+/** The longest pause after failures, in check intervals. */
 const SLOWEST = 10;
 
 interface Trial {
@@ -31,8 +31,8 @@ interface Trial {
 }
 
 /**
- * The health gate of an upgrade. A peer that finds itself to be a version on trial tells its machine as soon as it works. It
- * needs nobody for that, so it does not matter whether the upgrade's coordinator is still there.
+ * The health gate of an upgrade. A peer that is on trial confirms itself to its machine as soon as it works. It needs no other node
+ * for that, so the upgrade's coordinator may be gone.
  */
 export class NewVersionWatch implements Service {
   readonly name = "new version";
@@ -53,7 +53,7 @@ export class NewVersionWatch implements Service {
     await this.#following;
   }
 
-  /** Goes on until no upgrade of this machine is under way. */
+  /** Watches until no upgrade is running on this machine. */
   follow(): void {
     this.#following ??= this.#follow()
       .catch((error: unknown) => {
@@ -72,7 +72,7 @@ export class NewVersionWatch implements Service {
         if (await this.#isOver(trial)) break;
         failures = 0;
       } catch (error) {
-        // As while the root helper is restarted, too. Without an answer in time a good version would be given up.
+        // This also happens while the root helper restarts. Keep trying, or a good version would be rolled back.
         if (failures++ === 0) {
           logger.warn(
             { error },
@@ -101,7 +101,7 @@ export class NewVersionWatch implements Service {
     return false;
   }
 
-  /** @returns undefined when nothing is */
+  /** @returns what does not work yet; undefined if the peer is healthy */
   async #missing({ needsMesh }: LastUpgrade): Promise<string | undefined> {
     const { health, nodes } = this.#components;
     if (!health.isWriting()) return "changes are not saved";

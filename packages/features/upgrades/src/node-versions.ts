@@ -4,7 +4,7 @@ import { type Host, type InstalledPeer, PEER_ON_HOLD } from "@pi-controller/host
 import { nodeIdSchema } from "@pi-controller/schema";
 import { type NodeVersionView, nodeVersionViewSchema } from "./contract/index.ts";
 
-/** What a node says of its own installation, in its own document: others know it when it is off, too. */
+/** Each node's installed version, in its own document, so that it is known while the node is offline. */
 const nodeVersionsCollection = defineCollection({
   name: "peer-version",
   schema: nodeVersionViewSchema
@@ -22,13 +22,13 @@ export interface NodeVersionsComponents extends Pick<FeatureContext, "boardOf" |
   readonly documents: Pick<Documents, "own" | "node">;
   readonly nodes: KnownNodes;
   readonly host: Pick<Host, "installedPeer">;
-  /** Whether this peer can have its machine changed at all. */
+  /** Whether this peer can run root actions. */
   readonly hasRoot: () => boolean;
   /** The version of this process. */
   readonly runningVersion: string;
 }
 
-/** Which version each node has. */
+/** The installed version of each node. */
 export class NodeVersions {
   readonly #components: NodeVersionsComponents;
 
@@ -36,7 +36,7 @@ export class NodeVersions {
     this.#components = components;
   }
 
-  /** Tells the others what this node has, if that has changed. */
+  /** Publishes this node's version if it has changed. */
   async tell(): Promise<void> {
     const { documents, hasRoot, host, isSimulated, nodes, runningVersion } = this.#components;
     const installed = await host.installedPeer();
@@ -60,7 +60,7 @@ export class NodeVersions {
     if (isHeld !== (told?.obstacle === PEER_ON_HOLD)) await this.tell();
   }
 
-  /** By name. */
+  /** Sorted by name. */
   all(): readonly NodeVersionView[] {
     const { boardOf, documents, nodes } = this.#components;
     const views = nodes.all().map((id) => {

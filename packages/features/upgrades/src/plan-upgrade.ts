@@ -5,28 +5,28 @@ import { type NodeVersionView, UPGRADE_SUBJECT } from "./contract/index.ts";
 import type { SignedPackage } from "./packages/package-records.ts";
 
 export interface UpgradePlanOptions {
-  /** The node that was asked: its page stays until all others are done. */
+  /** The node that received the request. It goes last, so that its page stays available. */
   readonly self: NodeId;
   readonly nodes: readonly NodeVersionView[];
-  /** Those that somebody stands behind, the newest version first. */
+  /** The validly signed packages, newest version first. */
   readonly packages: readonly SignedPackage[];
-  /** The newest of the packages when left out. */
+  /** Defaults to the newest package. */
   readonly version: string | undefined;
   readonly healthyWithinMs: number;
 }
 
 /**
- * Nodes of one upgrade. Each takes minutes, and so does going back: what a user has signed counts for 12 hours, and nobody could
- * take back the rest after that.
+ * The most nodes in one upgrade. Each takes minutes, as does its rollback, and the user's signature expires after 12 hours. After
+ * that, no rollback would be possible.
  */
 export const MAX_NODES = 150;
 
 type Upgradable = NodeVersionView & { readonly version: string };
 
 /**
- * Pure: has all nodes fetch what they install first, and then installs it on one after the other.
+ * Plans an upgrade in which all nodes fetch the package first, and then install it one at a time.
  *
- * @throws MeshError FAILED_PRECONDITION, with what to do, when there is nothing to upgrade or a package is missing
+ * @throws MeshError FAILED_PRECONDITION, with advice, if there is nothing to upgrade or a package is missing
  */
 export function planOfUpgrade(options: UpgradePlanOptions): OperationPlan {
   const { healthyWithinMs, nodes, packages, self } = options;
@@ -86,7 +86,7 @@ export function planOfUpgrade(options: UpgradePlanOptions): OperationPlan {
 
 type Step = Pick<PlannedStep, "id" | "action" | "input" | "title">;
 
-/** Has all nodes prepare themselves at the same time, and then changes one after the other. */
+/** Prepares all nodes concurrently, and then changes them one at a time. */
 export function oneAfterTheOther<Node extends { readonly id: NodeId }>(
   nodes: readonly Node[],
   stepsOf: (node: Node) => readonly [prepare: Step, change: Step],
@@ -95,7 +95,7 @@ export function oneAfterTheOther<Node extends { readonly id: NodeId }>(
   const prepared = planned.map(({ steps: [{ id }] }, index) => `${id}.${index + 1}`);
   return planned.flatMap(({ node, steps: [prepare, change] }, index) => [
     { ...prepare, id: `${prepare.id}.${index + 1}`, node, after: [] },
-    // Nothing is changed until all have what they need.
+    // No node changes until all are prepared.
     {
       ...change,
       id: `${change.id}.${index + 1}`,
@@ -105,7 +105,7 @@ export function oneAfterTheOther<Node extends { readonly id: NodeId }>(
   ]);
 }
 
-/** Says who is left out of an upgrade, and why. */
+/** Explains which nodes are left out of an upgrade, and why. */
 export function remarksOn({
   away,
   later,
@@ -113,7 +113,7 @@ export function remarksOn({
 }: {
   readonly nodes: readonly Pick<NodeVersionView, "name" | "obstacle">[];
   readonly away: readonly Named[];
-  /** So many are more than one upgrade takes. */
+  /** The number of nodes beyond the limit of one upgrade. */
   readonly later: number;
 }): readonly string[] {
   const obstructed = Map.groupBy(

@@ -30,7 +30,7 @@ const fileSchema = z.object({
 const NEEDED_BYTES = 900_000_000;
 const SEE_LOG = "See its log there (journalctl --unit pi-controller), then upload a package that works";
 
-/** What a node does for an upgrade. A plan names the file by its hash, and its user has signed the plan. */
+/** The steps that a node runs for an upgrade. The plan, which the user has signed, names the file by its hash. */
 export function upgradeSteps(parts: StepParts): readonly StepAction[] {
   return [fetchStep(parts), installStep(parts)];
 }
@@ -111,7 +111,7 @@ function installStep({ clock, files, host, isSimulated, nodes, packages, watch }
   });
 }
 
-/** The root helper looks again; here it costs nobody a restart. */
+/** The root helper checks this again, but failing here avoids a restart. */
 function check(found: PackageFacts, version: string, { architecture }: InstalledPeer): void {
   if (found.version === version && found.architecture === architecture) return;
   throw new StepFailure(

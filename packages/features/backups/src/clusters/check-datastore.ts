@@ -10,8 +10,8 @@ const SQLITE = "SQLite format 3\0";
 const HASH_BYTES = 32;
 
 /**
- * In a process of its own, since SQLite answers no sooner than it has read all. The table is K3s' (its "kine"): each change
- * is a row, and the last one of a name says what is.
+ * Runs in a child process, because SQLite blocks until it has read everything. In K3s' table ("kine") each change is a row, and the
+ * last row of a name is its current state.
  */
 const CHECK = `
 const { DatabaseSync } = require("node:sqlite");
@@ -24,10 +24,10 @@ console.log(JSON.stringify(problem === "ok" ? { objects: count() } : { problem }
 `;
 
 /**
- * Whether K3s will be able to read the data of a cluster.
+ * Checks that K3s will be able to read a cluster's data.
  *
- * @param path a database of SQLite, or a snapshot of etcd
- * @returns how many objects of Kubernetes there are; null where nobody can count them
+ * @param path an SQLite database or an etcd snapshot
+ * @returns the number of Kubernetes objects; null if they cannot be counted
  * @throws MeshError DATA_LOSS that says what is wrong
  */
 export async function checkDatastore(path: string, signal: AbortSignal): Promise<number | null> {
@@ -35,7 +35,7 @@ export async function checkDatastore(path: string, signal: AbortSignal): Promise
   const start = Buffer.alloc(SQLITE.length);
   await file.read(start, 0, start.length, 0);
   const { size } = await file.stat();
-  // A simulated host plays etcd with such a database, too.
+  // A simulated host also uses SQLite in place of etcd.
   if (start.toString("latin1") === SQLITE) return checkSqlite(path, signal);
   await checkSnapshot(path, size, signal);
   return null;
@@ -58,7 +58,7 @@ async function checkSqlite(path: string, signal: AbortSignal): Promise<number> {
   throw new MeshError("DATA_LOSS", "The database of the cluster is empty");
 }
 
-/** As `etcdutl snapshot restore` does: etcd puts the SHA-256 of a snapshot behind it. */
+/** Verifies the SHA-256 that etcd appends to a snapshot, as `etcdutl snapshot restore` does. */
 async function checkSnapshot(path: string, bytes: number, signal: AbortSignal): Promise<void> {
   const end = bytes - HASH_BYTES;
   if (end <= 0 || end % 512 !== 0) throw new MeshError("DATA_LOSS", "The snapshot of etcd is incomplete");

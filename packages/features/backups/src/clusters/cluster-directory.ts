@@ -4,11 +4,11 @@ import type { DirectoryComponents } from "../directory.ts";
 import { type ClusterBackupRecord, clusterBackupsCollection } from "./records.ts";
 
 export interface ListedCluster extends ClusterBackupRecord {
-  /** Which made it, or took the upload. */
+  /** The node that made the backup or received the upload. */
   readonly node: NodeId;
 }
 
-/** What the nodes have saved of clusters. */
+/** The cluster backups of all nodes. */
 export class ClusterDirectory {
   readonly #components: Omit<DirectoryComponents, "now">;
 
@@ -22,7 +22,7 @@ export class ClusterDirectory {
     const isDeleted = (id: string | null) => id !== null && deleted?.has(id) === true;
     const found = new Map<string, ListedCluster>();
     for (const node of nodes.all()) {
-      // Two nodes can take over the list of a third one at the same moment.
+      // Two nodes may both have adopted the backups of a third.
       for (const record of documentOf(node).collection(clusterBackupsCollection).all())
         if (!found.has(record.id) && !isDeleted(record.id) && !isDeleted(record.backup))
           found.set(record.id, { ...record, node });
@@ -30,7 +30,7 @@ export class ClusterDirectory {
     return [...found.values()].sort((one, other) => (one.id > other.id ? -1 : 1));
   }
 
-  /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION for one that could not be made */
+  /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION for a backup that failed */
   get(id: string): ListedCluster & { readonly file: NonNullable<ClusterBackupRecord["file"]> } {
     const record = this.all().find((each) => each.id === id);
     if (record === undefined) throw new MeshError("NOT_FOUND", `Backup ${id} of a cluster not found`);

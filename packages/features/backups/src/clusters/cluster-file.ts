@@ -10,7 +10,7 @@ import * as z from "zod";
 import { MAX_CLUSTER_BYTES } from "../contract/cluster-backup.ts";
 import { badBackup, type FileKey, openStream, sealStream } from "../format/age.ts";
 
-/** Before what a node signs of it. */
+/** The domain separator for the node's signature. */
 const DOMAIN = "pi-controller cluster backup v1\0";
 const MAX_TEXT_BYTES = 1_048_576;
 const ABOUT = "about.json";
@@ -29,14 +29,14 @@ To restore it, upload the encrypted file on the page "Backups", or follow K3s' o
 
 const aboutSchema = z.object({
   format: z.literal(1),
-  /** Of the program that made it. */
+  /** The version of the program that made the backup. */
   version: z.string().max(64),
   madeAt: timestampSchema,
   node: nodeIdSchema,
   cluster: z.object({ id: z.string(), uid: z.string(), version: k3sVersionSchema }),
   datastore: k3sDatastoreSchema,
   bytes: z.int().positive(),
-  /** Of the data, and of the token. */
+  /** The hashes of the data and of the token. */
   sha256: z.string(),
   tokenSha256: z.string(),
 });
@@ -45,16 +45,12 @@ export type ClusterFileAbout = z.infer<typeof aboutSchema>;
 export interface ClusterData {
   readonly datastore: ClusterFileAbout["datastore"];
   readonly bytes: number;
-  /** Lets another server join, and opens the data. */
+  /** The server token, which lets a server join and decrypts the data. */
   readonly token: string;
   readonly content: AsyncIterable<Uint8Array>;
 }
 
-/**
- * Makes the file of a cluster, as it is read: a compressed tar, encrypted by age.
- *
- * @param sign by the node's own key
- */
+/** Streams a cluster's backup file: a compressed tar archive, encrypted with age. @param sign signs with this node's key */
 export async function sealClusterFile(
   about: Pick<ClusterFileAbout, "version" | "madeAt" | "node" | "cluster">,
   data: ClusterData,
@@ -91,7 +87,7 @@ export async function sealClusterFile(
     await addText(SIGNATURE, `${Buffer.from(sign(Buffer.from(DOMAIN + text))).toString("base64")}\n`);
     controller.finalize();
   };
-  // What reads the file hears of it.
+  // Errors reach the reader through the stream.
   pack().catch((error: unknown) => controller.error(error));
   const gzip = createGzip({ level: 3 });
   pipeline(Readable.from(readable), gzip).catch(() => undefined);
@@ -104,9 +100,9 @@ export interface OpenedClusterFile {
 }
 
 /**
- * Opens the file of a cluster, and writes the data in it to `target`.
+ * Decrypts and verifies a cluster's backup file, and writes its data to `target`.
  *
- * @param isGenuine whether a node may have made it, and has signed this
+ * @param isGenuine whether a trusted node made the signature
  * @throws MeshError INVALID_ARGUMENT naming `kitKey` or `backup`; RESOURCE_EXHAUSTED; CANCELLED
  */
 export async function openClusterFile(
@@ -173,7 +169,7 @@ function aboutOf(text: string): ClusterFileAbout {
   throw badBackup("has no data of a cluster", about.error);
 }
 
-/** @returns SHA-256 of what was written */
+/** @returns the SHA-256 of the written data */
 async function writeData(path: string, body: AsyncIterable<Uint8Array>): Promise<string> {
   await using file: FileHandle = await open(path, "wx", 0o600);
   const hash = createHash("sha256");

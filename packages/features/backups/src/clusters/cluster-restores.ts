@@ -19,32 +19,32 @@ export interface ClusterRestoresComponents {
   readonly clusterDirectory: Pick<ClusterDirectory, "all" | "get">;
   readonly files: Pick<FileStore, "fetch">;
   readonly calls: Pick<Procedures, "call">;
-  /** Whether a node of this mesh, or of the one that it was restored from, has signed this; who was revoked since, too. */
+  /** Whether a current or former member of this mesh, or of the one that it was restored from, made the signature. */
   readonly isGenuine: (node: string, signed: Uint8Array, signature: Uint8Array) => boolean;
   readonly vault: Vault;
 }
 
 export interface ClusterRestoresOptions {
-  /** Where a node keeps the keys of single files, sealed. */
+  /** The encrypted file in which a node keeps the keys to individual backups. */
   readonly keysPath: string;
-  /** For data that K3s is about to get. */
+  /** The directory into which data is unpacked for K3s. */
   readonly directory: string;
 }
 
-/** What is known of a backup before it is opened. */
+/** The facts about a backup that are known without decrypting it. */
 export type ClusterBackupFacts = Pick<ListedCluster, "id" | "cluster" | "datastore" | "madeAt" | "record">;
 
 export interface OpenedCluster extends K3sRestore {
   readonly cluster: string;
-  /** With which K3s opens the data. */
+  /** The server token, with which K3s decrypts the data. */
   readonly token: string;
-  /** Deletes what was unpacked. */
+  /** Deletes the unpacked data. */
   release(): Promise<void>;
 }
 
 /**
- * Opens data of clusters for K3s to go on with. The key of the emergency kit stays at the node that was given it, in memory:
- * the one that needs the data gets a key that opens this one file.
+ * Opens cluster backups for K3s to restore. The emergency kit's key stays in the memory of the node that received it. The restoring
+ * node gets a key to that one file only.
  */
 export class ClusterRestores {
   readonly #components: ClusterRestoresComponents;
@@ -66,8 +66,8 @@ export class ClusterRestores {
   }
 
   /**
-   * Reads the keys, and drops what a restore has left in clear that was cut off: its step unpacks it again. That step may go on
-   * before the features of this peer have started, so the first caller that needs it does it.
+   * Loads the keys, and deletes plaintext left by an interrupted restore, whose step will unpack it again. That step may resume
+   * before this feature has started, so whoever needs this first runs it.
    */
   prepare(): Promise<void> {
     this.#prepared ??= (async () => {
@@ -78,7 +78,7 @@ export class ClusterRestores {
   }
 
   /**
-   * @param id of a backup; the newest good one of the cluster when left out
+   * @param id defaults to the cluster's newest good backup
    * @throws MeshError NOT_FOUND, FAILED_PRECONDITION
    */
   find(cluster: string, id?: string): ClusterBackupFacts {
@@ -101,16 +101,16 @@ export class ClusterRestores {
     return fileKeyOf(Buffer.from(file.header, "base64"), await readAgeKey(kitKey, "kitKey"), "kitKey");
   }
 
-  /** Has a node be able to open one backup, until it has done so. */
+  /** Sends a node the key to one backup. The node keeps it until `forget`. */
   async give(id: string, key: FileKey, node: NodeId, context: CallContext): Promise<void> {
     const fileKey = Buffer.from(key).toString("base64");
     await this.#components.calls.call(keepClusterKey, { node, backup: id, fileKey }, context);
   }
 
   /**
-   * Unpacks a backup on this node, and looks whether it is whole.
+   * Unpacks a backup on this node, and checks its integrity.
    *
-   * @throws MeshError FAILED_PRECONDITION when nobody gave this node the key; as `FileStore.fetch` and `openClusterFile`
+   * @throws MeshError FAILED_PRECONDITION if this node was not given the key; as `FileStore.fetch` and `openClusterFile`
    */
   async open(id: string, signal: AbortSignal): Promise<OpenedCluster> {
     const { clusterDirectory, files, isGenuine } = this.#components;
@@ -133,7 +133,7 @@ export class ClusterRestores {
       const { about, token } = await openClusterFile(path, fileKey, { isGenuine, signal, target });
       await checkDatastore(target, signal);
       const hash = createHash("sha256");
-      // Not that of `about`: SQLite may have tidied the file up when it was looked at.
+      // The hash in `about` may be outdated, because SQLite can rewrite the file when it opens it.
       await pipeline(createReadStream(target), hash);
       const { cluster, datastore } = about;
       const sha256 = hash.digest("hex");
@@ -151,7 +151,7 @@ export class ClusterRestores {
   }
 }
 
-/** Gives a node what opens one backup of a cluster and no other, for it to restore it. No edge offers this. */
+/** Hands a node the key to the one cluster backup that it is to restore. Internal: no edge offers it. */
 export const keepClusterKey = procedure({
   name: "backups.keep-cluster-key",
   summary: "Keep the key of one backup of a cluster, to restore it",

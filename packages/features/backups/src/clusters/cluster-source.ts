@@ -2,10 +2,10 @@ import type { Host } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import type { ClusterSource } from "../ports.ts";
 
-/** Of the snapshot that is there while it is read; a kill leaves it to the next backup. */
+/** The name of the temporary snapshot. One left behind by a crash is removed by the next backup. */
 const NAME = "backup";
 
-/** What is in the cluster of this node, by root's acts on this machine. */
+/** Reads the data of this node's cluster through root actions. */
 export function clusterSource(inTurn: ClusterSource["inTurn"], host: Host): ClusterSource {
   return {
     inTurn,

@@ -39,11 +39,11 @@ export interface ClusterBackupsComponents
 }
 
 export interface ClusterBackupsOptions {
-  /** Of this program. */
+  /** The version of this program. */
   readonly version: string;
-  /** Where a node keeps keys of backups that it is restoring. */
+  /** The file with the keys to backups that this node is restoring. */
   readonly clusterKeysPath: string;
-  /** Where it unpacks what is in them. */
+  /** The directory into which backups are unpacked. */
   readonly clusterDataPath: string;
 }
 
@@ -53,11 +53,11 @@ export interface ClusterBackups {
   readonly downloads: readonly DownloadImplementation[];
   readonly uploads: readonly UploadImplementation[];
   readonly service: Service;
-  /** Looks at once whether there is something to save. */
+  /** Checks at once whether a backup is due. */
   checkSoon(): void;
 }
 
-/** Backups of what is in clusters: made with those of the mesh, each a file of its own. */
+/** Backs up the data of clusters along with the mesh, each cluster in a file of its own. */
 export function createClusterBackups(
   components: ClusterBackupsComponents,
   { clusterDataPath, clusterKeysPath, version }: ClusterBackupsOptions,
@@ -99,7 +99,7 @@ export function createClusterBackups(
       name: "backups of clusters",
       async start() {
         await restores.prepare();
-        // Of a trial that a kill has cut off.
+        // Left over if a crash interrupted a trial.
         await rm(trialDirectory, { recursive: true, force: true });
         timer = repeat(clock, CHECK_EVERY_MS, () => reconciler.trigger(), onError);
       },

@@ -15,9 +15,9 @@ export interface GiveDownloadComponents {
 }
 
 /**
- * Gives the data of a cluster, from whichever node has it.
+ * Streams a cluster's backup from whichever node has it.
  *
- * @throws MeshError as `ClusterDirectory.get`; UNAVAILABLE naming the nodes that have it when none of them is within reach
+ * @throws MeshError as `ClusterDirectory.get`; UNAVAILABLE, naming the nodes that have it, if none of them is reachable
  */
 export async function giveDownload(
   { clock, clusterDirectory, files, nodes }: GiveDownloadComponents,

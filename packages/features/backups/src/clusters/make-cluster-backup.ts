@@ -13,11 +13,11 @@ import { openClusterFile, sealClusterFile } from "./cluster-file.ts";
 import { type ClusterBackupRecord, clusterBackupsCollection } from "./records.ts";
 import { storeWithHeader } from "./take-upload.ts";
 
-/** A server that was away makes the backup late rather than never. */
+/** A server that was offline still makes the backup if it returns within this time. */
 const LATE_MS = 12 * 3_600_000;
 const AGAIN_AFTER_MS = 10 * 60_000;
 
-/** A backup of the mesh, as far as those of its clusters go by it. */
+/** The mesh backup that a cluster backup belongs to. */
 export interface MeshBackup {
   readonly id: string;
   readonly madeAt: string;
@@ -30,7 +30,7 @@ export interface MakeClusterBackupComponents {
   readonly clusters: ClusterSource;
   readonly clusterDirectory: Pick<ClusterDirectory, "all">;
   readonly events: BackupEvents;
-  /** By this node's own key. */
+  /** Signs with this node's key. */
   readonly sign: (bytes: Uint8Array) => Uint8Array;
   readonly newId: () => string;
   readonly now: () => number;
@@ -38,13 +38,13 @@ export interface MakeClusterBackupComponents {
 }
 
 export interface MakeClusterBackupOptions {
-  /** Of this program. */
+  /** The version of this program. */
   readonly version: string;
-  /** For data that is being looked at. */
+  /** The directory into which data is unpacked for a trial. */
   readonly directory: string;
 }
 
-/** Saves what is in the cluster that this node is a server of, whenever the mesh was backed up, and looks whether it is whole. */
+/** After each backup of the mesh, backs up the cluster that this node is a server of, and checks the result. */
 export class MakeClusterBackup {
   readonly #components: MakeClusterBackupComponents;
   readonly #options: MakeClusterBackupOptions;
@@ -54,7 +54,7 @@ export class MakeClusterBackup {
     this.#options = options;
   }
 
-  /** Never rejects for what goes wrong with the backup: its record says so. @param newest of the mesh */
+  /** A failed backup is recorded, and does not reject. @param newest the mesh's newest backup */
   async makeIfDue(newest: MeshBackup | undefined, kit: KitView, signal: AbortSignal): Promise<void> {
     const { clusterDirectory, clusters, now } = this.#components;
     const cluster = clusters.inTurn();
@@ -112,7 +112,7 @@ export class MakeClusterBackup {
       node: nodes.self,
       cluster: { id, uid, version },
     };
-    // Opens this one file beside the key of the kit, is in memory alone, and is gone once the data was looked at.
+    // A second key for this file only. It exists only in memory, and only until the data has been checked.
     const trialKey = await newAgeKey();
     const { datastore, file } = await clusters.read(async (data) => {
       const recipients = [recipient, trialKey.recipient];

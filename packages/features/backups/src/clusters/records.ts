@@ -7,19 +7,19 @@ import { trialSchema } from "../contract/trial.ts";
 
 export const clusterFileSchema = z.object({
   sha256: sha256Schema,
-  // Other nodes fetch as much as this says.
+  // Bounded, because other nodes download this many bytes.
   bytes: z.int().positive().max(MAX_CLUSTER_FILE_BYTES),
-  /** Of age, in base64: it tells who has the key, without the file. */
+  /** The age header in base64. It lets a key be checked without the file. */
   header: z.string().max(8_192),
 });
 export type ClusterFile = z.infer<typeof clusterFileSchema>;
 
-/** Data of a cluster: key `cluster-backups/<id>` of the document of the node that made it, or took the upload. */
+/** A cluster backup: key `cluster-backups/<id>` in the document of the node that made it or received the upload. */
 export const clusterBackupRecordSchema = z.object({
   id: ulidSchema,
   backup: ulidSchema.nullable(),
   cluster: savedClusterIdSchema,
-  /** The record of the cluster as it was then, which clusters read; null for an upload. */
+  /** The cluster's record at the time of the backup; null for an upload. */
   record: z.record(z.string(), z.unknown()).nullable(),
   datastore: k3sDatastoreSchema.nullable(),
   madeAt: timestampSchema,

@@ -18,7 +18,7 @@ export interface TakeUploadComponents {
 const UPLOADED =
   "It was uploaded: whether it is whole shows when somebody opens it with the key of its emergency kit";
 
-/** Takes back data of a cluster that was kept elsewhere. @throws MeshError INVALID_ARGUMENT for what is no backup */
+/** Stores a cluster backup that a user uploads. @throws MeshError INVALID_ARGUMENT if the file is not a backup */
 export async function takeUpload(
   { files, newId, nodes, now, own }: TakeUploadComponents,
   cluster: string,
@@ -38,7 +38,7 @@ export async function takeUpload(
   return { ...record, node: nodes.self };
 }
 
-/** Stores a binary age file as it comes, and what it says of who can open it. Throws as `FileStore.add` and `ageHeader`. */
+/** Stores a binary age file from a stream, and extracts its header. Throws as `FileStore.add` and `ageHeader`. */
 export async function storeWithHeader(
   files: Pick<FileStore, "add">,
   content: AsyncIterable<Uint8Array>,

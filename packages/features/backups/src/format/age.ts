@@ -7,11 +7,11 @@ const TYPED_KEY = /A[G6]E[S5]ECRETKEY[1IL]([0-9A-Z]{58})/;
 /** Bech32 leaves out these four characters, so each can only stand for the one that it resembles. */
 const LOOKALIKES: Readonly<Record<string, string>> = { O: "0", B: "8", I: "L", 1: "L" };
 
-/** A key pair of age (age-encryption.org/v1). */
+/** An age key pair (age-encryption.org/v1). */
 export interface AgeKey {
-  /** `AGE-SECRET-KEY-1…`: opens. */
+  /** The secret key, `AGE-SECRET-KEY-1…`. */
   readonly identity: string;
-  /** `age1…`: closes, and is no secret. */
+  /** The public key, `age1…`. */
   readonly recipient: string;
 }
 
@@ -21,8 +21,8 @@ export async function newAgeKey(): Promise<AgeKey> {
 }
 
 /**
- * Finds the key in what somebody typed, scanned or copied, with line ends and spaces, in small letters, or the whole kit.
- * Characters that cannot be part of a key are read as the ones they resemble; the checksum catches a wrong guess.
+ * Extracts the key from text that was typed, scanned or pasted. It tolerates white space, lower case, and the rest of the kit's
+ * page. Characters that cannot occur in a key are read as their lookalikes; the checksum catches a wrong guess.
  *
  * @throws MeshError INVALID_ARGUMENT naming `field`
  */
@@ -33,12 +33,12 @@ export async function readAgeKey(text: string, field = "key"): Promise<AgeKey> {
   try {
     return await keyOf(PREFIX + data);
   } catch {
-    // Without the cause: it may hold what was typed.
+    // The cause is dropped, because it may contain the key.
     throw wrongKey("has a typing error: compare it with the emergency kit", field);
   }
 }
 
-/** Encrypts for each recipient. @returns an age file as text */
+/** Encrypts for all recipients. @returns an ASCII-armored age file */
 export async function encrypt(content: Uint8Array, recipients: readonly string[]): Promise<string> {
   const { armor, Encrypter } = await load();
   const encrypter = new Encrypter();
@@ -47,8 +47,9 @@ export async function encrypt(content: Uint8Array, recipients: readonly string[]
 }
 
 /**
- * @param file as text
- * @throws MeshError INVALID_ARGUMENT naming `field` when the key is another one's, naming `backup` when the file is none, cut or damaged
+ * @param file an ASCII-armored age file
+ * @throws MeshError INVALID_ARGUMENT naming `field` if the key belongs to another kit, or `backup` if the file is not an age file,
+ *   or is truncated or damaged
  */
 export async function decrypt(
   file: string,
@@ -75,13 +76,13 @@ export async function decrypt(
   }
 }
 
-/** Opens one file and no other: what its header hides. */
+/** The key that an age header wraps. It decrypts only that one file. */
 export type FileKey = Uint8Array;
 
-/** Text lines, the last of which has a MAC; some 400 bytes for two recipients. */
+/** A header is text that ends in a MAC, about 400 bytes for two recipients. */
 export const MAX_HEADER_BYTES = 4_096;
 
-/** Encrypts for each recipient, as it is read. @returns an age file in its binary form */
+/** Encrypts a stream for all recipients. @returns a binary age file */
 export async function sealStream(
   content: Readable,
   recipients: readonly string[],
@@ -92,7 +93,7 @@ export async function sealStream(
   return encrypter.encrypt(Readable.toWeb(content) as ReadableStream<Uint8Array>);
 }
 
-/** @throws MeshError INVALID_ARGUMENT naming `backup`; what the stream throws later says that the file is damaged */
+/** @throws MeshError INVALID_ARGUMENT naming `backup`. A later error of the stream means that the file is damaged */
 export async function openStream(content: Readable, key: FileKey): Promise<Readable> {
   const { Decrypter } = await load();
   const decrypter = new Decrypter();
@@ -104,7 +105,7 @@ export async function openStream(content: Readable, key: FileKey): Promise<Reada
   }
 }
 
-/** The part of a binary age file that says who can open it; no secret. @throws MeshError INVALID_ARGUMENT naming `backup` */
+/** The header of a binary age file, which is not secret. @throws MeshError INVALID_ARGUMENT naming `backup` */
 export function ageHeader(start: Uint8Array): Uint8Array {
   const text = Buffer.from(start.subarray(0, MAX_HEADER_BYTES)).toString("latin1");
   const [header] = /^age-encryption\.org\/v1\n[^]*?\n--- [^\n]+\n/.exec(text) ?? [];
@@ -145,7 +146,7 @@ async function keyOf(identity: string): Promise<AgeKey> {
   return { identity, recipient: await identityToRecipient(identity) };
 }
 
-/** Some 200 kB that only backups need. */
+/** Imported on demand, because only backups need these 200 kB. */
 function load() {
   return import("age-encryption");
 }

@@ -2,7 +2,7 @@ import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { MeshError } from "@pi-controller/schema";
 
-/** Bounds what a small file can blow up to, and so what is put into one. */
+/** Guards against decompression bombs, and so also limits what may be packed. */
 const MAX_UNPACKED_BYTES = 64 * 1024 ** 2;
 
 /** Packs files into a compressed tar. @param files by name. @throws MeshError RESOURCE_EXHAUSTED when `unpack` would refuse it */
@@ -22,7 +22,10 @@ export function tooLarge(): MeshError {
   return new MeshError("RESOURCE_EXHAUSTED", "The mesh is too large for a backup that a new node would take");
 }
 
-/** @returns the files of an archive, by name. @throws errors of zlib and the parser when it is none */
+/**
+ * @returns the files of an archive, by name
+ * @throws an error from zlib or the tar parser if it is not an archive
+ */
 export async function unpack(archive: Uint8Array): Promise<ReadonlyMap<string, string>> {
   const { unpackTar } = await import("modern-tar");
   const tar = await promisify(gunzip)(archive, { maxOutputLength: MAX_UNPACKED_BYTES });

@@ -8,27 +8,27 @@ import { type MeshContent, meshContentSchema } from "./mesh-content.ts";
 
 const FORMAT = 1;
 /**
- * A node that belongs to no mesh takes no larger ones. All that fits into the documents of a mesh takes a fraction of it: some
- * 5 MB for 20,000 users, tokens and nodes, however long ago.
+ * The largest backup that an unclaimed node accepts. Real ones are much smaller: about 5 MB for 20,000 users, tokens and nodes,
+ * including deleted ones.
  */
 export const MAX_BACKUP_CHARACTERS = 24 * 1024 ** 2;
 
 const ABOUT = "about.json";
 const SIGNATURE = "about.signature";
 const MESH = "mesh.json";
-/** Before what a node signs of a backup. */
+/** The domain separator for the node's signature. */
 const DOMAIN = "pi-controller backup v1\0";
 
-/** What a backup says of itself. The node that made it signs this, and with `sha256` all the rest. */
+/** A backup's metadata. The node that made the backup signs it, which covers the content through `sha256`. */
 const aboutSchema = z.object({
   format: z.literal(FORMAT),
-  /** Of the program that made it. */
+  /** The version of the program that made the backup. */
   version: z.string().max(64),
   madeAt: timestampSchema,
   node: nodeIdSchema,
   mesh: z.object({ id: z.string(), name: z.string(), displayName: z.string().optional() }),
   summary: backupSummarySchema,
-  /** Of `mesh.json`. */
+  /** The hash of `mesh.json`. */
   sha256: z.string(),
 });
 export type About = z.infer<typeof aboutSchema>;
@@ -36,7 +36,7 @@ export type About = z.infer<typeof aboutSchema>;
 export interface OpenedBackup {
   readonly about: About;
   readonly content: MeshContent;
-  /** What the node has to have signed that made it. */
+  /** The bytes that `signature` must cover. */
   readonly signed: Uint8Array;
   readonly signature: Uint8Array;
 }
@@ -57,10 +57,10 @@ open its page and choose "Restore from a backup".
 `;
 
 /**
- * Makes the file: a compressed tar, encrypted by age.
+ * Creates a backup file: a compressed tar archive, encrypted with age.
  *
- * @param sign by the node's own key
- * @throws MeshError RESOURCE_EXHAUSTED for more than a new node would take
+ * @param sign signs with this node's key
+ * @throws MeshError RESOURCE_EXHAUSTED if it is larger than a new node would accept
  */
 export async function sealBackup(
   about: Omit<About, "format" | "sha256">,
@@ -80,10 +80,10 @@ export async function sealBackup(
 }
 
 /**
- * Opens a backup. Whether it is genuine is for the caller to say, who can look at the members in it.
+ * Decrypts and parses a backup. The caller has to verify the signature, and that the signer was a member.
  *
- * @param field of the key, for errors
- * @throws MeshError INVALID_ARGUMENT naming `field` or `backup`, and what is wrong with it
+ * @param field the name of the key's input field, for errors
+ * @throws MeshError INVALID_ARGUMENT naming `field` or `backup`
  */
 export async function openBackup(
   file: string,

@@ -63,7 +63,7 @@ export class Targets {
     );
   }
 
-  /** Tells that somebody is looking at the numbers of copies, so that the next pass brings them up to date. */
+  /** Notes that a user is viewing the targets, so that the next pass refreshes their numbers of copies. */
   noteViewer(): void {
     this.#isWatched = true;
   }

@@ -19,10 +19,10 @@ export interface AddPackagesComponents {
 }
 
 const LOOK_EVERY_MS = 2_000;
-/** A Pi Zero 2 W packs for some minutes. */
+/** A Pi Zero 2 W takes several minutes to build the package. */
 const PACKED_WITHIN_MS = 15 * 60_000;
 
-/** The ways by which packages of Pi-Controller get into the mesh. */
+/** Adds Pi-Controller packages to the mesh, by upload or from a node's installation. */
 export class AddPackages {
   readonly #components: AddPackagesComponents;
   readonly #stopping = new AbortController();
@@ -41,13 +41,13 @@ export class AddPackages {
     this.#stopping.abort(new MeshError("CANCELLED", "The peer stops"));
   }
 
-  /** @throws MeshError INVALID_ARGUMENT for what is no package of ours; as `FileStore.add` */
+  /** @throws MeshError INVALID_ARGUMENT if the file is not a Pi-Controller package; as `FileStore.add` */
   async upload(
     { bytes, content }: UploadedFile,
     sha256: string | undefined,
     author: CallContext,
   ): Promise<PeerPackage> {
-    // A user who cannot sign is told before they have sent it all.
+    // Fail before the upload if the user cannot sign.
     await author.signIntent("0".repeat(64), SIGNED_FOR_MS);
     const expected = {
       maxBytes: MAX_PACKAGE_BYTES,
@@ -57,7 +57,7 @@ export class AddPackages {
     return this.#components.catalogue.put(await this.#store(content, expected), author);
   }
 
-  /** Begins to have a node share what it has installed. */
+  /** Asks a node, in the background, to package its installed version. */
   share(node: NodeId, author: CallContext): void {
     if (this.#sharing?.state === "running") {
       throw new MeshError("ABORTED", "A package is already being packed: wait until it is in the list");
@@ -76,7 +76,7 @@ export class AddPackages {
     );
   }
 
-  /** Packs what this node has installed. @returns null until that is done: ask again */
+  /** Packages this node's installed version. @returns null until that is done, so the caller polls */
   async pack(): Promise<SignedPackage | null> {
     const packing = (this.#packing ??= this.#pack());
     try {
@@ -113,7 +113,7 @@ export class AddPackages {
       const packed = await calls.call(packVersion, { node }, author);
       if (packed !== null) {
         await files.fetch(packed, { signal });
-        // What the other node says of it is not believed.
+        // Read the version from the file, rather than trusting the other node.
         const facts = await packages.read(files.pathOf(packed.sha256));
         await catalogue.put({ ...packed, ...facts }, author);
         return;
@@ -125,7 +125,7 @@ export class AddPackages {
     }
   }
 
-  /** Stores a file if it is a package of ours; nothing of it stays otherwise. */
+  /** Stores a file if it is a Pi-Controller package, and otherwise leaves nothing behind. */
   async #store(
     content: AsyncIterable<Uint8Array>,
     expected: Parameters<FileStore["add"]>[1],

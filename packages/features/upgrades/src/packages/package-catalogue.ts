@@ -12,7 +12,7 @@ import {
   type SignedPackage,
 } from "./package-records.ts";
 
-/** Who adds packages, as far as the catalogue has to know them. */
+/** The user who adds a package. */
 export interface PackageAuthor {
   readonly requester: { readonly userName: string };
   /** See `CallContext`. */
@@ -24,14 +24,14 @@ export interface PackageCatalogueComponents {
   readonly files: Pick<FileStore, "keep" | "remove">;
   readonly logger: Logger;
   readonly now: () => number;
-  /** Whether a user made this signature who may add packages still. */
+  /** Whether the signer still has the right to add packages. */
   readonly isSigned: (signature: string, digest: string) => Promise<boolean>;
 }
 
-/** For the record alone: what a signature is worth later is decided by `isSigned`. */
+/** Only recorded in the signature. `isSigned` decides how long it stays valid. */
 export const SIGNED_FOR_MS = 1_000;
 
-/** Which files are packages of Pi-Controller, as users have signed it. */
+/** The files that users have signed as Pi-Controller packages. */
 export class PackageCatalogue {
   readonly #components: PackageCatalogueComponents;
 
@@ -54,7 +54,7 @@ export class PackageCatalogue {
     return records.filter((_, index) => confirmed[index] === true);
   }
 
-  /** @throws MeshError PERMISSION_DENIED for somebody who cannot sign, such as a login by OpenID */
+  /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, such as one through OpenID */
   async put(file: SignedPackage, author: PackageAuthor): Promise<PeerPackage> {
     const added = {
       ...file,
@@ -74,8 +74,8 @@ export class PackageCatalogue {
   }
 
   /**
-   * Keeps files on this node's disk as long as they are listed, and removes them after that. What nobody stood behind is left
-   * alone: any member could write a record with the hash of another file, and delete it.
+   * Keeps listed files on this node's disk, and removes them once they are unlisted. Unsigned records are ignored, or any member
+   * could have another file removed by listing and unlisting its hash.
    */
   async watch(): Promise<Unsubscribe> {
     const { files, logger } = this.#components;

@@ -3,9 +3,9 @@ import { canonicalJson, defineCollection } from "@pi-controller/document";
 import * as z from "zod";
 import { type PeerPackage, peerPackageSchema } from "../contract/index.ts";
 
-/** Which file is which version: key `peer-packages/<version>/<architecture>` of the mesh document. */
+/** Maps a version to its file: key `peer-packages/<version>/<architecture>` of the mesh document. */
 export const packageRecordSchema = peerPackageSchema.extend({
-  /** Of the user who added it, under `packageDigest`: any member could write a record. */
+  /** The user's signature over `packageDigest`. It is needed because any member can write a record. */
   signature: z.string().max(4_096),
 });
 export type PackageRecord = z.infer<typeof packageRecordSchema>;
@@ -18,7 +18,7 @@ export function packageKey({ version, architecture }: Pick<PeerPackage, "version
   return `${version}/${architecture}`;
 }
 
-/** What a user signs who adds a package: that this file is that version, and nothing else. @returns SHA-256, hexadecimal */
+/** Binds a file to a version, and nothing else. @returns the SHA-256 that the user signs, in hexadecimal */
 export function packageDigest({ version, architecture, sha256, bytes }: SignedPackage): string {
   const signed = canonicalJson({ kind: "peer-package", version, architecture, sha256, bytes });
   return createHash("sha256").update(signed).digest("hex");

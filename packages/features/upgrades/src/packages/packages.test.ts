@@ -89,7 +89,7 @@ describe("packages of Pi-Controller in a mesh", () => {
     expect(added).toMatchObject({ version: "0.2.0", architecture: "arm64", sha256, addedBy: "ada" });
     await expect.poll(async () => (await other?.catalogue.confirmed())?.length).toBe(1);
     await other?.store.fetch({ sha256, bytes: added?.bytes ?? 0 }, { signal: new AbortController().signal });
-    // What is listed stays when files are tidied up.
+    // Listed files survive a cleanup.
     expect(await other?.store.trim(0, () => false)).toEqual([]);
     await one?.catalogue.delete("0.2.0");
     await expect.poll(() => nodes.map(({ store }) => store.has(sha256))).toEqual([false, false]);

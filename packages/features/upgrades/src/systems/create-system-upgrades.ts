@@ -9,7 +9,7 @@ import { NodeSystems } from "./node-systems.ts";
 import { planOfSystemUpgrade, type SystemPlanOptions } from "./plan-system-upgrade.ts";
 import { systemSteps } from "./system-steps.ts";
 
-/** Newer packages of Debian, and its kernel, for nodes whose card has two systems. */
+/** Upgrades Debian and the kernel on nodes whose card has two system partitions. */
 export function createSystemUpgrades(
   components: UpgradesContext & { readonly health: PeerHealthPort },
 ): Required<Pick<Feature, "actions" | "procedures" | "services">> & Pick<NodeSystems, "tell"> {

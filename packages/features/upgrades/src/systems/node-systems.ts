@@ -4,7 +4,7 @@ import type { Host } from "@pi-controller/hosts";
 import { nodeIdSchema } from "@pi-controller/schema";
 import { type NodeSystemView, nodeSystemViewSchema } from "../contract/index.ts";
 
-/** What a node says of its system, in its own document: others know it when it is off, too. */
+/** Each node's operating system, in its own document, so that it is known while the node is offline. */
 const nodeSystemsCollection = defineCollection({
   name: "system-version",
   schema: nodeSystemViewSchema
@@ -21,11 +21,11 @@ export interface NodeSystemsComponents extends Pick<FeatureContext, "boardOf"> {
   readonly documents: Pick<Documents, "own" | "node">;
   readonly nodes: KnownNodes;
   readonly host: Pick<Host, "installedSystem">;
-  /** Whether this peer can have its machine changed at all. */
+  /** Whether this peer can run root actions. */
   readonly hasRoot: () => boolean;
 }
 
-/** Which system each node has. */
+/** The operating system of each node. */
 export class NodeSystems {
   readonly #components: NodeSystemsComponents;
 
@@ -33,7 +33,7 @@ export class NodeSystems {
     this.#components = components;
   }
 
-  /** Tells the others what this node has, if that has changed. */
+  /** Publishes this node's system if it has changed. */
   async tell(): Promise<void> {
     const { documents, hasRoot, host, nodes } = this.#components;
     const { hasSecond, heldPackages, kernel, operatingSystem } = await host.installedSystem();
@@ -44,7 +44,7 @@ export class NodeSystems {
     await records.put(nodes.self, record);
   }
 
-  /** By name. */
+  /** Sorted by name. */
   all(): readonly NodeSystemView[] {
     const { boardOf, documents, nodes } = this.#components;
     const views = nodes.all().map((id) => {

@@ -12,20 +12,20 @@ import {
 } from "../plan-upgrade.ts";
 
 export interface SystemPlanOptions {
-  /** The node that was asked: its page stays until all others are done. */
+  /** The node that received the request. It goes last, so that its page stays available. */
   readonly self: NodeId;
   readonly nodes: readonly NodeSystemView[];
-  /** Of Debian; that which a node has when left out. */
+  /** The Debian release; by default each node keeps its own. */
   readonly release: string | undefined;
-  /** Only this one. */
+  /** Upgrades only this node. */
   readonly node: NodeId | undefined;
   readonly healthyWithinMs: number;
 }
 
 /**
- * Pure: has all nodes make their newer system first, and then restarts one after the other with it.
+ * Plans an upgrade in which all nodes build their new system first, and then restart into it one at a time.
  *
- * @throws MeshError FAILED_PRECONDITION, with what to do, when no node can be upgraded
+ * @throws MeshError FAILED_PRECONDITION, with advice, if no node can be upgraded
  */
 export function planOfSystemUpgrade(options: SystemPlanOptions): OperationPlan {
   const { healthyWithinMs, node: only, release, self } = options;

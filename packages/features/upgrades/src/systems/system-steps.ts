@@ -17,7 +17,7 @@ export interface SystemStepParts {
 
 const inputSchema = z.object({ release: debianReleaseSchema.nullable(), healthyWithinMs: z.number() });
 
-/** What a node does for an upgrade of its system: make the newer one, and restart with it. */
+/** The steps that a node runs for a system upgrade: building the new system, and restarting into it. */
 export function systemSteps({ clock, host, nodes, watch }: SystemStepParts): readonly StepAction[] {
   const upgradeWith = ({ healthyWithinMs, release }: z.infer<typeof inputSchema>): MachineUpgrade => ({
     last: async () => (await host.installedSystem()).upgrade,

@@ -1,6 +1,9 @@
 import type { WritableDocument } from "@pi-controller/document";
 import type { BackupPart } from "@pi-controller/feature/backup";
+import { rendezvousOrder } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
+import type { Directory } from "./directory.ts";
 import { type ClusterRecord, clusterRecordSchema, clustersCollection } from "./records.ts";
 
 /** The records of all clusters. Their nodes are not saved, since each node records its own membership. */
@@ -15,4 +18,14 @@ export function clustersBackupPart(mesh: WritableDocument): BackupPart<readonly 
         for (const record of records) transaction.put(clustersCollection, record.id, record);
       }),
   };
+}
+
+/** Whether a node is the one live server that backs up a cluster's data. All servers agree on that without talking. */
+export function isBackupServer(directory: Directory, cluster: ClusterRecord, node: NodeId): boolean {
+  const alive = directory.serversOf(cluster).filter(({ isAlive }) => isAlive);
+  const [first] = rendezvousOrder(
+    `${cluster.uid}\0`,
+    alive.map(({ record }) => record.node),
+  );
+  return first === node;
 }

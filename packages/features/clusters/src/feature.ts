@@ -1,35 +1,19 @@
 import type { Feature } from "@pi-controller/feature";
-import { formatKubeconfig, parseKubeconfig, withKube } from "@pi-controller/kube";
-import { type CallContext, implement } from "@pi-controller/procedures";
-import { backgroundService, rendezvousOrder, type Unsubscribe } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
-import { clustersBackupPart } from "./backup-part.ts";
-import { changeProcedures } from "./change-clusters.ts";
-import {
-  type ClusterView,
-  clusterKubeconfig,
-  getCluster,
-  listClusterNodes,
-  listClusters,
-} from "./contract/index.ts";
+import { backgroundService, type Unsubscribe } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import { askServer } from "./ask-server.ts";
+import { clustersBackupPart, isBackupServer } from "./backup-part.ts";
 import { Directory } from "./directory.ts";
-import { isCordoned, isUp, listKubeNodes } from "./kube/kube-nodes.ts";
 import { ClusterMaintenance } from "./maintenance.ts";
-import { readHostFacts, readKubeconfig, readKubeNodes } from "./node-procedures.ts";
 import { ownKubeNode } from "./own-kube-node.ts";
 import type { ClustersComponents, ClustersOptions, ClustersPorts } from "./ports.ts";
-import { type ClusterKey, type ClusterRecord, type KubeNodeRecord } from "./records.ts";
+import { clusterProcedures } from "./procedures.ts";
+import type { ClusterKey, ClusterRecord, KubeNodeRecord } from "./records.ts";
+import { runningOperation } from "./running-operation.ts";
 import { healthTeller, tellHealthOnJoining } from "./status/kube-node-watch.ts";
 import { answerQuestions } from "./steps/answer-questions.ts";
 import { clusterSteps } from "./steps/index.ts";
-import { K3S_PORTS } from "./survey/find-obstacles.ts";
 import { startUpkeep } from "./upkeep/index.ts";
-import { reachableUrl } from "./views/api-urls.ts";
-import { clusterView } from "./views/cluster-view.ts";
-import { seenClusters } from "./views/seen-clusters.ts";
-
-/** What a server that cannot be asked now, or is of an older version, ends with: another one knows the same. */
-const AWAY: ReadonlySet<string> = new Set(["UNAVAILABLE", "DEADLINE_EXCEEDED", "UNIMPLEMENTED"]);
 
 export interface Clusters
   extends Required<Pick<Feature, "procedures" | "actions" | "services" | "backupParts">> {
@@ -66,68 +50,32 @@ export function clustersFeature(
   ports: ClustersPorts,
   options: ClustersOptions,
 ): Clusters {
-  const { calls, documents, host, operations } = peer;
   const { self } = peer.nodes;
   const directory = new Directory(peer);
-  const see = seenClusters({ ...peer, directory });
   const own = ownKubeNode(peer);
-  const parts = { ...peer, ...ports, own };
+  const parts = { ...peer, ...ports, directory, own };
   let reportedProblem: string | undefined;
   const components = { ...parts, tellHealth: healthTeller(parts, () => reportedProblem) };
-
-  const view = async (record: ClusterRecord, context: CallContext): Promise<ClusterView> => {
-    const operation = runningOn(record.id);
-    const nodes = directory.nodesOf(record);
-    return clusterView({ record, nodes, seen: await see(record, operation, context), operation });
-  };
-  const runningOn = (cluster: string) =>
-    (["running", "undoing"] as const)
-      .flatMap((state) => operations.list({ subject: cluster, state, limit: 10 }).items)
-      .find(({ subject }) => subject.type === "cluster");
-
-  const procedures = [
-    implement(listClusters, async (_, context) => ({
-      items: await Promise.all(directory.all().map((record) => view(record, context))),
-    })),
-    implement(getCluster, ({ id }, context) => view(directory.get(id), context)),
-    implement(listClusterNodes, async ({ id }, context) => ({
-      items: (await view(directory.get(id), context)).nodes,
-    })),
-    ...changeProcedures({ ...components, ...options, directory, view }),
-    implement(clusterKubeconfig, async ({ id, via }, context) => {
-      const servers = directory.serversOf(directory.get(id)).map(({ record }) => record);
-      const server = reachableUrl(servers, via);
-      if (server === undefined) throw noServer(id);
-      const text = await askServer(id, (node) => calls.call(readKubeconfig, { node, id }, context));
-      return formatKubeconfig(id, { ...parseKubeconfig(text), server });
-    }),
-    implement(readHostFacts, () => host.facts(K3S_PORTS)),
-    implement(readKubeNodes, async ({ id }) => {
-      const { network } = demandOwnServer(id);
-      const nodes = await withKube(host, listKubeNodes);
-      return nodes.map((node) => ({
-        kubeName: node.metadata.name,
-        isReady: isUp(node, network),
-        isCordoned: isCordoned(node),
-        version: node.status?.nodeInfo?.kubeletVersion ?? null,
-      }));
-    }),
-    implement(readKubeconfig, async ({ id }) => {
-      demandOwnServer(id);
-      return host.kubeconfig();
-    }),
-  ];
+  const isBusy = (cluster: string): boolean => runningOperation(peer.operations, cluster) !== undefined;
   return {
-    backupParts: [clustersBackupPart(documents.mesh)],
+    procedures: clusterProcedures(components, options),
+    actions: clusterSteps(components),
+    services: [
+      backgroundService("clusters", (subscriptions) =>
+        subscriptions.add(
+          ...answerQuestions(components),
+          tellHealthOnJoining(components),
+          ...startUpkeep(components, isBusy),
+        ),
+      ),
+    ],
+    backupParts: [clustersBackupPart(peer.documents.mesh)],
     clusterToBackUp() {
       const record = directory.clusterOf(self);
-      // What changes a cluster may have stopped K3s.
-      if (record === undefined || runningOn(record.id) !== undefined) return undefined;
-      const alive = directory.serversOf(record).filter(({ isAlive }) => isAlive);
-      const servers = alive.map((server) => server.record.node);
-      const { id, uid, version } = record;
-      const [first] = rendezvousOrder(`${uid}\0`, servers);
-      return first === self ? { id, uid, version, record } : undefined;
+      // A running operation may have stopped K3s.
+      if (record === undefined || isBusy(record.id) || !isBackupServer(directory, record, self))
+        return undefined;
+      return { id: record.id, uid: record.uid, version: record.version, record };
     },
     ownNode: {
       get() {
@@ -150,44 +98,7 @@ export function clustersFeature(
         .nodesOf(cluster)
         .map(({ record }) => record)
         .filter(({ state }) => state === "member"),
-    askServer,
+    askServer: (id, ask) => askServer(directory, id, ask),
     maintenance: new ClusterMaintenance({ ...peer, directory }),
-    procedures,
-    actions: clusterSteps(components),
-    services: [
-      backgroundService("clusters", (subscriptions) =>
-        subscriptions.add(
-          ...answerQuestions(components),
-          tellHealthOnJoining(components),
-          ...startUpkeep({ ...components, directory }, (id) => runningOn(id) !== undefined),
-        ),
-      ),
-    ],
   };
-
-  /** Has one server after the other asked until one answers. */
-  async function askServer<T>(id: string, ask: (node: NodeId) => Promise<T>): Promise<T> {
-    for (const { isAlive, record } of directory.serversOf(directory.get(id))) {
-      if (!isAlive) continue;
-      try {
-        return await ask(record.node);
-      } catch (error) {
-        const isAway = error instanceof MeshError && AWAY.has(error.code);
-        if (!isAway) throw error;
-      }
-    }
-    throw noServer(id);
-  }
-
-  /** @throws MeshError FAILED_PRECONDITION when this node is no server of that cluster */
-  function demandOwnServer(id: string): ClusterRecord {
-    const record = directory.clusterOf(self);
-    const node = record && directory.nodesOf(record).find((it) => it.record.node === self);
-    if (record?.id === id && node?.record.role === "server") return record;
-    throw new MeshError("FAILED_PRECONDITION", `This node is not a server of cluster ${id}`);
-  }
-}
-
-function noServer(id: string): MeshError {
-  return new MeshError("UNAVAILABLE", `No server of cluster ${id} is answering`);
 }

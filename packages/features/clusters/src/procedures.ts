@@ -1,0 +1,91 @@
+import { formatKubeconfig, parseKubeconfig, withKube } from "@pi-controller/kube";
+import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
+import { askServer, noServerError } from "./ask-server.ts";
+import { changeProcedures } from "./change-clusters.ts";
+import {
+  type ClusterView,
+  clusterKubeconfig,
+  getCluster,
+  listClusterNodes,
+  listClusters,
+} from "./contract/index.ts";
+import type { Directory } from "./directory.ts";
+import { isCordoned, isUp, listKubeNodes } from "./kube/kube-nodes.ts";
+import { readHostFacts, readKubeconfig, readKubeNodes } from "./node-procedures.ts";
+import type { ClustersComponents, ClustersOptions } from "./ports.ts";
+import type { ClusterRecord } from "./records.ts";
+import { runningOperation } from "./running-operation.ts";
+import { K3S_PORTS } from "./survey/find-obstacles.ts";
+import { reachableUrl } from "./views/api-urls.ts";
+import { clusterView } from "./views/cluster-view.ts";
+import { seenClusters } from "./views/seen-clusters.ts";
+
+export interface ClusterProceduresComponents extends ClustersComponents {
+  readonly directory: Directory;
+}
+
+export function clusterProcedures(
+  components: ClusterProceduresComponents,
+  options: ClustersOptions,
+): readonly Implementation[] {
+  const { calls, directory, operations } = components;
+  const see = seenClusters(components);
+  const view = async (record: ClusterRecord, context: CallContext): Promise<ClusterView> => {
+    const operation = runningOperation(operations, record.id);
+    const nodes = directory.nodesOf(record);
+    return clusterView({ record, nodes, seen: await see(record, operation, context), operation });
+  };
+  return [
+    implement(listClusters, async (_, context) => ({
+      items: await Promise.all(directory.all().map((record) => view(record, context))),
+    })),
+    implement(getCluster, ({ id }, context) => view(directory.get(id), context)),
+    implement(listClusterNodes, async ({ id }, context) => ({
+      items: (await view(directory.get(id), context)).nodes,
+    })),
+    ...changeProcedures({ ...components, ...options, view }),
+    implement(clusterKubeconfig, async ({ id, via }, context) => {
+      const servers = directory.serversOf(directory.get(id)).map(({ record }) => record);
+      const server = reachableUrl(servers, via);
+      if (server === undefined) throw noServerError(id);
+      const text = await askServer(directory, id, (node) =>
+        calls.call(readKubeconfig, { node, id }, context),
+      );
+      return formatKubeconfig(id, { ...parseKubeconfig(text), server });
+    }),
+    ...ownNodeProcedures(components),
+  ];
+}
+
+/** The internal procedures through which other peers read from this node's machine. */
+function ownNodeProcedures({
+  directory,
+  host,
+  nodes: { self },
+}: ClusterProceduresComponents): readonly Implementation[] {
+  /** @throws MeshError FAILED_PRECONDITION if this node is not a server of that cluster */
+  const requireOwnServer = (id: string): ClusterRecord => {
+    const record = directory.clusterOf(self);
+    const node = record && directory.nodesOf(record).find((each) => each.record.node === self);
+    if (record?.id === id && node?.record.role === "server") return record;
+    throw new MeshError("FAILED_PRECONDITION", `This node is not a server of cluster ${id}`);
+  };
+  return [
+    implement(readHostFacts, () => host.facts(K3S_PORTS)),
+    implement(readKubeNodes, async ({ id }) => {
+      const { network } = requireOwnServer(id);
+      const nodes = await withKube(host, listKubeNodes);
+      return nodes.map((node) => ({
+        kubeName: node.metadata.name,
+        isReady: isUp(node, network),
+        isCordoned: isCordoned(node),
+        version: node.status?.nodeInfo?.kubeletVersion ?? null,
+      }));
+    }),
+    implement(readKubeconfig, async ({ id }) => {
+      requireOwnServer(id);
+      return host.kubeconfig();
+    }),
+  ];
+}

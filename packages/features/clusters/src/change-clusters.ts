@@ -44,7 +44,7 @@ interface Planned {
   readonly record: ClusterRecord;
   readonly nodes: readonly PlannedNode[];
   readonly plan: OperationPlan;
-  /** On the nodes from which the plan removes K3s. */
+  /** The volumes on the nodes from which the plan removes K3s. */
   readonly volumes?: readonly PlannedVolume[];
 }
 
@@ -54,7 +54,7 @@ interface Surveyed {
   readonly nowMs: number;
   /** Nodes whose clocks are right. */
   readonly timeFrom: readonly NodeId[];
-  /** Nodes that have a K3s of an earlier cluster, which is removed first. */
+  /** Nodes with K3s left over from an earlier cluster, which is removed first. */
   readonly withLeftovers: readonly NodeId[];
 }
 

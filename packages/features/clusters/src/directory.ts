@@ -14,7 +14,7 @@ import type { ViewedNode } from "./views/cluster-view.ts";
 
 type DirectoryComponents = Pick<ClustersComponents, "documents" | "nodes" | "operations">;
 
-/** Which clusters there are, and who says to be in them. */
+/** Looks up clusters, and the nodes that report being in them. */
 export class Directory {
   readonly #components: DirectoryComponents;
 
@@ -22,7 +22,7 @@ export class Directory {
     this.#components = components;
   }
 
-  /** By id. One that somebody has asked for is among them before the first step of its creation has listed it. */
+  /** Sorted by id. Includes clusters whose creation has started but not yet written their record. */
   all(): readonly ClusterRecord[] {
     const listed = this.#clusters().all();
     const records = new Map(listed.map((record) => [record.id, record]));
@@ -36,7 +36,7 @@ export class Directory {
     return this.#clusters().get(id) ?? this.#beingCreated().find((record) => record.id === id);
   }
 
-  /** Whether it is what a creation has left that has failed: its first node may be gone for good. */
+  /** Whether the record was left by a failed creation, whose first node may be gone for good. */
   isLeftOver({ uid }: ClusterRecord): boolean {
     return this.#components.operations
       .plans(CREATE)
@@ -52,7 +52,7 @@ export class Directory {
     throw new MeshError("NOT_FOUND", `Cluster ${id} not found`);
   }
 
-  /** The cluster that a node is in; one that was deleted while the node was away does not count. */
+  /** The cluster that a node is in. One that was deleted while the node was offline does not count. */
   clusterOf(node: string): ClusterRecord | undefined {
     const key = this.#kubeNode(node)?.cluster;
     const record = key === undefined ? undefined : this.#clusters().get(key.id);
@@ -66,7 +66,7 @@ export class Directory {
     throw new MeshError("NOT_FOUND", `Node ${node} is not in a cluster`);
   }
 
-  /** Servers first, each kind by name. */
+  /** Servers first, then agents, each sorted by name. */
   nodesOf({ uid }: Pick<ClusterRecord, "uid">): readonly ViewedNode[] {
     const { documents, nodes } = this.#components;
     const known = nodes.all();
@@ -82,7 +82,7 @@ export class Directory {
       .sort(byRoleAndName);
   }
 
-  /** Servers that Kubernetes has called ready, those that are away among them. */
+  /** The servers that have been ready at least once, including offline ones. */
   serversOf(cluster: Pick<ClusterRecord, "uid">): readonly ViewedNode[] {
     return this.nodesOf(cluster).filter(
       ({ record }) => record.role === "server" && record.state === "member",
@@ -100,7 +100,7 @@ export class Directory {
     }));
   }
 
-  /** The oldest first: of two with one name, that one goes on. */
+  /** Oldest first, because that one wins if two have the same name. */
   #beingCreated(): readonly ClusterRecord[] {
     return this.#components.operations
       .plans(CREATE)
@@ -112,7 +112,7 @@ export class Directory {
     return this.#components.documents.mesh.collection(clustersCollection);
   }
 
-  /** What a node says of itself, unless it was removed while offline and has not heard of that yet. */
+  /** A node's own record, unless the node was removed while offline and has not noticed yet. */
   #kubeNode(node: string): KubeNodeRecord | undefined {
     const { documents } = this.#components;
     const record = documents.node(node).collection(kubeNodesCollection).get(node);

@@ -17,25 +17,25 @@ import { startUpkeep } from "./upkeep/index.ts";
 
 export interface Clusters
   extends Required<Pick<Feature, "procedures" | "actions" | "services" | "backupParts">> {
-  /** What this node is in its cluster. */
+  /** This node's membership in its cluster. */
   readonly ownNode: {
-    /** @returns undefined until Kubernetes has called it ready for the first time, and when it is in none */
+    /** @returns undefined if the node is in no cluster, or has never been ready */
     get(): Pick<KubeNodeRecord, "cluster" | "kubeName" | "role"> | undefined;
     /** Calls back when that may have changed. */
     observe(listener: () => void): Unsubscribe;
   };
   /** Shows a problem of another feature as drift of this node, so that its cluster is `degraded`; undefined clears it. */
   reportProblem(problem: string | undefined): void;
-  /** The cluster that this node is in or joins, and all nodes of it. */
+  /** The cluster that this node is in or is joining, with all its nodes. */
   place():
     | {
         readonly cluster: ClusterRecord;
         readonly nodes: readonly Pick<KubeNodeRecord, "node" | "role" | "address">[];
       }
     | undefined;
-  /** Nodes that Kubernetes has called ready, those that are away among them. */
+  /** The nodes that have been ready at least once, including offline ones. */
   nodesOf(cluster: ClusterKey): readonly Pick<KubeNodeRecord, "node" | "kubeName">[];
-  /** Has a server of a cluster answer, whichever is there. @throws MeshError NOT_FOUND; UNAVAILABLE; what `ask` throws */
+  /** Runs `ask` against any live server of a cluster. @throws MeshError NOT_FOUND; UNAVAILABLE; whatever `ask` throws */
   askServer<T>(id: string, ask: (node: NodeId) => Promise<T>): Promise<T>;
   readonly maintenance: ClusterMaintenance;
   /** The cluster that this node has to back up. One server does that for each cluster; all other nodes get undefined. */
@@ -44,7 +44,7 @@ export interface Clusters
     | undefined;
 }
 
-/** Kubernetes clusters of the mesh's nodes. */
+/** Creates and manages K3s clusters on the mesh's nodes. */
 export function clustersFeature(
   peer: Omit<ClustersComponents, keyof ClustersPorts>,
   ports: ClustersPorts,

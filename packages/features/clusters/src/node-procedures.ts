@@ -6,7 +6,7 @@ import { clusterIdSchema } from "./contract/index.ts";
 
 const at = ({ node }: { readonly node: string }) => node;
 
-/** What procedures of clusters ask of single nodes, on behalf of the same user. No edge offers them. */
+/** Internal procedures that query one node on behalf of the same user. No edge offers them. */
 export const readHostFacts = procedure({
   name: "clusters.host-facts",
   summary: "Tell what decides whether this machine can run Kubernetes",

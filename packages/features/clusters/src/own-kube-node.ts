@@ -2,9 +2,9 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 import type { ClustersComponents } from "./ports.ts";
 import { type ClusterKey, type KubeNodeRecord, kubeNodesCollection } from "./records.ts";
 
-/** What this node says of the cluster that it is in. */
+/** This node's own record of the cluster that it is in. */
 export interface OwnKubeNode {
-  /** @param cluster only when it is in this one */
+  /** @param cluster returns the record only if it is for this cluster */
   get(cluster?: ClusterKey): KubeNodeRecord | undefined;
   put(record: Omit<KubeNodeRecord, "node">): Promise<void>;
   delete(): Promise<void>;

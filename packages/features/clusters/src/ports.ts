@@ -4,10 +4,10 @@ import type { HostFacts, K3sFiles, K3sRestore } from "@pi-controller/hosts";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 
-/** What clusters need of other features. */
+/** What clusters need from other features. */
 export interface ClustersPorts {
   readonly releases: K3sReleases;
-  /** Once the peer is put together. */
+  /** Not called before the peer starts. */
   readonly backups: () => ClusterBackups;
 }
 
@@ -19,59 +19,65 @@ export interface ClustersComponents
 }
 
 export interface ClustersOptions {
-  /** When this program was built, in ms since 1970: no clock that is right says less. */
+  /** When this program was built, in ms since 1970. A clock that shows an earlier time is wrong. */
   readonly buildDateMs: number;
 }
 
-/** What is known of a backup of a cluster before it is opened. */
+/** The facts about a cluster backup that are known without decrypting it. */
 export interface SavedCluster {
   readonly id: string;
   readonly madeAt: string;
-  /** Null where that only shows when it is opened. */
+  /** Null if it is unknown until the backup is opened. */
   readonly datastore: K3sRestore["datastore"] | null;
   /** The cluster's record at the time of the backup; null until the backup is opened. */
   readonly record: unknown;
 }
 
 export interface OpenedCluster extends K3sRestore {
-  /** Id of the cluster that it is of. */
+  /** The id of the cluster that was backed up. */
   readonly cluster: string;
-  /** With which K3s opens the data. */
+  /** The server token, with which K3s decrypts the data. */
   readonly token: string;
-  /** To be called when K3s has the data. */
+  /** Deletes the unpacked data. Call it once K3s has its own copy. */
   release(): Promise<void>;
 }
 
-/** Port: backups of what is in clusters. */
+/** Port: backups of the data of clusters. */
 export interface ClusterBackups {
-  /** @param backup the newest good one when left out. @throws MeshError NOT_FOUND, FAILED_PRECONDITION */
+  /**
+   * @param backup defaults to the newest good one
+   * @throws MeshError NOT_FOUND, FAILED_PRECONDITION
+   */
   find(cluster: string, backup?: string): SavedCluster;
-  /** @returns what opens this backup alone. @throws MeshError INVALID_ARGUMENT naming `kitKey` */
+  /**
+   * @returns a key to this backup only
+   * @throws MeshError INVALID_ARGUMENT naming `kitKey`
+   */
   unlock(backup: string, kitKey: string): Promise<Uint8Array>;
-  /** Has a node be able to open it, until it is told to forget that. */
+  /** Sends that key to a node, which keeps it until `forget`. */
   give(backup: string, key: Uint8Array, node: NodeId, context: CallContext): Promise<void>;
-  /** Has the data on this node, found whole. @throws MeshError that says what is wrong */
+  /** Unpacks and verifies the data on this node. @throws MeshError that says what is wrong */
   open(backup: string, signal: AbortSignal): Promise<OpenedCluster>;
   forget(backup: string): Promise<void>;
 }
 
-/** Port: files of K3s' releases, wherever they come from: this node, another one, an upload, the internet. */
+/** Port: the files of K3s releases, from this node, another node, an upload or the internet. */
 export interface K3sReleases {
   /**
-   * What a cluster gets when nobody names a version: the newest that this mesh has files for, or else the recommended one.
+   * The default version: the newest that the mesh has files for, or else the recommended one.
    *
-   * @throws MeshError FAILED_PRECONDITION, with what to do, when there is none for one of the architectures
+   * @throws MeshError FAILED_PRECONDITION, with advice, if there is none for one of the architectures
    */
   newest(architectures: readonly HostFacts["architecture"][]): Promise<string>;
-  /** @throws MeshError FAILED_PRECONDITION, with what to do, when the version cannot be had for one of them */
+  /** @throws MeshError FAILED_PRECONDITION, with advice, if the version is unavailable for one of the architectures */
   check(version: string, architectures: readonly HostFacts["architecture"][]): Promise<void>;
-  /** Whether all files of a version are on this node, as far as is known without asking anybody. */
+  /** Whether all files of a version are on this node, going by local knowledge only. */
   has(version: string, architecture: HostFacts["architecture"]): boolean;
   /**
-   * Has the files of a version on this node, each checked against the hash that a user signed or K3s publishes. Nodes that ask at
-   * the same time share one download.
+   * Fetches the files of a version to this node, and checks each against the hash that a user signed or K3s publishes. Nodes that
+   * ask at the same time share one download.
    *
-   * @returns where they lie here, with the hashes that they have
+   * @returns their local paths and hashes
    * @throws MeshError FAILED_PRECONDITION as `check`; as `FileStore.fetch`
    */
   provide(

@@ -4,15 +4,15 @@ import { nodeIdSchema, nodeNameSchema, timestampSchema, ulidSchema } from "@pi-c
 import * as z from "zod";
 import { clusterIdSchema, clusterNetworkSchema, clusterRoleSchema } from "./contract/index.ts";
 
-/** Names one cluster for ever: another one that gets its id later has another `uid`. */
+/** Identifies a cluster permanently. A later cluster with the same id has another `uid`. */
 export const clusterKeySchema = z.object({ id: clusterIdSchema, uid: ulidSchema });
 export type ClusterKey = z.infer<typeof clusterKeySchema>;
 
-/** What a cluster is meant to be: key `clusters/<id>` of the mesh document. Which nodes it has is theirs to say. */
+/** A cluster's desired state: key `clusters/<id>` of the mesh document. Each node records its own membership. */
 export const clusterRecordSchema = z.object({
   ...clusterKeySchema.shape,
   description: z.string().max(500),
-  /** Of K3s; that of an upgrade when all nodes have it. */
+  /** The K3s version. An upgrade changes it once all nodes have the new one. */
   version: k3sVersionSchema,
   datastore: z.enum(["sqlite", "etcd"]),
   network: clusterNetworkSchema,
@@ -22,14 +22,14 @@ export const clusterRecordSchema = z.object({
 });
 export type ClusterRecord = z.infer<typeof clusterRecordSchema>;
 
-/** What all servers of a cluster have to agree on. */
+/** The settings that must be the same on all servers of a cluster. */
 export const clusterSettingsSchema = clusterRecordSchema.pick({ network: true, disable: true });
 
 export const clustersCollection = defineCollection({ name: "clusters", schema: clusterRecordSchema });
 
 /**
- * The cluster that a node is in: key `kube-node/<id>` of its own document, written by its peer alone. So a node is in one
- * cluster at most, whatever others believe.
+ * The cluster that a node is in: key `kube-node/<id>` of its own document. Only its own peer writes it, so a node is in at most one
+ * cluster, whatever others believe.
  */
 const kubeNodeRecordSchema = z.object({
   node: nodeIdSchema,
@@ -37,12 +37,12 @@ const kubeNodeRecordSchema = z.object({
   kubeName: nodeNameSchema,
   role: clusterRoleSchema,
   reason: z.string().max(300),
-  /** By which the other nodes reach it; null until K3s is configured. */
+  /** The address at which other nodes reach it; null until K3s is configured. */
   address: z.string().nullable(),
-  /** `joining` until Kubernetes has called the node ready for the first time. */
+  /** `joining` until Kubernetes first reports the node as ready. */
   state: z.enum(["joining", "member"]),
   simulated: z.boolean(),
-  /** Of the cluster's data, as a server has found it first: see `identityOf`. */
+  /** Identifies the cluster's data as this server first found it. See `identityOf`. */
   dataIdentity: z.string().max(64).nullable(),
   /** Names and addresses in the certificate of its API; none for agents. */
   tlsNames: z.array(z.string().max(253)).max(64),
@@ -55,7 +55,7 @@ export type KubeNodeRecord = z.infer<typeof kubeNodeRecordSchema>;
 
 export const kubeNodesCollection = defineCollection({ name: "kube-node", schema: kubeNodeRecordSchema });
 
-/** What the peer of a kube node finds on its machine: key `kube-health/<id>` of its own document, when it changes. */
+/** The health of a node's machine, written when it changes: key `kube-health/<id>` of its own document. */
 const kubeHealthRecordSchema = z.object({
   node: nodeIdSchema,
   version: z.string().nullable(),

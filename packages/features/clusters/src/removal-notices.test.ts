@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { isSigned, signRemovalNotice } from "./removal-notices.ts";
 
 const cluster = { id: "home", uid: "01KCWQ7M1V0000000000000000" };
-/** Of a user who may change only the cluster "home". */
+/** Accepts the signatures of a user who may change only the cluster "home". */
 const signatures = {
   accepted:
     ({ name }) =>

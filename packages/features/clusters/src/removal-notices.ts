@@ -27,7 +27,7 @@ export const removalNoticesCollection = defineCollection({
 
 type Membership = Pick<KubeNodeRecord, "node" | "cluster" | "addedBy">;
 
-/** The signature is judged as of the time at which it was made, so it need not last. */
+/** The signature is verified as of the time when it was made, so it need not last. */
 const SIGNED_FOR_MS = 1_000;
 
 /** @throws MeshError PERMISSION_DENIED when the user's login cannot sign */

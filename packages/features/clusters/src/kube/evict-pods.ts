@@ -11,19 +11,19 @@ interface Pod {
   readonly status?: { readonly phase?: string };
 }
 
-/** Made from a file on the node: the API cannot end it. */
+/** Marks a static pod, which comes from a file on the node and cannot be ended through the API. */
 const MIRROR = "kubernetes.io/config.mirror";
 
 export interface RemainingPods {
-  /** Evicted or being deleted, and still there, as `namespace/name`. */
+  /** Pods that are evicted or being deleted but still exist, as `namespace/name`. */
   readonly moving: readonly string[];
-  /** Nobody would start these elsewhere, so they were not asked. */
+  /** Pods that no controller would recreate elsewhere, and that were therefore not evicted. */
   readonly alone: readonly string[];
 }
 
 /**
- * Asks each pod on a node to move elsewhere, as `kubectl drain --ignore-daemonsets --delete-emptydir-data` does. Those that
- * a PodDisruptionBudget holds back are asked again next time.
+ * Evicts the pods of a node, like `kubectl drain --ignore-daemonsets --delete-emptydir-data`. Call it again for those that a
+ * PodDisruptionBudget holds back.
  *
  * @throws KubeError
  */
@@ -45,7 +45,7 @@ export async function listWorkloadPods(kube: KubeClient, node: string): Promise<
   return items.filter((pod) => !staysWithNode(pod));
 }
 
-/** @returns false for a pod that stays, because nobody would start it elsewhere and nobody is deleting it */
+/** @returns false for a pod that stays, because it has no controller and is not being deleted */
 async function sendAway(kube: KubeClient, pod: Pod): Promise<boolean> {
   if (pod.metadata.deletionTimestamp !== undefined) return true;
   if (!hasController(pod)) return isTerminating(kube, pod.metadata.namespace);
@@ -53,7 +53,7 @@ async function sendAway(kube: KubeClient, pod: Pod): Promise<boolean> {
   return true;
 }
 
-/** Pods of DaemonSets run on every node; what is over needs no other place. */
+/** DaemonSet pods run on every node, and finished pods need no other one. */
 function staysWithNode({ metadata, status }: Pod): boolean {
   const isOfDaemonSet =
     metadata.ownerReferences?.some((it) => it.controller && it.kind === "DaemonSet") ?? false;
@@ -78,7 +78,7 @@ async function evict(kube: KubeClient, { metadata: { name, namespace } }: Pod): 
     });
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    // 404: it is gone. 429: a budget allows no more at the moment.
+    // 404: the pod is gone. 429: its disruption budget allows no eviction now.
     if (error.status === 404 || error.status === 429) return;
     // Nothing can be created in a terminating namespace, not even an eviction. Its pods are about to be deleted anyway.
     if (error.status !== 403 || !(await isTerminating(kube, namespace))) throw error;

@@ -19,9 +19,9 @@ export interface KubeNode {
   };
 }
 
-/** Names the operation that has cordoned a node, so that nobody takes back somebody else's cordon. */
+/** Names the operation that cordoned a node, so that it never lifts someone else's cordon. */
 const CORDONED_BY = "pi-controller.io/cordoned-by";
-/** K3s takes an etcd member out when its node is annotated so, and says which one is gone (its "etcd" controller). */
+/** K3s' etcd controller removes the member of a node with this annotation, and confirms that with the next one. */
 const REMOVE_MEMBER = "etcd.k3s.cattle.io/remove";
 const REMOVED_MEMBER = "etcd.k3s.cattle.io/removed-node-name";
 
@@ -29,7 +29,7 @@ const passwordOf = (name: string) =>
   `/api/v1/namespaces/kube-system/secrets/${encodeURIComponent(name)}.node-password.k3s`;
 const pathOf = (name: string) => `/api/v1/nodes/${encodeURIComponent(name)}`;
 
-/** @param labelSelector as `key=value`; all nodes when left out */
+/** @param labelSelector such as `key=value`; all nodes by default */
 export async function listKubeNodes(kube: KubeClient, labelSelector?: string): Promise<readonly KubeNode[]> {
   const query = labelSelector === undefined ? "" : `?labelSelector=${encodeURIComponent(labelSelector)}`;
   return (await kube.get<{ readonly items: readonly KubeNode[] }>(`/api/v1/nodes${query}`)).items;
@@ -44,7 +44,7 @@ export function isReady({ status }: KubeNode): boolean {
   return status?.conditions?.some((it) => it.type === "Ready" && it.status === "True") ?? false;
 }
 
-/** Whether a node lacks nothing that K3s brings: where people install a network of their own, it is that alone. */
+/** Whether a node is ready, or lacks only a network plugin that the user installs themselves. */
 export function isUp(node: KubeNode, { flannelBackend }: { readonly flannelBackend: string }): boolean {
   if (isReady(node)) return true;
   const ready = node.status?.conditions?.find(({ type }) => type === "Ready");
@@ -55,7 +55,7 @@ export function isCordoned({ spec }: KubeNode): boolean {
   return spec?.unschedulable === true;
 }
 
-/** Keeps new pods off a node. One that is cordoned already stays as it is, with the name of the operation that did it. */
+/** Marks a node unschedulable. An existing cordon stays as it is, along with the name of its operation. */
 export async function cordon(kube: KubeClient, node: KubeNode, operation: string): Promise<void> {
   if (isCordoned(node)) return;
   await kube.merge(pathOf(node.metadata.name), {
@@ -64,7 +64,7 @@ export async function cordon(kube: KubeClient, node: KubeNode, operation: string
   });
 }
 
-/** Takes back the cordon of an operation; a node that somebody else has cordoned stays so. */
+/** Lifts the cordon of an operation. A cordon that someone else set stays. */
 export async function uncordon(kube: KubeClient, name: string, operation: string): Promise<void> {
   const node = await findKubeNode(kube, name);
   if (node?.metadata.annotations?.[CORDONED_BY] !== operation) return;
@@ -74,7 +74,7 @@ export async function uncordon(kube: KubeClient, name: string, operation: string
   });
 }
 
-/** Asks K3s to take the node out of etcd. @returns whether it has */
+/** Asks K3s to remove the node from etcd. @returns whether that is done */
 export async function leaveEtcd(kube: KubeClient, { metadata }: KubeNode): Promise<boolean> {
   if (metadata.annotations?.[REMOVED_MEMBER] !== undefined) return true;
   if (metadata.annotations?.[REMOVE_MEMBER] !== "true") {
@@ -83,18 +83,18 @@ export async function leaveEtcd(kube: KubeClient, { metadata }: KubeNode): Promi
   return false;
 }
 
-/** Forgets a node, with the password by which K3s tells it from another machine of the same name. */
+/** Deletes a node, and the password by which K3s tells it from another machine of the same name. */
 export async function deleteKubeNode(kube: KubeClient, name: string): Promise<void> {
   await kube.delete(pathOf(name));
   await kube.delete(passwordOf(name));
 }
 
 /**
- * In data that were restored, makes room for the machine that has them now: an older one of its name had another password.
- * Nodes that have not joined since are forgotten.
+ * Cleans up restored data for this machine: an earlier node of the same name had another password. Nodes that have not rejoined are
+ * deleted.
  *
- * @param sinceMs when K3s can have started here at the earliest, in ms since 1970
- * @returns whether the kubelet of this machine is there
+ * @param sinceMs the earliest time at which K3s can have started here, in ms since 1970
+ * @returns whether this machine's kubelet has registered
  */
 export async function takeOverNodes(kube: KubeClient, kubeName: string, sinceMs: number): Promise<boolean> {
   const leases = await kube.get<{
@@ -114,7 +114,7 @@ interface Renewal {
   readonly renewTime?: string;
 }
 
-/** Tells one cluster from another, also after its data has moved: the id of a namespace that all have. */
+/** Identifies a cluster's data, even after a migration, by the uid of a namespace that every cluster has. */
 export async function identityOf(kube: KubeClient): Promise<string> {
   const namespace = await kube.get<{ readonly metadata: { readonly uid: string } }>(
     "/api/v1/namespaces/kube-system",
@@ -125,17 +125,17 @@ export async function identityOf(kube: KubeClient): Promise<string> {
 export interface ExpectedServer {
   readonly kubeName: string;
   readonly network: { readonly flannelBackend: string };
-  /** Any, when left out. */
+  /** If omitted, any version is accepted. */
   readonly version?: string;
 }
 
-/** What is wrong with the API server on this machine, its database and its own node; undefined when all is well. */
+/** Checks this machine's API server, database and node. @returns the problem; undefined if all is well */
 export function serverProblem(
   host: Pick<Host, "kubeconfig">,
   { kubeName, network, version }: ExpectedServer,
 ): Promise<string | undefined> {
   return withKube(host, async (kube) => {
-    // Asks the database, too: without its quorum this is an error.
+    // This also checks the database, so it fails without a quorum.
     await kube.get("/readyz");
     const node = await findKubeNode(kube, kubeName);
     if (node === undefined || !isUp(node, network)) return "Kubernetes does not report its node as ready";
@@ -144,7 +144,7 @@ export function serverProblem(
   }).catch(whyNoAnswer);
 }
 
-/** Why the API server could not be asked, for people. @throws what is a defect */
+/** Describes why the API server did not answer. Rethrows unexpected errors. */
 export function whyNoAnswer(error: unknown): string {
   if (error instanceof KubeError || error instanceof MeshError) return error.message;
   throw error;

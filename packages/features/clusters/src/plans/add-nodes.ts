@@ -10,14 +10,14 @@ export interface AdditionPlanOptions {
   readonly members: readonly ClusterMember[];
   readonly nodes: readonly PlannedNode[];
   readonly timeFrom: readonly NodeId[];
-  /** For the data, before it moves from SQLite to etcd. */
+  /** The name of the snapshot that is taken before the data moves from SQLite to etcd. */
   readonly snapshot: string;
 }
 
 /**
- * More nodes for a cluster. Where a second server comes, the first one moves its data to etcd before.
+ * Plans adding nodes to a cluster. Before a second server joins, the first one migrates its data to etcd.
  *
- * @throws MeshError FAILED_PRECONDITION when too few servers are there
+ * @throws MeshError FAILED_PRECONDITION if too few servers are online
  */
 export function planAddition(options: AdditionPlanOptions): OperationPlan {
   const { record, members, nodes, timeFrom, snapshot } = options;
@@ -36,7 +36,7 @@ export function planAddition(options: AdditionPlanOptions): OperationPlan {
   const growth: PlannedStep[] = [];
   if (newServers > 0 && datastore === "sqlite") {
     const { node, name, kubeName } = first;
-    // Not before the others are ready to join: there is no way back.
+    // The migration is irreversible, so it waits until the new nodes are ready to join.
     const after = nodes.map((it) => `fetch.${it.kubeName}`);
     growth.push(
       snapshotStep(id, first, snapshot, after),

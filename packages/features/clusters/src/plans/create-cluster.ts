@@ -11,7 +11,7 @@ import { enterStep, type Founding, foundingSteps, removalSteps } from "./shared-
 export const CREATE = "clusters.create";
 
 export interface CreationPlanOptions extends Founding {
-  /** What a failed creation has left under this name. */
+  /** The record that a failed creation left under this name. */
   readonly leftOver?: ClusterRecord | undefined;
   readonly architectures: ReadonlySet<Candidate["facts"]["architecture"]>;
 }
@@ -43,7 +43,7 @@ export function planCreation(options: CreationPlanOptions): OperationPlan {
   };
 }
 
-/** The cluster that a plan of this kind makes; undefined for one by a newer version that has another form. */
+/** The cluster that a creation plan creates; undefined if a newer version made the plan in another format. */
 export function createdBy({ steps }: Pick<OperationPlan, "steps">): ClusterRecord | undefined {
   const entry = steps.find(({ action }) => action === ENTER);
   return enteringSchema.safeParse(entry?.input).data?.record;
@@ -53,11 +53,11 @@ const MIXED_ARCHITECTURES =
   "The nodes have different processors: use images for both arm64 and amd64, or select nodes by the label kubernetes.io/arch.";
 const NO_NETWORK = "The nodes are not ready, and pods do not start, until you install your own network.";
 
-/** The `record` is the cluster as it will be. */
+/** `record` describes the cluster after the restore. */
 export interface RestorePlanOptions extends Founding {
-  /** As the mesh knows it; undefined when it was deleted. */
+  /** The cluster's current record; undefined if it was deleted. */
   readonly former: ClusterRecord | undefined;
-  /** Nodes that it still has. */
+  /** The nodes that are still in the cluster. */
   readonly members: readonly ClusterMember[];
   /** The server that gets the data. */
   readonly first: PlannedNode;
@@ -65,10 +65,10 @@ export interface RestorePlanOptions extends Founding {
 }
 
 /**
- * Looks at the backup before anything is removed, and removes what is left of the cluster before anything is started: there
- * are never two clusters from one.
+ * Plans a restore. It checks the backup before removing anything, and removes the rest of the old cluster before starting anything,
+ * so that two copies never run at once.
  *
- * @throws MeshError FAILED_PRECONDITION while a server of the cluster is away, and may be running
+ * @throws MeshError FAILED_PRECONDITION while one of the cluster's servers is offline and may still be running
  */
 export function planRestore(options: RestorePlanOptions): OperationPlan {
   const { first, former, members, nodes, record, saved } = options;

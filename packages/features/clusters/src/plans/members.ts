@@ -7,7 +7,7 @@ export interface ClusterMember {
   readonly kubeName: string;
   readonly role: ClusterRole;
   readonly isAlive: boolean;
-  /** Of K3s, as last heard. */
+  /** The last known K3s version. */
   readonly version: string | null;
 }
 
@@ -20,7 +20,7 @@ export function serversOf(members: readonly ClusterMember[]): readonly ClusterMe
   return members.filter(({ role }) => role === "server");
 }
 
-/** What people should know of a number of servers before they have it. */
+/** Remarks for the user on what this number of servers means for availability. */
 export function remarksOnServers(servers: number, nodes: number): readonly string[] {
   if (servers === 1) {
     if (nodes === 1) return [];

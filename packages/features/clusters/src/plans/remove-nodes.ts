@@ -18,9 +18,9 @@ export interface RemovalPlanOptions {
 }
 
 /**
- * Takes a node out of a cluster: its pods first, then etcd's member, then K3s. One that is away is only forgotten.
+ * Plans removing a node: first its pods, then its etcd member, then K3s. An offline node is only deleted from the cluster.
  *
- * @throws MeshError FAILED_PRECONDITION when the cluster would not go on without it
+ * @throws MeshError FAILED_PRECONDITION if the cluster would not survive without it
  */
 export function planRemoval(options: RemovalPlanOptions): OperationPlan {
   const { record, members, leaving, drainTimeoutMs, deleteVolumes, notice } = options;
@@ -65,7 +65,7 @@ function remarksOnOfflineNode({ name, role }: ClusterMember): readonly string[] 
   return role === "server" ? [stops, token] : [stops];
 }
 
-/** One that can take the leaving node out, and goes on afterwards. */
+/** Chooses a server that removes the leaving node, and stays itself. */
 function serverThatStays(
   id: string,
   members: readonly ClusterMember[],
@@ -95,13 +95,13 @@ function serverThatStays(
 export interface DeletionPlanOptions {
   readonly record: ClusterRecord;
   readonly members: readonly ClusterMember[];
-  /** Takes the cluster out of the list. */
+  /** The node that deletes the cluster's record. */
   readonly self: NodeId;
   readonly selfName: string;
   readonly deleteVolumes: boolean;
 }
 
-/** Removes K3s from all nodes that are there, and then the cluster from the list. */
+/** Plans removing K3s from all online nodes, and then deleting the cluster's record. */
 export function planDeletion(options: DeletionPlanOptions): OperationPlan {
   const { record, members, self, selfName, deleteVolumes } = options;
   const { id, uid } = record;

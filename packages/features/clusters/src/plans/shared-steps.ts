@@ -11,11 +11,11 @@ export interface EntryOptions {
   readonly version: string;
   /** Nodes whose clocks are right. */
   readonly timeFrom: readonly NodeId[];
-  /** Steps before any of these. */
+  /** The ids of the steps that must finish first. */
   readonly after: readonly string[];
 }
 
-/** Makes nodes ready to run K3s, all of them side by side. @returns the steps, those that prepare first */
+/** Prepares nodes for K3s, all concurrently. @returns the steps, with the preparation steps first */
 export function entrySteps(
   planned: readonly PlannedNode[],
   { cluster, version, timeFrom, after }: EntryOptions,
@@ -34,13 +34,13 @@ export function entrySteps(
   });
   const fetch = planned.map((it) => {
     const step = fetchStep(it, version, [`prepare.${it.kubeName}`]);
-    // Installs them as well, so that copying to a slow card is over when the first server is ready.
+    // Also install the files, so that copying to a slow card is done by the time that the first server is ready.
     return { ...step, input: { version, install: cluster } };
   });
   return [...prepare, ...fetch];
 }
 
-/** Fetches K3s' files to a node, before anything waits for them. */
+/** Fetches the K3s files to a node ahead of time. */
 export function fetchStep(
   { node, name, kubeName }: Pick<PlannedNode, "node" | "name" | "kubeName">,
   version: string,
@@ -57,12 +57,12 @@ export function fetchStep(
 }
 
 export interface JoinOptions extends Omit<EntryOptions, "timeFrom"> {
-  /** Servers that are there before. */
+  /** The servers that are already in the cluster. */
   readonly servers: readonly NodeId[];
   readonly clusterStays: boolean;
 }
 
-/** Has nodes join: servers one by one, since each changes etcd's quorum; then agents side by side. */
+/** Joins servers one at a time, since each changes etcd's quorum, and then all agents concurrently. */
 export function joinSteps(planned: readonly PlannedNode[], options: JoinOptions): readonly PlannedStep[] {
   const { cluster, version, clusterStays, servers } = options;
   let after = options.after;
@@ -84,7 +84,7 @@ export function joinSteps(planned: readonly PlannedNode[], options: JoinOptions)
   return [...joined, ...planned.filter(({ role }) => role === "agent").map(join)];
 }
 
-/** Enters a cluster in the mesh's list, at its first server. */
+/** Writes the cluster's record, on its first server. */
 export function enterStep(
   first: PlannedNode,
   input: z.input<typeof enteringSchema>,
@@ -96,16 +96,16 @@ export function enterStep(
 
 export interface Founding {
   readonly record: ClusterRecord;
-  /** With the servers in the order in which they start. */
+  /** The servers are in the order in which they start. */
   readonly nodes: readonly PlannedNode[];
   readonly timeFrom: readonly NodeId[];
 }
 
 /**
- * What follows `enterStep`. All nodes are prepared before the first one starts K3s: what cannot be done shows while nothing
- * has to be taken back.
+ * The steps after `enterStep`. All nodes are prepared before K3s starts anywhere, so that problems show while there is nothing to
+ * undo.
  *
- * @param start the step of the first server; it gets the cluster's settings beside its own input
+ * @param start the first server's step; the cluster's settings are added to its input
  */
 export function foundingSteps(
   { record, nodes, timeFrom }: Founding,
@@ -127,7 +127,7 @@ export function foundingSteps(
   ];
 }
 
-/** Saves the data of a cluster at one of its servers. */
+/** Takes a snapshot of a cluster's data on one of its servers. */
 export function snapshotStep(
   cluster: string,
   server: ClusterMember,
@@ -138,7 +138,7 @@ export function snapshotStep(
   return { id: "snapshot", node: server.node, action: "clusters.snapshot", input: { name }, title, after };
 }
 
-/** Has a server move the pods of a member elsewhere. */
+/** Has a server evict the pods of a member. */
 export function drainStep(
   { name, kubeName }: ClusterMember,
   server: ClusterMember,
@@ -155,7 +155,7 @@ export function drainStep(
   };
 }
 
-/** Removes K3s from members: from agents first, so that no server sees them fail one by one. */
+/** Removes K3s from members, agents first, so that no server watches them fail one by one. */
 export function removalSteps(
   members: readonly ClusterMember[],
   input: { readonly cluster: ClusterKey; readonly deleteVolumes: boolean },

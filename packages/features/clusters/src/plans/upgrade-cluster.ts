@@ -13,14 +13,14 @@ export interface UpgradePlanOptions {
 }
 
 const DRAIN_WITHIN_MS = 10 * 60_000;
-/** Of the agents, this part is away at a time. */
+/** The share of agents that may be down at the same time. */
 const AGENTS_AT_A_TIME = 1 / 5;
 
 /**
- * Upgrades servers one at a time, then agents a few at a time, as Kubernetes wants it. Each step waits until the cluster is
- * well; when it does not get well, the operation ends there, and the rest stays as it was.
+ * Plans upgrading servers one at a time, then agents in small batches, as Kubernetes requires. Each step waits for a healthy
+ * cluster. If one fails, the operation stops and the remaining nodes stay unchanged.
  *
- * @throws MeshError FAILED_PRECONDITION when a server is away, or the version cannot be next
+ * @throws MeshError FAILED_PRECONDITION if a server is offline, or the version is not a valid next one
  */
 export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOptions): OperationPlan {
   const { id, uid, version } = record;
@@ -45,7 +45,7 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
   const fetches = behind.map((member) => fetchStep(member, to, []));
   const fetched = fetches.map((step) => step.id);
   const steps = [...fetches, snapshotStep(id, first, snapshot, fetched)];
-  /** @returns the id of the last one */
+  /** @returns the id of the member's last step */
   const upgrade = (member: ClusterMember, after: string): string => {
     const others = servers.filter(({ node }) => node !== member.node);
     const own = nodeSteps(member, others[0] ?? first, after);
@@ -77,7 +77,7 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
     steps,
     remarks: upgradeRemarks({ record, members, to, snapshot }, first),
     access: { verb: "update", resource: "clusters", name: id },
-    // Takes back what was cordoned; nodes that have the new version keep it.
+    // Undoing only uncordons. Upgraded nodes keep the new version.
     onFailure: "undo",
   };
 
@@ -98,7 +98,7 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
       title: `Upgrade ${name} to ${to}`,
       after: [after],
     };
-    // Between patches pods may stay while K3s restarts; and a single node has nowhere to move them to.
+    // A patch upgrade leaves pods running while K3s restarts, and a single node has nowhere to move them.
     if (present.length === 1 || isSameMinor(input.from, to)) return [change];
     return [
       drainStep(member, helper, { timeoutMs: DRAIN_WITHIN_MS, loneMayStay: true }, [after]),

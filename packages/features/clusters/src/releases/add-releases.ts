@@ -1,4 +1,4 @@
-// The ways by which files of K3s get into the mesh, all at this node.
+// Adds K3s files to the mesh through this node: by download, upload or import.
 import { createReadStream } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -19,19 +19,19 @@ import { fileNamesOf } from "./release-website.ts";
 export interface AddReleasesComponents extends Pick<OfficialFilesComponents, "files" | "website"> {
   readonly catalogue: ReleaseCatalogue;
   readonly transfers: ReleaseTransfers;
-  /** Where people copy files to by hand. */
+  /** The directory into which users copy files by hand. */
   readonly importDirectory: string;
 }
 
 type Named = Pick<ReleaseFile, "version" | "fileName">;
 
-/** An expected time for the checksums of a release, which are small. */
+/** The timeout for fetching a release's checksums, which are small. */
 const CHECKSUMS_WITHIN_MS = 6_000;
 
 /**
- * Begins to download a release. Its hashes are known, and signed, when this resolves.
+ * Starts downloading a release. Resolves once its hashes are known and signed.
  *
- * @throws MeshError NOT_FOUND when there is no such release, UNAVAILABLE without internet, RESOURCE_EXHAUSTED
+ * @throws MeshError NOT_FOUND for an unknown release, UNAVAILABLE without internet, RESOURCE_EXHAUSTED
  */
 export async function beginDownload(
   components: AddReleasesComponents,
@@ -64,14 +64,14 @@ export async function beginDownload(
   );
 }
 
-/** @throws MeshError INVALID_ARGUMENT for what is not the file that its name says; as `FileStore.add` */
+/** @throws MeshError INVALID_ARGUMENT if the content does not match the file's name; as `FileStore.add` */
 export async function takeUpload(
   components: AddReleasesComponents,
   { version, fileName, sha256 }: Named & { readonly sha256?: string | undefined },
   { bytes, content }: UploadedFile,
   author: ReleaseAuthor,
 ): Promise<ReleaseFile> {
-  // A user who cannot sign hears so before they have sent it all.
+  // Fail before the upload if the user cannot sign.
   await components.catalogue.sign({ version, fileName, sha256: sha256 ?? "" }, author);
   const transfer = { version, fileName, source: "upload", totalBytes: bytes ?? null } as const;
   return components.transfers.run(transfer, (running) =>
@@ -79,7 +79,7 @@ export async function takeUpload(
   );
 }
 
-/** Begins to take what somebody has copied to this node. @throws MeshError FAILED_PRECONDITION when there is nothing */
+/** Starts importing files that a user copied to this node. @throws MeshError FAILED_PRECONDITION if there are none */
 export async function beginImport(
   components: AddReleasesComponents,
   version: string,
@@ -97,7 +97,7 @@ export async function beginImport(
   );
 }
 
-/** Stores a file as a user gave it, and enters it in the catalogue. */
+/** Stores a file that a user supplied, and adds it to the catalogue. */
 async function take(
   { catalogue, files }: AddReleasesComponents,
   incoming: Named & IncomingFile,
@@ -119,7 +119,7 @@ async function take(
   }
 }
 
-/** Opened when it is read. */
+/** Opens the file only when it is read. */
 async function* contentOf(path: string): AsyncGenerator<Uint8Array> {
   yield* createReadStream(path) as AsyncIterable<Buffer>;
 }
@@ -128,13 +128,13 @@ interface ImportFile {
   readonly fileName: string;
   readonly path: string;
   readonly bytes: number;
-  /** As a `sha256sum-*.txt` beside it says. */
+  /** From a `sha256sum-*.txt` in the same folder. */
   readonly sha256: string | undefined;
 }
 
 /**
- * Finds the files of a release that somebody copied to this node: in a folder named as the version, or else straight in
- * the directory.
+ * Finds the files of a release that a user copied to this node: in a folder named after the version, or else in the directory
+ * itself.
  *
  * @throws MeshError FAILED_PRECONDITION that says where to put them; as `checksumsIn`
  */

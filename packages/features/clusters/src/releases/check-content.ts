@@ -29,7 +29,7 @@ export interface IncomingFile {
   readonly sha256: string | undefined;
 }
 
-/** Stores a file of a release, unless its beginning shows that it is something else. @throws MeshError as `FileStore.add` */
+/** Stores a release's file, unless its first bytes show that it is something else. @throws MeshError as `FileStore.add` */
 export function storeChecked(
   files: Pick<FileStore, "add">,
   { bytes, content, fileName, sha256 }: IncomingFile,
@@ -40,11 +40,11 @@ export function storeChecked(
 }
 
 /**
- * Looks at the beginning of a file before the rest is stored: somebody may have saved a login page, or taken the file for
- * another machine.
+ * Checks the first bytes of a file before the rest is stored. A user may have saved a login page, or the file for another
+ * architecture.
  *
- * @param isHashKnown the hash then decides whether it is the right program, which says more than its header
- * @returns the same bytes. They throw MeshError INVALID_ARGUMENT when they cannot be the file that the name says
+ * @param isHashKnown if so, the hash rather than the header decides whether it is the right program
+ * @returns the same bytes; iterating throws MeshError INVALID_ARGUMENT if they do not match the file's name
  */
 async function* checkedBeginning(
   content: AsyncIterable<Uint8Array>,
@@ -68,11 +68,7 @@ async function* checkedBeginning(
   yield head;
 }
 
-/**
- * Looks whether a file that no checksum is known of ends where it should.
- *
- * @throws MeshError INVALID_ARGUMENT when it is cut off or damaged
- */
+/** Checks that a file without a known checksum is complete. @throws MeshError INVALID_ARGUMENT if it is truncated or damaged */
 export async function checkEnd(
   path: string,
   bytes: number,

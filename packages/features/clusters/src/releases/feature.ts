@@ -36,7 +36,7 @@ export interface Releases extends Required<Pick<Feature, "procedures" | "uploads
 
 const TIDY_INTERVAL_MS = 3_600_000;
 
-/** K3s' releases in this mesh: how they get in, who has them, and how a node gets what it installs. */
+/** Adds K3s releases to the mesh, tracks which nodes have them, and provides them for installation. */
 export function releasesFeature(
   components: ReleasesComponents,
   ports: Pick<DropOldFilesComponents, "isNeeded">,
@@ -106,8 +106,8 @@ export function releasesFeature(
 }
 
 /**
- * Takes a file off this node's disk when the last release that it belongs to is deleted. What nobody stood behind is left
- * alone: any member could write a record with the hash of a file that is not of K3s, and delete it.
+ * Removes a file from this node when the last release that contains it is deleted. Unsigned records are ignored, or any member
+ * could have another file removed by listing and unlisting its hash.
  */
 function removeWithRecords(
   catalogue: ReleaseCatalogue,

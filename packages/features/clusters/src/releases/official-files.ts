@@ -16,7 +16,7 @@ export interface OfficialFilesComponents extends Pick<FeatureContext, "clock" | 
   readonly website: Pick<ReleaseWebsite, "checksums" | "file">;
 }
 
-/** Asks a node to download a file, and how far it is. */
+/** Asks a node to download a file, and to report its progress. */
 const OBTAIN_METHOD = "k3s-releases.obtain";
 const questionSchema = z.strictObject({ version: k3sVersionSchema, fileName: releaseFileNameSchema });
 const answerSchema = z.object({
@@ -28,10 +28,10 @@ type Progress = z.infer<typeof answerSchema>;
 
 const TIMEOUT_MS = 20_000;
 const ASK_AGAIN_MS = 1_000;
-/** A download that has failed is told to nodes that ask within this time, so that they try elsewhere. */
+/** For this long, a failed download is reported to nodes that ask, so that they try elsewhere. */
 const TELL_FAILURE_MS = 5 * ASK_AGAIN_MS;
 const CHECKSUMS_WITHIN_MS = 10_000;
-/** Nodes that are asked before this one downloads for itself. */
+/** How many other nodes are asked before this one downloads the file itself. */
 const MAX_ASKED = 3;
 const MAX_FAILURES = 64;
 
@@ -76,7 +76,7 @@ export class OfficialFiles {
     const here = files.list().find(({ sha256 }) => sha256 === file.sha256);
     if (here !== undefined) return files.fetch(here, options);
     const alive = nodes.all().filter((node) => nodes.isAlive(node));
-    // The same order at every node, so that different files are different nodes' work.
+    // All nodes compute the same order, and it differs by file, which spreads the downloads.
     const inTurn = rendezvousOrder(`${file.sha256} `, alive);
     for (const node of inTurn.slice(0, MAX_ASKED)) {
       if (node === network.self) break;

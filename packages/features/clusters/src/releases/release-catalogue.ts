@@ -13,9 +13,9 @@ import {
   releaseFileSchema,
 } from "../contract/k3s-release.ts";
 
-/** Which hash a file of a release has: key `k3s-releases/<version>/<file name>` of the mesh document. */
+/** The hash of a release's file: key `k3s-releases/<version>/<file name>` of the mesh document. */
 const releaseRecordSchema = releaseFileSchema.extend({
-  /** Of the user who added it, under `releaseDigest`: any member could write a record. */
+  /** The user's signature over `releaseDigest`. It is needed because any member can write a record. */
   signature: z.string().max(4_096),
 });
 export type ReleaseRecord = z.infer<typeof releaseRecordSchema>;
@@ -26,15 +26,15 @@ export function releaseKey({ version, fileName }: Pick<ReleaseFile, "version" | 
   return `${version}/${fileName}`;
 }
 
-/** A file of a release, with the hash that it has to have. */
+/** A release's file with its expected hash. */
 export type HashedFile = Pick<ReleaseFile, "version" | "fileName" | "sha256">;
 
-/** What a user signs who adds a file: that it is this one, and nothing else. @returns SHA-256, hexadecimal */
+/** Binds a file name and version to a hash, and nothing else. @returns the SHA-256 that the user signs, in hexadecimal */
 function releaseDigest({ version, fileName, sha256 }: HashedFile): string {
   return hash("sha256", canonicalJson({ kind: "k3s-release", version, fileName, sha256 }));
 }
 
-/** Who adds files, as far as the catalogue has to know them. */
+/** The user who adds a file. */
 export interface ReleaseAuthor extends Pick<CallContext, "signIntent"> {
   readonly requester: Pick<CallContext["requester"], "userName">;
 }
@@ -43,13 +43,13 @@ export interface ReleaseCatalogueComponents extends Pick<FeatureContext, "clock"
   readonly signatures: Pick<UserSignatures, "current">;
 }
 
-/** For the record alone: what a signature is worth later is decided by `isSigned`. */
+/** Only recorded in the signature. `isSigned` decides how long it stays valid. */
 const SIGNED_FOR_MS = 1_000;
 
-/** Which files belong to which release, as users have signed it. */
+/** The files that users have signed as parts of K3s releases. */
 export class ReleaseCatalogue {
   readonly #components: ReleaseCatalogueComponents;
-  /** Whether a user made this signature who may add releases still. */
+  /** Whether the signer still has the right to add releases. */
   readonly #isSigned: SignatureCheck;
 
   constructor(components: ReleaseCatalogueComponents) {
@@ -65,7 +65,7 @@ export class ReleaseCatalogue {
     return this.#isSigned(record.signature, releaseDigest(record));
   }
 
-  /** The file of a release that nodes are to install, if somebody stands behind one. */
+  /** The validly signed file that nodes should install, if there is one. */
   async find(
     version: string,
     architecture: ReleaseArchitecture,
@@ -73,13 +73,13 @@ export class ReleaseCatalogue {
   ): Promise<ReleaseRecord | undefined> {
     const records = this.all()
       .filter((record) => record.version === version && isOf(record.fileName, architecture, kind))
-      // The smallest of several archives of the same images.
+      // Prefer the smallest of several archives with the same images.
       .toSorted((a, b) => a.bytes - b.bytes);
     for (const record of records) if (await this.isConfirmed(record)) return record;
     return undefined;
   }
 
-  /** @throws MeshError PERMISSION_DENIED for somebody who cannot sign, such as a login by OpenID */
+  /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, such as one through OpenID */
   sign(file: HashedFile, author: ReleaseAuthor): Promise<string> {
     return author.signIntent(releaseDigest(file), SIGNED_FOR_MS);
   }
@@ -100,7 +100,7 @@ export class ReleaseCatalogue {
     return added;
   }
 
-  /** Signs the files of a release anew. @param hashes that the user has seen */
+  /** Signs the files of a release again. @param hashes the hashes that the user has seen */
   async confirm(version: string, hashes: readonly string[], author: ReleaseAuthor): Promise<void> {
     const records = this.#filesOf(version);
     if (records.some(({ sha256 }) => !hashes.includes(sha256))) {
@@ -130,24 +130,24 @@ export class ReleaseCatalogue {
 }
 
 function isOf(fileName: string, architecture: ReleaseArchitecture, kind: ReleaseFileKind): boolean {
-  // By its name, which is signed.
+  // Go by the file name, because that is signed.
   const described = describeFileName(fileName);
   return described.architecture === architecture && described.kind === kind;
 }
 
-/** Of what clusters have downloaded by themselves: about four versions of K3s. */
+/** The cache size for automatic downloads: about four versions of K3s. */
 const KEPT_BYTES = 1024 ** 3;
 
 export interface DropOldFilesComponents {
   readonly catalogue: { all(): readonly { readonly sha256: string }[] };
   readonly files: Pick<FileStore, "trim">;
-  /** Whether somebody else than clusters needs a file. */
+  /** Whether another feature needs a file. */
   readonly isNeeded?: (sha256: string) => boolean;
 }
 
 /**
- * Bounds what this node keeps for its next cluster. Files of listed releases stay: somebody has put them into the mesh, and
- * they may be had nowhere else.
+ * Trims this node's cache of K3s files. Files of listed releases stay, because a user added them and they may not be available
+ * elsewhere.
  */
 export async function dropOldFiles(
   { catalogue, files, isNeeded = () => false }: DropOldFilesComponents,

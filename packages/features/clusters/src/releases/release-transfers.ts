@@ -3,16 +3,16 @@ import type { Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { ReleaseTransfer } from "../contract/k3s-release.ts";
 
-/** Files that come into the mesh at this node at a time. */
+/** The number of concurrent transfers on this node. */
 const MAX_RUNNING = 8;
-/** Files that wait until others have come. */
+/** The number of queued transfers. */
 const MAX_WAITING = 32;
-/** Those that have ended are shown until there are more. */
+/** Finished transfers stay listed up to this number. */
 const MAX_SHOWN = 20;
 
 export type NewTransfer = Pick<ReleaseTransfer, "version" | "fileName" | "source" | "totalBytes">;
 
-/** How the work of a transfer says how far it is, and hears that the peer stops. */
+/** Lets a transfer report its progress, and be cancelled when the peer stops. */
 export interface RunningTransfer extends Required<TransferOptions> {
   readonly onSize: (totalBytes: number | null) => void;
 }
@@ -24,7 +24,7 @@ interface Waiting {
   readonly work: TransferWork;
 }
 
-/** What comes into the mesh at this node, for people who wait for it. */
+/** Runs and lists the transfers of release files into this node. */
 export class ReleaseTransfers {
   readonly #logger: Logger;
   readonly #stopping = new AbortController();
@@ -42,9 +42,9 @@ export class ReleaseTransfers {
   }
 
   /**
-   * Runs a transfer and shows how far it is.
+   * Runs a transfer and tracks its progress.
    *
-   * @throws MeshError ABORTED while the same file is coming, RESOURCE_EXHAUSTED; what `work` throws
+   * @throws MeshError ABORTED if the same file is already being transferred, RESOURCE_EXHAUSTED; whatever `work` throws
    */
   async run<T>(transfer: NewTransfer, work: TransferWork<T>): Promise<T> {
     if (this.#isComing(transfer)) {
@@ -58,10 +58,9 @@ export class ReleaseTransfers {
   }
 
   /**
-   * As `run`, for work that nobody waits for: it is in the list, and begins when there is room. A file that is coming
-   * already is left out.
+   * Queues transfers to run in the background. Files that are already being transferred are skipped.
    *
-   * @throws MeshError RESOURCE_EXHAUSTED when too many wait; then none of them is begun
+   * @throws MeshError RESOURCE_EXHAUSTED if the queue is full; then none of them is queued
    */
   begin(transfers: readonly Waiting[]): void {
     const further = transfers.filter(({ transfer }) => !this.#isComing(transfer));
@@ -83,7 +82,7 @@ export class ReleaseTransfers {
       if (next === undefined) return;
       this.#waiting = others;
       this.#run(next.transfer, next.work).catch(() => {
-        // It is in the list.
+        // The list of transfers shows the error.
       });
     }
   }

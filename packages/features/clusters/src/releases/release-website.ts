@@ -7,11 +7,11 @@ import type { ReleaseArchitecture } from "../contract/k3s-release.ts";
 import { parseChecksums } from "./checksums.ts";
 
 export interface ReleaseWebsiteOptions {
-  /** With `<version>/<file name>` below it, as `https://github.com/k3s-io/k3s/releases/download`. */
+  /** The base URL for `<version>/<file name>`, such as `https://github.com/k3s-io/k3s/releases/download`. */
   readonly downloadUrl: string;
-  /** Names the newest versions, as `https://update.k3s.io/v1-release/channels`. */
+  /** Lists the newest versions, such as `https://update.k3s.io/v1-release/channels`. */
   readonly channelsUrl: string;
-  /** Where `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` are. */
+  /** Supplies `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. */
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
@@ -19,20 +19,20 @@ export interface WebFile {
   /** Null when the server does not say. */
   readonly bytes: number | null;
   readonly content: AsyncIterable<Uint8Array>;
-  /** To be called in the end, however much of it was read. */
+  /** Must be called, however much of the content was read. */
   readonly close: () => void;
 }
 
 const SILENCE_MS = 30_000;
 const MAX_REDIRECTS = 5;
 const MAX_TEXT_BYTES = 1024 * 1024;
-/** How often a download that breaks off is gone on with. */
+/** How often an interrupted download is resumed. */
 const MAX_RESUMES = 10;
 const channelsSchema = z.object({
   data: z.array(z.object({ id: z.string(), latest: z.string().optional() })),
 });
 
-/** K3s' releases on the internet, or a mirror of them. */
+/** The K3s download site, or a mirror of it. */
 export class ReleaseWebsite {
   readonly #options: ReleaseWebsiteOptions;
   readonly #agents: { readonly http: HttpAgent; readonly https: HttpsAgent };
@@ -66,7 +66,7 @@ export class ReleaseWebsite {
     return hashes;
   }
 
-  /** @throws MeshError NOT_FOUND, UNAVAILABLE; the content, too */
+  /** @throws MeshError NOT_FOUND, UNAVAILABLE; so does reading the content */
   async file(version: string, fileName: string, signal: AbortSignal): Promise<WebFile> {
     const url = this.#urlOf(version, fileName);
     const response = await this.#get(url, signal);
@@ -75,7 +75,7 @@ export class ReleaseWebsite {
     return { bytes, content: this.#content(url, response, bytes, signal), close: () => response.destroy() };
   }
 
-  /** Goes on where a connection has broken off, if the server can. */
+  /** Resumes after a broken connection, if the server supports that. */
   async *#content(
     url: string,
     first: IncomingMessage,
@@ -177,7 +177,7 @@ function checksumsNameOf(architecture: ReleaseArchitecture): string {
   return architecture === "arm64" ? "sha256sum-arm64.txt" : "sha256sum-amd64.txt";
 }
 
-/** What K3s takes to start without the internet. */
+/** The files that K3s needs to start offline. */
 export function fileNamesOf(architecture: ReleaseArchitecture): readonly string[] {
   return architecture === "arm64"
     ? ["k3s-arm64", "k3s-airgap-images-arm64.tar.zst"]

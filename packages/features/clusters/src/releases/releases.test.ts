@@ -161,7 +161,7 @@ describe("releases of K3s", () => {
     await ended(a);
     const again = (await list(a)).transfers.find(({ fileName }) => fileName === "k3s-arm64");
     expect(again?.reason).toMatch(/Wrong file/);
-    // What failed has left nothing behind.
+    // The failed transfer has left nothing behind.
     expect(a.store.list().map(({ sha256 }) => sha256)).toEqual([hashOf(programFor(ARM64))]);
   });
 

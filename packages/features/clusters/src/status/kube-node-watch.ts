@@ -12,16 +12,16 @@ const KUBELET_PORT = 10_250;
 const API_PORT = 6_443;
 
 /**
- * Compares the machine of a kube node with what its cluster needs, and tells the mesh when that changes.
+ * Compares this machine with what its cluster needs, and publishes the result when it changes.
  *
- * @param reportedProblem what another feature has found wrong, if anything
+ * @param reportedProblem returns a problem that another feature has found, if any
  */
 export function healthTeller(
   components: Omit<NodeComponents, "tellHealth">,
   reportedProblem: () => string | undefined,
 ): NodeComponents["tellHealth"] {
   const { documents, host, logger, nodes, own } = components;
-  // What was seen later has to be told later.
+  // Checks run in sequence, so that an older result never overwrites a newer one.
   const looks = new SerialQueue();
   return () =>
     looks.run(look).catch((error: unknown) => {
@@ -54,7 +54,7 @@ export function healthTeller(
       node: nodes.self,
       version: facts.k3s.version,
       certificateExpiresAt:
-        // While K3s restarts nobody answers; its certificates are the same.
+        // K3s does not answer while it restarts, so keep the previous value.
         certificateEndMs === undefined
           ? (health.get(nodes.self)?.certificateExpiresAt ?? null)
           : new Date(certificateEndMs).toISOString(),
@@ -65,7 +65,7 @@ export function healthTeller(
   }
 }
 
-/** People look at a cluster as soon as it is there, and not at the next periodic check. */
+/** Publishes this node's health as soon as it has joined, because users look at a new cluster at once. */
 export function tellHealthOnJoining({ own, tellHealth }: NodeComponents): Unsubscribe {
   let wasMember = own.get()?.state === "member";
   return own.observe(() => {
@@ -79,9 +79,9 @@ const SOON_MS = 30 * 24 * 3_600_000;
 const LEAST_FREE_BYTES = 1024 ** 3;
 
 /**
- * What on the machine of a kube node is not as its cluster needs it, for people; undefined for each check that passes.
+ * Describes each way in which this machine differs from what its cluster needs; undefined for each check that passes.
  *
- * @param certificateEndMs the first end of a certificate, ms since 1970
+ * @param certificateEndMs when the first certificate expires, in ms since 1970
  */
 function findDrift(
   record: KubeNodeRecord,
@@ -113,9 +113,9 @@ function k3sDrift({ state, role, reason }: K3sState, record: KubeNodeRecord): st
 }
 
 /**
- * When a server's client certificates end, which K3s issues together. Those at its ports can be much newer.
+ * When a server's client certificates expire. K3s issues them together; those on its ports can be much newer.
  *
- * @returns ms since 1970; undefined when there is no kubeconfig
+ * @returns ms since 1970; undefined if there is no kubeconfig
  */
 function adminCertificateEnd(host: Pick<Host, "kubeconfig">): Promise<number | undefined> {
   return host.kubeconfig().then(
@@ -128,10 +128,9 @@ function adminCertificateEnd(host: Pick<Host, "kubeconfig">): Promise<number | u
 const WITHIN_MS = 5_000;
 
 /**
- * When the certificate ends that a port shows. Nothing is sent there and nothing of it believed, so who has signed it does
- * not matter.
+ * When the certificate on a port expires. Nothing is sent or trusted, so its issuer does not matter.
  *
- * @returns ms since 1970; undefined when nobody answers
+ * @returns ms since 1970; undefined if nothing answers
  */
 function certificateEnd(host: string, port: number): Promise<number | undefined> {
   return new Promise((resolve) => {

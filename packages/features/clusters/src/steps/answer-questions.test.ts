@@ -9,7 +9,7 @@ type Answer = Parameters<Components["operations"]["handle"]>[1];
 const cluster = { id: "home", uid: "01K4XG7YQ00000000000000002" };
 const node = "12D3KooWagent";
 
-/** What this node answers; nothing is asked of its machine before the plan was looked at. */
+/** This node's handlers. They must check the plan before they touch the machine. */
 function answers(): ReadonlyMap<string, Answer> {
   const found = new Map<string, Answer>();
   const handle: Components["operations"]["handle"] = (question, answer) => {

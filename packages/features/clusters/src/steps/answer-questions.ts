@@ -10,10 +10,10 @@ import { PREPARE } from "./prepare-node.ts";
 import { type Question, questions } from "./questions.ts";
 import type { NodeComponents } from "./run-k3s.ts";
 
-/** Between two looks at a node that somebody waits for. */
+/** The polling interval while waiting for a node. */
 const LOOK_MS = 250;
 
-/** Answers what nodes ask whose steps run; `Operations.handle` lets in no others. */
+/** Answers the questions of nodes whose steps are running. `Operations.handle` rejects all others. */
 export function answerQuestions(components: NodeComponents): readonly Unsubscribe[] {
   const { clock, documents, host, operations, own } = components;
   const agentToken = agentTokens(components);
@@ -21,7 +21,7 @@ export function answerQuestions(components: NodeComponents): readonly Unsubscrib
     answer(questions.time, async () => ({ nowMs: clock.now() })),
     answer(questions.join, async (asked, from) => {
       demandPlanned(asked, from);
-      // Of an operation that failed long ago, too: a node that has left a cluster gets no new token that way.
+      // This also covers an operation that failed long ago, so a node that has left cannot get a new token through it.
       if (from.isUndoing) throw new MeshError("PERMISSION_DENIED", "A node that is leaving cannot join");
       const { cluster, kubeName, role } = asked;
       const { address } = ownServer(cluster);
@@ -35,7 +35,7 @@ export function answerQuestions(components: NodeComponents): readonly Unsubscrib
         ) {
           throw new MeshError("ALREADY_EXISTS", `The cluster already has a node called ${kubeName}`);
         }
-        // A node that joins anew has a new password, for which K3s would refuse it under its old name.
+        // A rejoining node has a new password, which K3s would refuse under its old name.
         await deleteKubeNode(kube, kubeName);
       });
       const token = role === "server" ? await host.serverToken() : await agentToken(cluster);
@@ -101,7 +101,7 @@ export function answerQuestions(components: NodeComponents): readonly Unsubscrib
 }
 
 /**
- * A node joins only the cluster, and only in the role, that a user has planned for it: the token of a server opens all data.
+ * A node may join only the cluster, and only in the role, that a user planned for it, because a server's token opens all data.
  *
  * @throws MeshError PERMISSION_DENIED
  */
@@ -122,13 +122,13 @@ function demandPlanned(
 
 /** A Pi that loads images from a slow card needs minutes before it joins. */
 const LIFETIME_MS = 15 * 60_000;
-/** So long the next ones get the same token. */
+/** Requests within this time share one token. */
 const SHARED_MS = 60_000;
 
 /**
- * Tokens with which agents join. K3s takes a second to make one, and many nodes ask at the same moment.
+ * Caches the join token for agents. K3s takes a second to create one, and many nodes ask at once.
  *
- * @returns what gives one that is good for most of its lifetime yet
+ * @returns a function that gives a token with most of its lifetime left
  */
 export function agentTokens(
   components: Pick<NodeComponents, "clock" | "host">,

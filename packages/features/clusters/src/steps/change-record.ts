@@ -9,13 +9,13 @@ import type { StepComponents } from "./run-k3s.ts";
 export const ENTER = "clusters.enter";
 export const enteringSchema = z.object({
   record: clusterRecordSchema,
-  /** `uid` of what a failed creation has left under this name. */
+  /** The `uid` of the record that a failed creation left under this name. */
   replaces: ulidSchema.exactOptional(),
-  /** What stands there again when this is undone. */
+  /** The record to put back when this step is undone. */
   former: clusterRecordSchema.exactOptional(),
 });
 
-/** Enters a new cluster in the mesh's list; undone, takes it out. Nobody else writes or deletes its record until then. */
+/** Writes a new cluster's record, or deletes it when undone. Nothing else writes the record until then. */
 export function enterCluster({ documents: { mesh } }: StepComponents) {
   return stepAction({
     name: ENTER,
@@ -41,7 +41,7 @@ export function enterCluster({ documents: { mesh } }: StepComponents) {
   });
 }
 
-/** Takes a cluster out of the mesh's list, and no other one that has its name by now. */
+/** Deletes a cluster's record, but not that of a newer cluster with the same name. */
 export function forgetCluster({ documents: { mesh } }: StepComponents) {
   return stepAction({
     name: "clusters.forget",

@@ -10,14 +10,10 @@ export class CrashLoopDetector {
   /** systemd's count at the first observation: earlier restarts have nothing to do with this start. */
   #initialRestarts: number | undefined;
   #firstCrashMs: number | undefined;
-  /** Since when every observation has been `failed`. */
+  /** The time since which every observation has been `failed`. */
   #downSinceMs: number | undefined;
 
-  /**
-   * Takes the next observation. An attempt that is still running is never called broken.
-   *
-   * @param nowMs of a monotonic clock
-   */
+  /** Takes the next observation. An attempt that is still running never counts as broken. @param nowMs from a monotonic clock */
   observe({ state, restarts = 0 }: Pick<K3sState, "state" | "restarts">, nowMs: number): "broken" | "wait" {
     this.#initialRestarts = Math.min(this.#initialRestarts ?? restarts, restarts);
     if (state !== "failed") {

@@ -7,14 +7,14 @@ import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
 import type { StepComponents } from "./run-k3s.ts";
 import { withSteadyKube } from "./waiting.ts";
 
-/** Saves the data of a cluster, at one of its servers, before something that cannot be taken back. */
+/** Takes a snapshot of a cluster's data on a server, before an irreversible change. */
 export function saveSnapshot({ host }: StepComponents) {
   return stepAction({
     name: "clusters.snapshot",
     input: z.object({ name: z.string() }),
     async run({ name }) {
       await host.saveK3sSnapshot(name).catch((error: unknown) => {
-        // Interrupted after it was made.
+        // The step was interrupted after it took the snapshot.
         if (!(error instanceof MeshError) || error.code !== "ALREADY_EXISTS") throw error;
       });
     },
@@ -25,7 +25,7 @@ const moveInput = z.object({
   cluster: clusterKeySchema,
   version: k3sVersionSchema,
   settings: clusterSettingsSchema,
-  /** Of the data as it was before. */
+  /** The name of the snapshot from before the migration. */
   snapshot: z.string(),
 });
 
@@ -43,7 +43,7 @@ export async function restartOnEtcd(
   await k3s.untilReady(context, () => k3s.lookAtOwnServer(record, version));
 }
 
-/** Has the one server of a cluster move its data from SQLite to etcd, so that others can join. K3s knows no way back. */
+/** Migrates a cluster's only server from SQLite to etcd, so that more servers can join. K3s cannot undo that. */
 export function moveToEtcd({ host, k3s }: StepComponents) {
   return stepAction({
     name: "clusters.move-to-etcd",
@@ -51,7 +51,7 @@ export function moveToEtcd({ host, k3s }: StepComponents) {
     async run({ cluster, version, settings, snapshot }, context) {
       const record = k3s.recordOf(cluster);
       await restartOnEtcd({ host, k3s }, { cluster, version, settings }, context);
-      // A copy that broke off leaves K3s with an empty database, and it says nothing (k3s-io/k3s issue 3231).
+      // An interrupted copy silently leaves K3s with an empty database (k3s-io/k3s issue 3231).
       if ((await withSteadyKube(host, context, identityOf)) !== record.dataIdentity) {
         throw new StepFailure("K3s has started with an empty database instead of this cluster's data", {
           advice: `The data is safe in the snapshot ${snapshot} on this node: restore it before you continue.`,

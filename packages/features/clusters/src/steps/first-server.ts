@@ -15,11 +15,11 @@ const firstServerSchema = z.object({
   cluster: clusterKeySchema,
   version: k3sVersionSchema,
   settings: clusterSettingsSchema,
-  /** Whether it keeps its data in etcd, as other servers will join. */
+  /** Whether to use etcd, because more servers will join. */
   etcd: z.boolean(),
 });
 
-/** Starts the first server of a cluster, and waits until it is one. */
+/** Starts the first server of a cluster, and waits until it is ready. */
 export function startCluster({ host, k3s, own }: StepComponents) {
   return stepAction({
     name: "clusters.start",
@@ -41,7 +41,7 @@ export function startCluster({ host, k3s, own }: StepComponents) {
   });
 }
 
-/** Unpacks a backup and looks whether it is whole, while there is still something to lose. */
+/** Unpacks and verifies a backup before the old cluster is removed. */
 export function checkBackup({ backups }: StepComponents) {
   return stepAction({
     name: "clusters.check-backup",
@@ -55,7 +55,7 @@ export function checkBackup({ backups }: StepComponents) {
   });
 }
 
-/** Starts the first server of a cluster with what a backup has. */
+/** Starts the first server of a cluster from a backup. */
 export function restoreCluster({ backups, clock, host, k3s, own }: StepComponents) {
   return stepAction({
     name: "clusters.restore",

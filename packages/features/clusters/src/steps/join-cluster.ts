@@ -10,15 +10,15 @@ import { waitUntil } from "./waiting.ts";
 const inputSchema = z.object({
   cluster: clusterKeySchema,
   version: k3sVersionSchema,
-  /** Any of them lets it in. */
+  /** Any of these servers can admit the node. */
   servers: z.array(nodeIdSchema).min(1),
-  /** Whether the cluster is there when this is undone. */
+  /** Whether the cluster still exists after this step is undone. */
   clusterStays: z.boolean(),
 });
 
 const FORGET_WITHIN_MS = 60_000;
 
-/** Has this node join a cluster as what it was prepared for. Its token comes from a server, for this alone. */
+/** Joins this node to a cluster in its prepared role, with a token that it requests from a server. */
 export function joinCluster({ host, k3s, own }: StepComponents) {
   return stepAction({
     name: "clusters.join",
@@ -47,7 +47,7 @@ export function joinCluster({ host, k3s, own }: StepComponents) {
     async undo({ cluster, servers, clusterStays }, context) {
       const record = own.get(cluster);
       if (record === undefined) return;
-      // A server that goes without a word still counts for etcd's quorum.
+      // A server that leaves unannounced still counts towards etcd's quorum.
       if (clusterStays && record.address !== null) await haveForgotten(record, servers, context);
       await host.removeK3s();
     },

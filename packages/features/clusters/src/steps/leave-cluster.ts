@@ -14,7 +14,7 @@ import { waitUntil, withSteadyKube } from "./waiting.ts";
 const nodeInput = z.object({ kubeName: nodeNameSchema });
 const drainInput = nodeInput.extend({
   timeoutMs: z.int(),
-  /** Whether pods that nobody would start elsewhere may stay: they outlive a restart of K3s, but not its removal. */
+  /** Whether pods without a controller may stay. They survive a restart of K3s, but not its removal. */
   loneMayStay: z.boolean(),
 });
 
@@ -22,7 +22,7 @@ const LEAVE_ETCD_WITHIN_MS = 120_000;
 /** Kubernetes marks a silent node as not ready after 50 seconds (`node-monitor-grace-period`). */
 const NOTICED_WITHIN_MS = 120_000;
 
-/** Moves the pods of a node elsewhere. Runs at a server; undone, it gives the node back to Kubernetes. */
+/** Cordons a node and evicts its pods. Runs on a server; undoing it uncordons the node. */
 export function drainNode({ host }: StepComponents) {
   return stepAction({
     name: "clusters.drain",
@@ -109,7 +109,7 @@ export function retireServer({ host }: StepComponents) {
   });
 }
 
-/** Takes a node out of etcd and out of Kubernetes, in this order. Runs at another server. */
+/** Removes a node from etcd, and then from Kubernetes. Runs on another server. */
 export function forgetNode({ documents, host }: StepComponents) {
   return stepAction({
     name: "clusters.forget-node",

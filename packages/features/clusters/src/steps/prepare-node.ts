@@ -10,10 +10,10 @@ import { CLOCK_TOLERANCE_MS, findObstacles, K3S_PORTS } from "../survey/find-obs
 import { askFirst, questions } from "./questions.ts";
 import { explainFiles, type StepComponents } from "./run-k3s.ts";
 
-/** A Pi is back within a minute; the disk check of a large one takes longer. */
+/** A Pi reboots within a minute, but checking a large disk takes longer. */
 const REBOOT_WITHIN_MS = 600_000;
 
-/** The action that says what a node is to be in which cluster. */
+/** The action whose input names a node's cluster and role. */
 export const PREPARE = "clusters.prepare";
 
 const inputSchema = z.object({
@@ -21,22 +21,22 @@ const inputSchema = z.object({
   kubeName: nodeNameSchema,
   role: clusterRoleSchema,
   reason: z.string().max(300),
-  /** Of K3s. */
+  /** The K3s version. */
   version: z.string(),
   /** Nodes whose clocks were right when the plan was made. */
   timeFrom: z.array(nodeIdSchema).max(3),
 });
 
-/** Takes the node into the cluster's list, and mends what would keep K3s from running. */
+/** Records the node's membership, and fixes whatever would keep K3s from running. */
 export function prepareNode({ clock, documents, host, nodes, own }: StepComponents) {
   return stepAction({
     name: PREPARE,
     input: inputSchema,
-    // A node that was restarted for the memory cgroup may have a wrong clock again: `run` looks at all of it.
+    // After a reboot for the memory cgroup the clock may be wrong again, so `run` repeats every check.
     async run({ cluster, timeFrom, ...member }, context) {
       const stored = own.get();
       const before = stored && findRemovalNotice(documents, stored) === undefined ? stored : undefined;
-      // Added twice, where the first time had not been heard of: preparing it anew would delete its data.
+      // The node was added twice, before the first addition had replicated. Preparing it again would delete its data.
       if (before?.state === "member" && before.cluster.uid === cluster.uid) return;
       if (before?.state === "member" && before.cluster.id !== cluster.id && isKnown(before.cluster)) {
         throw new StepFailure(`${nodes.nameOf(nodes.self)} is already in cluster ${before.cluster.id}`, {
@@ -92,7 +92,7 @@ export function prepareNode({ clock, documents, host, nodes, own }: StepComponen
     throw memoryCgroupStillOff();
   }
 
-  /** One that was deleted while this node was away counts no more. */
+  /** A cluster that was deleted while this node was offline no longer counts. */
   function isKnown({ id, uid }: ClusterKey): boolean {
     return documents.mesh.collection(clustersCollection).get(id)?.uid === uid;
   }
@@ -106,7 +106,7 @@ function memoryCgroupStillOff(): StepFailure {
   });
 }
 
-/** @throws StepFailure when a person has to do something first: since the plan was made, things may have changed */
+/** @throws StepFailure if a user has to fix something that has changed since the plan was made */
 function refuse(findings: readonly NodeFinding[]): void {
   const problems = findings.filter(({ kind }) => kind === "problem");
   if (problems.length === 0) return;
@@ -114,13 +114,13 @@ function refuse(findings: readonly NodeFinding[]): void {
   throw new StepFailure(problems.map(({ message }) => message).join(". "), { advice });
 }
 
-/** Has K3s' files on this node before they are needed: from another node that has them, or from the internet. */
+/** Fetches the K3s files to this node ahead of time, from another node or from the internet. */
 export function fetchFiles({ host, k3s, releases }: StepComponents) {
   return stepAction({
     name: "clusters.fetch",
     input: z.object({
       version: k3sVersionSchema,
-      /** The cluster that the node was prepared for: puts the files in their places, too. */
+      /** If given, the files are also installed for this cluster, which the node must be prepared for. */
       install: clusterKeySchema.optional(),
     }),
     isDone: async ({ version, install }) =>

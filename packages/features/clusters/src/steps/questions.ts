@@ -12,7 +12,7 @@ export interface Question<Payload extends z.ZodType = z.ZodType, Answer extends 
 
 const aboutNode = z.object({ cluster: clusterKeySchema, kubeName: nodeNameSchema });
 
-/** What a node of a running step asks of others; nothing of it is stored. */
+/** The requests that a running step sends to other nodes. None of them is stored. */
 export const questions = {
   time: { name: "clusters.time", payload: z.object({}), answer: z.object({ nowMs: z.number() }) },
   /** Answered by a server. The token is a secret. */
@@ -21,19 +21,19 @@ export const questions = {
     payload: aboutNode.extend({ role: clusterRoleSchema }),
     answer: z.object({ url: z.url(), token: z.string(), settings: clusterSettingsSchema }),
   },
-  /** Answered by a server, as soon as the node is ready or `waitMs` are over; null when Kubernetes does not know it. */
+  /** Answered by a server once the node is ready or `waitMs` has passed; null if Kubernetes does not know the node. */
   nodeState: {
     name: "clusters.node-state",
     payload: aboutNode.extend({ waitMs: z.int().min(0).max(10_000).default(0) }),
     answer: z.object({ isReady: z.boolean(), version: z.string().nullable() }).nullable(),
   },
-  /** Has Kubernetes forget a node that is to join no more. Answers whether it has; otherwise, ask again. */
+  /** Deletes a node that will not join after all. Answers whether that is done; if not, ask again. */
   forgetNode: {
     name: "clusters.forget-node",
     payload: aboutNode.extend({ role: clusterRoleSchema }),
     answer: z.object({ isGone: z.boolean() }),
   },
-  /** What is wrong with a server, as it sees itself; null when all is well. */
+  /** A server's own report of its problem; null if it is healthy. */
   serverHealth: {
     name: "clusters.server-health",
     payload: z.object({ cluster: clusterKeySchema }),
@@ -41,7 +41,7 @@ export const questions = {
   },
 } satisfies Record<string, Question>;
 
-/** @throws MeshError as `StepContext.ask`, and UNAVAILABLE for an answer that is none */
+/** @throws MeshError as `StepContext.ask`, and UNAVAILABLE for an invalid answer */
 export async function ask<Payload extends z.ZodType, Answer extends z.ZodType>(
   context: Pick<StepContext, "ask">,
   node: NodeId,
@@ -49,7 +49,7 @@ export async function ask<Payload extends z.ZodType, Answer extends z.ZodType>(
   asked: z.input<Payload>,
 ): Promise<z.output<Answer>> {
   const parsed = answer.safeParse(await context.ask(node, name, payload.parse(asked)));
-  // Says nothing of what it was: it may hold a token.
+  // The error does not quote the answer, which may contain a token.
   if (!parsed.success) throw new MeshError("UNAVAILABLE", `Another node gave no proper answer to ${name}`);
   return parsed.data;
 }

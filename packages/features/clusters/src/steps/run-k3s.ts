@@ -13,7 +13,7 @@ import { waitUntil, withSteadyKube } from "./waiting.ts";
 
 export interface NodeComponents extends ClustersComponents {
   readonly own: OwnKubeNode;
-  /** Tells the mesh how this node's Kubernetes is now; never throws. */
+  /** Publishes this node's health. Never rejects. */
   readonly tellHealth: () => Promise<void>;
 }
 
@@ -23,20 +23,20 @@ export interface StepComponents extends NodeComponents {
 
 /** Loading images from a slow card takes minutes. */
 const READY_WITHIN_MS = 15 * 60_000;
-/** A server that looks for this node costs less than each question. */
+/** Long polling: waiting at the server is cheaper than repeated requests. */
 const SERVER_WAITS_MS = 5_000;
 
 interface Configuring {
   readonly settings: Pick<ClusterRecord, "network" | "disable">;
   /** Null for the first server. */
   readonly joining: { readonly url: string; readonly token: string } | null;
-  /** With which the first server opens data that it already has. */
+  /** The token with which the first server decrypts existing data. */
   readonly token?: string;
-  /** Whether it keeps its data in etcd from the start. */
+  /** Whether the server uses etcd from the start. */
   readonly clusterInit: boolean;
 }
 
-/** Has K3s on this machine as the cluster needs it. What is there already stays. */
+/** Configures, starts and checks K3s on this machine. Whatever is already in place is kept. */
 export class K3sOfNode {
   readonly #components: NodeComponents;
 
@@ -51,13 +51,13 @@ export class K3sOfNode {
     throw new StepFailure(`This node is no longer part of cluster ${cluster.id}`);
   }
 
-  /** Whether K3s was started with this version, whatever has become of it. */
+  /** Whether K3s was started with this version, even if it has failed since. */
   async isStarted(version: string): Promise<boolean> {
     const state = await this.#components.host.k3s();
     return state.version === version && (state.state === "running" || state.state === "starting");
   }
 
-  /** Whether all is done that makes this node a member with this version. */
+  /** Whether this node has fully joined with this version. */
   async isMember(cluster: ClusterKey, version: string): Promise<boolean> {
     return this.#components.own.get(cluster)?.state === "member" && (await this.isStarted(version));
   }
@@ -72,7 +72,7 @@ export class K3sOfNode {
     await host.installK3s(files).catch(explainFiles);
   }
 
-  /** Writes K3s' configuration, and what others need to know of it. */
+  /** Writes the K3s configuration, and publishes the parts that other nodes need. */
   async configure(cluster: ClusterKey, configuring: Configuring): Promise<void> {
     const { boardOf, host, nodes, own } = this.#components;
     const { clusterInit, joining, settings, token } = configuring;
@@ -103,23 +103,23 @@ export class K3sOfNode {
     await own.put({ ...record, address, tlsNames });
   }
 
-  /** All names and addresses by which people may want to reach the API: its certificate has to have them. */
+  /** Every name and address at which users may reach the API, since its certificate must list them. */
   #tlsNames({ addresses, hostname }: HostFacts): string[] {
     const names = [
       ...this.#components.hostNames(),
       hostname,
       `${hostname}.local`,
-      // A link-local one has a zone that no certificate can name.
+      // A link-local address has a zone, which a certificate cannot express.
       ...addresses.map(({ address }) => address).filter((address) => !address.startsWith("fe80:")),
     ];
     return [...new Set(names.filter((name) => name !== ""))].slice(0, 64);
   }
 
   /**
-   * Waits until Kubernetes calls this node ready.
+   * Waits until Kubernetes reports this node as ready.
    *
-   * @param lookAt asks the cluster: returns what is still missing
-   * @throws StepFailure with K3s' own last words when it keeps failing
+   * @param lookAt queries the cluster, and returns what is still missing
+   * @throws StepFailure with the end of K3s' log if it keeps failing
    */
   async untilReady(context: StepContext, lookAt: () => Promise<string | undefined>): Promise<void> {
     const { clock, host, tellHealth } = this.#components;
@@ -134,11 +134,11 @@ export class K3sOfNode {
       if (k3s.state === "running") return lookAt();
       return k3s.reason === null ? "K3s has not started" : `K3s has not started (${k3s.reason})`;
     });
-    // What was wrong while it started is over; the next look by itself may be two minutes away.
+    // Clear any problem from the start now, since the next periodic check may be two minutes away.
     await tellHealth();
   }
 
-  /** What the API server on this machine says of its own node. @param version that it should run */
+  /** Asks this machine's API server about its own node. @param version the version that it should run */
   async lookAtOwnServer({ cluster, kubeName }: KubeNodeRecord, version: string): Promise<string | undefined> {
     const { documents, host } = this.#components;
     const settings = documents.mesh.collection(clustersCollection).get(cluster.id);
@@ -146,7 +146,7 @@ export class K3sOfNode {
     return serverProblem(host, { kubeName, network: settings.network, version });
   }
 
-  /** What keeps this node from being ready with a version. A server looks itself; an agent asks one of `servers`. */
+  /** Why this node is not yet ready with a version. A server checks for itself; an agent asks one of `servers`. */
   async lookAtNode(
     record: KubeNodeRecord,
     version: string,
@@ -162,7 +162,7 @@ export class K3sOfNode {
     return state.version === version ? undefined : "Kubernetes still sees another version on this node";
   }
 
-  /** Others may count on this node from now on. */
+  /** Marks this node as a member, which other nodes may then rely on. */
   async becomeMember(cluster: ClusterKey, context: StepContext): Promise<void> {
     const record = this.recordOf(cluster);
     const dataIdentity =
@@ -180,7 +180,7 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   UNAVAILABLE: "See that the nodes that have the files of this version are on, then start again.",
 };
 
-/** For when K3s' files cannot be had or written. @throws StepFailure that says what to do; any other error as it is */
+/** Explains a failure to fetch or write the K3s files. @throws StepFailure with advice; other errors unchanged */
 export function explainFiles(error: unknown): never {
   const advice = error instanceof MeshError ? ADVICE[error.code] : undefined;
   throw advice === undefined ? error : asStepFailure(error, advice);

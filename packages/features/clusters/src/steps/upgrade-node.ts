@@ -10,19 +10,19 @@ import { waitUntil } from "./waiting.ts";
 
 const inputSchema = z.object({
   cluster: clusterKeySchema,
-  /** What this node ran when the upgrade was planned: it goes back there, if it can, when the new one does not get ready. */
+  /** The version when the upgrade was planned. If the new one does not become ready, the node returns to it if it can. */
   from: k3sVersionSchema,
   to: k3sVersionSchema,
   /** The other servers. */
   servers: z.array(nodeIdSchema),
-  /** Of the cluster's data before the upgrade. Plans of earlier releases do not name it. */
+  /** The snapshot from before the upgrade. Plans of earlier releases do not name it. */
   snapshot: z.object({ name: z.string(), node: nodeIdSchema }).optional(),
 });
 
-/** How long the other servers may take until all of them are well: only then does this one go down. */
+/** How long to wait for all other servers to be healthy before this one goes down. */
 const GATE_WITHIN_MS = 5 * 60_000;
 
-/** Puts another version of K3s on this node. Its pods run on meanwhile. */
+/** Installs another version of K3s on this node. Its pods keep running. */
 export function upgradeNode({ host, k3s, nodes }: StepComponents) {
   return stepAction({
     name: "clusters.upgrade",
@@ -30,7 +30,7 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
     async run({ cluster, from, to, servers, snapshot }, context) {
       const record = k3s.recordOf(cluster);
       const missing = (version: string) => k3s.lookAtNode(record, version, servers, context);
-      // Interrupted between installing and restarting, the version before runs on.
+      // After an interruption between installing and restarting, the old version is still running.
       const isOn = (await k3s.isStarted(to)) && (await missing(to)) === undefined;
       if (!isOn) {
         if (record.role === "server") await passGate(cluster, servers, context);

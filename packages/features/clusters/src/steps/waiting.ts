@@ -5,10 +5,10 @@ import { MeshError } from "@pi-controller/schema";
 import type { ClustersComponents } from "../ports.ts";
 
 /**
- * Looks again and again until something is as it should be.
+ * Polls until a condition holds.
  *
- * @param look returns what is still missing, for people, or undefined when all is well; what it throws ends the wait
- * @throws StepFailure of the last thing that was missing when the time is over; the signal's reason
+ * @param look returns a description of what is still missing, or undefined when done; an error ends the wait
+ * @throws StepFailure with the last description after the timeout; the signal's reason
  */
 export async function waitUntil(
   { clock, signal }: StepContext,
@@ -31,14 +31,14 @@ export async function waitUntil(
   }
 }
 
-/** A server that restarts is away for a minute or two on a slow card. */
+/** On a slow card, a restarting server is down for a minute or two. */
 const AWAY_FOR_MS = 5 * 60_000;
 
 /**
- * As `withKube`, for steps: the API of this server may be restarting, or its etcd choosing a leader.
+ * Like `withKube`, but retries while this server's API restarts or etcd elects a leader.
  *
- * @param work is done again from the start after each failure that can pass
- * @throws StepFailure when the API refuses, or stays away
+ * @param work is repeated from the start after each transient failure
+ * @throws StepFailure if the API refuses, or stays unreachable
  */
 export async function withSteadyKube<T>(
   host: ClustersComponents["host"],

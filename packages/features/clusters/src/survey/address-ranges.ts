@@ -50,7 +50,7 @@ export function remarksOnRanges(wanted: WantedRanges, chosen: AddressRanges): re
   );
 }
 
-/** What a plan does with the ranges: only `create` can still choose them. */
+/** How a plan uses the ranges. Only `create` can still choose them. */
 export type RangeUse = "create" | "join" | "restore";
 
 /**

@@ -6,13 +6,13 @@ export interface Candidate {
   readonly node: NodeId;
   readonly name: string;
   readonly facts: HostFacts;
-  /** What the user wants it to be; undefined lets the plan choose. */
+  /** The role that the user asked for; undefined lets the plan choose. */
   readonly role: ClusterRole | undefined;
 }
 
 const GIBIBYTE = 1024 ** 3;
 
-/** Bytes as people say them of machines: `8 GB`, `512 MB`. The kernel keeps some of what is built in. */
+/** Formats a machine's nominal memory, such as `8 GB` or `512 MB`. The kernel reports a little less than is fitted. */
 export function formatMemory(bytes: number): string {
   const gibibytes = bytes / GIBIBYTE;
   if (gibibytes > 0.8) return `${Math.ceil(gibibytes - 0.1)} GB`;
@@ -21,7 +21,7 @@ export function formatMemory(bytes: number): string {
 
 export interface ChosenRole {
   readonly role: ClusterRole;
-  /** Why, for people. */
+  /** The reason for the role, for users. */
   readonly reason: string;
 }
 
@@ -31,12 +31,12 @@ export interface ChosenRoles {
 }
 
 const SERVER_MEMORY_BYTES = 1_700 * 1024 ** 2;
-/** etcd's documentation wants its log synced in less than this. */
+/** etcd's documentation requires its log to sync faster than this. */
 const ETCD_SYNC_MS = 10;
-/** From this many nodes on, five servers are worth their price: two of them may fail. */
+/** From this many nodes on, five servers are worth their cost, since two of them may fail. */
 const NODES_FOR_FIVE_SERVERS = 10;
 
-/** How well a disk bears a database that is written all the time, best first. */
+/** Disk types by how well they endure constant database writes, best first. */
 const DISKS: readonly HostFacts["disk"]["type"][] = [
   "nvme",
   "ssd",
@@ -49,8 +49,8 @@ const DISKS: readonly HostFacts["disk"]["type"][] = [
 const ETCD_DISKS: readonly HostFacts["disk"]["type"][] = ["nvme", "ssd"];
 
 /**
- * Chooses the servers of a new cluster, where the user has not: three or five that share their data by etcd, if as many
- * have disks that bear it; else the best node alone, with SQLite.
+ * Chooses the servers of a new cluster, unless the user has: three or five with etcd if that many have suitable disks, or else the
+ * best node alone with SQLite.
  */
 export function chooseRoles(candidates: readonly Candidate[]): ChosenRoles {
   const wanted = candidates.filter(({ role }) => role === "server");
@@ -83,12 +83,12 @@ function bearsEtcd({ disk, memoryBytes }: HostFacts): boolean {
   );
 }
 
-/** The best server first: enough memory counts most, then the disk, then what is free of the memory. */
+/** Sorts the best server first: by sufficient memory, then by disk, then by free memory. */
 function byFitness(a: Candidate, b: Candidate): number {
   const score = ({ facts }: Candidate) => [
     facts.memoryBytes >= SERVER_MEMORY_BYTES ? 0 : 1,
     DISKS.indexOf(facts.disk.type),
-    // In steps, so that a few megabytes more or less do not give another plan each time.
+    // Rounded, so that small fluctuations do not change the plan.
     -Math.round(facts.memoryAvailableBytes / (512 * 1024 ** 2)),
   ];
   const [left, right] = [score(a), score(b)];

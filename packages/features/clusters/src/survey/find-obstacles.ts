@@ -13,10 +13,10 @@ const MEMORY: Readonly<Record<ClusterRole, { readonly least: number; readonly en
   server: { least: 700 * MEBIBYTE, enough: 1_700 * MEBIBYTE },
   agent: { least: 350 * MEBIBYTE, enough: 450 * MEBIBYTE },
 };
-/** Program, images and what K3s unpacks of them. */
+/** Room for the program, its images, and what K3s unpacks from them. */
 const LEAST_DISK_BYTES = 2 * GIBIBYTE;
 const ENOUGH_DISK_BYTES = 5 * GIBIBYTE;
-/** Certificates are dated back by an hour, etcd complains from a second on; people's clocks differ by less than this. */
+/** Certificates are backdated by an hour, and etcd warns from one second. Clocks that were set by hand differ by less than this. */
 export const CLOCK_TOLERANCE_MS = 30_000;
 const SLOW_SYNC_MS = 50;
 /** 80 kB/s, as users of etcd saw it in a new Kubernetes cluster without pods of its own. */
@@ -27,20 +27,20 @@ const PORTS: Readonly<Record<ClusterRole, readonly number[]>> = {
   server: [6_443, 2_379, 2_380, 10_250],
   agent: [10_250],
 };
-/** All that `findObstacles` wants to know of, in `HostFacts.busyPorts`. */
+/** The ports that `findObstacles` needs in `HostFacts.busyPorts`. */
 export const K3S_PORTS = [...PORTS.server, ...INGRESS_PORTS];
 
 export interface Intention {
   readonly role: ClusterRole;
-  /** Of K3s. */
+  /** The K3s version. */
   readonly version: string;
-  /** What the time is, as the mesh believes, in ms since 1970. */
+  /** The mesh's agreed time, in ms since 1970. */
   readonly nowMs: number;
-  /** Where the servers of its cluster keep their data; left out: it does not matter any more. */
+  /** The cluster's datastore; omitted if it no longer matters. */
   readonly datastore?: "sqlite" | "etcd";
 }
 
-/** What keeps a machine from running K3s as intended, or will be mended for it. Nothing is changed for that. */
+/** Finds what keeps a machine from running K3s as intended, and what will be repaired. Changes nothing. */
 export function findObstacles(facts: HostFacts, intention: Intention): readonly NodeFinding[] {
   return [
     ...k3sFindings(facts),
@@ -119,7 +119,7 @@ function networkFindings(facts: HostFacts, { role }: Intention): NodeFinding[] {
     const advice = "Give it an address in your router, or a static one.";
     found.push(finding("problem", `It has no IPv4 address on ${facts.defaultRoute}`, advice));
   }
-  // What is left of K3s may still listen: it is removed first.
+  // A leftover K3s may still hold these ports, but it is removed first.
   if (facts.k3s.state !== "removed") return found;
   for (const { port, program } of facts.busyPorts) {
     if (!PORTS[role].includes(port)) continue;
@@ -158,7 +158,7 @@ function diskFindings({ disk }: HostFacts, { datastore, role }: Intention): Node
   return found;
 }
 
-/** etcd syncs each change, and an idle cluster has some every second. */
+/** etcd syncs every change, and even an idle cluster makes several a second. */
 function wearFindings({ totalBytes, type }: HostFacts["disk"]): NodeFinding[] {
   const life = diskLife({ type, bytes: totalBytes }, ETCD_DAILY_BYTES);
   if (life === null || type === "nvme" || type === "ssd") return [];
@@ -169,7 +169,7 @@ function wearFindings({ totalBytes, type }: HostFacts["disk"]): NodeFinding[] {
   return [finding("warning", message, "Use an SSD or NVMe disk for servers, or have one server only.")];
 }
 
-/** By which other nodes reach the machine: its first IPv4 address on the interface of the default route. */
+/** The address at which other nodes reach the machine: the first IPv4 address on the interface of its default route. */
 export function addressOf({ addresses, defaultRoute }: HostFacts): string | undefined {
   return addresses.find((it) => it.interface === defaultRoute && it.address.includes("."))?.address;
 }

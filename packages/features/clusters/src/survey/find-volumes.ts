@@ -6,7 +6,7 @@ import * as z from "zod";
 import { clusterIdSchema, type PlannedVolume } from "../contract/index.ts";
 import type { ClustersComponents } from "../ports.ts";
 
-/** Asked of single nodes on behalf of the user who plans a change of cluster `id`. No edge offers it. */
+/** Queries one node on behalf of the user who plans a change of cluster `id`. No edge offers it. */
 export const readVolumes = procedure({
   name: "clusters.host-volumes",
   summary: "List the Kubernetes volumes on this machine",

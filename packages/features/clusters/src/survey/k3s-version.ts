@@ -2,7 +2,7 @@ import { MeshError } from "@pi-controller/schema";
 
 interface Version {
   readonly minor: number;
-  /** Major, minor, patch, candidate, build of K3s: compared from the left. */
+  /** Major, minor, patch, release candidate and K3s build, compared from the left. */
   readonly order: readonly number[];
 }
 
@@ -14,19 +14,19 @@ function parse(version: string): Version {
   return { minor: Number(minor), order };
 }
 
-/** @param a and `b` as `v1.37.2+k3s1` @returns less than 0 when `a` is the older one */
+/** Compares versions such as `v1.37.2+k3s1`. @returns a negative number if `a` is older */
 export function compareVersions(a: string, b: string): number {
   const [left, right] = [parse(a).order, parse(b).order];
   const index = left.findIndex((part, i) => part !== right[i]);
   return index === -1 ? 0 : (left[index] ?? 0) < (right[index] ?? 0) ? -1 : 1;
 }
 
-/** Whether two versions are of one minor, as v1.37.1 and v1.37.2: then a node can go back. */
+/** Whether two versions share their minor, like v1.37.1 and v1.37.2. Only then can a node be downgraded. */
 export function isSameMinor(a: string, b: string): boolean {
   return parse(a).minor === parse(b).minor;
 }
 
-/** Since when the kubelet refuses machines with cgroups v1. */
+/** Whether this version's kubelet refuses machines with cgroups v1. */
 export function needsCgroup2(version: string): boolean {
   return parse(version).minor >= 35;
 }
@@ -44,9 +44,9 @@ export function checkNewClusterVersion(version: string): void {
 }
 
 /**
- * Kubernetes' rule for upgrades: never back, and no minor left out ("Version Skew Policy").
+ * Enforces Kubernetes' Version Skew Policy: no downgrade, and no skipped minor version.
  *
- * @throws MeshError FAILED_PRECONDITION that says which version can be next
+ * @throws MeshError FAILED_PRECONDITION that says which version can come next
  */
 export function checkUpgrade(from: string, to: string): void {
   const fail = (message: string) => {

@@ -1,14 +1,14 @@
 import type { Board, Labels } from "@pi-controller/schema";
 
 const PREFIX = "pi-controller.io";
-/** Holds the id that the mesh has for a kube node. */
+/** The label with a Kubernetes node's id in the mesh. */
 export const NODE_LABEL = `${PREFIX}/node`;
 
 /**
- * What a machine can do, as labels of its kube node, so that pods can ask for it: `nodeSelector` with
- * `pi-controller.io/i2c-1: "true"`.
+ * Describes a machine's capabilities as node labels, so that a pod can select them, for example with `pi-controller.io/i2c-1:
+ * "true"`.
  *
- * @param board undefined when nothing is known of it
+ * @param board undefined if the board is unknown
  */
 export function nodeLabels(node: string, board: Board | undefined): Labels {
   const labels: Record<string, string> = { [NODE_LABEL]: node };
@@ -18,7 +18,7 @@ export function nodeLabels(node: string, board: Board | undefined): Labels {
   };
   labels[`${PREFIX}/model`] = board.family;
   if (board.gpioChips.length > 0) has("gpio");
-  // A Pi has more buses than a header leads out; those beyond this are of no use in a selector.
+  // A Pi has more buses than its header exposes, and higher ones are of no use in a selector.
   for (const bus of board.i2cBuses.slice(0, 16)) has(`i2c-${bus}`);
   for (const device of board.spiDevices.slice(0, 16)) has(`spi-${device}`);
   for (const uart of (board.uarts ?? []).slice(0, 8)) has(uart);

@@ -10,11 +10,11 @@ export interface PlanNodesOptions
   extends Required<Omit<Intention, "role">>,
     Pick<ClusterRecord, "network" | "disable"> {
   readonly use: RangeUse;
-  /** Of kube nodes that the cluster has already. */
+  /** The names of the Kubernetes nodes that the cluster already has. */
   readonly takenKubeNames?: ReadonlySet<string>;
 }
 
-/** What each node is to become, with what stands in its way. */
+/** Plans the role and name of each node, and lists its obstacles. */
 export function planNodes(
   candidates: readonly Candidate[],
   roles: ReadonlyMap<NodeId, ChosenRole>,
@@ -40,19 +40,19 @@ export function planNodes(
   });
 }
 
-/** Kubernetes refuses a second node of one name; in a mesh two can be called the same, as after a partition. */
+/** Kubernetes refuses duplicate node names, but a mesh can have them, for example after a partition. */
 function freeKubeName(name: string, node: NodeId, taken: ReadonlySet<string>): string {
   if (!taken.has(name)) return name;
-  // Ids start alike and end at random.
+  // Ids share a prefix, and end in random characters.
   return `${name.slice(0, 50).replace(/-+$/, "")}-${toNodeName(node.slice(-8))}`;
 }
 
 /**
- * What the time is: the median of all clocks that can be right. One that is wrong is outvoted, in whichever direction.
+ * Estimates the time as the median of all plausible clocks, so that a wrong one is outvoted in either direction.
  *
- * @param clocksMs wall clocks of nodes, read at about the same time, in ms since 1970
+ * @param clocksMs the nodes' wall clocks, read at about the same time, in ms since 1970
  * @param notBeforeMs when this program was built
- * @returns undefined when no clock can be right
+ * @returns undefined if no clock is plausible
  */
 export function believedTime(clocksMs: readonly number[], notBeforeMs: number): number | undefined {
   const possible = clocksMs.filter((ms) => ms >= notBeforeMs).sort((a, b) => a - b);

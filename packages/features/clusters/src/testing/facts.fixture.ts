@@ -1,14 +1,14 @@
 import type { HostFacts } from "@pi-controller/hosts";
 import type { Candidate } from "../survey/choose-roles.ts";
 
-/** When these tests play. */
+/** The current time in these tests. */
 export const NOW_MS = Date.parse("2026-12-19T12:00:00Z");
 
 const GIBIBYTE = 1024 ** 3;
 
 type Changes = Partial<Omit<HostFacts, "disk">> & { readonly disk?: Partial<HostFacts["disk"]> };
 
-/** A Pi 5 with 8 GB and an SD card, on which all is well. */
+/** A healthy Pi 5 with 8 GB and an SD card. */
 export function pi(changes: Changes = {}): HostFacts {
   return {
     simulated: false,
@@ -40,7 +40,7 @@ export function pi(changes: Changes = {}): HostFacts {
 
 export const nvme = { type: "nvme", syncMs: 1.5 } as const;
 
-/** @param names one character each, as `abc` */
+/** @param names one character each, such as `abc` */
 export function candidates(
   names: string,
   facts: (name: string) => HostFacts,

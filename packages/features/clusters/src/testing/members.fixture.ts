@@ -19,7 +19,7 @@ export function clusterRecord(changes: Partial<ClusterRecord> = {}): ClusterReco
   };
 }
 
-/** @param spec as `sss.aa`: servers and agents, those after a dot being away */
+/** @param spec such as `sss.aa`: servers and agents, with the offline ones after the dot */
 export function clusterMembers(spec: string, version = VERSION): ClusterMember[] {
   const [present = "", away = ""] = spec.split(".");
   return (present + away).split("").map((role, index) => ({
@@ -32,7 +32,7 @@ export function clusterMembers(spec: string, version = VERSION): ClusterMember[]
   }));
 }
 
-/** The ids of steps that can run at the same time, one wave after the other: as an engine would see the plan. */
+/** Groups the ids of a plan's steps into waves that can run concurrently. */
 export function waves({ steps }: Pick<OperationPlan, "steps">): string[][] {
   const done = new Set<string>();
   const found: string[][] = [];

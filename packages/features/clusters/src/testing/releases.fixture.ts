@@ -20,7 +20,7 @@ import type { ReleaseAuthor } from "../releases/release-catalogue.ts";
 
 export const VERSION = "v1.37.2+k3s1";
 
-/** As long as its section headers say. */
+/** An ELF program whose length matches its section headers. */
 export function programFor(machine: number, bytes = 3_000_000): Buffer {
   const program = Buffer.alloc(bytes, `machine ${machine} `);
   program.fill(0, 0, 64).write("\x7fELF", 0, "latin1");
@@ -33,7 +33,7 @@ export function programFor(machine: number, bytes = 3_000_000): Buffer {
 
 export const ARM64 = 183;
 export const X64 = 62;
-/** Random enough not to shrink. */
+/** Random enough to be incompressible. */
 export const images = zstdCompressSync(
   Buffer.concat(Array.from({ length: 5_000 }, (_, n) => createHash("sha256").update(String(n)).digest())),
 );
@@ -99,13 +99,13 @@ export interface ReleaseNode extends FilesNode {
   readonly importDirectory: string;
 }
 
-/** Nodes with files, documents and releases, and a web site of K3s that only they know. */
+/** Nodes with files, documents and releases, and their own fake K3s site. */
 export class ReleaseMesh {
   readonly website = new FakeWebsite();
   readonly #files = new FilesMesh();
   readonly #closing: (() => Promise<void>)[] = [];
   readonly #nodes: ReleaseNode[] = [];
-  /** Whose signatures count. */
+  /** The users whose signatures are valid. */
   readonly trusted = new Set(["ada"]);
 
   async start(count: number): Promise<readonly ReleaseNode[]> {

@@ -9,7 +9,7 @@ const DAY_MS = 24 * 3_600_000;
 const RENEW_WITHIN_MS = 60 * DAY_MS;
 /** From then on, a server no longer waits for the others: an expired certificate is worse than a short outage. */
 const URGENT_WITHIN_MS = 7 * DAY_MS;
-/** Each node has a turn of this length, one after the other. */
+/** The nodes take turns of this length. */
 const TURN_MS = 15 * 60_000;
 /** A restart begins only this early in the turn; the rest is for K3s to get ready, and for clocks that differ. */
 const BEGIN_WITHIN_MS = 5 * 60_000;
@@ -39,7 +39,7 @@ export function certificateRenewal(
     if (leftMs > RENEW_WITHIN_MS) return;
     const nodes = directory.nodesOf(cluster).map(({ record }) => record.node);
     if (!isTurnOf(node, nodes, clock.now())) return;
-    // What an admin has stopped stays stopped.
+    // If an admin has stopped K3s, it stays stopped.
     if ((await host.k3s()).state !== "running") return;
     if (role === "server" && leftMs > URGENT_WITHIN_MS && !(await areServersReady(cluster))) return;
     logger.info({ expiresAt }, "Restarting K3s to renew its certificates");

@@ -1,4 +1,4 @@
-// What a member does by itself, outside any operation, to stay in its cluster or to stay out of it.
+// The work that a member does outside any operation, to stay in its cluster or to stay out of it.
 import { jitter, repeat, SerialQueue, type Timer, type Unsubscribe } from "@pi-controller/runtime";
 import { findRemovalNotice, isSigned, removalNoticesCollection } from "../removal-notices.ts";
 import { noteAgents, serveAgentTokens } from "./admitted-agents.ts";

@@ -4,7 +4,7 @@ const PORT = 6443;
 const isAddress = (name: string) => /^\d+(\.\d+){3}$/.test(name) || name.includes(":");
 const urlOf = (host: string) => `https://${host.includes(":") ? `[${host}]` : host}:${PORT}`;
 
-/** Where the API of a cluster answers: by names that are announced on the network first, since addresses change. */
+/** The URLs of a cluster's API. Announced names come first, because addresses change. */
 export function apiUrls(servers: readonly KubeNodeRecord[]): string[] {
   const names = servers.flatMap(({ tlsNames }) =>
     tlsNames.filter((name) => name.endsWith(".local")).slice(0, 1),
@@ -14,11 +14,11 @@ export function apiUrls(servers: readonly KubeNodeRecord[]): string[] {
 }
 
 /**
- * A server as somebody can reach it who reaches this mesh by `via`: the same host if it is a server, else one that is named
- * in the same way (`pi-b.lan` for `pi-a.lan`), else the nearest address.
+ * Chooses a server URL for a client that reaches this mesh at `via`: the same host if it is a server, else a server with a name of
+ * the same style (`pi-b.lan` for `pi-a.lan`), else the nearest address.
  *
- * @param via host name or address; undefined when nothing is known
- * @returns undefined when no server is configured
+ * @param via a host name or address, if known
+ * @returns undefined if no server is configured
  */
 export function reachableUrl(
   servers: readonly KubeNodeRecord[],
@@ -36,12 +36,12 @@ export function reachableUrl(
   return chosen === undefined ? undefined : urlOf(chosen);
 }
 
-/** Means another machine to everybody. */
+/** A loopback address means a different machine to every client. */
 function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || host === "127.0.0.1";
 }
 
-/** The address that begins most like the given one. */
+/** The address that shares the longest prefix with `host`. */
 function nearestTo(host: string, addresses: readonly string[]): string | undefined {
   const common = (address: string) => {
     const [own, theirs] = [address.split("."), host.split(".")];

@@ -8,9 +8,9 @@ import { apiUrls } from "./api-urls.ts";
 type SeenNode = z.infer<typeof readKubeNodes.output>[number];
 
 export interface SeenCluster {
-  /** Undefined when none has answered. */
+  /** Undefined if no server has answered. */
   readonly nodes: readonly SeenNode[] | undefined;
-  /** Wall clock, ms since 1970; null: never. */
+  /** In ms since 1970; null if no server was ever asked. */
   readonly askedAtMs: number | null;
 }
 
@@ -25,7 +25,7 @@ export interface ViewedCluster {
   readonly record: ClusterRecord;
   readonly nodes: readonly ViewedNode[];
   readonly seen: SeenCluster;
-  /** That changes it now. */
+  /** The operation that is changing the cluster, if any. */
   readonly operation: OperationView | undefined;
 }
 

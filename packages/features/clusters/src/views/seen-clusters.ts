@@ -10,27 +10,27 @@ interface SeenClustersComponents extends Pick<ClustersComponents, "calls" | "clo
   readonly directory: Directory;
 }
 
-/** @param operation that changes the cluster now */
+/** @param operation the operation that is changing the cluster, if any */
 type See = (
   cluster: ClusterRecord,
   operation: OperationView | undefined,
   context: CallContext,
 ) => Promise<SeenCluster>;
 
-/** A page that is open asks every few seconds; so do all others that are open. */
+/** Every open page polls every few seconds. */
 const FRESH_FOR_MS = 3_000;
 const ASK_WITHIN_MS = 4_000;
 
-/** Asks servers how their clusters are, when somebody wants to know: nobody polls a cluster at which nobody looks. */
+/** Asks servers for their cluster's state on demand, so that a cluster that nobody views is not polled. */
 export function seenClusters({ calls, clock, directory, logger }: SeenClustersComponents): See {
   const looks = new Map<string, { readonly startedMs: number; readonly result: Promise<SeenCluster> }>();
-  /** By `uid`, when a server has answered last. */
+  /** When a server last answered, by the cluster's `uid`. */
   const answeredAtMs = new Map<string, number>();
 
   return async (cluster, operation, context) => {
     const nowMs = clock.monotonic();
-    // Of each user: one who logged in by OpenID cannot ask other nodes, which says nothing of the cluster. And of the nodes as
-    // they are: one that has joined or was upgraded since is not so in an older answer.
+    // The cache key includes the user, since an OpenID login cannot ask other nodes, which says nothing about the cluster. It also
+    // includes the nodes, since an older answer misses one that has joined or was upgraded since.
     const nodes = directory.nodesOf(cluster);
     const members = nodes.map(({ record }) => `${record.kubeName} ${record.state}`);
     const change = operation?.id ?? "none";

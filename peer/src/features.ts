@@ -102,7 +102,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
 }
 
 function backupsPorts(member: Member): Omit<BackupsPorts, "clusterToBackUp" | "parts"> {
-  const { component, config, documents, events, network, nodes, pins, security, signer, trust } = member;
+  const { component, config, documents, pins, security, signer, trust } = member;
   return {
     trust,
     signer,
@@ -110,11 +110,7 @@ function backupsPorts(member: Member): Omit<BackupsPorts, "clusterToBackUp" | "p
     meshSync: documents,
     auditedCalls: member.gateway.callsFor("restore"),
     signAsMesh: (bytes, password, call) => security.signAsMesh(bytes, password, call),
-    renameSelf: (update, correlationId) => nodes.update(network.self, update, undefined, { correlationId }),
     trial: new PeerTrial(component("backups"), { directory: join(config.dataDir, TRIAL) }),
-    events: {
-      emit: (type, data) => void events.emit(type, { node: network.self, data: { problem: "", ...data } }),
-    },
     vault: ownVault(member.privateKey),
   };
 }

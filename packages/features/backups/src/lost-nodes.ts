@@ -1,14 +1,16 @@
 import type { WritableDocument } from "@pi-controller/document";
+import type { FeatureContext } from "@pi-controller/feature";
 import type { SavedNode } from "@pi-controller/feature/backup";
 import type { Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { LostNode, ReplacementResult } from "./contract/index.ts";
-import type { PinRestores, RenameSelf } from "./ports.ts";
+import type { PinRestores } from "./ports.ts";
 import { lostNodesCollection, lostReservationsCollection } from "./records.ts";
 
 export interface LostNodesComponents {
   readonly mesh: WritableDocument;
-  readonly renameSelf: RenameSelf;
+  readonly nodes: Pick<FeatureContext["nodes"], "self">;
+  readonly roster: Pick<FeatureContext["roster"], "update">;
   readonly pins: Pick<PinRestores, "restoreReservation">;
   readonly logger: Logger;
 }
@@ -44,10 +46,11 @@ export class LostNodes {
    * @throws MeshError NOT_FOUND; ALREADY_EXISTS if another node has taken the name
    */
   async replaceWithSelf(name: string, correlationId: string): Promise<ReplacementResult> {
-    const { logger, mesh, pins, renameSelf } = this.#components;
+    const { logger, mesh, nodes, pins, roster } = this.#components;
     const node = this.#get(name);
     const { displayName, labels } = node;
-    await renameSelf({ name, labels, ...(displayName === undefined ? {} : { displayName }) }, correlationId);
+    const update = { name, labels, ...(displayName === undefined ? {} : { displayName }) };
+    await roster.update(nodes.self, update, undefined, { correlationId });
     const reservations = mesh.collection(lostReservationsCollection);
     const problems: string[] = [];
     let made = 0;

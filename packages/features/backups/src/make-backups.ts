@@ -1,4 +1,5 @@
 import type { WritableDocument } from "@pi-controller/document";
+import type { FeatureContext } from "@pi-controller/feature";
 import type { FileStore } from "@pi-controller/files";
 import { type Logger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -7,7 +8,7 @@ import type { EmergencyKit } from "./emergency-kit.ts";
 import { newAgeKey } from "./format/age.ts";
 import { MAX_BACKUP_CHARACTERS, sealBackup } from "./format/backup-file.ts";
 import type { MeshSource } from "./mesh-source.ts";
-import type { BackupEvents, BackupNodes, RestoreTrial } from "./ports.ts";
+import type { BackupNodes, RestoreTrial } from "./ports.ts";
 import { type BackupRecord, backupsCollection } from "./records.ts";
 import type { Schedule } from "./schedule.ts";
 
@@ -21,7 +22,7 @@ export interface MakeBackupsComponents {
   readonly schedule: Pick<Schedule, "current">;
   readonly source: MeshSource;
   readonly trial: RestoreTrial;
-  readonly events: BackupEvents;
+  readonly events: Pick<FeatureContext["events"], "emit">;
   /** Signs with this node's key. */
   readonly sign: (bytes: Uint8Array) => Uint8Array;
   readonly newId: () => string;
@@ -72,7 +73,7 @@ export class MakeBackups {
    */
   make(by: string | null): Promise<BackupRecord> {
     return this.#queue.run(async () => {
-      const { events, kit, logger } = this.#components;
+      const { kit, logger } = this.#components;
       const present = await kit.current();
       if (present === undefined) {
         throw new MeshError(
@@ -86,13 +87,18 @@ export class MakeBackups {
        */
       const trialKey = await newAgeKey();
       const { file, record } = await this.#store(by, present, trialKey.recipient);
-      events.emit("backup.made", { backup: record.id });
+      this.#emit("backup.made", record);
       void this.#trials
         .run(() => this.#try(record, file, trialKey.identity))
         .then(this.#components.onTried)
         .catch((error: unknown) => logger.warn({ error }, "Could not note how the trial of a backup went"));
       return record;
     });
+  }
+
+  #emit(type: "backup.made" | "backup.proved" | "backup.failed", { id }: BackupRecord, problem = ""): void {
+    const { events, nodes } = this.#components;
+    events.emit(type, { node: nodes.self, data: { problem, backup: id } });
   }
 
   async #store(by: string | null, kit: KitView, trialRecipient: string) {
@@ -125,7 +131,7 @@ export class MakeBackups {
   }
 
   async #try(record: BackupRecord, file: string, key: string): Promise<void> {
-    const { events, logger, now, own, source, trial } = this.#components;
+    const { logger, now, own, source, trial } = this.#components;
     const refusal = trial.refusal();
     let outcome: Omit<Trial, "at"> = { state: "skipped", problem: refusal ?? null };
     if (refusal === undefined) {
@@ -144,9 +150,8 @@ export class MakeBackups {
         }
       }
     }
-    if (outcome.state === "passed") events.emit("backup.proved", { backup: record.id });
-    if (outcome.state === "failed")
-      events.emit("backup.failed", { backup: record.id, problem: outcome.problem ?? "" });
+    if (outcome.state === "passed") this.#emit("backup.proved", record);
+    if (outcome.state === "failed") this.#emit("backup.failed", record, outcome.problem ?? "");
     const at = new Date(now()).toISOString();
     const backups = own.collection(backupsCollection);
     // It may have been deleted meanwhile.

@@ -16,7 +16,7 @@ import { LostNodes } from "./lost-nodes.ts";
 import { MakeBackups } from "./make-backups.ts";
 import { MeshSource } from "./mesh-source.ts";
 import { RestoreFinisher } from "./pending-restore.ts";
-import type { BackupEvents, ClusterSource, PinRestores, RenameSelf, RestoreTrial } from "./ports.ts";
+import type { ClusterSource, PinRestores, RestoreTrial } from "./ports.ts";
 import { MESH, restorationCollection } from "./records.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import type { Vault } from "./sealed-map.ts";
@@ -32,11 +32,9 @@ export interface BackupsPorts extends KitAuthorityComponents, Pick<ScheduleCompo
   readonly parts: () => readonly BackupPart[];
   /** Calls through the gateway, so that each change of a restore is authorized and audited. */
   readonly auditedCalls: PartRestoreRequest["calls"];
-  readonly renameSelf: RenameSelf;
   readonly pins: PinRestores;
   readonly clusterToBackUp: ClusterSource["inTurn"];
   readonly trial: RestoreTrial;
-  readonly events: BackupEvents;
   readonly signer: NodeSigner;
   readonly vault: Vault;
 }

@@ -1,5 +1,4 @@
 import type { KnownNodes } from "@pi-controller/feature";
-import type { SavedNode } from "@pi-controller/feature/backup";
 import type { NodeId } from "@pi-controller/schema";
 import type { ClusterData } from "./clusters/cluster-file.ts";
 import type { BackupSummary } from "./contract/index.ts";
@@ -9,12 +8,6 @@ export interface BackupNodes extends KnownNodes {
   /** Undefined until the node has described its board. */
   memoryBytesOf(node: NodeId): number | undefined;
 }
-
-/** Port: gives this node the name and labels of a lost one. @throws MeshError ALREADY_EXISTS if the name is taken */
-export type RenameSelf = (
-  update: Pick<SavedNode, "name" | "displayName" | "labels">,
-  correlationId: string,
-) => Promise<unknown>;
 
 /** Port: the pin data that a backup part cannot restore by itself, because it needs a signature or a replacement node. */
 export interface PinRestores {
@@ -60,11 +53,4 @@ export interface ClusterSource {
   inTurn(): SavedCluster | undefined;
   /** Takes a snapshot, lets `use` read it once, and deletes it. @throws MeshError if a root action fails */
   read<T>(use: (data: ClusterData) => Promise<T>): Promise<T>;
-}
-
-export interface BackupEvents {
-  emit(
-    type: "backup.made" | "backup.proved" | "backup.failed",
-    data: { readonly backup: string; readonly problem?: string },
-  ): void;
 }

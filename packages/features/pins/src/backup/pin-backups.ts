@@ -6,8 +6,9 @@ import {
   type PartComparison,
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
+import type { Holder } from "@pi-controller/hardware/schemas";
 import type { CallContext } from "@pi-controller/procedures";
-import { type Holder, MeshError, type NodeId, parseInput } from "@pi-controller/schema";
+import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { reservationsCollection } from "../collections.ts";
 import { getPinPolicy, listPinQuotas, setPinPolicy, setPinQuota } from "../contract/index.ts";

@@ -3,7 +3,7 @@ import {
   gpioQuotaSchema,
   holderSchema,
   reservationRequestSchema,
-} from "@pi-controller/schema";
+} from "@pi-controller/hardware/schemas";
 import * as z from "zod";
 import { firstSettings, type Setting } from "../settings/setting.ts";
 

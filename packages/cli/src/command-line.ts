@@ -9,7 +9,7 @@ import {
 } from "@pi-controller/cli-kit";
 import { type Field, shownFlag } from "./input/fields.ts";
 
-/** What every command takes. */
+/** The flags that every generated command accepts. */
 export const commonOptions = {
   help: { type: "boolean", short: "h" },
   context: { type: "string" },
@@ -29,7 +29,7 @@ export interface CommandLine {
   readonly flags: Readonly<Record<string, readonly (string | boolean)[] | undefined>>;
 }
 
-/** The words of a command line, whatever flags it has: what they mean depends on the command, which the first words name. */
+/** The positional words of a command line. Unknown flags are tolerated, because the command is not known yet. */
 export function wordsOf(argv: readonly string[]): readonly string[] {
   return parseArgs({ args: [...argv], options: commonOptions, strict: false, allowPositionals: true })
     .positionals;
@@ -44,7 +44,7 @@ export function parseCommandLine(argv: readonly string[], fields: readonly Field
     );
   });
   const options: ParseArgsOptionsConfig = { ...Object.fromEntries(own), ...commonOptions };
-  // What is secret is never typed behind its flag.
+  // A secret is never typed after its flag.
   const switches = fields.filter(({ type, secret }) => type.kind === "switch" && secret === null);
   const plain = plainSwitches(argv, [...switches.map(({ flag }) => flag), ...switchesOf(commonOptions)]);
   // parseArgs would take `--no-wait` for the negation of `--wait`, even though an option has that name.

@@ -10,7 +10,7 @@ import { optionsOf } from "./features.ts";
 export type Command = ProcedureDefinition &
   Partial<Pick<UploadDefinition, "maxBytes"> & Pick<DownloadDefinition, "mediaType">>;
 
-/** Everything that can be asked of a mesh over HTTP. */
+/** Every procedure that is available over HTTP. */
 export const commands: readonly Command[] = definitions.map((definition) => {
   if ("maxBytes" in definition) return { ...definition, effect: "write" };
   return "mediaType" in definition ? { ...definition, output: z.null(), effect: "read" } : definition;
@@ -33,11 +33,11 @@ const synonyms: ReadonlyMap<string, string> = new Map([
 
 export interface FoundCommand {
   readonly procedure: Command;
-  /** What follows noun and verb. */
+  /** The arguments after the noun and the verb. */
   readonly words: readonly string[];
 }
 
-/** Things, as `clusters`. */
+/** The first words of all generated commands, such as `clusters`. */
 export function nouns(): readonly string[] {
   return [...new Set(commands.map(({ name }) => nounOf(name)))].toSorted();
 }
@@ -46,14 +46,14 @@ export function proceduresOf(noun: string): readonly Command[] {
   return commands.filter(({ name }) => nounOf(name) === noun);
 }
 
-/** The thing that a word names, in the singular or the plural. */
+/** Finds a noun by its singular or plural. */
 export function findNoun(word: string | undefined): string | undefined {
   const known = nouns();
   return known.find((noun) => noun === word || noun === `${word}s`);
 }
 
 /**
- * Finds what `NOUN VERB` stands for; `VERB NOUN`, as kubectl has it, is the same.
+ * Finds the command for `NOUN VERB`, or for `VERB NOUN` as in kubectl.
  *
  * @param builtIns names of the other commands, to suggest after a typo
  * @throws UsageError with a suggestion, or with the choices
@@ -63,9 +63,9 @@ export function findCommand(
   builtIns: readonly string[] = [],
 ): FoundCommand {
   const noun = findNoun(first);
-  if (noun !== undefined) return found(noun, second, rest, builtIns);
-  const having = nouns().filter((known) => hasVerb(known, first));
-  if (having.length === 0) {
+  if (noun !== undefined) return commandWith(noun, second, rest, builtIns);
+  const candidates = nouns().filter((known) => hasVerb(known, first));
+  if (candidates.length === 0) {
     const hint = didYouMean(first, [
       ...nouns(),
       ...builtIns,
@@ -79,12 +79,12 @@ export function findCommand(
     throw new UsageError(`There is no command “${first}”.${hint}\nTo list all commands: pictl help all`);
   }
   const other = findNoun(second);
-  if (other !== undefined) return found(other, first, rest, builtIns);
+  if (other !== undefined) return commandWith(other, first, rest, builtIns);
   const problem =
     second === undefined
       ? `What do you want to ${first}?`
-      : `There is nothing called “${second}”.${didYouMean(second, having)}`;
-  throw new UsageError(`${problem} Choose one of: ${having.join(", ")}`);
+      : `There is nothing called “${second}”.${didYouMean(second, candidates)}`;
+  throw new UsageError(`${problem} Choose one of: ${candidates.join(", ")}`);
 }
 
 /** Whether a word is a verb of that noun, or stands for one. */
@@ -100,7 +100,7 @@ export function verbsOf(noun: string, builtIns: readonly string[]): readonly str
   return [...proceduresOf(noun).map(({ name }) => verbOf(name)), ...own].toSorted();
 }
 
-function found(
+function commandWith(
   noun: string,
   verb: string | undefined,
   words: readonly string[],

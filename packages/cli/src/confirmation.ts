@@ -8,6 +8,7 @@ import {
 import { pathFields } from "@pi-controller/procedures/contract";
 import type { CommandLine } from "./command-line.ts";
 import { type Command, nounOf, verbOf } from "./commands.ts";
+import { askYesOrNo } from "./terminal.ts";
 
 type Input = Readonly<Record<string, unknown>>;
 
@@ -59,9 +60,11 @@ export class Confirmation {
     if (effect !== "destructive" || input["dryRun"] === true) return true;
     if (line.common.yes === true || this.#state === "confirmed") return true;
     if (!terminal.isInteractive)
-      throw new UsageError(`${nounOf(name)} ${verbOf(name)} needs --yes where nobody can be asked`);
+      throw new UsageError(
+        `${nounOf(name)} ${verbOf(name)} needs --yes when there is no terminal to confirm on`,
+      );
     if (this.#state === "new") terminal.note(await this.#describe(input));
-    return /^y(es)?$/i.test((await terminal.ask("Go on? [y/N] ")).trim());
+    return askYesOrNo(terminal, "Go on?");
   }
 
   async #describe(input: Input): Promise<string> {

@@ -3,15 +3,16 @@ import { basename } from "node:path";
 import { type Terminal, UsageError } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import type { Command } from "./commands.ts";
+import { unreadableFile } from "./read-text-file.ts";
 
 /** A node may first have to find another one that has the file. */
 const DOWNLOAD_TIMEOUT_MS = 120_000;
 const NOTE_EVERY_MS = 500;
 
 /**
- * Prints a file as it comes.
+ * Streams a download to standard output.
  *
- * @throws UsageError where a terminal would show it; MeshError as `Client.download`
+ * @throws UsageError if the output is a terminal; MeshError as `Client.download`
  */
 export async function downloadFile(
   connect: () => Promise<Pick<Client, "download">>,
@@ -59,11 +60,11 @@ function inMegabytes(bytes: number): string {
   return (bytes / 1e6).toFixed(1);
 }
 
-/** At 1 MB a second, which a Pi's Wi-Fi has at least, the largest file that any upload takes. */
+/** Enough for the largest upload at 1 MB/s, which even a Pi's Wi-Fi reaches. */
 const UPLOAD_TIMEOUT_MS = 2_200_000;
 
 /**
- * Sends the file that `fileName` of the input names by its path.
+ * Uploads the file whose path is the input's `fileName`.
  *
  * @throws UsageError when it cannot be read; MeshError as `Client.upload`
  */
@@ -78,14 +79,14 @@ export async function uploadFile(
   if (file.size > maxBytes) throw new UsageError(`${path} is larger than ${maxBytes} bytes`);
   const binding = { method: "PUT", path: http?.path ?? "", status: 201 } as const;
   const definition = { http: binding, input: schema, name, output };
-  const said = "fileName" in schema.shape ? { ...others, fileName: basename(path) } : others;
-  return client.upload(definition, said, file, { timeoutMs: UPLOAD_TIMEOUT_MS });
+  const fields = "fileName" in schema.shape ? { ...others, fileName: basename(path) } : others;
+  return client.upload(definition, fields, file, { timeoutMs: UPLOAD_TIMEOUT_MS });
 }
 
 async function fileAt(path: string): Promise<Blob> {
   try {
     return await openAsBlob(path);
   } catch (error) {
-    throw new UsageError(`Cannot read ${path}: ${(error as Error).message}`, { cause: error });
+    throw unreadableFile(path, error);
   }
 }

@@ -1,13 +1,13 @@
 #!/usr/bin/env node
-// The program `pictl`. What can be answered at once is, before anything large is loaded.
+// The entry point of `pictl`. It answers `--version` before it loads anything large.
 import { VERSION } from "./version.ts";
 
 const argv = process.argv.slice(2);
-// The reader has seen enough, as in `pictl events list | head`: no reason to go on, nor to complain.
+// Exit quietly when the reader closes the pipe, as in `pictl events list | head`.
 for (const output of [process.stdout, process.stderr]) {
   output.on("error", (error: NodeJS.ErrnoException) => {
     if (error.code === "EPIPE") process.exit();
-    // As on a full disk.
+    // For example, the disk is full.
     process.stderr.write(`Cannot write the output: ${error.message}\n`);
     process.exit(1);
   });

@@ -1,15 +1,15 @@
 import { enableCompileCache } from "node:module";
 import { makeDirectory } from "@pi-controller/runtime";
 
-/** What makes a start shorter. To be called before zod is loaded. @param cacheDirectory for what Node compiles */
+/** Shortens the start-up. Call it before zod is loaded. @param cacheDirectory for Node's compile cache */
 export function startQuickly(cacheDirectory: string): void {
   try {
-    // Node would look for ever for a folder that cannot be made.
+    // Node would hang on a directory that cannot be created.
     makeDirectory(cacheDirectory, 0o700);
     enableCompileCache(cacheDirectory);
   } catch {
-    // It only takes longer.
+    // Without the cache, pictl only starts more slowly.
   }
-  // A command uses each schema once, so compiling it would only cost time. Zod finds this when it is loaded.
+  // A command uses each schema once, so compiling it would only cost time. Zod reads this setting when it loads.
   Object.assign(globalThis, { __zod_globalConfig: { jitless: true } });
 }

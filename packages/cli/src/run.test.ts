@@ -21,8 +21,8 @@ it("says how a script gives a password", async () => {
   expect(await run(["users", "create", "mona", "monitor"], { terminal, env })).toBe(2);
   expect(await run(["join-tokens", "create", "1", "1"], { terminal, env: {} })).toBe(2);
   expect(notes).toEqual([
-    "Nobody can be asked for the new password here: put it into newPassword of a --file\n",
-    "Nobody can be asked for the password here: put it into the environment variable PICTL_PASSWORD\n",
+    "There is no terminal to ask for the new password: put it in newPassword of a --file\n",
+    "There is no terminal to ask for the password: put it in the environment variable PICTL_PASSWORD\n",
   ]);
 });
 

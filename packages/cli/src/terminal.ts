@@ -6,11 +6,11 @@ import { type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
 
 export const processTerminal: Terminal = {
-  print: (shown) => void process.stdout.write(shown),
+  print: (text) => void process.stdout.write(text),
   printFile: (content) => pipeline(content, process.stdout, { end: false }),
-  note: (shown) => void process.stderr.write(shown),
+  note: (text) => void process.stderr.write(text),
   isInteractive: process.stdin.isTTY && process.stderr.isTTY,
-  // A serial console does not say how wide it is.
+  // A serial console does not report its width.
   columns: process.stdout.isTTY ? process.stdout.columns || 80 : undefined,
   isAnimated: process.stderr.isTTY && process.env["TERM"] !== "dumb",
   ask: (question) => ask(question, process.stderr),
@@ -46,4 +46,9 @@ async function ask(question: string, output: NodeJS.WritableStream): Promise<str
   } finally {
     lines.close();
   }
+}
+
+/** Asks a yes-or-no question whose default is no. @throws as `Terminal.ask` */
+export async function askYesOrNo(terminal: Pick<Terminal, "ask">, question: string): Promise<boolean> {
+  return /^y(es)?$/i.test((await terminal.ask(`${question} [y/N] `)).trim());
 }

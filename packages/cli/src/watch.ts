@@ -17,11 +17,11 @@ import { optionsOf } from "./features.ts";
 import type { MeshNames } from "./names/mesh-names.ts";
 import { hasIds, withNames } from "./names/show-names.ts";
 import { outputText } from "./output/show.ts";
-import { patient } from "./patient.ts";
+import { tolerateOutages } from "./tolerate-outages.ts";
 
 const EVERY_MS = 2_000;
 
-export interface Watching {
+export interface WatchOptions {
   readonly procedure: ProcedureDefinition;
   readonly input: Readonly<Record<string, unknown>>;
   readonly call: () => Promise<unknown>;
@@ -31,23 +31,26 @@ export interface Watching {
 }
 
 /**
- * Goes on showing what a procedure answers with, until Ctrl-C: events as they happen, all else whenever it has changed.
+ * Implements `--watch` until Ctrl-C: prints streams as they arrive, and any other output whenever it changes.
  *
  * @returns the exit code
  */
-export function watch(client: Pick<Client, "call" | "events" | "gpio">, watching: Watching): Promise<number> {
-  const { call, format, input, names, procedure, terminal } = watching;
-  if (procedure.name === listEvents.name) return followEvents(client, input, watching);
-  const custom = optionsOf(procedure.name).watch?.(client, input, watching);
+export function watch(
+  client: Pick<Client, "call" | "events" | "gpio">,
+  options: WatchOptions,
+): Promise<number> {
+  const { call, format, input, names, procedure, terminal } = options;
+  if (procedure.name === listEvents.name) return followEvents(client, input, options);
+  const custom = optionsOf(procedure.name).watch?.(client, input, options);
   if (custom !== undefined) return custom;
-  if (procedure.name === watchPins.name) return followPins(client, input, watching);
-  const look = patient(call);
+  if (procedure.name === watchPins.name) return followPins(client, input, options);
+  const poll = tolerateOutages(call);
   return interruptible(async (signal) => {
     for (let shown = ""; ; await sleep(EVERY_MS, undefined, { signal })) {
       names.forget();
-      const text = await outputText(procedure, await look(), { format, columns: terminal.columns, names });
+      const text = await outputText(procedure, await poll(), { format, columns: terminal.columns, names });
       if (text === shown) continue;
-      // On a terminal the new state takes the place of the old one.
+      // On a terminal the new state replaces the old one.
       if (terminal.columns !== undefined) terminal.print("\u001b[H\u001b[2J");
       terminal.print(text);
       shown = text;
@@ -58,9 +61,9 @@ export function watch(client: Pick<Client, "call" | "events" | "gpio">, watching
 function followEvents(
   client: Pick<Client, "events">,
   filter: EventFilter,
-  watching: Watching,
+  options: WatchOptions,
 ): Promise<number> {
-  const { print, flushed } = printer(watching);
+  const { print, flushed } = printer(options);
   const { correlationId, node, type } = filter;
   const given = Object.entries({ correlationId, node, type }).filter(([, value]) => value !== undefined);
   return untilInterrupted(flushed, (onStatus) =>
@@ -68,7 +71,7 @@ function followEvents(
       filter: Object.fromEntries(given),
       onEvent: (event) => print(event, event.data),
       onStatus,
-      onGap: () => watching.terminal.note("Some events were left out\n"),
+      onGap: () => options.terminal.note("Some events were left out\n"),
     }),
   );
 }
@@ -76,10 +79,10 @@ function followEvents(
 function followPins(
   client: Pick<Client, "gpio">,
   query: GpioStreamQuery,
-  watching: Watching,
+  options: WatchOptions,
 ): Promise<number> {
-  const { print, flushed } = printer(watching);
-  const { terminal } = watching;
+  const { print, flushed } = printer(options);
+  const { terminal } = options;
   return untilInterrupted(flushed, (onStatus) =>
     client.gpio.follow(query, {
       onChanges(changes, coalesced) {
@@ -90,22 +93,22 @@ function followPins(
         }
       },
       onInterruption: (isInterrupted, reason) =>
-        terminal.note(isInterrupted ? `${reason}\n` : "It answers again\n"),
+        terminal.note(isInterrupted ? `${reason}\n` : "The node is reachable again\n"),
       onStatus,
     }),
   );
 }
 
-type Happening = Pick<MeshEvent, "node" | "timestamp" | "type">;
+type EventHeader = Pick<MeshEvent, "node" | "timestamp" | "type">;
 
 interface Printer {
-  readonly print: (happening: Happening, data: MeshEvent["data"]) => void;
+  readonly print: (event: EventHeader, data: MeshEvent["data"]) => void;
   /** Resolves when all lines so far are printed. */
   readonly flushed: () => Promise<void>;
 }
 
 /** Prints one line for each event, in order: as text with names, or as JSON. */
-function printer({ format, names, terminal }: Watching): Printer {
+function printer({ format, names, terminal }: WatchOptions): Printer {
   const isText = isForPeople(format);
   let queue = Promise.resolve();
   let fetchedAtMs = performance.now();
@@ -118,11 +121,9 @@ function printer({ format, names, terminal }: Watching): Printer {
     return withNames(line, names);
   };
   return {
-    print(happening, data) {
+    print(event, data) {
       queue = queue.then(async () => {
-        const line = isText
-          ? plainText(await named(eventLine({ ...happening, data })))
-          : JSON.stringify(happening);
+        const line = isText ? plainText(await named(eventLine({ ...event, data }))) : JSON.stringify(event);
         return terminal.print(`${line}\n`);
       });
     },
@@ -130,7 +131,7 @@ function printer({ format, names, terminal }: Watching): Printer {
   };
 }
 
-/** Follows a stream until Ctrl-C. @throws what it is closed with */
+/** Follows a stream until Ctrl-C. @throws the error that closes it */
 function untilInterrupted(
   flushed: Printer["flushed"],
   open: (onStatus: (status: { readonly state: string; readonly error?: unknown }) => void) => {

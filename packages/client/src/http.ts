@@ -106,7 +106,7 @@ export class HttpConnection {
     return this.#exchange(request, call, async (response, timeout) => {
       if (!response.ok) throw errorOf(response, parseJson(await response.text()));
       const { body, headers } = response;
-      if (!body) throw new MeshError("UNIMPLEMENTED", "This fetch gives no streams");
+      if (!body) throw new MeshError("UNIMPLEMENTED", "This fetch does not support streams");
       const length = headers.get("content-length");
       return {
         fileName: /filename="([^"]+)"/.exec(headers.get("content-disposition") ?? "")?.[1] ?? "",

@@ -37,7 +37,7 @@ you choose one on your network. Scripts pass the password in the environment var
       unitMs: 86_400_000,
     });
     if (!Number.isInteger(tokenDays) || tokenDays < 1)
-      throw new UsageError("--days must be a whole number from 1 on");
+      throw new UsageError("--days must be a whole number of at least 1");
     const { browser: byBrowser = false, fingerprint, name, user: userName } = values;
     const context = await login(
       { address: words[0], byBrowser, userName, fingerprint, name, tokenDays },

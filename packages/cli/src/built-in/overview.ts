@@ -88,9 +88,10 @@ async function readStatus(client: Client) {
     userName: session.principal?.userName ?? null,
     answeredBy: session.nodeName,
     nodes:
-      nodes?.items.map(({ board, membership, name }) => ({
+      nodes?.items.map(({ activity, board, membership, name }) => ({
         name,
         state: membership.state,
+        activity,
         simulated: board?.simulated === true,
       })) ?? null,
     clusters:
@@ -117,7 +118,9 @@ function statusText(status: Awaited<ReturnType<typeof readStatus>>): string {
       nodes &&
       [
         `${nodes.length - away.length} of ${nodes.length} alive${simulated === 0 ? "" : ` (${simulated} simulated)`}`,
-        ...away.map(({ name, state }) => `${name}: ${state}`),
+        ...nodes
+          .filter(({ activity, state }) => activity !== undefined || state !== "alive")
+          .map(({ activity, name, state }) => `${name}: ${activity ?? state}`),
       ].join("; "),
     Clusters:
       clusters &&

@@ -1,9 +1,8 @@
-import { readFile } from "node:fs/promises";
 import { type CustomCommand, type Environment, readArguments, UsageError } from "@pi-controller/cli-kit";
 import { createClient } from "@pi-controller/client";
-import { decodeTyped } from "@pi-controller/runtime";
 import { OWN_PEER, urlOf } from "../connection/login.ts";
 import { PASSWORD_VARIABLE } from "../input/read-input.ts";
+import { readTextFile } from "../read-text-file.ts";
 
 const NOTHING_REPLACED = `This machine has not replaced any node of the backup, so it drives no outputs.
 If it is wired like one of them, give it that node's name and reservations: pictl backups replace-node --help
@@ -43,15 +42,19 @@ async function restore(args: readonly string[], { env, terminal }: Environment):
     replaces,
   } = values;
   if (path === undefined) throw new UsageError("Which backup? Type the name of its file");
-  const backup = await textOf(path);
+  const backup = await readTextFile(path);
   const client = createClient({ baseUrl: urlOf(address ?? OWN_PEER) });
   const { nodeName, state } = await client.session.status();
   if (state !== "unclaimed")
     throw new UsageError(`${nodeName} belongs to a mesh already: restore on a new node`);
   const code =
-    codeFile === undefined ? await terminal.ask(`Set-up code of ${nodeName}: `) : await textOf(codeFile);
+    codeFile === undefined
+      ? await terminal.ask(`Set-up code of ${nodeName}: `)
+      : await readTextFile(codeFile);
   const key =
-    kitFile === undefined ? await terminal.askSecret("Key of the emergency kit: ") : await textOf(kitFile);
+    kitFile === undefined
+      ? await terminal.askSecret("Key of the emergency kit: ")
+      : await readTextFile(kitFile);
   const userName = values.user ?? (await terminal.ask("Admin of the mesh: "));
   const question = isForgotten ? "New password: " : "Password: ";
   const password = env[PASSWORD_VARIABLE] ?? (await terminal.askSecret(question));
@@ -65,12 +68,4 @@ async function restore(args: readonly string[], { env, terminal }: Environment):
   });
   terminal.note("The mesh is restored. Log in with: pictl login\n");
   if (replaces === undefined) terminal.note(NOTHING_REPLACED);
-}
-
-async function textOf(path: string): Promise<string> {
-  try {
-    return decodeTyped(await readFile(path));
-  } catch (error) {
-    throw new UsageError(`Cannot read ${path}: ${(error as Error).message}`, { cause: error });
-  }
 }

@@ -1,6 +1,6 @@
 import { UsageError } from "@pi-controller/cli-kit";
 
-/** Each hands over the words up to the cursor, and gets a candidate a line. */
+/** Each script passes the words up to the cursor, and reads one candidate per line. */
 const scripts: Readonly<Record<string, string>> = {
   bash: `_pictl() {
   local IFS=$'\\n'
@@ -30,5 +30,7 @@ export const shells: readonly string[] = Object.keys(scripts);
 export function completionScript(shell: string | undefined): string {
   const script = shell === undefined ? undefined : scripts[shell];
   if (script !== undefined) return script;
-  throw new UsageError(`Completion is for ${shells.join(", ")}: pictl completion bash`);
+  throw new UsageError(
+    `Completion is available for ${shells.join(", ")}. For example: pictl completion bash`,
+  );
 }

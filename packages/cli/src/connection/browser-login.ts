@@ -12,10 +12,10 @@ export interface Login {
 }
 
 /**
- * Logs in without a password on this terminal: somebody types the code that it shows on the page of the node, and confirms.
- * The secret of the token is made here and sent nowhere.
+ * Logs in without a password on this terminal: the user enters a code on the node's web page and confirms it.
+ * The token's secret is generated here, and is not part of the request.
  *
- * @param pages where that can be done
+ * @param pages URLs at which the code can be entered
  * @throws MeshError DEADLINE_EXCEEDED when nobody has approved in time
  */
 export async function logInByBrowser(
@@ -58,7 +58,7 @@ async function stateOf(
     if (error.code === "NOT_FOUND" || performance.now() > untilMs) {
       throw new MeshError("DEADLINE_EXCEEDED", "Nobody has approved the login in time", { cause: error });
     }
-    // The node is away for a moment.
+    // The node is briefly unreachable.
     if (error.code === "UNAVAILABLE" || error.code === "DEADLINE_EXCEEDED") return { token: null };
     throw error;
   }

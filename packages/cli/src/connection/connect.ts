@@ -5,7 +5,7 @@ import { streamingTransportOf, transportOf } from "./transport.ts";
 
 const TIMEOUT_MS = 30_000;
 
-/** A client of whichever node of the mesh answers. @param options.streams whether it will follow events */
+/** Creates a client for the first node of the mesh that is reachable. @param options.streams whether it will follow events */
 export async function connectTo(
   { rootCertificate, socketPath, token, urls }: Connection,
   { streams = false }: { readonly streams?: boolean } = {},
@@ -18,14 +18,14 @@ export async function connectTo(
   return createClient({ ...transport, baseUrl, ...credentials, timeoutMs: TIMEOUT_MS });
 }
 
-/** A node that is on answers within a few ms in a local network. */
+/** Delay before the next node is tried. A running node on a LAN accepts within a few ms. */
 const NEXT_AFTER_MS = 300;
 const GIVE_UP_AFTER_MS = 5_000;
 
 /**
- * Which of several nodes to talk to: the first one that takes a connection. One that is off would otherwise be waited for.
+ * Picks the first node that accepts a connection, so that one that is off does not delay the command.
  *
- * @returns the first URL when none answers: its error says what is wrong
+ * @returns the first URL if none answers, so that its error is reported
  */
 export async function reachableUrl(urls: readonly string[]): Promise<string> {
   const [first = ""] = urls;

@@ -5,12 +5,13 @@ import { UsageError } from "@pi-controller/cli-kit";
 import { errorCode, makeDirectory } from "@pi-controller/runtime";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
+import { unreadableFile } from "../read-text-file.ts";
 
-/** A mesh that somebody has logged in to. */
+/** A saved login to a mesh. */
 const contextSchema = z.object({
-  /** Where its nodes answer, as `https://pi-a.local:8080`; the one that was named at the login first. */
+  /** URLs of its nodes, such as `https://pi-a.local:8080`, starting with the one used to log in. */
   urls: z.array(z.url()).min(1),
-  /** Root certificate of the mesh in PEM; null where the system trusts its pages, or there is no TLS. */
+  /** Root certificate of the mesh in PEM; null if the system trusts its certificates, or there is no TLS. */
   rootCertificate: z.string().nullable(),
   userName: z.string(),
   token: z.string(),
@@ -19,9 +20,9 @@ const contextSchema = z.object({
 export type Context = z.infer<typeof contextSchema>;
 
 export interface Connection extends Pick<Context, "urls" | "rootCertificate" | "userName"> {
-  /** Null where the node knows without one who asks. */
+  /** Null on the Unix socket, which needs no token. */
   readonly token: string | null;
-  /** Of this machine's own node, instead of its port. */
+  /** The Unix socket of this machine's node, used instead of its port. */
   readonly socketPath?: string;
 }
 
@@ -31,20 +32,20 @@ const settingsSchema = z.object({
 });
 export type Settings = z.infer<typeof settingsSchema>;
 
-/** Where tokens are kept: for their user alone. */
+/** The path of the file with the saved logins, which only its owner can read. */
 export function settingsFile(env: NodeJS.ProcessEnv): string {
   const directory = env["XDG_CONFIG_HOME"] ?? join(homedir(), ".config");
   return env["PICTL_CONFIG"] ?? join(directory, "pictl", "config.json");
 }
 
-/** @throws UsageError for a file that is damaged */
+/** @throws UsageError if the file is unreadable or damaged */
 export async function readSettings(file: string): Promise<Settings> {
   let text: string;
   try {
     text = await readFile(file, "utf8");
   } catch (error) {
     if (errorCode(error) === "ENOENT") return { current: null, contexts: {} };
-    throw new UsageError(`Cannot read ${file}: ${(error as Error).message}`, { cause: error });
+    throw unreadableFile(file, error);
   }
   const parsed = settingsSchema.safeParse(parseJson(text));
   if (parsed.success) return parsed.data;
@@ -65,8 +66,7 @@ export async function writeSettings(file: string, settings: Settings): Promise<v
 }
 
 /**
- * What commands are for: the mesh that somebody has logged in to, or else this machine's own node where its Unix users
- * need no login.
+ * The connection that commands use: a saved login, or else the Unix socket of this machine's node.
  *
  * @param wanted name of a context; the current one when left out
  * @throws UsageError when there is none, or none of that name
@@ -84,13 +84,13 @@ function chosenContext({ contexts, current }: Settings, wanted: string | undefin
   if (wanted === undefined)
     throw new UsageError("You are not logged in: pictl login https://NODE.local:8080");
   const known = Object.keys(contexts).join(", ") || "none";
-  throw new UsageError(`There is no context “${wanted}”. There are: ${known}`);
+  throw new UsageError(`There is no context “${wanted}”. Known contexts: ${known}`);
 }
 
-/** Where the Debian package has the peer listen for members of the Unix group `pi-controller-admin`. */
+/** The socket on which an installed peer listens for members of the Unix group `pi-controller-admin`. */
 const SOCKET = "/run/pi-controller/pictl.sock";
 
-/** This machine's own node, which takes the Unix user for a login; undefined where there is none, or this user may not. */
+/** This machine's node, which accepts the Unix user as a login. Undefined if there is none, or this user has no access. */
 export async function ownNode({
   PICTL_SOCKET: path = SOCKET,
 }: NodeJS.ProcessEnv): Promise<Connection | undefined> {

@@ -4,7 +4,7 @@ import type { FoundPages } from "@pi-controller/mesh/browse-pages";
 import { systemClock, systemRandom } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 
-/** Within it a hundred nodes answer. */
+/** Long enough for a hundred nodes to answer. */
 const LISTEN_MS = 2_000;
 const CONNECT_WITHIN_MS = 300;
 
@@ -16,15 +16,15 @@ const columns: readonly Column<Page>[] = [
   { title: "Address", of: ({ urls }) => urls[0] },
 ];
 
-/** Asks the local network for nodes, of whatever mesh. */
+/** Discovers the nodes of all meshes on the local network. */
 export async function findPages(): Promise<FoundPages> {
   const { browsePages } = await import("@pi-controller/mesh/browse-pages");
   const { pages, problems } = await browsePages(
     { clock: systemClock(), random: systemRandom() },
     { forMs: LISTEN_MS },
   );
-  const place = ({ meshName, nodeName }: Page) => `${meshName ?? "\uffff"}\n${nodeName}`;
-  return { pages: pages.toSorted((one, other) => (place(one) < place(other) ? -1 : 1)), problems };
+  const sortKey = ({ meshName, nodeName }: Page) => `${meshName ?? "\uffff"}\n${nodeName}`;
+  return { pages: pages.toSorted((one, other) => (sortKey(one) < sortKey(other) ? -1 : 1)), problems };
 }
 
 export function pageTable(pages: readonly Page[], width?: number): Promise<string> {
@@ -32,10 +32,10 @@ export function pageTable(pages: readonly Page[], width?: number): Promise<strin
 }
 
 /**
- * Which node to log in to when nobody has named one: this machine's own, or one that somebody chooses on the network.
+ * Picks the node to log in to if no address is given: this machine's own, or one that the user chooses from the network.
  *
  * @param find replaces the network in tests
- * @throws UsageError when nobody can choose; MeshError UNAVAILABLE when there is none
+ * @throws UsageError without a terminal to choose on; MeshError UNAVAILABLE when there is none
  */
 export async function chooseAddress(
   ownPeer: string,

@@ -12,9 +12,9 @@ import { rootCertificateOf } from "./trust-on-first-use.ts";
 
 type ApiTokenTerms = Pick<ApiTokenRequest, "name" | "expiresInDays">;
 
-/** Of a Pi's page, unless it was set up otherwise. */
+/** The default port of a node's API. */
 const DEFAULT_PORT = 8080;
-/** The peer of this machine answers without TLS here. */
+/** This machine's peer, which serves plain HTTP on loopback. */
 export const OWN_PEER = `http://127.0.0.1:${DEFAULT_PORT}`;
 const MAX_URLS = 8;
 const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
@@ -22,17 +22,17 @@ const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 export interface LoginOptions {
   /** A URL, host name or address; when left out this machine's own peer, or one that is chosen on the network. */
   readonly address: string | undefined;
-  /** Somebody approves it on the page of the node, and types no password here. */
+  /** Approve the login on the node's web page instead of typing a password. */
   readonly byBrowser: boolean;
   readonly userName: string | undefined;
   readonly fingerprint: string | undefined;
   readonly tokenDays: number;
-  /** What the context is called; the name of the mesh when left out. */
+  /** The name of the context; defaults to the name of the mesh. */
   readonly name: string | undefined;
 }
 
 /**
- * Logs in to a mesh and keeps an API token for later calls, on whichever of its nodes.
+ * Logs in to a mesh and saves an API token that works on all its nodes.
  *
  * @returns the name of the context
  * @throws UsageError, MeshError
@@ -42,38 +42,38 @@ export async function login(
   { env, terminal }: { readonly env: NodeJS.ProcessEnv; readonly terminal: Terminal },
 ): Promise<string> {
   const file = settingsFile(env);
-  // First, so that no token is made that cannot be kept.
+  // Fail early, before creating a token that cannot be saved.
   await writeSettings(file, await readSettings(file));
   const url = urlOf(address ?? (await chooseAddress(OWN_PEER, terminal)));
   const rootCertificate =
     url.protocol === "https:" ? await rootCertificateOf(url, { fingerprint, terminal }) : null;
-  const stranger = createClient({ baseUrl: url, ...transportOf(rootCertificate) });
-  const { meshName, state } = await stranger.session.status();
+  const anonymous = createClient({ baseUrl: url, ...transportOf(rootCertificate) });
+  const { meshName, state } = await anonymous.session.status();
   if (state === "unclaimed" || meshName === null) {
     throw new UsageError(`${url.host} is not set up yet: open ${url.href} in a browser`);
   }
   const request = { name: `pictl on ${hostname()}`.slice(0, 100), expiresInDays: tokenDays };
-  const made = byBrowser
-    ? await logInByBrowser(stranger, request, pagesOf(url), terminal)
+  const created = byBrowser
+    ? await logInByBrowser(anonymous, request, pagesOf(url), terminal)
     : await logInByPassword(url, rootCertificate, { ...request, userName }, { env, terminal });
-  const context = { urls: [baseOf(url)], rootCertificate, userName: made.userName, token: made.token };
-  const called = name ?? meshName;
-  const keep = async (urls: readonly string[]) => {
-    // Somebody may have logged in elsewhere while this one waited.
+  const context = { urls: [baseOf(url)], rootCertificate, userName: created.userName, token: created.token };
+  const contextName = name ?? meshName;
+  const save = async (urls: readonly string[]) => {
+    // Another login may have changed the file in the meantime.
     const { contexts } = await readSettings(file);
-    const kept: Context = { ...context, urls: [...urls], tokenExpiresAt: made.expiresAt };
-    return writeSettings(file, { current: called, contexts: { ...contexts, [called]: kept } });
+    const kept: Context = { ...context, urls: [...urls], tokenExpiresAt: created.expiresAt };
+    return writeSettings(file, { current: contextName, contexts: { ...contexts, [contextName]: kept } });
   };
-  await keep(context.urls);
+  await save(context.urls);
   if (url.protocol === "https:") {
-    const credentials = { bearer: made.token };
+    const credentials = { bearer: created.token };
     const client = createClient({ baseUrl: url, ...transportOf(rootCertificate), credentials });
-    // Where it may not see them, it goes on with the node that it knows.
+    // Without the right to list nodes, keep only the one that we know.
     const nodes = await client.nodes.list({ state: "alive" }).catch(() => ({ items: [] }));
     const others = nodes.items.flatMap(({ apiUrls }) => apiUrls.slice(0, 1));
-    await keep([...new Set([...context.urls, ...others])].slice(0, MAX_URLS));
+    await save([...new Set([...context.urls, ...others])].slice(0, MAX_URLS));
   }
-  return called;
+  return contextName;
 }
 
 async function logInByPassword(
@@ -90,19 +90,19 @@ async function logInByPassword(
     const { expiresAt, token } = await client.apiTokens.create({ ...request, password });
     return { userName, token, expiresAt };
   } finally {
-    // The token stands for itself.
+    // The token does not depend on the session.
     await client.session.logout().catch(() => {});
   }
 }
 
-/** Where somebody can approve a login. A browser on another computer does not reach this one's loopback. */
+/** The pages on which a login can be approved. A browser on another computer cannot use a loopback URL. */
 function pagesOf(url: URL): readonly string[] {
   const page = "/security/api-tokens?terminal";
   const own = baseOf(url) + page;
   return LOOPBACK.test(url.hostname) ? [own, `https://${hostname()}.local:${url.port}${page}`] : [own];
 }
 
-/** Where a node answers that somebody has named. @throws UsageError */
+/** Turns a host name, address or URL into the URL of a node's API. @throws UsageError */
 export function urlOf(address: string): URL {
   const isWhole = /^https?:\/\//.test(address);
   const text = isWhole ? address : `https://${isIPv6(address) ? `[${address}]` : address}`;
@@ -116,12 +116,12 @@ export function urlOf(address: string): URL {
   return url;
 }
 
-/** With the path, where a proxy serves the page under one. */
+/** Keeps the path, since a proxy may serve the API below one. */
 function baseOf({ origin, pathname }: URL): string {
   return origin + pathname.replace(/\/$/, "");
 }
 
-/** As a browser: sends the session's cookie along. */
+/** A fetch that keeps the session cookie, as a browser does. */
 function withCookies(rootCertificate: string | null): ClientFetch {
   let cookies: readonly string[] = [];
   const fetch = quickFetch(trustIn(rootCertificate), ({ headers }) => {

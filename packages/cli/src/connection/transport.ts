@@ -9,28 +9,28 @@ import type { ClientFetch, ClientOptions, ClientRequest } from "@pi-controller/c
 export type Transport = Required<Pick<ClientOptions, "fetch">> & Pick<ClientOptions, "WebSocket">;
 
 /**
- * Requests to a mesh.
+ * The transport for requests to a mesh.
  *
- * @param rootCertificate in PEM: that one alone is believed; null for what the system trusts
- * @param socketPath of a Unix socket to ask over
+ * @param rootCertificate the only root to trust, in PEM; null to use the system's roots
+ * @param socketPath a Unix socket to use instead of TCP
  */
 export function transportOf(rootCertificate: string | null, socketPath?: string): Transport {
   return { fetch: quickFetch(socketPath === undefined ? trustIn(rootCertificate) : { socketPath }) };
 }
 
-/** The same with streams. What they take is loaded only then, and works where Node has no WebSockets of its own. */
+/** Like `transportOf`, with WebSockets. Loads `ws` on demand, which also works on a Node without built-in WebSockets. */
 export async function streamingTransportOf(
   rootCertificate: string | null,
   socketPath?: string,
 ): Promise<Transport> {
   const { WebSocket: Socket } = await import("ws");
-  const way =
+  const route =
     socketPath === undefined
       ? trustIn(rootCertificate)
       : { createConnection: () => connect({ path: socketPath }) };
   class TrustingSocket extends Socket {
     constructor(url: URL, options: object = {}) {
-      super(url, { ...options, ...way });
+      super(url, { ...options, ...route });
     }
   }
   return {
@@ -39,41 +39,48 @@ export async function streamingTransportOf(
   };
 }
 
-/** What to give TLS: this root certificate alone, or nothing where the system trusts the page. */
+/** TLS options that trust only this root certificate; empty for null. */
 export function trustIn(rootCertificate: string | null): { readonly ca?: string } {
   return rootCertificate === null ? {} : { ca: rootCertificate };
 }
 
-interface Way {
+interface Route {
   readonly ca?: string;
   readonly socketPath?: string;
 }
 
 /**
- * As `fetch`, for what a client needs: Node's own takes longer to load than all else that a command does.
+ * A minimal `fetch`. Node's own takes longer to load than the rest of a command takes to run.
  *
- * @param way the root certificate to believe, if it is not one of the system's, or the Unix socket to ask over
- * @param onAnswer is told of each answer, whose headers a client does not see
+ * @param route the root certificate to trust, or the Unix socket to use
+ * @param onAnswer receives each raw response, with the headers that a client does not expose
  */
-export function quickFetch(way: Way, onAnswer: (answer: IncomingMessage) => void = () => {}): ClientFetch {
-  return (url, request) => ask(url, request, way, onAnswer);
+export function quickFetch(
+  route: Route,
+  onAnswer: (answer: IncomingMessage) => void = () => {},
+): ClientFetch {
+  return (url, request) => send(url, request, route, onAnswer);
 }
 
-async function ask(
+async function send(
   url: URL,
   { body, headers, method, signal }: ClientRequest,
-  way: Way,
+  route: Route,
   onAnswer: (answer: IncomingMessage) => void,
 ): ReturnType<ClientFetch> {
   const request = url.protocol === "https:" ? requestByTls : requestPlain;
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    const options = { method, headers, signal, agent: false, ...way } as const;
-    const asked = request(url, options, resolve).once("error", reject);
+    const options = { method, headers, signal, agent: false, ...route } as const;
+    const outgoing = request(url, options, resolve).once("error", reject);
     if (body === null || typeof body === "string") {
-      asked.end(body);
+      outgoing.end(body);
     } else {
-      asked.setHeader("content-length", body.size);
-      pipeline(Readable.fromWeb(body.stream() as ReadableStream), asked, (error) => error && reject(error));
+      outgoing.setHeader("content-length", body.size);
+      pipeline(
+        Readable.fromWeb(body.stream() as ReadableStream),
+        outgoing,
+        (error) => error && reject(error),
+      );
     }
   });
   onAnswer(answer);

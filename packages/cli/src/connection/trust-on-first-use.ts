@@ -3,20 +3,21 @@ import { request } from "node:https";
 import { buffer } from "node:stream/consumers";
 import { type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { describeNetworkError, MeshError } from "@pi-controller/schema";
+import { askYesOrNo } from "../terminal.ts";
 
 const TIMEOUT_MS = 10_000;
 
 export interface FirstUse {
-  /** SHA-256 of the root that somebody has compared before, with or without colons. */
+  /** The expected SHA-256 fingerprint of the root, with or without colons. */
   readonly fingerprint: string | undefined;
   readonly terminal: Terminal;
 }
 
 /**
- * The root certificate of a mesh that this machine does not know yet.
+ * Fetches the root certificate of a mesh that this machine does not know yet.
  *
- * @returns PEM, once somebody has compared its fingerprint; null for a page that the system trusts, as behind a proxy
- * @throws UsageError when it is not the right one; MeshError UNAVAILABLE
+ * @returns PEM, once its fingerprint is verified; null if the system already trusts the server, such as a proxy
+ * @throws UsageError if the fingerprint does not match; MeshError UNAVAILABLE
  */
 export async function rootCertificateOf(
   url: URL,
@@ -33,36 +34,34 @@ export async function rootCertificateOf(
     `This computer does not know the mesh at ${url.host} yet. Its root certificate has the SHA-256 fingerprint\n\n  ${found}\n\n` +
       "Compare it with the one that the web page shows under Security, Certificates.\n",
   );
-  const answer = await terminal.ask("Is it the same? [y/N] ");
-  if (!/^y(es)?$/i.test(answer.trim())) throw new UsageError("Not logged in");
+  if (!(await askYesOrNo(terminal, "Is it the same?"))) throw new UsageError("Not logged in");
   return root.toString();
 }
 
 function isTrusted(url: URL): Promise<boolean> {
   return new Promise((resolve) => {
-    const asked = request(url, { timeout: TIMEOUT_MS }, (answer) => {
+    const outgoing = request(url, { timeout: TIMEOUT_MS }, (answer) => {
       answer.resume();
       resolve(true);
     });
-    // What else may be wrong is told by the next request.
-    asked.once("timeout", () => asked.destroy()).once("error", () => resolve(false));
-    asked.once("close", () => resolve(false)).end();
+    // The next request reports any other problem.
+    outgoing.once("timeout", () => outgoing.destroy()).once("error", () => resolve(false));
+    outgoing.once("close", () => resolve(false)).end();
   });
 }
 
-/** Believes anybody: what comes is compared by a person. */
+/** Skips TLS verification, because the fingerprint of the result is verified instead. */
 function download(url: URL): Promise<Buffer> {
   return new Promise((resolve, reject) => {
-    const asked = request(url, { rejectUnauthorized: false, timeout: TIMEOUT_MS }, (answer) => {
+    const outgoing = request(url, { rejectUnauthorized: false, timeout: TIMEOUT_MS }, (answer) => {
       if (answer.statusCode === 200) buffer(answer).then(resolve, reject);
-      else
-        reject(new MeshError("UNAVAILABLE", `${url.host} does not answer as a node of Pi-Controller does`));
+      else reject(new MeshError("UNAVAILABLE", `${url.host} does not look like a Pi-Controller node`));
     });
-    asked.once("timeout", () => asked.destroy(new Error("no answer")));
-    asked.once("error", (error) =>
+    outgoing.once("timeout", () => outgoing.destroy(new Error("no answer")));
+    outgoing.once("error", (error) =>
       reject(new MeshError("UNAVAILABLE", `Cannot reach ${url.host}: ${describeNetworkError(error)}`)),
     );
-    asked.end();
+    outgoing.end();
   });
 }
 

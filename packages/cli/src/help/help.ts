@@ -85,7 +85,7 @@ export function commonFlagsOf(command: Command): readonly (keyof typeof COMMON_F
   ];
 }
 
-/** One line: what a command takes, in brackets what may be left out. */
+/** The usage line of a command, with optional arguments in brackets. */
 export function usageOf(definition: Command): string {
   const { flags, positional } = fieldsOf(definition);
   const words = [
@@ -104,7 +104,7 @@ export function procedureHelp(definition: Command): string {
     ...positional.map((field) => [`${argumentName(field)}, ${flagText(field)}`, field] as const),
     ...flags.map((field) => [flagText(field), field] as const),
   ];
-  // Definitions speak of fields as programs know them.
+  // Contracts name fields as the API does; the help names their flags.
   const flagOf = new Map([...positional, ...flags].map((field) => [field.path.join("."), shownFlag(field)]));
   const withFlags = (text: string) =>
     text.replaceAll(/`([\w.]+)`/g, (whole, name: string) =>

@@ -7,7 +7,7 @@ import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { optionsOf, referenceOf } from "../features.ts";
 
-/** How what is typed becomes a value. */
+/** How the text of an argument is parsed. */
 export type ValueType =
   | { readonly kind: "text" | "number" | "switch" }
   /** A number in the API; people type `30s`. */
@@ -17,27 +17,27 @@ export type ValueType =
   | { readonly kind: "reference"; readonly to: CatalogName }
   /** The id of a reservation; people type its name, or node and pin. */
   | { readonly kind: "reservation" }
-  /** Of the reservation that is typed beside it: known from there. */
+  /** A fencing token; looked up from the reservation in the same input. */
   | { readonly kind: "token" }
   /** Typed as `high` or `50%`. */
   | { readonly kind: "pin value" }
   | { readonly kind: "list"; readonly of: ValueType; readonly isCommaSeparated?: true }
   /** Typed as `role=door`. */
   | { readonly kind: "entries" }
-  /** Typed as `kitchen,role=server`: the first field alone needs no name. */
+  /** Typed as `kitchen,role=server`; only the first field needs no name. */
   | { readonly kind: "object"; readonly fields: readonly Field[] };
 
 export interface Field {
-  /** Where it belongs in the input, as `["network", "podCidr"]`. */
+  /** Its place in the input, such as `["network", "podCidr"]`. */
   readonly path: readonly string[];
-  /** What people type, without the dashes in front: `network.pod-cidr`. */
+  /** The flag without its leading dashes, such as `network.pod-cidr`. */
   readonly flag: string;
   readonly type: ValueType;
   /** As the procedure declares it. */
   readonly schema: z.ZodType;
   readonly isRequired: boolean;
   readonly isNullable: boolean;
-  /** Never typed where others can read it: asked for on the terminal, or read from a file that the flag names. */
+  /** Secrets stay off the command line: they are prompted for, or read from a file that the flag names. */
   readonly secret: "asked" | "file" | null;
   readonly help: string;
 }
@@ -51,14 +51,14 @@ export interface InputFields {
 const ASKED = /password$|passphrase$|kitKey$/i;
 const IN_FILE = /privateKey$/;
 
-/** What a procedure takes, as a command line has it: what is in its path comes first, then all else that it cannot do without. */
+/** Maps a procedure's input to arguments and flags. The arguments are its path fields, followed by its other required fields. */
 export function fieldsOf(
   procedure: Pick<ProcedureDefinition, "input" | "http" | "yields"> &
     Partial<Pick<UploadDefinition, "maxBytes" | "name">>,
 ): InputFields {
   const inPath = pathFields(procedure.http?.path ?? "");
   const { shape } = subjectOf(procedure);
-  // Somebody has to say which file is sent, also where the mesh does not care what it is called.
+  // An upload needs a file, even if the procedure does not take its name.
   const fileName = z.string().describe("The file to upload");
   const fields = fieldsIn(procedure.maxBytes === undefined ? shape : { fileName, ...shape }).map((field) =>
     withReference(field, procedure.name ?? ""),
@@ -69,7 +69,7 @@ export function fieldsOf(
     ...fields.filter((field) => isNeeded(field) && !first.includes(field)),
     ...fields.filter(({ path }) => optional.includes(path.join("."))),
   ];
-  // Nobody could tell where a list in the middle ends.
+  // A list consumes all remaining words, so it has to be the last argument.
   const listAt = needed.findIndex(({ type }) => type.kind === "list");
   const positional = [...first, ...(listAt < 0 ? needed : needed.slice(0, listAt + 1))];
   return { positional, flags: fields.filter((field) => !positional.includes(field)) };
@@ -93,7 +93,7 @@ export function isTimeField({ flag }: Field): boolean {
   return flag === "since" || flag === "until";
 }
 
-/** Whether somebody has to type it: what is secret is asked for, and a token is found out. */
+/** Whether it must be on the command line. Secrets are prompted for, and tokens are looked up. */
 export function isNeeded({ isRequired, secret, type }: Field): boolean {
   return isRequired && secret === null && type.kind !== "token";
 }
@@ -124,7 +124,7 @@ function fieldsIn(
   });
 }
 
-/** Takes away what only says that a value may be missing, or what becomes of it. */
+/** Strips the wrappers for optional values, defaults and transforms. */
 function unwrapped(given: z.ZodType): {
   schema: z.ZodType;
   isOptional: boolean;
@@ -155,7 +155,7 @@ function unwrapped(given: z.ZodType): {
   }
 }
 
-/** By the schema's definition, which `describe()` keeps when it copies a schema. */
+/** Keyed by the schema's definition, which `describe()` keeps when it copies a schema. */
 const knownTypes: ReadonlyMap<object, ValueType> = new Map<object, ValueType>([
   [nodeIdSchema.def, { kind: "reference", to: "node" }],
   [userIdSchema.def, { kind: "reference", to: "user" }],
@@ -169,7 +169,7 @@ function typeOf(schema: z.ZodType): ValueType {
   if (known !== undefined) return known;
   if (schema instanceof z.ZodBoolean) return { kind: "switch" };
   if (schema instanceof z.ZodNumber) return { kind: "number" };
-  // In a query it is text.
+  // A boolean in a query string.
   if (schema instanceof z.ZodEnum && schema.options.join() === "true,false") return { kind: "switch" };
   if (schema instanceof z.ZodEnum) return { kind: "choice", choices: schema.options.map(String) };
   if (schema instanceof z.ZodArray) {

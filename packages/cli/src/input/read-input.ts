@@ -1,7 +1,7 @@
-import { readFile } from "node:fs/promises";
 import { ArgumentsError, type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { isPinOfNode } from "@pi-controller/pins/cli";
 import { decodeTyped } from "@pi-controller/runtime";
+import { readTextFile } from "../read-text-file.ts";
 import { type Field, type InputFields, isNeeded } from "./fields.ts";
 import { type Names, readField, readFields, readGiven, readList, readValue } from "./read-value.ts";
 
@@ -9,7 +9,7 @@ export interface TypedInput {
   readonly words: readonly string[];
   /** By flag; a switch is `true` or `false`. */
   readonly flags: Readonly<Record<string, readonly (string | boolean)[] | undefined>>;
-  /** Of a YAML or JSON file with fields of the input; `-` for standard input. */
+  /** Path of a YAML or JSON file with fields of the input; `-` for standard input. */
   readonly file: string | undefined;
 }
 
@@ -23,13 +23,13 @@ export interface InputHelpers {
 
 type Fields = Record<string, unknown>;
 
-/** Holds the user's own password for scripts, which have no terminal to be asked on. */
+/** Holds the user's own password for scripts, which cannot be prompted. */
 export const PASSWORD_VARIABLE = "PICTL_PASSWORD";
 
 /**
- * The input of a procedure: what a file says, then what was typed, then secrets, which only the terminal may know.
+ * Builds the input of a procedure from the file, then the command line, then prompts for secrets.
  *
- * @throws UsageError naming what is missing or too much, before the mesh is asked for anything
+ * @throws UsageError for a missing or extra argument, before any request is sent
  */
 export async function readInput(
   fields: InputFields,
@@ -97,7 +97,7 @@ function atNode(names: Names, node: unknown): Names {
 
 type Texts = readonly (string | boolean)[];
 
-/** What was typed for each field: by its flag, or else by its place. @throws ArgumentsError for a word too many */
+/** The text for each field, from its flag or else its position. @throws ArgumentsError for an extra argument */
 function typedTexts({ positional, flags }: InputFields, typed: TypedInput): ReadonlyMap<Field, Texts> {
   const words = [...typed.words];
   const texts = new Map<Field, Texts>();
@@ -119,7 +119,7 @@ export function referenceName(kind: string): string {
   return kind.toUpperCase().replaceAll(" ", "-");
 }
 
-/** What an argument without a flag is called in help and errors. */
+/** The name of a positional argument in help and errors. */
 export function argumentName({ flag, type }: Field): string {
   if (type.kind === "reference" && ["id", "user-id"].includes(flag)) return referenceName(type.to);
   if (type.kind === "reservation") return "NODE PIN";
@@ -142,14 +142,14 @@ async function readEntries(texts: readonly string[], names: Names): Promise<Fiel
   return Object.assign({}, ...(await Promise.all(entries))) as Fields;
 }
 
-/** @throws UsageError that says how scripts give it, where nobody can be asked */
+/** @throws UsageError without a terminal, explaining how a script passes the secret */
 function askFor({ flag, path }: Field, { env, terminal }: InputHelpers): string | Promise<string> {
   const known = flag === "password" ? env[PASSWORD_VARIABLE] : undefined;
   if (known === undefined && !terminal.isInteractive) {
     const place =
       flag === "password" ? `the environment variable ${PASSWORD_VARIABLE}` : `${path.join(".")} of a --file`;
     throw new UsageError(
-      `Nobody can be asked for the ${flag.replaceAll("-", " ")} here: put it into ${place}`,
+      `There is no terminal to ask for the ${flag.replaceAll("-", " ")}: put it in ${place}`,
     );
   }
   return known ?? terminal.askSecret(flag === "password" ? "Your password: " : `${capitalised(flag)}: `);
@@ -177,12 +177,7 @@ async function fieldsInFile(
 }
 
 async function readText(file: string, terminal: Terminal): Promise<string> {
-  if (file === "-") return decodeTyped(await terminal.readInput());
-  try {
-    return decodeTyped(await readFile(file));
-  } catch (error) {
-    throw new UsageError(`Cannot read ${file}: ${(error as Error).message}`, { cause: error });
-  }
+  return file === "-" ? decodeTyped(await terminal.readInput()) : readTextFile(file);
 }
 
 function capitalised(flag: string): string {

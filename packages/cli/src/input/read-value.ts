@@ -27,9 +27,9 @@ export async function readField(text: string, field: Field, names: Names): Promi
 }
 
 /**
- * Makes a value of what was typed. What cannot be one is passed on as it is: the schema then says what was expected.
+ * Parses the text of an argument. Invalid text is passed on unchanged, so that the schema reports what it expects.
  *
- * @throws UsageError for an entry without `=`, and for what is no value of a pin
+ * @throws UsageError for an entry without `=`, or an invalid pin value
  */
 export async function readValue(text: string, type: ValueType, names: Names): Promise<unknown> {
   switch (type.kind) {
@@ -77,7 +77,7 @@ function splitObject(text: string, fields: readonly Field[]): Record<string, str
   return Object.fromEntries([...texts].map(([{ path }, value]) => [path.at(-1) ?? "", value]));
 }
 
-/** A value of a file: as `readValue` where it is text that was meant to be typed, else as it is. */
+/** Reads a value from a file: strings like `readValue`, lists and objects recursively, and anything else unchanged. */
 export async function readGiven(value: unknown, type: ValueType, names: Names): Promise<unknown> {
   if (typeof value === "string") return type.kind === "entries" ? value : readValue(value, type, names);
   if (type.kind === "list" && Array.isArray(value)) {

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BackgroundWork, type Caller, interruptible, type Terminal } from "@pi-controller/cli-kit";
-import { patient } from "../patient.ts";
+import { tolerateOutages } from "../tolerate-outages.ts";
 
 const EVERY_MS = 500;
 
@@ -18,7 +18,9 @@ export function awaitWork(
   }: { readonly client: Caller; readonly output: unknown; readonly terminal: Terminal },
   onEnd: (output: unknown) => Promise<number>,
 ): Promise<number> {
-  const poll = patient(async () => ({ ended: await work.poll(client, output) }), { ended: undefined });
+  const poll = tolerateOutages(async () => ({ ended: await work.poll(client, output) }), {
+    ended: undefined,
+  });
   const wait = async (signal: AbortSignal) => {
     let { ended } = await poll();
     if (ended === undefined) terminal.note(`Waiting for ${work.what} ...\n`);

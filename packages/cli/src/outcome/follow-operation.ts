@@ -2,12 +2,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { exitCodes, interruptible, plainText, type Terminal } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
-import { patient } from "../patient.ts";
+import { tolerateOutages } from "../tolerate-outages.ts";
 
 const EVERY_MS = 500;
 const BAR_CHARACTERS = 24;
 
-interface Following {
+interface FollowOptions {
   readonly terminal: Terminal;
   /** The final state that counts as success (default `done`). */
   readonly goal?: "done" | "cancelled";
@@ -15,36 +15,38 @@ interface Following {
 }
 
 /**
- * Shows how far an operation is until it has ended. Ctrl-C ends only the showing.
+ * Shows the progress of an operation until it ends. Ctrl-C stops the display, but not the operation.
  *
  * @returns the exit code
  */
 export async function followOperation(
   client: Pick<Client, "operations">,
   started: OperationView,
-  { goal = "done", onEnd, terminal }: Following,
+  { goal = "done", onEnd, terminal }: FollowOptions,
 ): Promise<number> {
-  const told = new Set<string>();
-  const get = patient(() => client.operations.get(started.id), started);
-  const look = async () => {
+  const printed = new Set<string>();
+  const get = tolerateOutages(() => client.operations.get(started.id), started);
+  const poll = async () => {
     try {
       return await get();
     } catch (error) {
       clearLine(terminal);
-      terminal.note(`The operation goes on. To see it: pictl operations get ${started.id}\n`);
+      terminal.note(`The operation continues. To see it: pictl operations get ${started.id}\n`);
       throw error;
     }
   };
   const follow = async (signal: AbortSignal) => {
-    for (let operation = started; ; operation = await look()) {
-      const ended = operation.steps.filter(({ id, state }) => isOver(state) && !told.has(`${id} ${state}`));
+    for (let operation = started; ; operation = await poll()) {
+      const ended = operation.steps.filter(
+        ({ id, state }) => isOver(state) && !printed.has(`${id} ${state}`),
+      );
       for (const { id, state, title } of ended) {
-        told.add(`${id} ${state}`);
+        printed.add(`${id} ${state}`);
         clearLine(terminal);
         terminal.note(`${marks[state] ?? " "} ${plainText(title)}\n`);
       }
       if (operation.endedAt !== null) {
-        tellEnd(operation, terminal);
+        printEnd(operation, terminal);
         await onEnd?.(operation);
         return operation.state === goal ? exitCodes.done : exitCodes.failed;
       }
@@ -54,7 +56,7 @@ export async function followOperation(
   };
   return interruptible(follow, () => {
     clearLine(terminal);
-    terminal.note(`The operation goes on. To cancel it: pictl operations cancel ${started.id}\n`);
+    terminal.note(`The operation continues. To cancel it: pictl operations cancel ${started.id}\n`);
   });
 }
 
@@ -64,7 +66,7 @@ function isOver(state: OperationStepView["state"]): boolean {
   return marks[state] !== undefined;
 }
 
-function tellEnd({ problem, state, title }: OperationView, terminal: Terminal): void {
+function printEnd({ problem, state, title }: OperationView, terminal: Terminal): void {
   clearLine(terminal);
   if (state === "done") {
     terminal.note(`Done: ${plainText(title)}\n`);
@@ -80,7 +82,7 @@ function progressLine({ progress, state, steps }: OperationView, columns: number
   const bar = "█".repeat(filled) + "░".repeat(BAR_CHARACTERS - filled);
   const now = steps.find((step) => step.state === "running" || step.state === "undoing");
   const text = now === undefined ? "" : [now.title, now.message].filter((part) => part !== null).join(": ");
-  const prefix = state === "undoing" ? "Taking back  " : "";
+  const prefix = state === "undoing" ? "Undoing  " : "";
   return plainText(`${bar} ${Math.floor(progress * 100)} %  ${prefix}${text}`).slice(0, (columns || 80) - 1);
 }
 

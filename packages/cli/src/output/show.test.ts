@@ -69,6 +69,14 @@ describe("an output", () => {
     ).toContain("pi-a  alive (copied card)");
   });
 
+  it("shows what a node is doing in place of its state", async () => {
+    const node = { name: "pi-a", kind: "peer", self: true, metrics: { value: null } };
+    const items = [{ ...node, membership: { state: "dead" }, activity: "restarting" }];
+    expect(
+      await outputText({ name: "nodes.list" }, { items }, { format: undefined, columns: undefined }),
+    ).toContain("pi-a  restarting  ");
+  });
+
   it("says of a cluster's pins which ones wait, and why", async () => {
     const place = { namespace: "default", kind: "GPIOPin", since: new Date().toISOString(), pods: [] };
     const items = [

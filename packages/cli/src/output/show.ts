@@ -15,7 +15,7 @@ import { operationPlanText } from "./operation-plan.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-interface Showing extends Pick<Terminal, "columns"> {
+interface OutputOptions extends Pick<Terminal, "columns"> {
   readonly format: Format | undefined;
   /** Without it, ids are shown as they are. */
   readonly names?: Labels;
@@ -23,11 +23,11 @@ interface Showing extends Pick<Terminal, "columns"> {
 
 const noNames: Labels = { labels: async () => new Map() };
 
-/** The output of a procedure as text: a table where there are rows, text as it is, all else as YAML. */
+/** The output of a procedure as text: a table if it has rows, text unchanged, and anything else as YAML. */
 export async function outputText(
   { name }: Pick<ProcedureDefinition, "name">,
   output: unknown,
-  { format, columns: width, names = noNames }: Showing,
+  { format, columns: width, names = noNames }: OutputOptions,
 ): Promise<string> {
   if (output === null) return "";
   if (format === "json") return `${JSON.stringify(output, null, 2)}\n`;
@@ -82,7 +82,7 @@ function itemsOf(output: unknown): readonly unknown[] | undefined {
   return Array.isArray(items) ? items : undefined;
 }
 
-/** Where no table was made by hand: what each row says in one word. */
+/** For a command without declared columns: one column for each scalar field. */
 function derivedColumns(rows: readonly unknown[]): readonly Column<unknown>[] {
   const titles = Object.entries(rows[0] as Fields).flatMap(([key, value]) =>
     textOf(value) === null ? [] : [key],
@@ -90,7 +90,7 @@ function derivedColumns(rows: readonly unknown[]): readonly Column<unknown>[] {
   return titles.map((title) => ({ title, of: (row) => textOf((row as Fields)[title]) }));
 }
 
-/** Null for what does not fit into a cell. */
+/** Null for a value that is not a scalar. */
 function textOf(value: unknown): string | null {
   return ["string", "number", "boolean"].includes(typeof value) ? String(value) : null;
 }

@@ -1,6 +1,6 @@
 import type { ErrorCode } from "@pi-controller/schema";
 
-/** What scripts can tell apart. Listed in docs/cli.md. */
+/** The exit codes of pictl, as listed in docs/cli.md. */
 export const exitCodes = {
   done: 0,
   failed: 1,
@@ -12,7 +12,7 @@ export const exitCodes = {
   interrupted: 130,
 } as const;
 
-const ofErrors: Partial<Record<ErrorCode, number>> = {
+const byErrorCode: Partial<Record<ErrorCode, number>> = {
   INVALID_ARGUMENT: exitCodes.usage,
   OUT_OF_RANGE: exitCodes.usage,
   UNAVAILABLE: exitCodes.unreachable,
@@ -27,5 +27,5 @@ const ofErrors: Partial<Record<ErrorCode, number>> = {
 };
 
 export function exitCodeOf(code: ErrorCode): number {
-  return ofErrors[code] ?? exitCodes.failed;
+  return byErrorCode[code] ?? exitCodes.failed;
 }

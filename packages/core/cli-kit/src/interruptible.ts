@@ -1,10 +1,10 @@
 import { exitCodes } from "./exit-codes.ts";
 
 /**
- * Does something that goes on until Ctrl-C.
+ * Runs `work` with a signal that Ctrl-C aborts.
  *
- * @param onInterrupt says what the user should know then
- * @returns the exit code of `work`, or that of a program that was interrupted
+ * @param onInterrupt prints what the user should know after an interruption
+ * @returns the exit code of `work`, or 130 if it was interrupted
  */
 export async function interruptible(
   work: (signal: AbortSignal) => Promise<number>,

@@ -5,16 +5,16 @@ const NO = ["no", "false", "off"];
 /** Without `on` and `off`, which are values of pins. */
 const VALUE = /^(?:yes|no|true|false)$/i;
 
-/** @returns undefined for what says neither yes nor no */
+/** @returns undefined for a text that means neither yes nor no */
 export function yesOrNo(text: string): boolean | undefined {
   const word = text.toLowerCase();
   return YES.includes(word) || (NO.includes(word) ? false : undefined);
 }
 
 /**
- * Has `--force=no` and `--force no` mean `--no-force`, as `parseArgs` understands it.
+ * Rewrites `--force=no` and `--force no` to `--no-force`, which `parseArgs` understands.
  *
- * @throws ArgumentsError for another value behind `=`
+ * @throws ArgumentsError for any other value after `=`
  */
 export function plainSwitches(argv: readonly string[], switches: readonly string[]): string[] {
   const plain: string[] = [];

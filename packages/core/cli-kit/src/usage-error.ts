@@ -1,9 +1,9 @@
-/** What was typed makes no sense. Its message says what would. */
+/** The command line is invalid. The message says what is expected. */
 export class UsageError extends Error {
   override readonly name: string = "UsageError";
 }
 
-/** A command got other arguments than it takes: its usage is shown, too. */
+/** A command got the wrong arguments. Its usage line is printed after the message. */
 export class ArgumentsError extends UsageError {
   override readonly name = "ArgumentsError";
 }

@@ -61,7 +61,7 @@ export async function showLogs(
     throw first.error ?? new MeshError("NOT_FOUND", "There is no node that has a log");
   }
   print(first.entries.slice(-(query.limit ?? DEFAULT_ENTRIES)));
-  if (first.entries.length === 0) terminal.note("Nothing was written that matches\n");
+  if (first.entries.length === 0) terminal.note("No log entries match\n");
   if (!isFollowed) return first.error === undefined ? exitCodes.done : exitCodes.failed;
   const { since: _, ...filter } = query;
   return interruptible(async (signal) => {

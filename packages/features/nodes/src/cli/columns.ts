@@ -26,7 +26,10 @@ export const nodeColumns: readonly Column<NodeView>[] = [
 /** For `pictl top`. */
 export const usageColumns: readonly Column<NodeView>[] = [
   { title: "Name", of: ({ name }) => name },
-  { title: "State", of: ({ board, membership }) => marked(membership.state, board?.simulated) },
+  {
+    title: "State",
+    of: ({ activity, board, membership }) => marked(activity ?? membership.state, board?.simulated),
+  },
   { title: "CPU", of: ({ metrics }) => share(metrics.value?.cpuUsage) },
   { title: "Load", of: ({ metrics }) => metrics.value?.load[0]?.toFixed(2) },
   { title: "Memory", of: ({ metrics: { value } }) => ratio(value?.memoryUsedBytes, value?.memoryTotalBytes) },
@@ -34,9 +37,10 @@ export const usageColumns: readonly Column<NodeView>[] = [
   { title: "Temperature", of: ({ metrics }) => measured(metrics.value?.temperatureCelsius, "°C") },
 ];
 
-function nodeState({ kind, machines = [], membership }: NodeView): string {
+function nodeState({ activity, kind, machines = [], membership }: NodeView): string {
   if (kind === "manual") return "no peer";
-  return machines.length > 1 ? `${membership.state} (copied card)` : membership.state;
+  const state = activity ?? membership.state;
+  return machines.length > 1 ? `${state} (copied card)` : state;
 }
 
 function measured(value: number | null | undefined, unit: string): string | null {

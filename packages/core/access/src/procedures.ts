@@ -17,11 +17,11 @@ export interface SecurityProceduresComponents {
     SecurityUseCases,
     "apiTokens" | "audit" | "certificates" | "enrolment" | "sessions" | "terminalLogins" | "users"
   >;
-  /** All that can be asked of this peer. */
+  /** Lists every entry point of this peer. */
   readonly inventory: () => Inventory;
 }
 
-/** What people can do with users, their logins, and who belongs to the mesh. */
+/** Implements the procedures for users, logins, certificates, enrolment and the audit log. */
 export function securityProcedures(components: SecurityProceduresComponents): readonly Implementation[] {
   const { apiTokens, audit, certificates, enrolment, sessions, terminalLogins, users } = components.security;
   return [
@@ -74,7 +74,7 @@ export function securityProcedures(components: SecurityProceduresComponents): re
   ];
 }
 
-/** As `implement`, for what takes a login at this node: a call that another node forwarded is refused, as the login is there. */
+/** Like `implement`, for a handler that needs a login on this node. A call forwarded by another node is refused. */
 function local<Input extends z.ZodObject, Output extends z.ZodType>(
   definition: ProcedureDefinition<Input, Output>,
   run: (
@@ -89,7 +89,7 @@ function local<Input extends z.ZodObject, Output extends z.ZodType>(
   });
 }
 
-/** Somebody who talks to this very node, with the login that they have shown to it. */
+/** A caller who is connected to this node, with the credentials that they presented to it. */
 export class LocalRequester implements Requester {
   readonly userName: string;
   readonly userId: string | null;
@@ -110,7 +110,7 @@ export class LocalRequester implements Requester {
   }
 }
 
-/** How the first releases ask for the audit logs of other nodes. */
+/** The request method with which early releases read another node's audit log. */
 export const earlierAuditMethod: EarlierMethod = {
   name: "audit.query",
   standsFor: (procedure) => procedure === contract.listAuditRecords.name,

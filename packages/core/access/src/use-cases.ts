@@ -13,10 +13,10 @@ import type { Intents } from "./tokens/intents.ts";
 import type { TerminalLogins } from "./tokens/terminal-logins.ts";
 import type { Users } from "./users/users.ts";
 
-/** What a class offers, for whatever else offers the same. */
+/** The public members of a class, so that a test double can stand in for it. */
 type PublicPart<Class> = Pick<Class, keyof Class>;
 
-/** All of it, as the API of a member calls it. */
+/** Everything in this package that a member's API calls. */
 export interface SecurityUseCases {
   readonly authenticator: PublicPart<CredentialAuthenticator>;
   readonly authorize: Authorize;
@@ -30,6 +30,6 @@ export interface SecurityUseCases {
   readonly enrolment: Omit<Enrolment, keyof Service | "leaveFromConsole">;
   readonly certificates: PublicPart<CertificateUseCases>;
   readonly audit: Pick<AuditLog, "record" | "query">;
-  /** For anybody who asks; `principal` is who does. */
+  /** The node's public status, with the caller's login if there is one. */
   status(principal: Principal | undefined): SessionStatus;
 }

@@ -1,5 +1,5 @@
 import { decodeJson, encodeJson, readPayload } from "@pi-controller/mesh";
-import { answeredWith, noAnswerOfIts, whileThere } from "@pi-controller/procedures";
+import { forwardedError, invalidResponse, whileAlive } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import { type NodeId, parseInput } from "@pi-controller/schema";
 import type { OperationsComponents } from "./components.ts";
@@ -67,10 +67,10 @@ async function sendStep(
   const timeoutMs = request.waitMs + 5_000;
   const ask = (there: AbortSignal) =>
     network.request(node, STEP_METHOD, encodeJson(request), { timeoutMs, signal: there });
-  const answer = await whileThere(nodes, node, ask, signal).catch((error: unknown) => {
-    throw answeredWith(error, node);
+  const answer = await whileAlive(nodes, node, ask, signal).catch((error: unknown) => {
+    throw forwardedError(error, node);
   });
   const parsed = readPayload(stepAnswerSchema, answer, MAX_MESSAGE_BYTES);
   if (parsed !== undefined) return parsed;
-  throw noAnswerOfIts(nodes.nameOf(node));
+  throw invalidResponse(nodes.nameOf(node));
 }

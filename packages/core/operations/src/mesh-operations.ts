@@ -2,7 +2,7 @@ import {
   type CallContext,
   demand,
   KEY_LIFETIME_MS,
-  otherRequest,
+  keyReused,
   requestKeyOf,
 } from "@pi-controller/procedures";
 import { type Unsubscribe, ulidFactory } from "@pi-controller/runtime";
@@ -140,7 +140,7 @@ export class MeshOperations implements Operations {
     if (earlier === undefined) return undefined;
     const { kind, title } = earlier.plan;
     if (kind === plan.kind && title === plan.title && isSameSubject(earlier, { plan })) return earlier;
-    throw otherRequest();
+    throw keyReused();
   }
 
   /** @throws MeshError ABORTED while another operation on the same subject is running */

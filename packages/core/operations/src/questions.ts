@@ -1,5 +1,5 @@
 import { decodeJson, encodeJson, type IncomingRequest, InFlight } from "@pi-controller/mesh";
-import { answeredWith } from "@pi-controller/procedures";
+import { forwardedError } from "@pi-controller/procedures";
 import { pollPauseMs, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import type { OperationsComponents } from "./components.ts";
@@ -50,7 +50,7 @@ export class Questions {
       } catch (error) {
         const isEarly = error instanceof MeshError && error.code === "UNAVAILABLE";
         const waitedMs = clock.monotonic() - startedMs;
-        if (!isEarly || waitedMs >= PATIENCE_MS) throw answeredWith(error, node);
+        if (!isEarly || waitedMs >= PATIENCE_MS) throw forwardedError(error, node);
         await sleep(clock, pollPauseMs(waitedMs));
       }
     }

@@ -43,7 +43,7 @@ export class Idempotency {
     this.#forget(nowMs);
     const earlier = this.#runs.get(key);
     if (earlier !== undefined) {
-      if (earlier.fingerprint !== fingerprint) throw otherRequest();
+      if (earlier.fingerprint !== fingerprint) throw keyReused();
       return earlier.result as Promise<T>;
     }
     const result = run();
@@ -79,7 +79,7 @@ export function nestedKey(key: string, call: { readonly name: string; readonly i
 }
 
 /** The error for a key that was used for a different request. */
-export function otherRequest(): MeshError {
+export function keyReused(): MeshError {
   const message = "was already used for another request: choose a new one";
   return fieldError("Invalid request: Idempotency-Key", "Idempotency-Key", message);
 }

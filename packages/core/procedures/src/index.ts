@@ -2,16 +2,16 @@ export * from "./call-context.ts";
 export { Dispatcher, type DispatcherComponents, type Procedures } from "./dispatcher.ts";
 export { type Feed, pollFeed } from "./feed.ts";
 export type { StreamMessage, StreamReader } from "./following.ts";
-export { Idempotency, KEY_LIFETIME_MS, nestedKey, otherRequest, requestKeyOf } from "./idempotency.ts";
+export { Idempotency, KEY_LIFETIME_MS, keyReused, nestedKey, requestKeyOf } from "./idempotency.ts";
 export type { AuditedCall, CallAudit } from "./mesh/call-answerer.ts";
 export type { EarlierMethod } from "./mesh/call-message.ts";
 export {
-  answeredWith,
   expectMember,
+  forwardedError,
+  invalidResponse,
   isAway,
   type MeshNodes,
-  noAnswerOfIts,
-  whileThere,
+  whileAlive,
 } from "./mesh/mesh-nodes.ts";
 export * from "./procedure.ts";
 export { accessOf, demand, demandRight } from "./right.ts";

@@ -21,20 +21,20 @@ import { streamSockets } from "./stream/stream-sockets.ts";
 import { UI_NOT_BUILT, uiFiles } from "./ui/ui-files.ts";
 
 interface ApiComponents extends RouteComponents, EdgeBasics {
-  /** Calls back after who may do what has changed: streams of those who may no longer end at once. */
+  /** Calls back when rights have changed, so that streams that are no longer allowed end at once. */
   readonly onTrustChange?: (listener: () => void) => Unsubscribe;
   /** What features add to `/metrics`. */
   readonly metrics?: readonly MetricsCollector[];
 }
 
 export interface Api extends Service {
-  /** As `http://127.0.0.1:8080`. @throws MeshError FAILED_PRECONDITION before it listens */
+  /** Such as `http://127.0.0.1:8080`. @throws MeshError FAILED_PRECONDITION before the start */
   url(): string;
-  /** All that can be asked of this peer, and who may. */
+  /** Every entry point of this peer, with the right that it needs. */
   inventory(): Inventory;
 }
 
-/** REST, WebSocket and the web UI of a member, on one port. Holds no rules of its own: they are in the use cases. */
+/** Creates a member's HTTP edge: REST, WebSockets and the web UI on one port. */
 export function createApi(components: ApiComponents, options: ApiOptions): Api {
   const {
     clock,

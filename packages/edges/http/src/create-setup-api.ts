@@ -13,14 +13,14 @@ import { SETUP_UI_NOT_BUILT, uiFiles } from "./ui/ui-files.ts";
 
 interface SetupApiComponents extends EdgeBasics {
   readonly setup: SetupUseCases;
-  /** Live and ready unless given. */
+  /** Defaults to live and ready. */
   readonly health?: () => Health;
 }
 
-/** Paths of a member that are not the UI's, nor below `/api`. */
+/** A member's paths outside `/api` that do not belong to the UI. */
 const MEMBER_PATHS: readonly string[] = ["/metrics", "/root.pem", "/root.crt"];
 
-/** What a node that belongs to no mesh serves: its set-up, and the UI for it. Everything else is refused. */
+/** Creates the HTTP edge of an unclaimed node. It serves only the set-up routes and the UI. */
 export function createSetupApi(components: SetupApiComponents, options: ApiOptions): Omit<Api, "inventory"> {
   const { setup, clock } = components;
   const health = components.health ?? (() => ({ live: true, ready: true, checks: [] }));
@@ -51,7 +51,7 @@ export function createSetupApi(components: SetupApiComponents, options: ApiOptio
   };
 }
 
-/** 403, not the 412 that usually stands for this code: nothing about the request would change it. */
+/** 403 instead of the usual 412, because no change to the request would help. */
 function notSetUp(): MeshError {
   return new HttpRejection(403, "FAILED_PRECONDITION", "This node is not set up yet");
 }

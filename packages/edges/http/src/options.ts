@@ -1,47 +1,47 @@
 import type { PlainHttp } from "./http/http-redirect.ts";
 import type { UserSocket } from "./http/listen.ts";
 
-/** Bounds of what clients can take from this peer. The defaults suit a Pi Zero 2 W and a dozen open pages. */
+/** Limits on the resources that clients can use. The defaults suit a Pi Zero 2 W with a dozen open pages. */
 export const defaultLimits = {
   maxBodyBytes: 64 * 1024,
   maxHeaderBytes: 16 * 1024,
-  /** Within this time a request's headers must have come (slowloris). */
+  /** Time allowed for a request's headers, against slowloris attacks. */
   headersTimeoutMs: 10_000,
-  /** Within this time the whole request must have come. */
+  /** Time allowed for a whole request to arrive. */
   requestTimeoutMs: 30_000,
   keepAliveTimeoutMs: 30_000,
-  /** Sockets of all kinds. */
+  /** Counts sockets of all kinds. */
   maxConnections: 512,
-  /** Sockets of one remote address, or /64 of IPv6; this machine itself has no such bound. */
+  /** Per remote address, or per /64 for IPv6. This machine is exempt. */
   maxConnectionsPerAddress: 128,
-  /** New connections of one remote address, in the long run: each may cost a handshake. */
+  /** Sustained rate of new connections per remote address, each of which may cost a TLS handshake. */
   connectionsPerSecond: 30,
-  /** New connections of one remote address, at once. */
+  /** Burst of new connections per remote address. */
   connectionBurst: 150,
-  /** Connections of which it is not known yet what they are. Where there are more the oldest is closed. */
+  /** Connections that have not finished their handshake. Beyond this, the oldest is closed. */
   maxHandshakes: 64,
-  /** Within this time the first byte and, with TLS, the whole handshake must have come. */
+  /** Time allowed for the first byte and the TLS handshake. */
   handshakeTimeoutMs: 10_000,
-  /** A connection on which nothing moves for so long is closed: a client that reads no answers holds memory. */
+  /** A connection without traffic is closed after this time, because a client that reads no responses ties up memory. */
   stalledTimeoutMs: 120_000,
   maxRequestsInFlight: 64,
-  /** Of one remote address, in the long run. */
+  /** Sustained rate per remote address. */
   requestsPerSecond: 100,
-  /** Of one remote address, at once. */
+  /** Burst per remote address. */
   requestBurst: 400,
-  /** For how many remote addresses the rate is remembered. */
+  /** Remote addresses whose rates are tracked. */
   maxRateLimitedAddresses: 1_024,
-  /** Of all paths together. */
+  /** WebSockets, over all paths. */
   maxStreams: 128,
   maxStreamsPerAddress: 32,
-  /** A stream that has nothing to say says so after this time. */
+  /** An idle stream sends a heartbeat after this time. */
   streamHeartbeatMs: 15_000,
-  /** How long requests under way may take when the peer stops. */
+  /** Time allowed for requests in flight when the peer stops. */
   stopTimeoutMs: 5_000,
 };
 export type ApiLimits = Readonly<typeof defaultLimits>;
 
-/** Of a node that belongs to no mesh: one person sets it up, and strangers must not keep it busy. */
+/** Tighter limits for an unclaimed node: one person sets it up, and strangers must not keep it busy. */
 export const setupLimits: Partial<ApiLimits> = {
   maxBodyBytes: 4 * 1024,
   maxHeaderBytes: 8 * 1024,
@@ -57,25 +57,25 @@ export const setupLimits: Partial<ApiLimits> = {
 };
 
 export interface ApiOptions {
-  /** Address to listen on, as `127.0.0.1`. */
+  /** The address to listen on, such as `127.0.0.1`. */
   readonly host: string;
   /** More addresses to listen on, on the same port. */
   readonly moreHosts?: readonly string[];
-  /** 0 takes any that is free. */
+  /** 0 picks a free port. */
   readonly port: number;
-  /** What the person who configures the peer calls the port, for the error when it is taken. */
+  /** The flag that sets the port, for the error when it is taken. */
   readonly portOption?: string;
-  /** Names, besides those of the loopback and `host` itself, by which browsers may ask for this peer. */
+  /** Host names that are accepted besides `host` and those of loopback. */
   readonly hostNames?: readonly string[] | (() => readonly string[]);
-  /** Where HTTP without TLS is served; `loopback` when left out. All else is redirected to TLS. */
+  /** Defaults to `loopback`. All other requests are redirected to TLS. */
   readonly plainHttp?: PlainHttp;
-  /** Whether browsers are told to ask over TLS alone from now on: only once they trust the root of the mesh. */
+  /** Tells browsers to use only TLS from now on. Enable it only once they trust the mesh's root. */
   readonly hsts?: boolean;
-  /** From which networks one may connect, besides this machine, as `192.168.1.0/24`; from everywhere when left out. */
+  /** Networks that may connect besides this machine, such as `192.168.1.0/24`. Defaults to all. */
   readonly allowedNetworks?: readonly string[] | undefined;
-  /** Reverse proxies, as addresses or networks, that are believed where a request came from. */
+  /** Addresses or networks of reverse proxies that may name the client's address. */
   readonly trustedProxies?: readonly string[];
-  /** For users of this machine who need no login; none when left out. */
+  /** A socket for local users, who need no login. */
   readonly userSocket?: UserSocket | undefined;
   readonly uiDirectory?: string;
   readonly version: string;
@@ -84,7 +84,7 @@ export interface ApiOptions {
 
 export type ApiSettings = Readonly<ReturnType<typeof settingsOf>>;
 
-/** The options, with defaults for what was left out. */
+/** Applies the defaults. */
 export function settingsOf({ host, moreHosts = [], hostNames = [], ...options }: ApiOptions) {
   return {
     ...options,

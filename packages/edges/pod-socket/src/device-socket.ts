@@ -39,7 +39,7 @@ interface DeviceSocketComponents {
   readonly logger: Logger;
 }
 
-/** What the containers of a pod can take of this peer by one device. */
+/** Limits on the resources that a pod can use through one device. */
 export const deviceLimits = {
   maxConnections: 16,
   requestsPerSecond: 200,
@@ -49,10 +49,10 @@ export const deviceLimits = {
 } as const;
 
 /**
- * Opens a socket in the file system that speaks HTTP for one device, to anyone who can reach it.
+ * Opens a Unix socket that serves one device over HTTP, to anyone who can reach it.
  *
- * @returns what closes it, with all connections
- * @throws errors of the system
+ * @returns a function that closes the socket and all its connections
+ * @throws system errors
  */
 export async function openDeviceSocket(
   { clock, gateway, logger, random }: DeviceSocketComponents,
@@ -86,7 +86,7 @@ export async function openDeviceSocket(
       const fields = { error, correlationId };
       const { headers, problem } = loggedProblem(logger, fields, "A request of a container failed");
       const text = `${JSON.stringify(problem)}\n`;
-      // A stream that has begun ends with the reason.
+      // A stream that has already begun gets the problem as its last line.
       if (response.headersSent) response.end(text);
       else response.writeHead(problem.status, headers).end(text);
     }
@@ -114,12 +114,12 @@ function guardOf(gateway: Pick<Gateway, "run">, device: HeldDevice, correlationI
   };
 }
 
-/** One change a line, as JSON. A reader that is too slow is left the last change of what it has missed. */
+/** Streams changes as one JSON object per line. A slow reader gets only the last of the changes that it missed. */
 async function stream(device: HeldDevice, closing: AbortSignal, response: ServerResponse): Promise<void> {
   const gone = new AbortController();
   response.on("close", () => gone.abort(clientGone()));
   const signal = AbortSignal.any([closing, gone.signal]);
-  // Before anything has happened: a device that is the pod's no more is an answer of its own.
+  // Before the headers are sent, so that a pod that has lost the device gets an error status.
   await device.show();
   response.writeHead(200, { "content-type": "application/x-ndjson" }).flushHeaders();
   for await (const change of device.changes(signal)) {
@@ -132,11 +132,11 @@ const VALUE = 'must be high or low, for PWM 25%, 50Hz or 25%,50Hz, or JSON such 
 const PATHS = "/, /value, /changes, /i2c and /spi";
 
 /**
- * Answers what a container asks of its device, but for changes, which are a stream. Bodies are those of the REST API, without the
- * token: anyone who has the socket is the holder.
+ * Answers every request except the stream of changes. Bodies are those of the REST API without the token, because whoever has
+ * the socket is the holder.
  *
  * @param path without its query
- * @returns text, or what is to be sent as JSON
+ * @returns text, or a value to send as JSON
  * @throws MeshError, HttpRejection
  */
 async function answerDevice(
@@ -179,7 +179,7 @@ async function answerDevice(
   }
 }
 
-/** What is typed, or JSON: the value itself, or in `value` as in the REST API. */
+/** Parses text such as `high`, or JSON: either the value itself, or an object with `value` as in the REST API. */
 function valueIn(body: Uint8Array): GpioValue {
   const text = Buffer.from(body).toString("utf8").trim();
   if (!text.startsWith("{")) {
@@ -191,7 +191,7 @@ function valueIn(body: Uint8Array): GpioValue {
   return parseInput(gpioValueSchema, json.value ?? json, "value");
 }
 
-/** As it can be typed. */
+/** Formats a state in the text syntax that `valueIn` accepts. */
 function typedValue({ dutyCycle, frequencyHz, level }: Awaited<ReturnType<HeldDevice["write"]>>): string {
   if (level !== null) return `${level}\n`;
   const parts = [

@@ -19,7 +19,7 @@ export function pinProcedures(gpio: GpioUseCases): readonly Implementation[] {
       (query, context) => gpio.watch(query, context),
       ({ changes }, { node, limit }) =>
         changes.length <= limit &&
-        // A node speaks of its own pins alone: who follows by reservation must not hear of another one's from it.
+        // A node may report only its own pins, so that it cannot forge changes of another node's reservation.
         changes.every(
           (each) => each.node === node && (each.reservation === null || isIdOf(node, each.reservation)),
         ),
@@ -32,7 +32,7 @@ export function pinProcedures(gpio: GpioUseCases): readonly Implementation[] {
       context.tell?.({ target: `${nameOf(view)} to ${view.holder.userName}` });
       return view;
     }),
-    // Before those whose path would match its own.
+    // Must precede the procedures whose `{id}` would match `batch`.
     implement(contract.writePins, async (batch, context) => {
       const result = await gpio.batch(batch, context);
       context.tell?.({ target: ownersOf(result), refusal: refusalIn(result) });
@@ -67,12 +67,12 @@ function named(view: GpioView, { tell }: CallContext): GpioView {
   return view;
 }
 
-/** As the audit log names a reservation. */
+/** Names a reservation for the audit log. */
 function nameOf({ id, resource, nodeName, namespace }: GpioView): string {
   return `${id} (${resource} of ${nodeName} in ${namespace})`;
 }
 
-/** What was refused to somebody is in the audit log, whatever else was done for them in the same request. */
+/** Finds a refusal in a batch, which is audited even if other writes succeeded. */
 function refusalIn({ results }: GpioBatchResult): MeshError | undefined {
   const refused = results.find(({ error }) => error?.code === "PERMISSION_DENIED");
   return refused && new MeshError("PERMISSION_DENIED", `It may not write to ${refused.id}`);
@@ -80,7 +80,7 @@ function refusalIn({ results }: GpioBatchResult): MeshError | undefined {
 
 const MAX_NAMED = 8;
 
-/** Whose pins were written: the nodes, as ids of reservations begin with them. */
+/** The id prefixes of the nodes whose pins were written. */
 function ownersOf({ results }: GpioBatchResult): string {
   const written = results.filter(({ ok }) => ok);
   if (written.length === 0) return "no pin";

@@ -3,12 +3,12 @@ import type { ReservationId } from "@pi-controller/hardware/schemas";
 import type { NodeId } from "@pi-controller/schema";
 
 const PREFIX_LENGTH = 8;
-/** Beyond this the memory of prefixes begins anew. */
+/** The cache of prefixes is cleared at this size. */
 const MOST_REMEMBERED = 4_096;
-/** Every request for another node's pin looks through the ids of all nodes: each is hashed once. */
+/** A cache, because every request for another node's pin searches the prefixes of all nodes. */
 const prefixes = new Map<NodeId, string>();
 
-/** First 8 hex digits of the SHA-256 of a node id: what the ids of its reservations begin with. */
+/** The prefix of a node's reservation ids: the first 8 hex digits of the SHA-256 of its id. */
 export function ownerPrefix(nodeId: NodeId): string {
   const known = prefixes.get(nodeId);
   if (known !== undefined) return known;
@@ -18,17 +18,17 @@ export function ownerPrefix(nodeId: NodeId): string {
   return prefix;
 }
 
-/** @param ulid has to be higher than those of all earlier reservations of this node: it is their order in line */
+/** @param ulid must be higher than those of this node's earlier reservations, because it orders the queue */
 export function reservationIdOf(nodeId: NodeId, ulid: string): ReservationId {
   return `${ownerPrefix(nodeId)}-${ulid}`;
 }
 
-/** Whether a reservation can be of a node. */
+/** Whether a reservation id has a node's prefix. */
 export function isIdOf(nodeId: NodeId, id: ReservationId): boolean {
   return id.startsWith(ownerPrefix(nodeId));
 }
 
-/** Those of the nodes that the reservation can be of: one, or none; two in one of about 8,600 meshes of 1,000 nodes. */
+/** The nodes whose prefix matches a reservation id. Two nodes share a prefix in one of about 8,600 meshes of 1,000 nodes. */
 export function ownersAmong(id: ReservationId, nodeIds: Iterable<NodeId>): readonly NodeId[] {
   const prefix = id.slice(0, PREFIX_LENGTH);
   return [...nodeIds].filter((nodeId) => ownerPrefix(nodeId) === prefix);

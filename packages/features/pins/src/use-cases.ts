@@ -28,18 +28,18 @@ import type { ChangeBatch } from "./owner/reporting/change-ring.ts";
 export type ChangeQuery = z.infer<typeof watchPins.input>;
 
 /**
- * What any edge (REST, WebSocket, gRPC, CLI, ...) can do with the pins of any node. What concerns another node is
- * asked of its owner, once, within the caller's time. Throws as `PinOwner`, and UNAVAILABLE when the owner cannot be
- * reached, DEADLINE_EXCEEDED when it does not answer in time (it may have been done: ask again with the same
- * idempotency key).
+ * Operations on the pins of any node. A request for another node's pin is sent to its owner once, within the caller's deadline.
+ *
+ * Methods throw as `PinOwner` does, UNAVAILABLE if the owner is unreachable, and DEADLINE_EXCEEDED if it does not answer in
+ * time. The change may then have been made, so retry with the same idempotency key.
  */
 export interface GpioUseCases {
-  /** Of all nodes, from their documents; what is observed is asked of the owners that can be reached. */
+  /** Lists the reservations in all nodes' documents, with the observed state from those owners that are reachable. */
   list(query: GpioQuery, context: CallContext): Promise<GpioPage>;
   get(id: ReservationId, context: CallContext): Promise<GpioView>;
-  /** @returns one that is `granted`, or `waiting` */
+  /** @returns a reservation that is `granted` or `waiting` */
   reserve(request: ReservationRequest, context: CallContext): Promise<GpioView>;
-  /** @returns with `pending` set when the owner was away and will see it when it returns */
+  /** @returns the reservation, with `pending` set if the write was deferred until the owner returns */
   write(id: ReservationId, write: GpioWrite, context: CallContext): Promise<GpioView>;
   batch(batch: GpioBatch, context: CallContext): Promise<GpioBatchResult>;
   renew(id: ReservationId, renewal: Renewal, context: CallContext): Promise<Renewed>;
@@ -58,6 +58,6 @@ export interface GpioUseCases {
   removeQuota(namespace: string, context: CallContext): Promise<void>;
   policy(context: CallContext): GpioPolicy;
   setPolicy(policy: GpioPolicy, context: CallContext): Promise<GpioPolicy>;
-  /** What happens at this node's pins, as far as it was asked for and the requester may watch it: see `watchPins`. */
+  /** Polls for changes of this node's pins that match the query and that the caller may watch: see `watchPins`. */
   watch(query: ChangeQuery, context: CallContext): Promise<ChangeBatch>;
 }

@@ -25,7 +25,7 @@ import { type ChainState, ChainWatch } from "./chain-check.ts";
 export interface AuditLogComponents {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Wall clock in ms, as far as it can be trusted. */
+  /** The mesh's wall clock, in ms since 1970. */
   readonly now: () => number;
 }
 
@@ -49,21 +49,21 @@ const defaultAuditRetention: AuditRetention = {
   maxAgeMs: 365 * 24 * 3_600_000,
   minRecords: 1_000,
 };
-/** 50,000 records of some 400 bytes, and room for their index and for long ones. */
+/** Enough for 50,000 records of about 400 bytes, their index, and some long ones. */
 const MAX_BYTES = 64 * 2 ** 20;
-/** Records that come within this time share one write to the disk. */
+/** Records that arrive within this time share one write to the disk. */
 const WRITE_DELAY_MS = 500;
-/** Beyond this many that wait for a disk that takes none, new ones are lost, and counted. */
+/** Records that may wait for a failing disk. Further ones are dropped, and counted. */
 const MAX_WAITING = 2_000;
-/** In one transaction: where room is short, some is better than nothing. */
+/** Records per transaction, so that a nearly full disk still takes some. */
 const WRITE_BATCH = 250;
 const RETRY_MS = 10_000;
 const RETENTION_INTERVAL_MS = 10 * 60_000;
 const LOG_PERIOD_MS = 60_000;
 
 /**
- * What this node was asked to do, who asked, and what came of it: append-only, each record chained to the one before.
- * What somebody changed afterwards is found and told, in the log itself too, and never mended.
+ * This node's append-only log of who requested what, and with which outcome. Each record is chained to the previous one by a
+ * hash. Tampering is detected and reported, in the log itself too, and never repaired.
  */
 export class AuditLog implements Service {
   readonly name = "audit-log";
@@ -78,7 +78,7 @@ export class AuditLog implements Service {
   readonly #writeTimer: SingleTimer;
   #retentionTimer: Timer | undefined;
   #counters: AuditCounters = { written: 0, lost: 0 };
-  /** Not yet told of in the log itself. */
+  /** Dropped records that the log does not mention yet. */
   #untoldLoss = 0;
 
   constructor(components: AuditLogComponents, options: AuditLogOptions) {
@@ -118,7 +118,7 @@ export class AuditLog implements Service {
     this.#watch.start();
   }
 
-  /** Writes what is waiting, then closes. */
+  /** Writes the pending records, then closes the database. */
   async stop(): Promise<void> {
     this.#retentionTimer?.cancel();
     await this.#watch.stop();
@@ -136,7 +136,7 @@ export class AuditLog implements Service {
     return this.#counters;
   }
 
-  /** On the disk within a second. Never throws: what cannot be written is logged and counted. */
+  /** Queues a record, which reaches the disk within a second. Never throws: failures are logged and counted. */
   record(entry: AuditEntry): void {
     if (this.#waiting.length >= MAX_WAITING) {
       this.#lose(1, new MeshError("RESOURCE_EXHAUSTED", "Too many audit records wait to be written"));
@@ -147,11 +147,7 @@ export class AuditLog implements Service {
     this.#writeTimer.ensure(WRITE_DELAY_MS);
   }
 
-  /**
-   * This node's own log, newest first.
-   *
-   * @throws MeshError INVALID_ARGUMENT for a cursor that no page gave, UNAVAILABLE, DATA_LOSS
-   */
+  /** Reads this node's log, newest first. @throws MeshError INVALID_ARGUMENT for an invalid cursor, UNAVAILABLE, DATA_LOSS */
   async query(query: Omit<AuditQuery, "node">): Promise<AuditPage> {
     this.#flush();
     const chain = await this.chain().catch((error: unknown) => {
@@ -164,7 +160,7 @@ export class AuditLog implements Service {
     return { node: this.#options.node, items, nextCursor, chain };
   }
 
-  /** Whether the chain is whole: checked at the start, and again when that was long ago. */
+  /** Whether the chain is intact. It is checked at the start, and again if the last check is old. */
   chain(): Promise<ChainState> {
     return this.#watch.state();
   }
@@ -174,7 +170,7 @@ export class AuditLog implements Service {
     this.record({ ...own, action, target: "audit log", outcome: "failed", detail });
   }
 
-  /** Writes all that waits, some at a time. What the disk refuses waits on, within bounds. */
+  /** Writes the pending records in batches. Those that the disk refuses stay queued, up to a limit. */
   #flush(): void {
     if (this.#store === undefined) return;
     try {

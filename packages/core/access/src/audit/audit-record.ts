@@ -7,7 +7,7 @@ export type AuditEntry = Pick<
   "actor" | "userId" | "via" | "address" | "action" | "target" | "outcome" | "detail" | "correlationId"
 >;
 
-/** A record as it is chained: its text, byte for byte, and the hash over the hash before and this text. */
+/** A stored record: its exact text, and the hash of the previous hash and this text. */
 export interface ChainedText {
   readonly sequence: number;
   readonly text: string;
@@ -15,7 +15,7 @@ export interface ChainedText {
   readonly hash: string;
 }
 
-/** A place in a chain: a record and its hash. */
+/** A position in the chain: a sequence number and its hash. */
 export interface ChainPoint {
   readonly sequence: number;
   readonly hash: string;
@@ -23,10 +23,10 @@ export interface ChainPoint {
 
 export type UnchainedRecord = Omit<AuditRecord, "hash">;
 
-/** What the first record of a log is chained to. */
+/** The hash that precedes the first record. */
 export const FIRST_HASH = "0".repeat(64);
 
-/** Order of the fields in the text. It is part of the format: what is written must stay readable. */
+/** The order of the fields in the text. It is part of the stored format, and must not change. */
 const FIELDS = [
   "sequence",
   "at",
@@ -42,7 +42,7 @@ const FIELDS = [
   "correlationId",
 ] as const satisfies readonly (keyof UnchainedRecord)[];
 
-/** Where a field is in the text, for SQLite. */
+/** The JSON path of a field in the text, for SQLite. */
 export const fieldPath = (field: (typeof FIELDS)[number]) => `$[${FIELDS.indexOf(field)}]`;
 
 const MAX_LENGTHS = {
@@ -55,7 +55,7 @@ const MAX_LENGTHS = {
   correlationId: 64,
 } as const;
 
-/** An entry whose fields are no longer than a record takes, on one line each. */
+/** Truncates each field to its maximum length, and to one line. */
 export function bounded(entry: AuditEntry): AuditEntry {
   const cut = (field: keyof typeof MAX_LENGTHS) => oneLine(entry[field]).slice(0, MAX_LENGTHS[field]);
   return {
@@ -80,7 +80,7 @@ export function hashOf(previousHash: string, text: string): string {
   return createHash("sha256").update(`${previousHash}\n${text}`).digest("hex");
 }
 
-/** @returns undefined when the text is no record: somebody has changed it */
+/** @returns undefined if the text is not a valid record, which means that it was tampered with */
 export function parseRecord({ text, hash }: ChainedText): AuditRecord | undefined {
   const values = parseJson(text);
   if (!Array.isArray(values) || values.length !== FIELDS.length) return undefined;
@@ -89,7 +89,7 @@ export function parseRecord({ text, hash }: ChainedText): AuditRecord | undefine
   return result.success ? result.data : undefined;
 }
 
-/** Control characters and line ends could make one record look like two where it is shown. */
+/** Control characters and line breaks could make one record look like two. */
 function oneLine(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]/gu, " ").toWellFormed();
 }

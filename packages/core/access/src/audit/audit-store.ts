@@ -44,12 +44,12 @@ export class AuditStore {
     return pointSchema.parse(this.#point.get("head"));
   }
 
-  /** The record before the first that is kept: what that one is chained to. */
+  /** The last deleted record, to which the oldest remaining one is chained. */
   anchor(): ChainPoint {
     return pointSchema.parse(this.#point.get("anchor"));
   }
 
-  /** Appends to what was written last, whatever has become of that since: all or none, on the disk on return. */
+  /** Appends to the recorded head, even if that record has been tampered with. Atomic, and on disk when it returns. */
   append(records: readonly Omit<UnchainedRecord, "sequence">[]): void {
     inTransaction(this.#database, () => {
       let head = this.head();
@@ -62,7 +62,10 @@ export class AuditStore {
     });
   }
 
-  /** @param before sequence number, left out itself. @returns newest first */
+  /**
+   * @param before an exclusive upper bound on the sequence number
+   * @returns newest first
+   */
   list(filter: AuditFilter, before: number, limit: number): readonly ChainedText[] {
     const conditions = Object.entries({
       actor: filter.actor,
@@ -83,7 +86,7 @@ export class AuditStore {
     return z.array(rowSchema).parse(this.#after.all(sequence, limit));
   }
 
-  /** The newest record that was made before a time, among those up to a sequence number. */
+  /** The newest record that is older than `timeMs`, with a sequence number of at most `upTo`. */
   newestBefore(timeMs: number, upTo: number): number | undefined {
     const row = this.#database
       .prepare("SELECT MAX(sequence) AS sequence FROM records WHERE sequence <= ? AND at < ?")
@@ -92,7 +95,7 @@ export class AuditStore {
     return typeof sequence === "number" ? sequence : undefined;
   }
 
-  /** Deletes the oldest records, and keeps the hash of the newest of them as what the rest is chained to. */
+  /** Deletes the oldest records, and keeps the hash of the last one as the new anchor. */
   cut(upTo: number): void {
     inTransaction(this.#database, () => {
       const newest = this.#database
@@ -106,7 +109,7 @@ export class AuditStore {
   }
 }
 
-/** What is searched for is taken out of the chained text itself: a copy of it could be changed unseen. */
+/** Searchable columns are derived from the chained text, because a copy could be changed unnoticed. */
 function newTables(): string {
   const taken = (name: string, path: string) =>
     `${name} TEXT AS (CASE WHEN json_valid(text) THEN json_extract(text, '${path}') END) VIRTUAL`;
@@ -125,23 +128,23 @@ function newTables(): string {
   `;
 }
 
-/** Records are deleted in blocks of this many: the anchor moves seldom. */
+/** Records are deleted in blocks of this size, so that the anchor rarely moves. */
 export const BLOCK = 500;
 
 export interface AuditRetention {
-  /** Older records are deleted beyond this many, and at most a block. */
+  /** The oldest records are deleted once there is a block more than this. */
   readonly maxRecords: number;
-  /** And those made longer ago than this, ... */
+  /** Records older than this are deleted too. */
   readonly maxAgeMs: number;
-  /** ... but for the newest so many: a clock that is years wrong must not wipe the log. */
+  /** This many are kept whatever their age, so that a clock that is years off cannot wipe the log. */
   readonly minRecords: number;
 }
 
 /**
- * Pure: up to which record the log is cut.
+ * Returns the sequence number up to which records should be deleted.
  *
  * @param newestAged the newest record that is too old, if any
- * @returns undefined when a whole block is not due yet
+ * @returns undefined if less than a block is due
  */
 export function cutUpTo(
   anchor: ChainPoint,

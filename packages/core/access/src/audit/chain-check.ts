@@ -5,16 +5,16 @@ import type { AuditStore } from "./audit-store.ts";
 export interface ChainCheck {
   readonly last: ChainPoint;
   readonly problems: number;
-  /** What is wrong first; undefined while nothing is. */
+  /** Undefined while the chain is intact. */
   readonly firstProblem: { readonly sequence: number; readonly detail: string } | undefined;
 }
 
-/** @param anchor what the first record that is kept is chained to */
+/** @param anchor the position to which the oldest remaining record is chained */
 export function beginCheck(anchor: ChainPoint): ChainCheck {
   return { last: anchor, problems: 0, firstProblem: undefined };
 }
 
-/** Pure: goes one record further. After a problem it goes on from what is there, so that all of them are counted. */
+/** Checks one more record. After a problem it continues from that record, so that every problem is counted. */
 export function checkNext(check: ChainCheck, row: ChainedText): ChainCheck {
   const { sequence, hash } = row;
   const detail = problemOf(check.last, row);
@@ -22,7 +22,7 @@ export function checkNext(check: ChainCheck, row: ChainedText): ChainCheck {
   return detail === undefined ? { ...check, last } : { ...withProblem(check, sequence, detail), last };
 }
 
-/** Pure: ends a check. @param head the newest record, as the log remembers it beside the records */
+/** Finishes a check. @param head the newest record, according to the log's separate note of it */
 export function endCheck(check: ChainCheck, head: ChainPoint): ChainCheck {
   const { last } = check;
   if (last.sequence === head.sequence && last.hash === head.hash) return check;
@@ -53,24 +53,24 @@ interface Components {
   readonly clock: Clock;
   /** @throws MeshError UNAVAILABLE when the log is not open */
   readonly store: () => Pick<AuditStore, "anchor" | "head" | "after">;
-  /** Something is wrong with the chain: told once, until something else is. */
+  /** Called once for each new problem with the chain. */
   readonly onProblem: (problem: string) => void;
   readonly onFailure: (error: unknown) => void;
 }
 
-/** What the log found out about itself when it was last checked. */
+/** The result of the last check. */
 export interface ChainState {
   readonly intact: boolean;
   readonly firstSequence: number;
   readonly detail: string;
 }
 
-/** A check that is older is repeated when somebody asks. */
+/** An older check is repeated on the next request. */
 const CHECK_AGE_MS = 10 * 60_000;
-/** Records in one go: a few ms; requests are answered in between. */
+/** Records per batch. A batch takes a few ms, and requests are answered in between. */
 const BATCH = 250;
 
-/** Walks the chain of a log from its first record to its last, in the background. */
+/** Verifies the whole chain in the background. */
 export class ChainWatch {
   readonly #components: Components;
   #stopping = new AbortController();
@@ -93,7 +93,7 @@ export class ChainWatch {
     this.#checked = undefined;
   }
 
-  /** As last checked; checks anew when that was long ago. @throws MeshError UNAVAILABLE when the log is not open */
+  /** Returns the last result, or checks again if it is old. @throws MeshError UNAVAILABLE if the log is not open */
   async state(): Promise<ChainState> {
     const { clock, store } = this.#components;
     await this.#walk;
@@ -124,7 +124,7 @@ export class ChainWatch {
     let check = beginCheck(store().anchor());
     for (;;) {
       const anchor = store().anchor();
-      // Cut while it was checked.
+      // Records were deleted during the check.
       if (anchor.sequence > check.last.sequence) check = beginCheck(anchor);
       const rows = store().after(check.last.sequence, BATCH);
       for (const row of rows) check = checkNext(check, row);

@@ -13,16 +13,16 @@ import { type ApiToken, credentialState, principalOf, principalOfCredential } fr
 
 const API_TOKEN_PREFIX = "pic_";
 
-/** Who shows a bearer token, and who that would be by what is known later; undefined when nobody. */
+/** The principal of a bearer token, and a way to evaluate it again against a later view. */
 export interface Bearer {
   readonly principal: Principal;
   renewed(view: TrustView, nowMs: number): Principal | undefined;
 }
 
 /**
- * Finds who shows a bearer token (RFC 6750): an API token, or a JWT that some node or program of this mesh made.
+ * Verifies a bearer token (RFC 6750): an API token, or a JWT issued by a node or program of this mesh.
  *
- * @throws MeshError UNAUTHENTICATED, saying why in general terms
+ * @throws MeshError UNAUTHENTICATED with a general reason
  */
 export async function findBearer(text: string, view: TrustView, nowMs: number): Promise<Bearer> {
   if (text.startsWith(API_TOKEN_PREFIX)) {
@@ -43,8 +43,8 @@ export async function findBearer(text: string, view: TrustView, nowMs: number): 
 }
 
 /**
- * The API token that a text is: the one whose public key is that of the seed in it. Nothing slower is needed than
- * for a password: nobody guesses 256 bits.
+ * Finds an API token by the public key that its seed gives. Unlike a password it needs no slow hash, because 256 bits cannot be
+ * guessed.
  *
  * @throws MeshError UNAUTHENTICATED
  */
@@ -59,13 +59,13 @@ export function findApiToken(
   if (secret === undefined || token === undefined || publicKey === undefined) refuse();
   if (!equalBytes(publicKeyOfSeed(secret.seed), publicKey)) refuse();
   const state = credentialState(token, view, nowMs);
-  // Only the holder of the token itself is told more.
+  // Only the token's holder gets this far, and may know the reason.
   if (state === "expired") throw new MeshError("UNAUTHENTICATED", "The API token has expired");
   if (state === "revoked") throw new MeshError("UNAUTHENTICATED", "The API token was revoked");
   return { token, seed: secret.seed };
 }
 
-/** The user that a verified token speaks for, by what is known later; undefined when it is no longer valid. */
+/** Evaluates a verified JWT against a view. @returns undefined if it is no longer valid */
 export function principalOfJwt(
   jwt: Pick<VerifiedJwt, "userId" | "credentialId" | "apiToken" | "expiresAtMs" | "holds">,
   view: TrustView,

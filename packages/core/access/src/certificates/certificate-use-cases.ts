@@ -33,7 +33,7 @@ export interface CertificateUseCaseComponents {
   readonly node: NodeId;
   readonly trust: Pick<Trust, "view" | "sign" | "nextVersion" | "publish" | "now">;
   readonly certificates: Pick<NodeCertificates, "served" | "renew">;
-  /** Those that nodes wait for: see `certifyWaiting`. */
+  /** Signs the pending certificate requests of nodes: see `certifyWaiting`. */
   readonly signCertificates: (authority: AuthorityKey) => Promise<void>;
 }
 
@@ -115,7 +115,7 @@ export class CertificateUseCases {
       const at = new Date(nowMs).toISOString();
       const statement: ClientCertificate = {
         kind: "client-certificate",
-        // No other certificate has its fingerprint.
+        // The fingerprint is unique, so this is its first statement.
         version: 1,
         issuedAt: at,
         fingerprint,
@@ -143,7 +143,7 @@ export class CertificateUseCases {
     });
   }
 
-  /** Unseals the authority for some work, and then has it sign the nodes' certificates that wait for it. */
+  /** Unseals the authority for `work`, and uses the occasion to sign pending certificate requests. */
   #withAuthority<T>(
     acting: Acting,
     password: string,
@@ -155,7 +155,7 @@ export class CertificateUseCases {
       try {
         await signCertificates(authority);
       } catch (error) {
-        // What was asked for is done, and shown once.
+        // Not rethrown: the request has succeeded, and its result is shown only once.
         logger.error({ error }, "The certificates that waited could not be signed");
       }
       return result;

@@ -83,7 +83,7 @@ export const revokeJoinToken = procedure({
   summary: "Revoke a join token: no more nodes can join with it",
   input: confirmationSchema.extend(tokenFields),
   output: z.null(),
-  returns: "It is revoked",
+  returns: "The node is revoked",
   right: { verb: "revoke", resource: "join-tokens", name: "id" },
   errors: ["NOT_FOUND"],
   http: { method: "POST", path: `${joinTokens}/{id}/revoke`, body: confirmationSchema },
@@ -92,12 +92,12 @@ export const revokeJoinToken = procedure({
 export const revokeNode = procedure({
   ...confirmedByPassword,
   name: "nodes.revoke",
-  summary: "Revoke a node for good",
+  summary: "Revoke a node permanently",
   description:
     "All its connections are closed, and the secrets it knew are replaced on all other nodes. To use it again, enrol it again.",
   input: revocationRequestSchema.extend(node),
   output: z.null(),
-  returns: "It is revoked",
+  returns: "The node is revoked",
   right: { verb: "revoke", resource: "nodes", name: "id" },
   errors: ["NOT_FOUND"],
   http: { method: "POST", path: "/api/v1/nodes/{id}/revoke", body: revocationRequestSchema },
@@ -110,7 +110,7 @@ export const leaveMesh = procedure({
   input: confirmationSchema,
   output: z.null(),
   returns: "The node has left the mesh",
-  // To leave is to be revoked by oneself.
+  // Leaving is revoking this node.
   right: { verb: "revoke", resource: "nodes" },
   errors: [],
   http: { method: "POST", path: "/api/v1/mesh/leave" },

@@ -17,9 +17,9 @@ import { confirmedByPassword } from "./confirmation.ts";
 const session = "/api/v1/session";
 const sessions = "/api/v1/sessions";
 const apiTokens = "/api/v1/api-tokens";
-/** Of an API token, a join token. */
+/** The id of an API token or a join token. */
 export const tokenFields = { id: z.string().regex(/^[a-z0-9]{1,32}$/, "must be the id of a token") };
-/** Of a list of one's own things; `all=true` asks for everybody's, which takes a right. */
+/** The query for a list of the caller's own objects. `all=true` lists those of all users, and needs a right. */
 export const ownOrAllSchema = z.strictObject({
   all: z.enum(["true", "false"]).optional().describe("Include those of other users"),
 });
@@ -144,8 +144,8 @@ export const findTerminalLogin = procedure({
 
 export const approveTerminalLogin = procedure({
   name: "terminal-logins.approve",
-  summary: "Let a program act as you, by the code that it shows",
-  description: "It gets an API token of yours. Approve only a code that your own terminal shows.",
+  summary: "Approve a program's login by the code that it shows",
+  description: "The program gets an API token of yours. Approve only a code that your own terminal shows.",
   input: terminalLoginApprovalSchema,
   output: z.null(),
   right: "authenticated",

@@ -15,7 +15,7 @@ import { confirmedByPassword } from "./confirmation.ts";
 
 const users = "/api/v1/users";
 const roles = "/api/v1/roles";
-/** Strict for the audit log's sake, which keeps what is in a path: a token that somebody puts there by mistake is no id. */
+/** Strict, because the audit log stores valid ids from the path, and must not store a token pasted by mistake. */
 export const userIdSchema = z.string().regex(/^user-[a-z0-9]{1,64}$/, "must be the id of a user");
 const user = { id: userIdSchema };
 const role = { name: roleNameSchema.describe("Name of the role") };
@@ -71,7 +71,7 @@ export const updateUser = procedure({
 export const removeUser = procedure({
   ...confirmedByPassword,
   name: "users.remove",
-  summary: "Remove a user for good",
+  summary: "Remove a user permanently",
   input: confirmationSchema.extend(user),
   output: z.null(),
   returns: "The user is removed",

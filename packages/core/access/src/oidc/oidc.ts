@@ -18,13 +18,13 @@ export interface OidcLoginsComponents extends ProviderComponents {
 }
 
 export interface OidcLoginsOptions {
-  /** This one. */
+  /** This node. */
   readonly node: NodeId;
   /** Undefined where there is no provider. */
   readonly provider: OidcOptions | undefined;
 }
 
-/** Nobody begins more logins than this by hand. */
+/** Far above what a person does by hand. */
 const BEGIN_LIMIT = { perSecond: 0.2, burst: 10, maxSenders: 1_024 };
 
 const rolesSchema = z.union([z.array(z.string()), z.string().transform((role) => [role])]);
@@ -32,8 +32,8 @@ const rolesSchema = z.union([z.array(z.string()), z.string().transform((role) =>
 export type OidcLogins = ReturnType<typeof createOidcLogins>;
 
 /**
- * Logins through the node's OpenID provider, for users that an admin has linked to their account there. They are good
- * for this node alone and unseal nothing: no password of ours was there to do it.
+ * Logins through the node's OpenID provider, for users whom an admin has linked to an account there. They are valid only on
+ * this node, and cannot unseal anything, because no password is involved.
  */
 export function createOidcLogins(components: OidcLoginsComponents, options: OidcLoginsOptions) {
   const { clock, trust } = components;
@@ -57,7 +57,7 @@ export function createOidcLogins(components: OidcLoginsComponents, options: Oidc
       return { location, state };
     },
 
-    /** @param state as `begin` made it, from the browser's cookie */
+    /** @param state the value from `begin`, read from the browser's cookie */
     async complete(
       { url, state }: { readonly url: string; readonly state: string },
       origin: RequestOrigin,
@@ -97,7 +97,7 @@ export function createOidcLogins(components: OidcLoginsComponents, options: Oidc
     return user;
   }
 
-  /** What the provider leaves of a user's roles; null for all of them. */
+  /** The user's roles that the provider's claim confirms; null for all of them. */
   function rolesOf(user: StatementOf<"user">, claims: IdentityClaims): string[] | null {
     if (roleClaim === undefined) return null;
     const named = rolesSchema.safeParse(claims[roleClaim]);
@@ -115,7 +115,7 @@ export function createOidcLogins(components: OidcLoginsComponents, options: Oidc
 const LIFETIME_MS = 10 * 60_000;
 const MAX_PENDING = 512;
 
-/** Logins under way, by their state: bounded, each good once and for ten minutes. */
+/** Logins in progress, by state. Their number is limited, and each can be used once, within ten minutes. */
 export class PendingLogins {
   readonly #clock: Pick<Clock, "monotonic">;
   readonly #pending = new RecentMap<string, PendingLogin & { readonly untilMs: number }>(MAX_PENDING);

@@ -5,21 +5,18 @@ import type * as OpenIdClient from "openid-client";
 import type { ClientAuth, Configuration, ServerMetadata } from "openid-client";
 import * as z from "zod";
 
-/** The OpenID provider that a node lets people log in through; each node may have its own, or none. */
+/** A node's OpenID provider. Each node may have its own, or none. */
 const oidcOptionsSchema = z.strictObject({
-  /** As its discovery document names it; `https`, or `http` on this very machine. */
+  /** Exactly as in the discovery document. It must be `https`, except on loopback. */
   issuer: z.url().refine(isSafe, "must be an https address (http only for loopback addresses)"),
   clientId: z.string().min(1).max(255),
   /** Left out for a public client. */
   clientSecret: z.string().min(1).max(1_024).optional(),
-  /** What people call it: on the button of the login page. */
+  /** The name on the login page's button. */
   label: z.string().min(1).max(64),
-  /**
-   * Claim of the ID token that names roles, one or a list. Takes from a user those of their roles that it does not
-   * name; it never gives one.
-   */
+  /** The ID token's claim with a role or a list of roles. It can only remove roles from a user, never add one. */
   roleClaim: z.string().min(1).max(255).optional(),
-  /** Where the provider needs more to tell the role claim. */
+  /** Some providers need more scopes before they send the role claim. */
   scope: z
     .string()
     .regex(/^openid( [\x21\x23-\x5b\x5d-\x7e]+)*$/, 'must contain "openid"')
@@ -33,7 +30,7 @@ export function parseOidcOptions(input: unknown): OidcOptions {
   return parseInput(oidcOptionsSchema, input, "OpenID provider");
 }
 
-/** Whether an address is on this very machine: what is sent there crosses no network. */
+/** Whether a URL is on this machine, so that requests to it cross no network. */
 function isLoopback(url: string): boolean {
   const { hostname } = new URL(url);
   return (
@@ -56,14 +53,14 @@ export interface ProviderComponents {
 
 type Client = typeof OpenIdClient;
 
-/** Claims of an ID token that was found good. */
+/** The claims of a verified ID token. */
 export interface IdentityClaims {
   readonly sub: string;
   readonly [claim: string]: unknown;
 }
 
 const TIMEOUT_SECONDS = 10;
-/** For how long what the provider says of itself is believed. */
+/** How long the discovery document is cached. */
 const METADATA_LIFETIME_MS = 60 * 60_000;
 
 /** A login that was sent to the provider and has not come back yet. */
@@ -92,8 +89,8 @@ export class OidcProvider {
   /**
    * Begins a login.
    *
-   * @returns where to send the browser, and what has to be kept until it comes back
-   * @throws MeshError UNAVAILABLE when the provider cannot be asked
+   * @returns where to redirect the browser, and the state to keep until it returns
+   * @throws MeshError UNAVAILABLE if the provider cannot be reached
    */
   async begin(
     callbackUrl: string,
@@ -115,15 +112,15 @@ export class OidcProvider {
   }
 
   /**
-   * Ends a login: exchanges the code for an ID token, and verifies that.
+   * Completes a login: exchanges the code for an ID token, and verifies it.
    *
-   * @param query of the address that the provider has sent the browser back to
-   * @throws MeshError UNAUTHENTICATED when the provider refuses, or says what is not good; UNAVAILABLE
+   * @param query the query of the callback URL
+   * @throws MeshError UNAUTHENTICATED if the provider refuses or its response is invalid; UNAVAILABLE
    */
   async complete(query: string, state: string, login: PendingLogin): Promise<IdentityClaims> {
     const client = await import("openid-client");
     const configuration = await this.#configure(client);
-    // The address as it was begun: what a Host header says now is of no account.
+    // Uses the URL from the start of the login, not the current Host header.
     const url = new URL(login.callbackUrl);
     url.search = query;
     try {
@@ -141,7 +138,7 @@ export class OidcProvider {
     }
   }
 
-  /** Made anew each time: the clock may have been set since. */
+  /** Not cached, because the clock may have been set since the last call. */
   async #configure(client: Client): Promise<Configuration> {
     const { clientId, clientSecret, issuer } = this.#options;
     const metadata = await this.#serverMetadata(client);
@@ -153,7 +150,7 @@ export class OidcProvider {
       clientSecret === undefined ? client.None() : withSecret(client, clientSecret),
     );
     configuration.timeout = TIMEOUT_SECONDS;
-    // The signature of the ID token is verified, too, though it comes straight from the provider.
+    // Verify the ID token's signature, even though it comes straight from the provider.
     client.enableNonRepudiationChecks(configuration);
     if (isLoopback(issuer)) client.allowInsecureRequests(configuration);
     return configuration;
@@ -168,7 +165,7 @@ export class OidcProvider {
     try {
       return await asked.found;
     } catch (error) {
-      // The next one asks again.
+      // Do not cache a failure.
       if (this.#metadata === asked) this.#metadata = undefined;
       throw error;
     }
@@ -191,7 +188,7 @@ export class OidcProvider {
   #toMeshError(error: unknown, client: Client): MeshError {
     if (error instanceof MeshError) return error;
     if (error instanceof client.AuthorizationResponseError || error instanceof client.ResponseBodyError) {
-      // As `access_denied` (RFC 6749 sections 4.1.2.1 and 5.2): the provider's own words stay in the log.
+      // A code such as `access_denied` (RFC 6749 sections 4.1.2.1 and 5.2). The provider's own message goes only to the log.
       const code = error.error.replaceAll(/[^a-z_]/g, "").slice(0, 40);
       this.#components.logger.info({ reason: reasonOf(error) }, "The OpenID provider refused a login.");
       return new MeshError("UNAUTHENTICATED", `${this.#options.label} refused the login: ${code}`);
@@ -210,7 +207,7 @@ export class OidcProvider {
   }
 }
 
-/** For the log: an error of the client holds what was sent and received, codes among it. */
+/** Summarizes an error for the log. The library's errors contain requests and responses, including codes. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const cause = error.cause instanceof Error ? `: ${describeNetworkError(error.cause)}` : "";
@@ -218,9 +215,8 @@ function reasonOf(error: unknown): string {
 }
 
 /**
- * In the way that the provider takes (RFC 8414: the first is the one that is meant when it says nothing). Basic
- * credentials are form-encoded (RFC 6749 section 2.3.1). Many providers do not decode them: what a form leaves alone,
- * as `-`, `.` and `_`, has to be sent as it is.
+ * Sends the client secret by a method that the provider supports; Basic is the default (RFC 8414). Basic credentials are
+ * form-encoded (RFC 6749 section 2.3.1), but many providers do not decode them, so `-`, `.` and `_` must stay unescaped.
  */
 function withSecret(client: Client, secret: string): ClientAuth {
   const post = client.ClientSecretPost(secret);
@@ -232,7 +228,7 @@ function withSecret(client: Client, secret: string): ClientAuth {
   };
 }
 
-/** `application/x-www-form-urlencoded` as the URL Standard has it; the library's own escapes `-`, `.` and `_`, too. */
+/** `application/x-www-form-urlencoded` as in the URL Standard. The library's encoder also escapes `-`, `.` and `_`. */
 function formEncoded(text: string): string {
   return new URLSearchParams([["", text]]).toString().slice(1);
 }

@@ -19,11 +19,11 @@ interface Found {
   readonly facts: JwtFacts;
 }
 
-/** What somebody is told whose login cannot sign. */
+/** Error messages for credentials that cannot sign. */
 export interface UnableToSign {
-  /** Who has logged in through the OpenID provider. */
+  /** For a login through the OpenID provider. */
   readonly openId: string;
-  /** Who asks with a JWT or a client certificate. */
+  /** For a JWT or a client certificate. */
   readonly other: string;
 }
 
@@ -35,11 +35,11 @@ const ELSEWHERE: UnableToSign = {
 };
 
 /**
- * What a token that speaks for the acting user on other nodes can be made from: their session here, or their API token.
+ * Finds the session or API token from which a JWT for the acting user can be signed.
  *
- * @param credentials as presented with this very request
- * @param unable the message where there is no key to sign with
- * @throws MeshError PERMISSION_DENIED for what cannot be turned into one, UNAUTHENTICATED for what has ended
+ * @param credentials as presented with this request
+ * @param unable the messages for credentials that have no signing key
+ * @throws MeshError PERMISSION_DENIED for such credentials, UNAUTHENTICATED for expired ones
  */
 export function jwtSource(
   { principal }: Pick<Acting, "principal">,
@@ -61,7 +61,7 @@ export function jwtSource(
     return found({ via: "session", userId, sessionId, delegation, nodeKey }, endsAtMs);
   }
   if (principal.via === "api-token" && credentials.bearer !== undefined) {
-    // Only the API token itself can sign: the mesh knows its public half alone.
+    // Signing needs the API token itself, because the mesh knows only its public key.
     const { token, seed } = findApiToken(credentials.bearer, view, nowMs);
     const key = privateKeyOfSeed(seed);
     const source: JwtSource = { via: "api-token", token, key: { sign: (bytes) => signWith(key, bytes) } };
@@ -70,7 +70,7 @@ export function jwtSource(
   throw principal.via === "unix-group" ? needsLogin() : new MeshError("PERMISSION_DENIED", unable.other);
 }
 
-/** @throws MeshError PERMISSION_DENIED when the user's key has not signed, or not for now, that this node may */
+/** @throws MeshError PERMISSION_DENIED if the session has no current delegation to this node */
 function delegationOf({ delegation }: Session, nowMs: number, unable: UnableToSign) {
   if (delegation === null) throw new MeshError("PERMISSION_DENIED", unable.openId);
   const endsAtMs = (decodeJwt(delegation).exp ?? 0) * 1_000;

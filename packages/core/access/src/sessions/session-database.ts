@@ -37,11 +37,11 @@ export class SessionDatabase {
   readonly #database: DatabaseSync;
 
   /**
-   * Opens the file, for this process alone; nobody else may read it. A damaged one is deleted: all that is lost is
-   * that people have to log in again.
+   * Opens the file exclusively, readable only by its owner. A damaged file is deleted, which only means that users have to log
+   * in again.
    *
-   * @param onDamage told before it is deleted
-   * @throws MeshError as `describeFailure`, or when a newer version wrote it
+   * @param onDamage called before the file is deleted
+   * @throws MeshError as `describeFailure`, or if a newer version wrote the file
    */
   constructor(path: string, onDamage: (error: unknown) => void) {
     const file = { path, name: "database of sessions" };
@@ -57,7 +57,7 @@ export class SessionDatabase {
     this.#database.close();
   }
 
-  /** @returns what can be read; a row that cannot is no session */
+  /** @returns all sessions, without rows that cannot be parsed */
   all(): StoredSession[] {
     return this.#database
       .prepare("SELECT id, used_at_ms, age_ms, body FROM sessions ORDER BY used_at_ms")

@@ -15,9 +15,9 @@ export interface SessionStoreComponents {
 export interface SessionStoreOptions extends SessionLimits {
   /** Path of `sessions.db` in an existing folder, or `:memory:`. */
   readonly file: string;
-  /** The one that was not used for longest ends when a user has more, ... */
+  /** Beyond this, a user's least recently used session ends. */
   readonly maxPerUser: number;
-  /** ... or all together. */
+  /** The same limit for all users together. */
   readonly maxSessions: number;
 }
 
@@ -28,20 +28,20 @@ export const defaultSessionOptions = {
   maxSessions: 2_000,
 } as const;
 
-/** How late a use may be written: an SD card is spared, and a power cut costs a session a minute of idle time. */
+/** Delay before a session's use is written. It spares the SD card, and a power cut costs at most a minute of idle time. */
 const WRITE_USE_AFTER_MS = 60_000;
 const LOG_PERIOD_MS = 60_000;
 const SECRET_BYTES = 32;
 const MAX_USER_AGENT = 200;
 const MAX_ADDRESS = 64;
-/** What a delegation is sealed as, followed by the id of its session. */
+/** The context of a sealed delegation, followed by its session's id. */
 const SUBJECT = "session delegation ";
 
 export type NewSession = Omit<Session, "id" | "secretHash" | "sealedDelegation" | "times">;
 
 /**
- * The sessions of this node: all in memory, where a request finds its own, and on disk. A disk that fails keeps
- * nobody from logging in or out; what it missed is written when it works again.
+ * This node's sessions, kept in memory and on disk. Logging in and out still works while the disk fails, and the changes are
+ * written once it recovers.
  */
 export class SessionStore implements Service {
   readonly name = "sessions";
@@ -50,9 +50,9 @@ export class SessionStore implements Service {
   readonly #limitedLogger: Logger;
   readonly #bySecret = new Map<string, Session>();
   readonly #byId = new Map<string, Session>();
-  /** Of the sessions whose secret was shown since the start: seals their delegations. By session. */
+  /** The keys that seal delegations, by session id. Only for sessions whose secret has been presented since the start. */
   readonly #delegationKeys = new Map<string, Uint8Array>();
-  /** Sessions of which the disk does not know the latest, ended ones among them. */
+  /** Ids of sessions with unwritten changes, including ended ones. */
   readonly #unwritten = new Set<string>();
   #rewriteAll = false;
   #database: SessionDatabase | undefined;
@@ -85,7 +85,7 @@ export class SessionStore implements Service {
 
   async stop(): Promise<void> {
     this.#writeTimer.cancel();
-    // All of them: the wall clock may have been set since some were written.
+    // Rewrite all of them, because the wall clock may have been set since some were written.
     this.#rewriteAll = true;
     this.#write();
     this.#database?.close();
@@ -95,7 +95,7 @@ export class SessionStore implements Service {
     this.#delegationKeys.clear();
   }
 
-  /** @returns the session, and the secret that finds it: shown once */
+  /** @returns the session and its secret, which is not stored */
   create(fields: NewSession): { readonly secret: string; readonly session: Session } {
     const secret = randomBytes(SECRET_BYTES).toString("base64url");
     const { monotonicMs } = nowOf(this.#components);
@@ -118,7 +118,7 @@ export class SessionStore implements Service {
     return { secret, session };
   }
 
-  /** Finds the session of a secret. @param use false for a look that keeps it no longer alive */
+  /** Finds a session by its secret. @param use false to leave its idle time unchanged */
   find(secret: string, use = true): Session | undefined {
     const found = this.#bySecret.get(hashOf(secret));
     if (found === undefined) return undefined;
@@ -142,13 +142,13 @@ export class SessionStore implements Service {
       : session;
   }
 
-  /** All that have not ended. */
+  /** The active sessions. */
   list(): readonly Session[] {
     const now = nowOf(this.#components);
     return [...this.#byId.values()].filter((session) => !hasEnded(session.times, this.#options, now));
   }
 
-  /** Replaces what a password change renews. Does nothing for a session that has ended. */
+  /** Updates a session after a password change. Does nothing if it has ended. */
   renew(
     id: string,
     fields: Partial<Pick<Session, "credentialVersion" | "userVersion" | "delegation">>,
@@ -163,7 +163,7 @@ export class SessionStore implements Service {
     this.#write();
   }
 
-  /** @returns how many there were */
+  /** @returns the number of sessions that were ended */
   end(ids: readonly string[]): number {
     const ended = ids.flatMap((id) => this.#byId.get(id) ?? []);
     for (const session of ended) {
@@ -180,7 +180,7 @@ export class SessionStore implements Service {
     return this.#options;
   }
 
-  /** With what only its secret opens. */
+  /** Unseals a session's delegation with its secret. */
   #opened(session: Session, secret: string): Session {
     const key = delegationKey(secret);
     this.#delegationKeys.set(session.id, key);
@@ -203,7 +203,7 @@ export class SessionStore implements Service {
     this.#byId.set(session.id, session);
   }
 
-  /** Ends what has ended by itself, and, where there are too many, what was not used for longest. */
+  /** Ends expired sessions, and the least recently used ones beyond the limits. */
   #makeRoom(userId: string): void {
     const { maxPerUser, maxSessions } = this.#options;
     const now = nowOf(this.#components);
@@ -219,7 +219,7 @@ export class SessionStore implements Service {
     this.end([...over].map(({ id }) => id));
   }
 
-  /** Notes what has to be written, and sees to it that it is within a minute. */
+  /** Marks a session as changed, and schedules a write within a minute. */
   #changed(id: string): void {
     this.#unwritten.add(id);
     this.#writeTimer.ensure(WRITE_USE_AFTER_MS);
@@ -256,14 +256,14 @@ function hashOf(secret: string): string {
 }
 
 /**
- * The key under which the delegation of a session lies on the disk. It follows from the session's secret, which the
- * browser alone keeps: a stolen card holds nothing that could speak for the users who are logged in.
+ * Derives the key that seals a session's delegation on disk. Only the browser has the secret, so a stolen card cannot act for
+ * the users who are logged in.
  */
 function delegationKey(secret: string): Uint8Array {
   return deriveKey(utf8(secret), "session delegation");
 }
 
-/** @param session its id: a delegation opens as that of its own session alone */
+/** @param session the session's id, to which the sealed text is bound */
 function sealDelegation(key: Uint8Array, session: string, delegation: string | null): string | null {
   return delegation === null ? null : seal(key, utf8(delegation), SUBJECT + session);
 }

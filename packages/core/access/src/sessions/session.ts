@@ -5,9 +5,9 @@ import * as z from "zod";
 import { principalOf } from "../authentication/principal.ts";
 import type { Principal } from "../caller.ts";
 
-/** A login, as it is kept: not the secret, which the browser has alone. */
+/** A stored login. Only the browser has its secret. */
 export const sessionSchema = z.object({
-  /** Names the session to people and in lists; says nothing of the secret. */
+  /** A public id, unrelated to the secret. */
   id: z.string(),
   /** SHA-256 of the secret, base64url. */
   secretHash: z.string(),
@@ -17,25 +17,25 @@ export const sessionSchema = z.object({
   userVersion: z.int(),
   credentialVersion: z.int(),
   via: z.enum(["password", "oidc"]),
-  /** Of the user's roles, those that the OpenID provider leaves them; null for all. */
+  /** The user's roles that the OpenID provider confirmed; null for all. */
   roles: z.array(roleNameSchema).nullable(),
   address: z.string(),
   userAgent: z.string(),
-  /** `Session.delegation`, as only the session's secret opens it. */
+  /** `Session.delegation`, sealed with the session's secret. */
   sealedDelegation: z.string().nullable(),
 });
 export type Session = z.infer<typeof sessionSchema> & {
   readonly times: SessionTimes;
   /**
-   * What the user's key signed at the login: that this node may speak for them. Never on the disk; after a restart it
-   * is there again when the session is used.
+   * The user's signed permission for this node to act for them. It is never on disk unsealed, so after a restart it is null
+   * until the session is used.
    */
   readonly delegation: string | null;
 };
 
 /**
- * Whether what somebody proved at a login still holds: their account is there and enabled, was not disabled or reset
- * since, nor has another password. A login that is ahead of this view was made by what has not arrived yet.
+ * Whether a login is still valid: its user exists and is enabled, and has not been disabled, reset or given a new password
+ * since. A login with newer versions than this view is valid, because those statements have not arrived yet.
  */
 export function loginHolds(
   login: Pick<Session, "userId" | "userVersion" | "credentialVersion">,
@@ -56,7 +56,7 @@ export function sessionExpired(): MeshError {
   return new MeshError("UNAUTHENTICATED", "Your session has expired: log in again");
 }
 
-/** @returns who has this session, or undefined when the login behind it does not hold any more */
+/** @returns the session's principal, or undefined if its login is no longer valid */
 export function principalOfSession(
   session: Session,
   view: TrustView,
@@ -76,22 +76,22 @@ export function principalOfSession(
 }
 
 export interface SessionLimits {
-  /** Since it was last used. */
+  /** Maximum time since the last use. */
   readonly idleMs: number;
-  /** Since it began. */
+  /** Maximum time since the login. */
   readonly absoluteMs: number;
 }
 
 /**
- * When a session began and was last used, in monotonic time of this process (negative for before it): a wall clock
- * that is set right, or wrong, neither ends a session nor revives one.
+ * When a session began and was last used, by this process's monotonic clock; negative if before its start. Setting the wall
+ * clock therefore neither ends nor revives a session.
  */
 export interface SessionTimes {
   readonly beganMs: number;
   readonly usedMs: number;
 }
 
-/** The same as it outlives the process. */
+/** The stored form of `SessionTimes`, which survives a restart. */
 export interface StoredTimes {
   /** How old the session was when it was last used. */
   readonly ageMs: number;
@@ -99,13 +99,13 @@ export interface StoredTimes {
   readonly usedAtMs: number;
 }
 
-/** Now, by both clocks. */
+/** The current time on both clocks. */
 export interface Now {
   readonly wallMs: number;
   readonly monotonicMs: number;
 }
 
-/** @param trust has the wall clock of the mesh */
+/** @param trust supplies the mesh's wall clock */
 export function nowOf({ clock, trust }: { clock: Pick<Clock, "monotonic">; trust: Pick<Trust, "now"> }): Now {
   return { wallMs: trust.now(), monotonicMs: clock.monotonic() };
 }
@@ -114,7 +114,7 @@ export function hasEnded(times: SessionTimes, limits: SessionLimits, { monotonic
   return monotonicMs >= times.usedMs + limits.idleMs || monotonicMs >= times.beganMs + limits.absoluteMs;
 }
 
-/** When a session will have ended by itself, by the wall clock. */
+/** When a session expires, by the wall clock. */
 export function endsAt(
   times: SessionTimes,
   limits: SessionLimits,
@@ -133,8 +133,8 @@ export function toStored(times: SessionTimes, now: Now): StoredTimes {
 }
 
 /**
- * How a stored session goes on. Only the time between its last use and now is taken from the wall clock; when that
- * has gone back, no time has passed, and the age that the session had stays with it.
+ * Restores a stored session's times. Only the time since its last use comes from the wall clock, and counts as zero if that
+ * clock has gone back.
  */
 export function fromStored({ ageMs, usedAtMs }: StoredTimes, now: Now): SessionTimes {
   const usedMs = now.monotonicMs - Math.max(0, now.wallMs - usedAtMs);

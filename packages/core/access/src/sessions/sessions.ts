@@ -45,9 +45,9 @@ export interface SessionsComponents {
   readonly store: SessionStore;
   readonly limit: LoginLimit;
   readonly nodeKey: Pick<NodeKey, "node" | "sign" | "signer">;
-  /** Told when wrong passwords begin to make somebody wait. */
+  /** Called when wrong passwords trigger a lockout. */
   readonly onLoginLocked?: (locked: { readonly address: string; readonly userName: string }) => void;
-  /** Given the authority whenever one of its keepers logs in, for what waits for it; wiped when it resolves. */
+  /** Runs pending work with the authority whenever one of its keepers logs in. The key is wiped when it resolves. */
   readonly onAuthorityUnlocked?: (authority: AuthorityKey) => Promise<void>;
 }
 
@@ -77,7 +77,7 @@ export class Sessions implements Service {
   /** @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED (locked out, with `retryAfterMs`) */
   async login({ userName, password }: LoginRequest, origin: RequestOrigin): Promise<BegunSession> {
     const { nodeKey, trust } = this.#components;
-    // As of now: a password that is changed while this one is worked out makes this login void.
+    // Read before the slow password check, so that a password change during it invalidates this login.
     const { view } = trust;
     const name = userName.trim().toLowerCase();
     const key = await this.#unlock({ userName: name }, name, password, origin.address);
@@ -101,15 +101,15 @@ export class Sessions implements Service {
   }
 
   /**
-   * Whether there is a user of this name: for the audit log alone, which says whose login failed, but must not keep
-   * what may be a password in the wrong field.
+   * Whether a user exists. Only for the audit log, which names the user of a failed login, but must not store a password that
+   * was typed into the wrong field.
    */
   knows(userName: string): boolean {
     const { trust } = this.#components;
     return userByName(trust.view, userName.trim().toLowerCase()) !== undefined;
   }
 
-  /** One's own sessions on this node; with the right to list sessions, everybody's. */
+  /** The acting user's sessions on this node, or those of all users. */
   list(acting: Acting, all: boolean): readonly SessionView[] {
     const { store } = this.#components;
     const now = nowOf(this.#components);
@@ -120,7 +120,10 @@ export class Sessions implements Service {
       .map((session) => this.#viewOf(session, now, acting));
   }
 
-  /** @throws MeshError NOT_FOUND when there is none of one's own, or at all */
+  /**
+   * @param all whether the caller may end other users' sessions
+   * @throws MeshError NOT_FOUND
+   */
   async end(id: string, acting: Acting, all: boolean): Promise<void> {
     const { store } = this.#components;
     const { userId, via } = acting.principal;
@@ -128,7 +131,7 @@ export class Sessions implements Service {
     if (session === undefined || !(all || session.userId === userId)) {
       throw new MeshError("NOT_FOUND", "Session not found on this node");
     }
-    // A token whose scope was narrowed must not throw its user out wherever they are logged in.
+    // A token with a narrow scope must not be able to log its user out.
     if (!all && via !== "session" && via !== "oidc") {
       throw new MeshError(
         "PERMISSION_DENIED",
@@ -138,13 +141,18 @@ export class Sessions implements Service {
     store.end([id]);
   }
 
-  /** @param credentials as presented with this very request. @throws MeshError PERMISSION_DENIED for what cannot be turned into one */
+  /**
+   * Signs a short-lived token that all nodes accept.
+   *
+   * @param credentials as presented with this request
+   * @throws MeshError PERMISSION_DENIED if they cannot sign
+   */
   async jwt(acting: Acting, credentials: PresentedCredentials): Promise<Jwt> {
     const { source, facts } = jwtSource(acting, credentials, this.#components);
     return makeJwt(source, facts);
   }
 
-  /** For an emergency stop at any other node, and nothing else. @throws MeshError PERMISSION_DENIED without a session */
+  /** Signs a token that allows only emergency stops, on any node. @throws MeshError PERMISSION_DENIED without a session */
   async stopPass(acting: Acting, credentials: PresentedCredentials): Promise<Jwt> {
     const { source, facts } = jwtSource(acting, credentials, this.#components);
     if (source.via !== "session") {
@@ -163,12 +171,12 @@ export class Sessions implements Service {
     if (principal.userId === null) {
       throw new MeshError("PERMISSION_DENIED", "Change your password at the OpenID provider");
     }
-    // Limited as a login is: a stolen session must not help to guess its user's password.
+    // Rate-limited like a login, so that a stolen session cannot be used to guess the password.
     const key = await this.#unlock({ id: principal.userId }, principal.userName, password, address);
     const { user, seed } = key;
     const envelope = await credentialOf({ signer: trust, hasher }, user, seed, newPassword);
     const current = store.get(principal.credentialId);
-    // Renewed first: all others end in the moment in which the credential is published.
+    // Renew this session first, because publishing the credential ends all that have the old version.
     if (current !== undefined && current.userId === user.id) {
       const credentialVersion = trust.nextVersion(`credential/${user.id}`);
       const delegation = current.delegation === null ? null : this.#delegate(key, credentialVersion);
@@ -224,7 +232,7 @@ export class Sessions implements Service {
     } catch (error) {
       if (!(error instanceof MeshError) || error.code !== "UNAUTHENTICATED") attempt.abandoned();
       else if (attempt.locks) {
-        // People type their password where their name belongs: only a name that is one is told.
+        // Report only a known name, because people type their password into the name field.
         onLoginLocked?.({ address, userName: userByName(trust.view, userName)?.name ?? "unknown user" });
       }
       throw error;
@@ -239,7 +247,7 @@ export class Sessions implements Service {
     return signDelegation({ iss, sub: id, node: nodeKey.node, userVersion, credentialVersion, exp }, key);
   }
 
-  /** In the background: a login does not wait for work that is done for others. */
+  /** Runs in the background, so that the login does not wait for it. */
   #useAuthority(key: UserKey): void {
     const { logger, onAuthorityUnlocked, trust } = this.#components;
     if (onAuthorityUnlocked === undefined) return;
@@ -258,7 +266,7 @@ export class Sessions implements Service {
     this.#authorityWork.add(work);
   }
 
-  /** Ends the sessions of those who were disabled, reset or removed, or have another password; all on a revoked node. */
+  /** Ends the sessions of users who were disabled, reset or removed, or changed their password. A revoked node ends all. */
   #endInvalidSessions(): void {
     const { nodeKey, store, trust } = this.#components;
     const { view } = trust;
@@ -274,7 +282,7 @@ export interface BegunSession {
   readonly principal: Principal;
 }
 
-/** Begins a session. @throws MeshError UNAUTHENTICATED when the user was disabled or reset in this very moment */
+/** Begins a session. @throws MeshError UNAUTHENTICATED if the user was disabled or reset during the login */
 export function beginSession(
   components: Pick<SessionsComponents, "clock" | "store"> & { readonly trust: Pick<Trust, "view" | "now"> },
   login: Omit<NewSession, "address" | "userAgent">,

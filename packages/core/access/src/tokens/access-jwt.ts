@@ -3,24 +3,24 @@ import { decodeProtectedHeader } from "jose";
 import { ACCESS_TYPE, STOP_PASS_TYPE } from "./jws.ts";
 import { type JwtFacts, type JwtSource, makeUserJwt, type UserJwtKind } from "./user-jwt.ts";
 
-/** What any node takes as a bearer token: for minutes, since its holder can do all that its user may. */
+/** A bearer token for any node. It lasts only minutes, because it carries all of its user's rights. */
 export const accessJwt: UserJwtKind = { type: ACCESS_TYPE, lifetimeMs: 5 * 60_000 };
 
 /**
- * What a page keeps for the moment in which its node has gone: any other one takes it for an emergency stop. Longer than
- * the five minutes of a JWT, as nobody makes a new one then; it can do no more than stop.
+ * A token that a page keeps for an emergency stop through another node when its own is down. It outlives the five minutes of a
+ * JWT, because it cannot be renewed then, and allows nothing else.
  */
 export const stopPass: UserJwtKind = { type: STOP_PASS_TYPE, lifetimeMs: 15 * 60_000 };
 
-/** What is left of its user's rights. */
+/** The only rights that a stop pass keeps. */
 export const stopPassScope: readonly Rule[] = [{ verbs: ["create"], resources: ["gpio-stops"] }];
 
-/** Makes one, as `makeUserJwt`. It is a secret: its holder acts as its user. */
+/** Signs an access JWT. It is a secret: its holder acts as its user. */
 export function makeJwt(source: JwtSource, facts: JwtFacts): Jwt {
   return makeUserJwt(accessJwt, source, facts);
 }
 
-/** What a text says it is; nothing of it has been verified. */
+/** Reads the type from a token's header, without verifying anything. */
 export function isStopPass(text: string): boolean {
   try {
     return decodeProtectedHeader(text).typ === STOP_PASS_TYPE;

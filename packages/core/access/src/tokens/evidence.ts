@@ -16,14 +16,14 @@ export interface EvidenceComponents extends JwtSourceComponents {
 }
 
 const evidence: UserJwtKind = { type: EVIDENCE_TYPE, lifetimeMs: 5 * 60_000 };
-/** It still has to be good when it gets there, by a clock that is a little ahead. */
+/** Minimum remaining lifetime of cached evidence, which allows for transit and for a receiver's clock that is ahead. */
 const LEFT_MS = 60_000;
-/** Users and programs that ask other nodes at the same time, one for each node; and those that others bring. */
+/** Size of each cache: evidence signed here, per credential and node, and evidence verified here. */
 const MAX_KEPT = 1_024;
 
 /**
- * What a node shows that proves nothing costs signatures to find out. Its pauses are short: it asks for all of its users,
- * and may in good faith show outdated evidence for a user whose change it has not heard of yet.
+ * Limits invalid evidence per node, because each check costs signatures. Pauses are short: a node calls for all its users, and
+ * may honestly send outdated evidence for a user whose change has not reached it.
  */
 const LIMIT: AttemptPolicy = { free: 100, initialMs: 100, maximumMs: 1_000, forgetAfterMs: 5_000 };
 const TOO_MANY = "Too much evidence that is not valid came from this node";
@@ -31,20 +31,19 @@ const TOO_MANY = "Too much evidence that is not valid came from this node";
 interface Kept<Value> {
   readonly value: Value;
   readonly untilMs: number;
-  /** By how much the clock of the node that is to believe it was ahead of this one's when it was made. */
+  /** How far the receiving node's clock was ahead of this one's when the evidence was signed. */
   readonly aheadByMs?: number;
 }
 
-/** When a clock was set by more than this, evidence for its node is made anew. */
+/** Evidence is signed again if the offset between the clocks has changed by more than this. */
 const SET_MS = 30_000;
 
 export type Evidence = ReturnType<typeof createEvidence>;
 
 /**
- * What peers show each other as proof of who asks: like a JWT, but it names the one node that may believe it, as a node that
- * turned hostile must not speak for its users elsewhere, and is no bearer token (RFC 8725 sections 3.9 and 3.11). One that was
- * made is shown again, and one that was verified believed again, for as long as it is good and nothing has changed in the
- * mesh: signatures cost more than all else.
+ * Signs and verifies the proof of a caller's identity that peers send each other. It is a JWT for one receiving node, so that a
+ * hostile node cannot reuse it elsewhere, and it is not a bearer token (RFC 8725 sections 3.9 and 3.11). Signatures dominate
+ * the cost of a call, so both sides cache evidence until it expires or the trust view changes.
  */
 export function createEvidence(components: EvidenceComponents) {
   const { authenticator, nodeKey, trust } = components;
@@ -55,9 +54,9 @@ export function createEvidence(components: EvidenceComponents) {
 
   return {
     /**
-     * @param credentials as presented with this very request
-     * @param audience who is to believe it
-     * @throws MeshError PERMISSION_DENIED for credentials that are good for this node alone
+     * @param credentials as presented with this request
+     * @param audience the receiving node
+     * @throws MeshError PERMISSION_DENIED for credentials that are valid only on this node
      */
     async of(acting: Acting, credentials: PresentedCredentials, audience: NodeId): Promise<string> {
       const { via, credentialId } = acting.principal;
@@ -67,10 +66,10 @@ export function createEvidence(components: EvidenceComponents) {
       const kept = made.get(key);
       const isGood = kept !== undefined && nowMs < kept.untilMs;
       const isSameClock = Math.abs(aheadByMs - (kept?.aheadByMs ?? 0)) <= SET_MS;
-      // A stream goes on asking with a principal whose session may have ended.
+      // A stream keeps polling with a principal whose session may have ended.
       if (isGood && isSameClock && authenticator.stillValid(acting.principal)) return kept.value;
       const { source, facts } = jwtSource(acting, credentials, components);
-      // Only that node is to believe it, and judges by its own clock.
+      // The receiving node checks the times against its own clock.
       const theirs = { ...facts, nowMs: facts.nowMs + aheadByMs };
       const { token, expiresAt } = makeUserJwt(evidence, source, theirs, { aud: audience });
       const untilMs = Date.parse(expiresAt) - aheadByMs - LEFT_MS;
@@ -79,8 +78,8 @@ export function createEvidence(components: EvidenceComponents) {
     },
 
     /**
-     * @param from the peer that brings it, and has made it: what is limited has to be limited for each of them
-     * @throws MeshError UNAUTHENTICATED when it proves nothing, or something to another node
+     * @param from the peer that signed and sent it; limits apply per peer
+     * @throws MeshError UNAUTHENTICATED if it is invalid, or meant for another node
      */
     async verify(text: string, from: NodeId): Promise<Principal> {
       const { view, nowMs } = fresh();
@@ -88,7 +87,7 @@ export function createEvidence(components: EvidenceComponents) {
       const kept = verified.get(key);
       if (kept !== undefined && nowMs < kept.untilMs) return kept.value;
       const principal = await limit.guard(from, TOO_MANY, () => principalOf(text, from, view, nowMs));
-      // What was verified with a view that has passed meanwhile is good for this request alone.
+      // If the view has changed during verification, the result is not cached.
       const untilMs = principal.expiresAt === null ? nowMs : Date.parse(principal.expiresAt);
       if (view === keptView) verified.set(key, { value: principal, untilMs });
       return principal;
@@ -108,7 +107,7 @@ export function createEvidence(components: EvidenceComponents) {
     throw new MeshError("UNAUTHENTICATED", "The evidence of who asks is not valid: nobody stands behind it");
   }
 
-  /** With what was kept of an earlier view forgotten. */
+  /** Returns the current view, and clears the caches if it has changed. */
   function fresh(): { readonly view: TrustView; readonly nowMs: number } {
     const { view } = trust;
     if (view !== keptView) {

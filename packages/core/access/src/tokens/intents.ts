@@ -18,8 +18,8 @@ const INTENT_LIFETIME_MS = 7 * 86_400_000;
 const intent: UserJwtKind = { type: INTENT_TYPE, lifetimeMs: INTENT_LIFETIME_MS };
 
 /**
- * Signs that a user wants one thing done later, when they may not be there: as a JWT does, but good for nothing else
- * than what has this digest, and no bearer token.
+ * Signs a user's consent to one action that will run later, in their absence. It is a JWT that is bound to the action's digest,
+ * and not a bearer token.
  */
 function makeIntent(digest: string, validForMs: number, source: JwtSource, facts: JwtFacts): Jwt {
   const lifetimeMs = Math.min(validForMs, intent.lifetimeMs);
@@ -27,9 +27,9 @@ function makeIntent(digest: string, validForMs: number, source: JwtSource, facts
 }
 
 /**
- * Verifies whose intent a digest is, by what is known now.
+ * Verifies an intent against the current view.
  *
- * @throws as `verifyUserJwt`, and MeshError UNAUTHENTICATED when it is of another digest
+ * @throws as `verifyUserJwt`, and MeshError UNAUTHENTICATED if it is for another digest
  */
 export async function verifyIntent(
   text: string,
@@ -50,9 +50,9 @@ const UNABLE: UnableToSign = {
 };
 
 /**
- * What users want done later, on a node that is out of reach now. An intent outlives the session that it was signed
- * in, as sessions are known to their own node alone; it does not outlive the user, their rights, their password, the API
- * token that it was made from, nor the membership of the node that made it.
+ * Signed requests that run later, for example on a node that is unreachable now. An intent outlives its session, which only one
+ * node knows. It does not outlive its user, their rights, their password, the API token that signed it, or the membership of
+ * the node that signed it.
  */
 export class Intents {
   readonly #components: JwtSourceComponents;
@@ -62,10 +62,10 @@ export class Intents {
   }
 
   /**
-   * @param credentials as presented with this very request
-   * @param digest SHA-256 of what is to be done, hexadecimal
-   * @param validForMs 7 days at most
-   * @throws MeshError PERMISSION_DENIED as `Evidence.of`, FAILED_PRECONDITION when the login or token ends before
+   * @param credentials as presented with this request
+   * @param digest SHA-256 of the action, hexadecimal
+   * @param validForMs at most 7 days
+   * @throws MeshError PERMISSION_DENIED as `Evidence.of`; FAILED_PRECONDITION if the login or token expires sooner
    */
   async sign(
     acting: Pick<Acting, "principal">,
@@ -88,8 +88,8 @@ export class Intents {
   }
 
   /**
-   * @returns who signed, with what they may do now. @throws MeshError UNAUTHENTICATED when the signer may no longer
-   *   speak, or has signed something else
+   * @returns the signer, with their current rights
+   * @throws MeshError UNAUTHENTICATED if the signer is no longer trusted, or signed another digest
    */
   async verify(text: string, digest: string): Promise<Principal> {
     const { trust } = this.#components;
@@ -97,17 +97,17 @@ export class Intents {
   }
 
   /**
-   * As `verify`, for what is to stand for years: it does not matter that the signature was meant for a shorter time, or
-   * that login and API token have ended since; whatever else takes its worth from a signature does so here.
+   * Like `verify`, for settings that last for years: it accepts an expired signature, and one whose login or API token has
+   * ended. All other checks apply.
    */
   async verifyLasting(text: string, digest: string): Promise<Principal> {
-    // Read before it is verified; what is verified then is the same text.
+    // Read before verification, which then covers the same text.
     return signerOf(text, digest, this.#components.trust.view, madeAtMs(text));
   }
 
   /**
-   * As `verifyLasting`, also by an API token that was revoked since. A thief of the token could have dated it
-   * back, so this alone proves nothing.
+   * Like `verifyLasting`, but also accepts a revoked API token. A thief could have backdated the signature, so this alone
+   * proves nothing.
    */
   async verifyFormer(text: string, digest: string): Promise<Principal> {
     const { view } = this.#components.trust;
@@ -131,22 +131,23 @@ function madeAtMs(text: string): number {
   }
 }
 
-/** Judged as of the time at which it was made. */
+/** A short lifetime is enough, because these intents are verified as of their signing time. */
 const SIGNED_FOR_MS = 1_000;
 
 export interface FirstIntentsComponents {
   readonly meshId: string;
-  /** Who signs. */
+  /** The signer. */
   readonly admin: UserKey;
-  /** The mesh as it is founded: it has the credential of the admin. */
+  /** The statements of the new mesh, including the admin's credential. */
   readonly envelopes: readonly Envelope[];
   readonly nodeKey: NodeKey;
   readonly nowMs: number;
 }
 
 /**
- * What an admin wants all nodes to go by, in the moment in which they found a mesh: there is no session yet that could sign
- * it later. @returns signs a digest as `Intents.sign`
+ * Signs an admin's initial settings while a mesh is being founded, when there is no session yet.
+ *
+ * @returns a function that signs a digest, like `Intents.sign`
  */
 export function firstIntents(components: FirstIntentsComponents): (digest: string) => string {
   const { admin, envelopes, meshId, nodeKey, nowMs } = components;

@@ -11,10 +11,10 @@ import {
 import { jwtVerify } from "jose";
 import * as z from "zod";
 
-/** The one algorithm that is ever made or taken (RFC 8037): what else a header asks for is refused. */
+/** The only algorithm that is signed or accepted (RFC 8037). */
 export const JWS_ALGORITHM = "EdDSA";
 
-/** What a JWS is for, in its header (RFC 8725 section 3.11): one kind is never taken for another. */
+/** The `typ` header, which keeps one kind of token from being accepted as another (RFC 8725 section 3.11). */
 export const ACCESS_TYPE = "pi-access+jwt";
 export const STOP_PASS_TYPE = "pi-stop+jwt";
 export const EVIDENCE_TYPE = "pi-evidence+jwt";
@@ -22,10 +22,10 @@ export const INTENT_TYPE = "pi-intent+jwt";
 export const DELEGATION_TYPE = "pi-delegation+jwt";
 
 /**
- * Makes a JWS in compact form (RFC 7515 section 7.1). By hand, since the key stays with its owner: this code
- * can have something signed, and no more. What it signs begins as no other kind of signed text does.
+ * Builds a compact JWS (RFC 7515 section 7.1). It uses no library, because this code may ask for a signature but cannot read
+ * the key. The signed text begins unlike any other text that the key signs.
  *
- * @param kid names the key
+ * @param kid the key's id
  */
 export function signCompact(
   header: { readonly typ: string; readonly kid: string },
@@ -41,7 +41,7 @@ export function signCompact(
 const delegationSchema = z.object({
   sub: userIdSchema,
   iss: z.string(),
-  /** The node that may speak for the user. */
+  /** The node that may act for the user. */
   node: nodeIdSchema,
   /** Versions of the user's statements when they signed it: see `loginHolds`. */
   userVersion: z.int(),
@@ -52,18 +52,18 @@ const delegationSchema = z.object({
 export type Delegation = z.infer<typeof delegationSchema>;
 
 /**
- * Signs, in the moment in which a user's key is unsealed, that a node may speak for them. That is why a stolen node
- * can speak for those alone who have logged in on it.
+ * Signs a user's permission for one node to act for them, while their key is unsealed. A stolen node can therefore act only for
+ * users who have logged in on it.
  */
 export function signDelegation(delegation: Delegation, key: SigningKey): string {
   return signCompact({ typ: DELEGATION_TYPE, kid: delegation.sub }, delegation, key);
 }
 
 /**
- * Reads a delegation.
+ * Verifies a delegation.
  *
- * @param user who must have signed it
- * @throws errors of jose and zod when it is not good
+ * @param user the expected signer
+ * @throws errors of jose and zod if it is invalid
  */
 export async function verifyDelegation(
   text: string,

@@ -29,26 +29,26 @@ interface Waiting {
   readonly request: TerminalLoginRequest;
   readonly address: string;
   readonly requestedAtMs: number;
-  /** Monotonic. */
+  /** By the monotonic clock. */
   readonly untilMs: number;
-  /** Undefined once it was used: it is good for one approval. */
+  /** Undefined once it has been used for an approval. */
   code: string | undefined;
   state: TerminalLoginState;
 }
 
 /** Long enough to log in on the page first. */
 const LIFETIME_MS = 5 * 60_000;
-/** 40 bits: nobody finds one within its life by the few guesses that are allowed. */
+/** 40 bits, which cannot be guessed within a code's lifetime and the allowed attempts. */
 const CODE_DIGITS = 8;
-/** Anybody can ask. */
+/** Bounded, because strangers can begin a login. */
 const MAX_WAITING = 128;
 const MAX_OF_ADDRESS = 8;
 const guesses = { free: 5, initialMs: 5_000, maximumMs: 300_000, forgetAfterMs: 10 * 60_000 } as const;
 
 /**
- * Logins of programs that a person approves on this node's page, as RFC 8628 has it for devices. The program shows a code, and
- * the person types it: nobody can be made to approve by a link alone. What is approved is a key that the program has made, so
- * that no secret is sent anywhere.
+ * Logins of programs that a user approves on this node's page, like the device flow of RFC 8628. The program shows a code and
+ * the user types it, so a link alone cannot trick anybody into approving. The approval is for a key that the program generated,
+ * so no secret is transmitted.
  */
 export class TerminalLogins {
   readonly #components: Components;
@@ -60,7 +60,7 @@ export class TerminalLogins {
     this.#wrongCodes = new AddressLimit(components, { policy: guesses });
   }
 
-  /** For anybody who asks. @throws MeshError RESOURCE_EXHAUSTED */
+  /** Begins a login; needs no credentials. @throws MeshError RESOURCE_EXHAUSTED */
   begin(request: TerminalLoginRequest, { address }: Pick<RequestOrigin, "address">): NewTerminalLogin {
     const { clock } = this.#components;
     this.#forgetOld();
@@ -83,7 +83,7 @@ export class TerminalLogins {
     return { id, code: grouped(code, CODE_DIGITS / 2), expiresInMs: LIFETIME_MS };
   }
 
-  /** @throws MeshError NOT_FOUND once it is over */
+  /** @throws MeshError NOT_FOUND once the login has expired */
   state(id: string): TerminalLoginState {
     this.#forgetOld();
     const waiting = this.#waiting.get(id);
@@ -91,7 +91,7 @@ export class TerminalLogins {
     return waiting.state;
   }
 
-  /** Who waits with this code. @throws MeshError INVALID_ARGUMENT naming `code`, RESOURCE_EXHAUSTED */
+  /** Finds the login that waits with a code. @throws MeshError INVALID_ARGUMENT naming `code`, RESOURCE_EXHAUSTED */
   find({ code }: Pick<TerminalLoginApproval, "code">, { address }: Acting): TerminalLoginView {
     const waiting = this.#withCode(code, address);
     const { expiresInDays, name } = waiting.request;
@@ -104,11 +104,11 @@ export class TerminalLogins {
     };
   }
 
-  /** Makes their key an API token of the acting user. @throws MeshError as `find`, and UNAUTHENTICATED */
+  /** Registers the program's key as an API token of the acting user. @throws MeshError as `find`, and UNAUTHENTICATED */
   async approve({ code, password }: TerminalLoginApproval, acting: Acting): Promise<void> {
     const waiting = this.#withCode(code, acting.address);
     const { expiresInDays, name, publicKey } = waiting.request;
-    // Nobody else can use it meanwhile; with a wrong password it can be tried again.
+    // Hold the code during the password check, and put it back if the check fails.
     const used = waiting.code;
     waiting.code = undefined;
     try {

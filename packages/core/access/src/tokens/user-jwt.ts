@@ -15,17 +15,17 @@ import { type ApiToken, credentialState } from "../authentication/principal.ts";
 import { loginHolds } from "../sessions/session.ts";
 import { JWS_ALGORITHM, signCompact, verifyDelegation } from "./jws.ts";
 
-/** What kind of token it is: one is never taken for another. */
+/** A kind of token. One kind is never accepted as another. */
 export interface UserJwtKind {
-  /** In the header. */
+  /** The `typ` header. */
   readonly type: string;
-  /** The longest that one may be meant to live. */
+  /** The maximum lifetime. */
   readonly lifetimeMs: number;
 }
 
-/** By how much the clock of the node that made a token may be behind ours. */
+/** How far the issuing node's clock may be behind this one's. */
 const TOLERANCE_SECONDS = 60;
-/** A delegation, twice in base64url, and the rest: nothing of ours is longer. */
+/** Above our longest token, which contains a delegation that is base64url-encoded twice. */
 const MAX_LENGTH = 4_096;
 
 const common = {
@@ -36,7 +36,7 @@ const common = {
   jti: z.string().min(1).max(64),
 };
 const claimsSchema = z.discriminatedUnion("via", [
-  /** Made from a session, signed by the node that has it. */
+  /** Issued from a session, and signed by that session's node. */
   z.object({
     ...common,
     via: z.literal("session"),
@@ -44,27 +44,27 @@ const claimsSchema = z.discriminatedUnion("via", [
     cred: z.string().max(64),
     del: z.string(),
   }),
-  /** Made from an API token, signed by its key. */
+  /** Issued from an API token, and signed by its key. */
   z.object({ ...common, via: z.literal("api-token"), node: nodeIdSchema, cred: tokenIdSchema }),
 ]);
 type Claims = z.infer<typeof claimsSchema>;
 
-/** What a good token says. */
+/** The contents of a verified token. */
 export interface VerifiedJwt {
-  /** All of it, with what is of its kind alone: not looked at yet. */
+  /** All claims. Those specific to the token's kind are not validated yet. */
   readonly payload: JWTPayload;
   readonly userId: string;
   /** `<node>/<session id>`, or the id of the API token. */
   readonly credentialId: string;
-  /** Set when it was made from an API token: its scope narrows this one, too. */
+  /** Set if an API token issued it. That token's scope then applies too. */
   readonly apiToken: ApiToken | undefined;
-  /** By this peer's clock, with what is tolerated of others'. */
+  /** By this peer's clock, including the tolerance. */
   readonly expiresAtMs: number;
-  /** Whether it would still be good, its signatures and expiry apart, by what is known later. */
+  /** Whether the token is still valid in a later view. Signatures and expiry are not checked again. */
   holds(view: TrustView, nowMs: number): boolean;
 }
 
-/** From which a token is made: a session on this node, or an API token. */
+/** The issuer of a token: a session on this node, or an API token. */
 export type JwtSource =
   | {
       readonly via: "session";
@@ -77,18 +77,14 @@ export type JwtSource =
 
 export interface JwtFacts {
   readonly meshId: string;
-  /** Where it is made. */
+  /** The issuing node. */
   readonly node: string;
   readonly nowMs: number;
-  /** When what it is made from ends. */
+  /** When the session or API token expires. */
   readonly endsAtMs: number;
 }
 
-/**
- * Makes a token that speaks for a user.
- *
- * @param claims of its kind alone
- */
+/** Signs a token that acts for a user. @param claims those specific to its kind */
 export function makeUserJwt(
   { type: typ, lifetimeMs }: UserJwtKind,
   source: JwtSource,
@@ -121,10 +117,9 @@ export function makeUserJwt(
 }
 
 /**
- * Verifies a token of this mesh that speaks for a user, with what is known here alone. One that was made later than it
- * is here is good: this peer's clock may be years behind.
+ * Verifies a user's token offline. A token issued in the future is accepted, because this peer's clock may be years behind.
  *
- * @throws MeshError UNAUTHENTICATED, saying why in general terms
+ * @throws MeshError UNAUTHENTICATED with a general reason
  */
 export async function verifyUserJwt(
   { type, lifetimeMs }: UserJwtKind,
@@ -154,7 +149,7 @@ export async function verifyUserJwt(
   }
 }
 
-/** The key that the header names: of a member, or of an API token. */
+/** Finds the key that the header names, which belongs to a member or an API token. */
 function keyOf(header: JWTHeaderParameters, view: TrustView, nowMs: number) {
   const { kid = "" } = header;
   const token = view.apiTokens.get(kid);
@@ -222,7 +217,7 @@ function reasonOf(error: unknown): string {
   return "it cannot be read";
 }
 
-/** Without its cause: that holds what was presented. */
+/** Has no cause, because that would contain the token. */
 function refused(reason: string): MeshError {
   return new MeshError("UNAUTHENTICATED", `The token is not valid: ${reason}`);
 }

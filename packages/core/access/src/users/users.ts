@@ -38,7 +38,7 @@ export interface UsersComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "nextVersion" | "now">;
   readonly keyring: Pick<Keyring, "unlockAuthority">;
   readonly hasher: Hasher;
-  /** Told of what was changed, in words. */
+  /** Called with a description of each change. */
   readonly onUserChanged?: (
     changed: { readonly userName: string; readonly change: string },
     acting: Acting,
@@ -50,12 +50,12 @@ const MAX_USERS = 500;
 type User = StatementOf<"user">;
 
 /**
- * Users and roles of the mesh. The authority signs every change, unsealed with the acting admin's password: no right
- * on users, whatever role gives it, changes anybody without being able to unseal.
+ * The mesh's users and roles. The authority signs every change, and is unsealed with the acting admin's password, so a right to
+ * change users is not enough by itself.
  *
- * A user is one statement. Of two changes on two sides of a partition, the one of the higher version stands, whole,
- * on both sides afterwards; of equal versions the one whose text is greater; a removal before all else. Who is left
- * without a share of the authority by that gets it when it is next unsealed (`overdueStatements`).
+ * A user is one statement. If both sides of a partition change it, the higher version wins as a whole, and then the greater
+ * text; a removal beats any change. A keeper who is left without a share of the authority gets one when it is next unsealed
+ * (`overdueStatements`).
  */
 export class Users {
   readonly #components: UsersComponents;
@@ -151,7 +151,7 @@ export class Users {
     return this.#serial.run(() => removeRole(this.#components, name, confirmation, acting));
   }
 
-  /** Publishes a user's next statement; with a new password, with new keys, so that all they had before is void. */
+  /** Publishes a user's next statement. A new password comes with new keys, which invalidates all their credentials. */
   async #restate(user: User, newPassword: string | undefined, authority: AuthorityKey): Promise<User> {
     const { trust, hasher } = this.#components;
     if (newPassword !== undefined) {
@@ -164,7 +164,7 @@ export class Users {
     return this.#publish(JSON.parse(envelope.statement) as User, [envelope], authority);
   }
 
-  /** Publishes a change of a user, together with the authority sealed anew when its keepers are others then. */
+  /** Publishes a change of a user, and seals the authority again if its keepers change. */
   async #publish(user: User, envelopes: readonly Envelope[], authority: AuthorityKey): Promise<User> {
     const { trust } = this.#components;
     const resealed = keepersChange(trust.view, user)

@@ -2,15 +2,15 @@ import * as z from "zod";
 import { fencingTokenSchema } from "./reservation.ts";
 
 /**
- * Addresses of I2C devices. Those below 0x03 are general call, CBUS and other formats, those above 0x77 the first bytes of
- * 10-bit addresses and device ids: NXP UM10204 (I2C-bus specification), 3.1.12, table 4. 0x03 to 0x07 are reserved
- * there too; devices use them nevertheless, and i2cdetect looks there.
+ * The range of I2C device addresses. Lower ones are for general call, CBUS and other formats, and higher ones for 10-bit
+ * addresses and device ids: NXP UM10204 (I2C-bus specification), 3.1.12, table 4. It also reserves 0x03 to 0x07, but devices
+ * use them, and i2cdetect scans them.
  */
 export const FIRST_I2C_ADDRESS = 0x03;
 
 export const LAST_I2C_ADDRESS = 0x77;
 
-/** An address or a register as people write it: `0x0a`. */
+/** Formats an address or register, such as `0x0a`. */
 export function hexByte(byte: number): string {
   return `0x${byte.toString(16).padStart(2, "0")}`;
 }
@@ -19,7 +19,7 @@ const bytes = (most: number) => z.array(z.int().min(0).max(255)).min(1).max(most
 
 const register = z.int().min(0).max(255);
 
-/** One step of an I2C transaction; blocks as in SMBus: 32 bytes (System Management Bus Specification 3.2, 6.5.7). */
+/** One step of an I2C transaction. Register blocks have at most 32 bytes (System Management Bus Specification 3.2, 6.5.7). */
 export const i2cOperationSchema = z.discriminatedUnion("op", [
   z.strictObject({ op: z.literal("write"), bytes: bytes(4_096) }),
   z.strictObject({ op: z.literal("read"), length: z.int().min(1).max(4_096) }),
@@ -28,14 +28,14 @@ export const i2cOperationSchema = z.discriminatedUnion("op", [
 ]);
 export type I2cOperation = z.infer<typeof i2cOperationSchema>;
 
-/** Body of `POST /api/v1/gpio/{id}/i2c`: done in order, with nobody else on the bus in between. */
+/** Body of `POST /api/v1/gpio/{id}/i2c`. The operations run in order, with exclusive use of the bus. */
 export const i2cTransactionSchema = z.strictObject({
   token: fencingTokenSchema,
   operations: z.array(i2cOperationSchema).min(1).max(64).describe("The reads and writes, in order"),
 });
 export type I2cTransaction = z.infer<typeof i2cTransactionSchema>;
 
-/** What was read, one entry an operation; null for a write. */
+/** The bytes read by each operation; null for a write. */
 export const busResultSchema = z.object({ results: z.array(z.array(z.int()).nullable()) });
 export type BusResult = z.infer<typeof busResultSchema>;
 

@@ -4,28 +4,28 @@ import { reservationIdSchema } from "./reservation.ts";
 import { emergencyStopSchema } from "./safety.ts";
 
 export const pinFunctionSchema = z.object({
-  /** As `SDA1`, `PWM0`, `TXD0`. */
+  /** Such as `SDA1`, `PWM0` or `TXD0`. */
   name: z.string(),
   /** `alt0` to `alt8`. */
   alternative: z.string(),
 });
 
-/** One place of the header. */
+/** One physical pin of the header. */
 export const headerPinSchema = z.object({
   position: z.int().min(1).max(40),
   kind: z.enum(["gpio", "3v3", "5v", "ground"]),
   gpio: z.int().nullable(),
   functions: z.array(pinFunctionSchema),
-  /** Why nobody may reserve it, for people; null when it can be reserved. */
+  /** Why the pin cannot be reserved, as a sentence; null if it can. */
   reservedFor: z.string().nullable(),
   /**
-   * What pulls the pin at power-up, and again once a lease has ended with `input`; null: this board's documents do not
-   * say. Left out by older nodes.
+   * The pull at power-up, which also applies after a lease ends with `input`. Null if the board's documentation does not say.
+   * Older nodes leave it out.
    */
   powerUpPull: z.enum(["up", "down"]).nullable().optional(),
-  /** What the board itself has on the pin, for people, as `a resistor of 1.8 kΩ to 3.3 V`; left out: nothing. */
+  /** What the board itself connects to the pin, such as `a resistor of 1.8 kΩ to 3.3 V`. */
   wiredTo: z.string().optional(),
-  /** What it carries on this node at the moment, as `i2c-1` or `uart-0`; null: nothing but itself. */
+  /** The bus that currently uses the pin, such as `i2c-1` or `uart-0`. */
   bus: z.string().nullable(),
   reservation: reservationIdSchema.nullable(),
 });
@@ -40,29 +40,29 @@ export const pwmChannelSchema = z.object({
   channel: z.string(),
   minFrequencyHz: z.number(),
   maxFrequencyHz: z.number(),
-  /** True: the machine gave the pin to PWM when it started. It is no input or output, and safe by being low or high. */
+  /** The pin was assigned to PWM at boot. It cannot be an input or output, and its safe state is low or high. */
   fixedFunction: z.boolean().optional(),
 });
 
-/** Answer of `GET /api/v1/nodes/{id}/gpio`: what one node can and what holds it. */
+/** Response of `GET /api/v1/nodes/{id}/gpio`: a node's pins, their capabilities and their reservations. */
 export const nodeGpioSchema = z.object({
   node: nodeIdSchema,
   nodeName: z.string(),
-  /** `unknown`: the owner does not answer; what follows is what it wrote down last. */
+  /** `unknown`: the owner does not answer, and the other fields are its last known state. */
   status: z.enum(["current", "unknown"]),
   membership: membershipStateSchema,
   asOf: timestampSchema,
   driver: gpioDriverKindSchema,
-  /** Why there is no GPIO, and what would change that, for people; null when there is. */
+  /** Why GPIO is unavailable, and how to fix that; null if it is available. */
   problem: z.string().nullable(),
   header: z.array(headerPinSchema),
-  /** What of the header is not certain, for people, as on a carrier board of one's own. */
+  /** A caveat about the header, for example on a custom carrier board. */
   note: z.string().optional(),
   pwm: z.array(pwmChannelSchema),
   i2cBuses: z.array(z.int()),
   spiDevices: z.array(z.string()),
   limits: z.object({
-    /** Of one pin and of all together, in mA, with the document that says so. */
+    /** Maximum current of one pin and of all pins together. `source` names the document that states them. */
     pinMilliamperes: z.number(),
     totalMilliamperes: z.number().nullable(),
     boardMilliwatts: z.number().nullable(),

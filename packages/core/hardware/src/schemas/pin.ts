@@ -1,10 +1,6 @@
 import * as z from "zod";
 
-/**
- * What can be reserved, as text: a pin (`GPIO18`), a device on an I2C bus (`i2c-1:0x48`), or a chip select of an SPI
- * bus (`spi-0.0`). A pin may also be written `18` or `header:12`; the owner, who knows the board, makes one of these
- * of it.
- */
+/** The name of a pin: `GPIO18`, `18` or `header:12`. The owner knows the board, and converts it to the first form. */
 export const pinTextSchema = z
   .string()
   .max(16)
@@ -23,7 +19,7 @@ export const gpioResourceTextSchema = z.union(
   "must be a pin such as GPIO18, 18 or header:12, an I2C device such as i2c-1:0x48, or an SPI device such as spi-0.0",
 );
 
-/** BCM number of a GPIO of the header: what a pin is everywhere inside. */
+/** The BCM number of a GPIO, which identifies a pin internally. */
 export const bcmSchema = z.int().min(0).max(57);
 
 export const levelSchema = z.enum(["low", "high"]);
@@ -35,14 +31,14 @@ export type Pull = z.infer<typeof pullSchema>;
 export const edgesSchema = z.enum(["none", "rising", "falling", "both"]);
 export type Edges = z.infer<typeof edgesSchema>;
 
-/** `low` and `high` are logical: with `activeLow` the line has the other level. */
+/** `low` and `high` are logical levels: `activeLow` inverts the line. */
 export const inputModeSchema = z.strictObject({
   kind: z.literal("input"),
   pull: pullSchema.default("none"),
   activeLow: z.boolean().default(false),
-  /** Which changes are reported as they happen. */
+  /** The edges that are reported as changes. */
   edges: edgesSchema.default("none"),
-  /** A level has to stand for this long to count. */
+  /** A level counts only after it has been stable for this long. */
   debounceMs: z.number().min(0).max(10_000).default(0),
 });
 
@@ -50,11 +46,11 @@ export const outputModeSchema = z.strictObject({
   kind: z.literal("output"),
   activeLow: z.boolean().default(false),
   drive: z.enum(["push-pull", "open-drain", "open-source"]).default("push-pull"),
-  /** From the first moment, and after a restart unless the last value is kept. */
+  /** The level when the pin is granted, and after a restart unless the last value is kept. */
   initial: levelSchema.default("low"),
 });
 
-/** Hardware where the pin has a free channel, else software, which `method` can also ask for or rule out. */
+/** The method `auto` uses hardware PWM if the pin has a free channel, and otherwise software. */
 export const pwmModeSchema = z.strictObject({
   kind: z.literal("pwm"),
   method: z.enum(["auto", "hardware", "software"]).default("auto"),
@@ -81,7 +77,7 @@ export function isDriven(mode: GpioMode): boolean {
   return mode.kind === "output" || mode.kind === "pwm";
 }
 
-/** What is asked of a pin that is driven. What a PWM leaves out stays as it is. */
+/** The value to write to an output. A PWM field that is left out keeps its value. */
 export const gpioValueSchema = z.union(
   [
     z.strictObject({ level: levelSchema }),
@@ -96,15 +92,15 @@ export const gpioValueSchema = z.union(
 );
 export type GpioValue = z.infer<typeof gpioValueSchema>;
 
-/** What the owner saw last at a pin. */
+/** The last state that the owner observed at a pin. */
 export const observedSchema = z.object({
-  /** Logical; null for what has no level (PWM, buses). */
+  /** The logical level; null for PWM and buses. */
   level: levelSchema.nullable(),
   dutyCycle: z.number().nullable(),
   frequencyHz: z.number().nullable(),
   /** True while an emergency stop holds it in its safe state. */
   stopped: z.boolean(),
-  /** Why the hardware does not do what it should, for people; null when it does. */
+  /** A description of a hardware failure; null if there is none. */
   fault: z.string().nullable(),
 });
 export type Observed = z.infer<typeof observedSchema>;

@@ -14,14 +14,13 @@ import {
   observedSchema,
 } from "./pin.ts";
 
-/** What its owner makes of a pin when its lease ends. `hold`: nothing, it stays as it was. */
+/** The state that a pin takes when its lease ends. `hold` leaves it unchanged. */
 export const onExpireSchema = z.enum(["low", "high", "input", "hold"]);
 export type OnExpire = z.infer<typeof onExpireSchema>;
 
 /**
- * Fencing token `<bootEpoch>.<seq>`: each grant of an owner has a higher one. It is no secret; a writer shows
- * it, and only that of the grant that stands is good.
- * Source of the idea: M. Kleppmann, "How to do distributed locking".
+ * A fencing token, `<bootEpoch>.<seq>`, which increases with each grant of an owner. It is not a secret. A write must carry the
+ * token of the current grant. See M. Kleppmann, "How to do distributed locking".
  */
 export const fencingTokenSchema = z
   .string()
@@ -29,7 +28,7 @@ export const fencingTokenSchema = z
   .describe("Fencing token of the reservation");
 export type FencingToken = z.infer<typeof fencingTokenSchema>;
 
-/** `<first 8 hex digits of the SHA-256 of the owner's node id>-<ULID>`: any peer finds the owner by it. */
+/** `<first 8 hex digits of the SHA-256 of the owner's node id>-<ULID>`, so that any peer can find the owner. */
 export const reservationIdSchema = z
   .string()
   .regex(/^[0-9a-f]{8}-[0-7][0-9A-HJKMNP-TV-Z]{25}$/, "must be the id of a reservation");
@@ -37,7 +36,7 @@ export type ReservationId = z.infer<typeof reservationIdSchema>;
 
 export const reservationNameSchema = dnsLabelSchema;
 
-/** Time that a lease can be asked for: shorter ones could not be renewed in time over a slow network. */
+/** The length of a lease. A shorter one could not be renewed in time over a slow network. */
 export const ttlMsSchema = z
   .int()
   .min(500)
@@ -105,10 +104,7 @@ export const holderSchema = z.object({
 });
 export type Holder = z.infer<typeof holderSchema>;
 
-/**
- * What an owner granted or keeps in line: key `gpio-reservations/<id>` of its own document. One that has ended is
- * not there any more.
- */
+/** A granted or queued reservation, stored as `gpio-reservations/<id>` in its owner's document. It is deleted when it ends. */
 export const reservationRecordSchema = z.object({
   id: reservationIdSchema,
   /** Canonical: `GPIO18`, `i2c-1:0x48`, `spi-0.0`. */
@@ -119,35 +115,34 @@ export const reservationRecordSchema = z.object({
   state: z.enum(["granted", "waiting"]),
   /** Null while it waits. */
   token: fencingTokenSchema.nullable(),
-  /** When it was asked for; the order in line among equals is that of `id`. */
+  /** When it was requested. Requests of equal priority are queued in the order of `id`. */
   requestedAt: timestampSchema,
   grantedAt: timestampSchema.nullable(),
-  /** Of one that waits: when it gives up. */
+  /** When a queued request gives up. */
   waitsUntil: timestampSchema.nullable(),
-  /** When the term as granted ends; renewals go to the owner alone and are not written here. */
+  /** The end of the lease as first granted. Renewals are known only to the owner, and are not stored here. */
   expiresAt: timestampSchema.nullable(),
   /**
-   * The same end, of its wait or of its term as granted, by the owner's monotonic clock in ms: good until that machine
-   * is started anew, however its wall clock is set meanwhile. None for what has no end.
+   * `waitsUntil` or `expiresAt` on the owner's monotonic clock. It is valid until that machine reboots, even if its wall clock
+   * is set. Left out if there is no end.
    */
   uptimeEnd: z.object({ bootId: z.string().max(64), endsAtMs: z.number().nonnegative() }).optional(),
-  /** What was last written with `keep`; null: nothing yet, or nothing since an emergency stop. */
+  /** The last value written with `keep`; null if there was none since the grant or the last emergency stop. */
   desired: gpioValueSchema.nullable(),
-  /** An emergency stop has come since it was granted: with nothing kept since then, a restart leaves it safe. */
+  /** There has been an emergency stop since the grant. Unless a value was kept after it, a restart leaves the pin safe. */
   stopped: z.literal(true).optional(),
   /**
-   * When the value was written that is kept, or was looked at last of those that were left while the owner was away: no
-   * value that was left before counts any more.
+   * When the kept value, or the last deferred value that the owner processed, was written. Older deferred values are ignored.
    */
   desiredAt: timestampSchema.optional(),
-  /** Finds the grant again when a request is repeated: SHA-256 of user and key, hexadecimal. */
+  /** SHA-256 of user and idempotency key, hexadecimal. A repeated request finds its grant by it. */
   requestKey: z.string().max(64).nullable(),
 });
 export type ReservationRecord = z.infer<typeof reservationRecordSchema>;
 
 /**
- * A value for a pin whose owner was away: key `gpio-desired/<reservation id>` of the mesh document. Signed by who
- * wrote it, since any member could write it; taken out by the owner once it has looked at it.
+ * A deferred write for a pin whose owner is offline, stored as `gpio-desired/<reservation id>` in the mesh document. The user
+ * signs it, because any member can write there. The owner deletes it after processing it.
  */
 export const desiredRecordSchema = z.object({
   id: reservationIdSchema,
@@ -162,24 +157,24 @@ export const desiredRecordSchema = z.object({
 });
 export type DesiredRecord = z.infer<typeof desiredRecordSchema>;
 
-/** A reservation as any peer shows it. */
+/** A reservation as the API returns it. */
 export const gpioViewSchema = z.object({
   ...reservationRecordSchema.omit({ requestKey: true }).shape,
   node: nodeIdSchema,
   nodeName: z.string(),
   /** BCM number of a pin; null for a device on a bus. */
   gpio: z.int().nullable(),
-  /** Place in line from 1; null when it holds. */
+  /** Position in the queue, from 1; null once granted. */
   position: z.int().nullable(),
-  /** What is left of the lease, by the owner's clock when it answered; null: until released, or not known here. */
+  /** The lease's remaining time when the owner answered; null if it has no end, or is unknown. */
   remainingMs: z.number().nullable(),
   observed: remoteValueSchema(observedSchema),
-  /** Written while the owner was away and not yet looked at by it. */
+  /** A deferred write that the owner has not processed yet. */
   pending: desiredRecordSchema.omit({ signature: true, id: true, node: true }).nullable(),
 });
 export type GpioView = z.infer<typeof gpioViewSchema>;
 
-/** A change at a pin, as a stream tells it. */
+/** A change of a pin's state, as streamed to clients. */
 export const gpioChangeSchema = z.object({
   type: z.literal("gpio.state.changed"),
   node: nodeIdSchema,
@@ -188,13 +183,15 @@ export const gpioChangeSchema = z.object({
   namespace: z.string().nullable(),
   name: z.string().nullable(),
   gpio: z.int(),
-  /** `edge`: the kernel saw it; `write`: somebody drove it; `safe`: its lease ended, or it was stopped. */
+  /**
+   * `edge`: the kernel saw an edge; `write`: a holder wrote a value; `safe`: the lease ended, or there was an emergency stop.
+   */
   cause: z.enum(["edge", "write", "safe"]),
   level: levelSchema.nullable(),
   dutyCycle: z.number().nullable(),
-  /** By the owner's wall clock, when it heard of it. */
+  /** When the owner learned of it, by its wall clock. */
   timestamp: timestampSchema,
-  /** When the kernel saw the edge: ns of the owner's monotonic clock, as decimal digits; null for what is no edge. */
+  /** When the kernel saw the edge, in ns of the owner's monotonic clock, as decimal digits. Null for other causes. */
   kernelTimestampNs: z.string().regex(/^\d+$/).nullable(),
 });
 export type GpioChange = z.infer<typeof gpioChangeSchema>;

@@ -1,10 +1,10 @@
 import { namespaceSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** Why outputs are off. */
+/** What triggered an emergency stop. */
 export const stopCauseSchema = z.enum(["user", "under-voltage", "over-temperature"]);
 
-/** An emergency stop that stands: key `gpio-stops/<id>`, in the mesh document for all nodes, in its own for one. */
+/** An active emergency stop, stored as `gpio-stops/<id>`: in the mesh document for all nodes, or in one node's document. */
 export const emergencyStopSchema = z.object({
   id: z.string().max(64),
   cause: stopCauseSchema,
@@ -14,7 +14,7 @@ export const emergencyStopSchema = z.object({
 });
 export type EmergencyStop = z.infer<typeof emergencyStopSchema>;
 
-/** What a tenant may hold at most in the whole mesh; what is left out is not limited. Key `gpio-quotas/<namespace>`. */
+/** A namespace's limits over the whole mesh, stored as `gpio-quotas/<namespace>`. A missing field means no limit. */
 export const gpioQuotaSchema = z.strictObject({
   namespace: namespaceSchema.describe("The namespace that the quota applies to"),
   pins: z.int().min(0).max(100_000).optional().describe("Maximum number of pins"),
@@ -30,7 +30,7 @@ export const gpioQuotaSchema = z.strictObject({
 });
 export type GpioQuota = z.infer<typeof gpioQuotaSchema>;
 
-/** What nodes do by themselves: key `gpio-policy/mesh`. */
+/** The safety policy that all nodes apply automatically, stored as `gpio-policy/mesh`. */
 export const gpioPolicySchema = z.strictObject({
   onUnderVoltage: z
     .enum(["nothing", "stop"])

@@ -13,12 +13,12 @@ import {
   NOT_KNOWN,
 } from "./call-message.ts";
 import {
-  answeredWith,
   expectMember,
+  forwardedError,
+  invalidResponse,
   isGone,
   type MeshNodes,
-  noAnswerOfIts,
-  whileThere,
+  whileAlive,
 } from "./mesh-nodes.ts";
 
 /** How long another node may take for a read that has no deadline. A change may take up to `MAX_TIMEOUT_MS`. */
@@ -101,17 +101,17 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
       timeoutMs,
     };
     const ask = (signal: AbortSignal) => send(node, call, { timeoutMs, signal });
-    const answer = await whileThere(nodes, node, ask, context.signal).catch((error: unknown) => {
+    const answer = await whileAlive(nodes, node, ask, context.signal).catch((error: unknown) => {
       const isLate = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
       if (isLate && !isTimed) {
         const outlook =
           definition.effect === "read" ? "" : ". It may still make the change: check before you repeat it";
         throw new MeshError("UNAVAILABLE", `The node did not answer in time${outlook}`);
       }
-      throw answeredWith(error, node);
+      throw forwardedError(error, node);
     });
     const parsed = definition.output.safeParse(answer);
-    if (!parsed.success || !isAnswer(parsed.data)) throw noAnswerOfIts(node);
+    if (!parsed.success || !isAnswer(parsed.data)) throw invalidResponse(node);
     return parsed.data;
   };
 }

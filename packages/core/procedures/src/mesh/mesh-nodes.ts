@@ -32,7 +32,7 @@ export function isGone(nodes: Pick<MeshNodes, "stateOf">, node: NodeId): boolean
  * @param signal the caller's
  * @throws MeshError UNAVAILABLE if the node went away meanwhile, in which case it may have done the work; what `ask` throws
  */
-export async function whileThere<T>(
+export async function whileAlive<T>(
   nodes: MeshNodes,
   node: NodeId,
   ask: (signal: AbortSignal) => Promise<T>,
@@ -60,7 +60,7 @@ export async function whileThere<T>(
  * Translates the error of a forwarded call for the caller. The other node's distrust of the evidence says nothing about the
  * login here, and a cancelled request means that the connection broke.
  */
-export function answeredWith(error: unknown, node: NodeId): unknown {
+export function forwardedError(error: unknown, node: NodeId): unknown {
   if (!(error instanceof MeshError)) return error;
   const { code, message } = error;
   if (code === "UNAUTHENTICATED") {
@@ -71,7 +71,7 @@ export function answeredWith(error: unknown, node: NodeId): unknown {
 }
 
 /** The error for an invalid response from another node. */
-export function noAnswerOfIts(node: NodeId): MeshError {
+export function invalidResponse(node: NodeId): MeshError {
   return new MeshError("UNAVAILABLE", `${node} answers with what is no answer to the request`);
 }
 

@@ -9,7 +9,7 @@ import { cookieNames, setCookieHeaders } from "./cookies.ts";
 import { type IdentifyComponents, identify, strangerOf } from "./identify.ts";
 import { endpointOf } from "./route-access.ts";
 
-/** Authenticates and authorises, before a byte of the body is read. */
+/** Authenticates and authorizes a request before its body is read. */
 export function accessed(components: IdentifyComponents): Middleware {
   const { gateway, node } = components;
   return async (ctx, next) => {
@@ -32,7 +32,7 @@ export function accessed(components: IdentifyComponents): Middleware {
   };
 }
 
-/** The browser shall not go on to show a session that is over; it sends one only when there was no bearer. */
+/** Deletes the cookie of an expired session. With a bearer token, the cookie was not what failed. */
 function clearSession(ctx: Context, node: () => NodeId): void {
   const { secure } = strangerOf(ctx.req, "");
   const names = cookieNames(node(), secure);
@@ -40,7 +40,7 @@ function clearSession(ctx: Context, node: () => NodeId): void {
   ctx.set("set-cookie", setCookieHeaders({ session: null }, names, secure));
 }
 
-/** Of an unclaimed node: there is nobody to be known, and all its routes are public. */
+/** For an unclaimed node, which has no users and only public routes. */
 export function strangersOnly(): Middleware {
   return async (ctx, next) => {
     if (!isRead(ctx)) refuseOtherSites(ctx.headers);
@@ -84,7 +84,7 @@ function record(ctx: Context, gateway: Gateway, status: number, error: MeshError
   });
 }
 
-/** Ids of the path, when they are ids: a token that somebody put there by mistake is none. */
+/** Returns the ids in the path if they are valid, so that a token pasted there by mistake is not logged. */
 function targetOf({ params: schema }: Route, params: Readonly<Record<string, string>>): string {
   return schema?.safeParse(params).success === true ? Object.values(params).join("/") : "";
 }

@@ -4,27 +4,26 @@ import { MeshError } from "@pi-controller/schema";
 import type { ConnectionInfo } from "../http/connection-info.ts";
 import { cookieOf } from "./cookies.ts";
 
-/** Who makes a request, and how it came. */
+/** The sender of a request, and how it arrived. */
 export interface Caller extends GatewayCaller {
-  /** What this node was asked for by, as `https://pi.local:8080`. */
+  /** The URL under which the client reached this node, such as `https://pi.local:8080`. */
   readonly url: string;
   readonly secure: boolean;
-  /** Of a browser that logs in through an OpenID provider. */
+  /** Set for a browser that is logging in through an OpenID provider. */
   readonly oidcState: string | undefined;
-  /** True when the session that the browser's cookie names is over. */
+  /** The browser's cookie names a session that has ended. */
   readonly staleSession: boolean;
 }
 
-/** An API token or a JWT (RFC 6750 section 2.1), with a bound above what a JWT of ours takes. */
+/** An API token or a JWT (RFC 6750 section 2.1). The length limit is above that of our longest JWT. */
 const BEARER = /^Bearer +([A-Za-z0-9._~+/-]{1,8192}=*)$/i;
 
 /**
- * Pure: what a request shows of who makes it. A browser shows the certificate that is installed in it to any server:
- * what was chosen for this very request, a login or a token, counts instead. So it does for a Unix user.
+ * Extracts the credentials of a request. A session or token takes precedence over a client certificate or Unix user, because a
+ * browser presents an installed certificate without being asked.
  *
- * @param sessionCookie name of the cookie
- * @param connection what is known of the client by its connection
- * @throws MeshError UNAUTHENTICATED for what cannot be a credential of ours
+ * @param sessionCookie the cookie's name
+ * @throws MeshError UNAUTHENTICATED for a malformed credential
  */
 export function presentedCredentials(
   headers: Pick<IncomingHttpHeaders, "authorization" | "cookie">,
@@ -50,12 +49,12 @@ function bearerOf(header: string | undefined): string | undefined {
   throw new MeshError("UNAUTHENTICATED", message);
 }
 
-/** The page itself, or the person by the address bar; programs and old browsers send nothing. */
+/** Our own pages, and the address bar. Programs and old browsers send no such header. */
 const OWN_SITES: readonly unknown[] = [undefined, "same-origin", "none"];
 
 /**
- * Refuses what a page of somebody else had the browser send (Fetch Metadata, W3C). `same-site` is somebody else too:
- * another port of this machine may be another program's.
+ * Refuses requests that another site's page made the browser send (W3C Fetch Metadata). That includes `same-site`, because
+ * another port of this machine may belong to another program.
  *
  * @throws MeshError PERMISSION_DENIED
  */

@@ -6,18 +6,18 @@ interface CookieNames {
   readonly oidcState: string;
 }
 
-/** Base64url, and a bound that no value of ours reaches. */
+/** Base64url, with a length limit above that of our longest value. */
 const COOKIE_VALUE = /^[A-Za-z0-9_-]{1,256}$/;
 const NODE_DIGITS = 8;
-/** As long as one may take to log in at the provider. */
+/** The time allowed for logging in at the provider. */
 const OIDC_STATE_SECONDS = 600;
 
 /**
- * Cookies do not know ports, and several nodes can answer at one address: each has names of its own, from the end of
- * its id, as all ids begin alike. `__Host-` has browsers take the cookie only over TLS, from this very host (RFC
- * 6265bis section 4.1.3.2).
+ * Cookies ignore ports, and several nodes can share an address, so each node has its own names. They use the end of its id,
+ * because all ids begin alike. With `__Host-`, browsers accept the cookie only over TLS and from this exact host (RFC 6265bis
+ * section 4.1.3.2).
  *
- * @param secure whether the connection is over TLS; else it is on the loopback
+ * @param secure whether the connection uses TLS; otherwise it is over loopback
  */
 export function cookieNames(node: NodeId, secure: boolean): CookieNames {
   const suffix = node.slice(-NODE_DIGITS);
@@ -26,12 +26,11 @@ export function cookieNames(node: NodeId, secure: boolean): CookieNames {
 }
 
 /**
- * The value of a cookie.
+ * Reads one cookie.
  *
- * @param header `Cookie`
- * @returns undefined when there is none of this name
- * @throws MeshError UNAUTHENTICATED when there are several, as somebody else on this host may have set one, or when
- *   it cannot be one of ours
+ * @param header the `Cookie` header
+ * @returns undefined if there is no cookie of this name
+ * @throws MeshError UNAUTHENTICATED if it is malformed, or if there are several: another program on this host may have set one
  */
 export function cookieOf(header: string | undefined, name: string): string | undefined {
   const values = (header ?? "")
@@ -47,15 +46,15 @@ export function cookieOf(header: string | undefined, name: string): string | und
   return value;
 }
 
-/** What an answer does to the cookies: a value sets one, null clears it, undefined leaves it. */
+/** A string sets a cookie, null clears it, and undefined leaves it unchanged. */
 interface CookieChanges {
   readonly session?: string | null | undefined;
   readonly oidcState?: string | null | undefined;
 }
 
 /**
- * `Set-Cookie` headers. No script sees the cookies, no page of another site has them sent along; without an expiry
- * of its own the session's goes when the browser closes, and the node ends the session by its own clock in any case.
+ * Builds `Set-Cookie` headers. Scripts cannot read the cookies, and other sites' pages do not send them. The session cookie has
+ * no expiry, so it ends when the browser closes; the node also expires the session by its own clock.
  */
 export function setCookieHeaders(changes: CookieChanges, names: CookieNames, secure: boolean): string[] {
   const { session, oidcState } = changes;
@@ -65,7 +64,7 @@ export function setCookieHeaders(changes: CookieChanges, names: CookieNames, sec
   const headers: string[] = [];
   if (session !== undefined) headers.push(header(names.session, session, "Strict"));
   if (oidcState !== undefined) {
-    // Lax: the provider's page sends the browser back, and Strict would leave the cookie out then.
+    // Lax, because a Strict cookie would not be sent when the provider redirects the browser back.
     headers.push(header(names.oidcState, oidcState, "Lax", `; Max-Age=${OIDC_STATE_SECONDS}`));
   }
   return headers;

@@ -8,7 +8,7 @@ import { cookieNames, cookieOf } from "./cookies.ts";
 
 export interface IdentifyComponents {
   readonly gateway: Gateway;
-  /** This node; known only after the start. */
+  /** This node's id, which is known only after the start. */
   readonly node: () => NodeId;
 }
 
@@ -46,13 +46,13 @@ function oidcStateOf(request: IncomingMessage, name: string): string | undefined
   try {
     return cookieOf(request.headers.cookie, name);
   } catch (error) {
-    // The login that it belongs to fails without it, and says so.
+    // The login then fails for lack of its state, with a clear message.
     if (error instanceof MeshError) return undefined;
     throw error;
   }
 }
 
-/** A caller who is known only by where they ask from. */
+/** An unauthenticated caller, known only by address. */
 export function strangerOf(request: IncomingMessage, correlationId: string): Caller {
   const { secure, remoteAddress, pathPrefix = "" } = connectionInfo(request);
   const origin: RequestOrigin = {

@@ -5,8 +5,8 @@ import type { RouteAccess, RouteSpec } from "../routes/route.ts";
 import type { StreamSource } from "../stream/stream-sockets.ts";
 
 /**
- * As people and the inventory read it: `public`, `authenticated`, `delete nodes`, `update gpio in its namespace` or
- * `delete gpio in its namespace, with force=true revoke gpio in its namespace`.
+ * Describes who may use a route, for the inventory and OpenAPI: `public`, `authenticated`, `delete nodes`, or `delete gpio in
+ * its namespace, with force=true revoke gpio in its namespace`.
  */
 export function accessText(access: RouteAccess, withForce?: Right): string {
   const forced = withForce === undefined ? "" : `, with force=true ${accessText(withForce)}`;
@@ -15,7 +15,7 @@ export function accessText(access: RouteAccess, withForce?: Right): string {
   return `${rightText(access)}${place}${forced}`;
 }
 
-/** As the audit log names what was done: `delete nodes`. */
+/** A right as the audit log names it, such as `delete nodes`. */
 export function rightText({ verb, resource }: Right): string {
   return `${verb} ${resource}`;
 }
@@ -30,10 +30,10 @@ export function endpointOf({ access, action, method, path, policy }: RouteSpec):
   };
 }
 
-/** A request method or gossip topic between peers, and who may use it: `member`, or what the protocol says. */
+/** A request method or gossip topic between peers, and who may use it. */
 export type PeerProtocol = Inventory["items"][number] & { readonly protocol: "request" | "gossip" };
 
-/** Pure: everything on this peer that can be asked or told something. */
+/** Lists every entry point of this peer. */
 export function inventoryOf(
   routes: readonly RouteSpec[],
   webSockets: readonly Pick<StreamSource, "access" | "path">[],

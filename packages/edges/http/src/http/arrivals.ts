@@ -14,8 +14,8 @@ export type ArrivalLimits = Pick<
 >;
 
 /**
- * Counts the connections that there are, and keeps those that have not shown what they are few and short-lived:
- * where there are too many the oldest goes, since an honest one takes no time.
+ * Limits the number of connections, and the number and age of those that have not finished their handshake. If there are too
+ * many of those, the oldest is closed, because a real client finishes quickly.
  */
 export class Arrivals {
   readonly #clock: Clock;
@@ -23,7 +23,7 @@ export class Arrivals {
   readonly #rate: RateLimiter;
   readonly #sockets = new Set<Socket>();
   readonly #perClient = new Map<string, number>();
-  /** In the order of their coming. */
+  /** Oldest first. */
   readonly #pending = new Map<Socket, Timer>();
 
   constructor({ clock }: { readonly clock: Clock }, limits: ArrivalLimits) {
@@ -37,10 +37,10 @@ export class Arrivals {
   }
 
   /**
-   * Takes a new connection in, as one of which nothing is known yet.
+   * Registers a new connection as pending.
    *
-   * @param client who counts as one, undefined where that is not counted
-   * @returns false when there is no room; it is destroyed then
+   * @param client the key for the limits per client; undefined to exempt it
+   * @returns false if a limit is reached, in which case the socket is destroyed
    */
   add(socket: Socket, client: string | undefined): boolean {
     if (!this.#hasRoom(client)) {
@@ -63,13 +63,13 @@ export class Arrivals {
     return true;
   }
 
-  /** It has shown what it is: from here on others watch over it. */
+  /** Marks the handshake as finished. The HTTP server's timeouts apply from here on. */
   settle(socket: Socket): void {
     this.#pending.get(socket)?.cancel();
     this.#pending.delete(socket);
   }
 
-  /** Closes those that have not shown what they are. */
+  /** Closes the connections that have not finished their handshake. */
   closePending(): void {
     for (const socket of this.#pending.keys()) socket.destroy();
   }

@@ -9,8 +9,7 @@ import { clientGone, HttpRejection } from "./problem.ts";
  * Reads the JSON body of a request.
  *
  * @throws HttpRejection 413, 415
- * @throws MeshError INVALID_ARGUMENT that names the line and column at which it is no JSON; CANCELLED when
- *   the client went away
+ * @throws MeshError INVALID_ARGUMENT with the line and column of a syntax error; CANCELLED if the client disconnected
  */
 export async function readJsonBody(request: IncomingMessage, maxBytes: number): Promise<unknown> {
   const { "content-type": contentType = "none" } = request.headers;
@@ -19,7 +18,7 @@ export async function readJsonBody(request: IncomingMessage, maxBytes: number): 
   return parseJson(await readBytes(request, maxBytes));
 }
 
-/** RFC 9112 section 6.3: a request has a body when one of these says so. */
+/** A request has a body only if one of these headers announces it (RFC 9112 section 6.3). */
 export function hasNoBody({ headers }: IncomingMessage): boolean {
   return headers["transfer-encoding"] === undefined && Number(headers["content-length"] ?? 0) === 0;
 }
@@ -71,25 +70,21 @@ export function parseJson(bytes: Uint8Array): unknown {
   }
 }
 
-/** Emitted on a request whose body may take longer than others' do. */
+/** Emitted on a request to exempt its body from the request timeout. */
 export const UPLOAD_BEGINS = "upload";
 
 interface UploadOptions {
   readonly clock: Pick<Clock, "monotonic">;
   readonly maxBytes: number;
-  /** Called when all of it has come; may throw. */
+  /** Called after the last byte; may throw. */
   readonly atEnd: () => void;
 }
 
-/** Slower than this after the first minute, and it is no upload but a way to keep a connection. */
+/** After its first minute, a slower upload is treated as an attempt to hold a connection open. */
 const MIN_BYTES_PER_SECOND = 4 * 1024;
 const FIRST_MINUTE_MS = 60_000;
 
-/**
- * Hands on the body of a request as it comes. A client that sends nothing for too long is disconnected.
- *
- * @throws HttpRejection 413, 415
- */
+/** Streams the body of a request. A client that is too slow is disconnected. @throws HttpRejection 413, 415 */
 export function openUpload(request: IncomingMessage, options: UploadOptions): UploadedFile {
   checkBodyHeaders(request, options.maxBytes);
   const length = request.headers["content-length"];

@@ -5,53 +5,53 @@ import type { Arrival } from "@pi-controller/procedures";
 import { isLoopback, normalIp, plainAddress } from "@pi-controller/runtime";
 import { addressFilter } from "@pi-controller/trust";
 
-/** How a request came to this peer. */
+/** How a request reached this peer. */
 export interface ConnectionInfo {
   /** Over TLS. */
   readonly secure: boolean;
-  /** In their normal form; empty when the client is gone already. */
+  /** Normalized; empty if the client has already disconnected. */
   readonly remoteAddress: string;
   readonly localAddress: string;
-  /** Whether it never left this machine: both ends are on the loopback. */
+  /** Both ends are loopback addresses, so the request never left this machine. */
   readonly loopback: boolean;
-  /** The path under which a proxy serves this peer, as `/pi`. */
+  /** The path under which a proxy serves this peer, such as `/pi`. */
   readonly pathPrefix?: string;
   /**
-   * SHA-256 of the certificate that the client presented, DER, in lower-case hexadecimal. TLS has proven that the
-   * client has its key, and nothing else: who issued it, and whether it is still valid, is to be judged by this.
+   * SHA-256 of the client certificate's DER, in lower-case hexadecimal. TLS has only proven that the client holds its key:
+   * issuer and validity must still be checked, by this fingerprint.
    */
   readonly clientCertificate?: string | undefined;
-  /** Who asks over the socket of this machine's own users; undefined for all other connections. */
+  /** The user at the other end of the local Unix socket; undefined for other connections. */
   readonly unixUser?: string;
 }
 
-/** Nothing of it changes while a connection lives, and taking a certificate out of TLS is not free. */
+/** A cache: nothing here changes during a connection, and reading a certificate from TLS is slow. */
 const known = new WeakMap<Socket, ConnectionInfo>();
 
-/** By the monotonic clock. */
+/** When each connection was opened, by the monotonic clock. */
 const opened = new WeakMap<Socket, number>();
 
-/** Notes when the connection was opened that a socket is the last layer of. */
+/** Records when a connection was opened. @param socket its top layer: the TLS socket, if there is one */
 export function noteOpened(socket: Socket, atMs: number): void {
   opened.set(socket, atMs);
 }
 
-/** How a request came, for procedures that have to know whether others can come in the same way. */
+/** Describes a request's connection, for procedures that check whether this node is still reachable. */
 export function arrivalOf(request: IncomingMessage): Arrival {
   const isIndirect = replaced.has(request) || connectionInfo(request).loopback;
   return { connectedMs: opened.get(request.socket) ?? 0, isIndirect };
 }
 
-/** Of requests that came through a proxy: see `believeProxy`. */
+/** Overrides for requests that came through a proxy: see `believeProxy`. */
 const replaced = new WeakMap<object, ConnectionInfo>();
 
-/** Has a connection over a Unix socket, which has no addresses, count as one over the loopback, of a user that the kernel names. */
+/** Treats a Unix socket, which has no addresses, as a loopback connection of the user that the kernel reports. */
 export function setUnixUser(socket: Socket, unixUser: string): void {
   const ends = { remoteAddress: "127.0.0.1", localAddress: "127.0.0.1", loopback: true };
   known.set(socket, { secure: false, ...ends, unixUser });
 }
 
-/** What is known of the connection of a request, or of a WebSocket's handshake. */
+/** Describes the connection of a request or WebSocket handshake. */
 export function connectionInfo(request: Pick<IncomingMessage, "socket">): ConnectionInfo {
   const { socket } = request;
   const remembered = replaced.get(request) ?? known.get(socket);
@@ -64,12 +64,12 @@ export function connectionInfo(request: Pick<IncomingMessage, "socket">): Connec
   return info;
 }
 
-/** By what Node documents of TLS sockets and not by their class: that is loaded with the first of them. */
+/** Avoids `instanceof`, which would load Node's TLS module before it is needed. */
 function isTls(socket: Socket): socket is TLSSocket {
   return "encrypted" in socket && socket.encrypted === true;
 }
 
-/** Where a connection comes from and where it came in. */
+/** The remote and local addresses of a connection. */
 export function endsOf(socket: Socket): Pick<ConnectionInfo, "remoteAddress" | "localAddress" | "loopback"> {
   const remoteAddress = normalAddress(socket.remoteAddress ?? "");
   const localAddress = normalAddress(socket.localAddress ?? "");
@@ -77,21 +77,19 @@ export function endsOf(socket: Socket): Pick<ConnectionInfo, "remoteAddress" | "
 }
 
 /**
- * An address in the one form that it is compared in: IPv4 out of IPv6's mapped form, no zone, IPv6 as RFC 5952
- * writes it.
- *
- * @param address as a socket tells it; what is no address stays as it is
+ * Normalizes an address for comparison: IPv4 instead of its IPv6-mapped form, no zone, and IPv6 as in RFC 5952. Text that is
+ * not an address is returned unchanged.
  */
 export function normalAddress(address: string): string {
   return normalIp(plainAddress(address));
 }
 
 /**
- * Which clients may connect at all.
+ * Creates the filter for client addresses. Loopback is always allowed, so that nobody can lock themselves out.
  *
- * @param networks as `192.168.1.0/24`, `fd00::/8` or one address; none allow every one
- * @returns takes an address in its normal form; the loopback is always allowed, so that nobody locks themselves out
- * @throws MeshError INVALID_ARGUMENT when one of them is no network
+ * @param networks such as `192.168.1.0/24`, `fd00::/8` or a single address; an empty list allows all
+ * @returns a predicate on normalized addresses
+ * @throws MeshError INVALID_ARGUMENT for an invalid network
  */
 export function clientFilter(networks: readonly string[]): (address: string) => boolean {
   const isAllowed = addressFilter(networks);
@@ -99,19 +97,18 @@ export function clientFilter(networks: readonly string[]): (address: string) => 
 }
 
 /**
- * Which addresses are reverse proxies, whose word counts for where a request came from.
+ * Creates the filter for trusted reverse proxies, whose `X-Forwarded-For` is believed.
  *
- * @param networks addresses and networks; none when empty
- * @throws MeshError INVALID_ARGUMENT when one of them is no network
+ * @param networks addresses and networks; an empty list trusts none
+ * @throws MeshError INVALID_ARGUMENT for an invalid network
  */
 export function proxyFilter(networks: readonly string[]): (address: string) => boolean {
   return networks.length === 0 ? () => false : addressFilter(networks);
 }
 
 /**
- * Has a request count as the one that its proxy got. Any proxy on this machine is believed that it was asked over TLS:
- * a program that lies about that only gets other cookies. The client's address is taken from trusted proxies alone, as it
- * stands in the audit log and has its own limits.
+ * Applies a proxy's forwarding headers to a request. Any proxy on this machine may claim that the client used TLS, because a
+ * lie only changes its own cookies. Only trusted proxies may name the client's address, which the audit log and the limits use.
  */
 export function believeProxy(request: IncomingMessage, isProxy: (address: string) => boolean): void {
   const { headers } = request;
@@ -120,9 +117,9 @@ export function believeProxy(request: IncomingMessage, isProxy: (address: string
   const direct = connectionInfo(request);
   const isTrusted = isProxy(direct.remoteAddress);
   if (!isTrusted && !direct.loopback) return;
-  // Both are the proxy's own, not its client's.
+  // Both identify the proxy, not its client.
   const { clientCertificate: _certificate, unixUser: _user, ...shown } = direct;
-  // Traefik says `wss` of a WebSocket.
+  // Traefik reports `wss` for a WebSocket.
   const secure = direct.secure || protocol === "https" || protocol === "wss";
   const client = isTrusted && {
     remoteAddress: clientOf(direct.remoteAddress, headers["x-forwarded-for"], isProxy),
@@ -133,15 +130,15 @@ export function believeProxy(request: IncomingMessage, isProxy: (address: string
 
 type Header = string | readonly string[] | undefined;
 
-/** As `/pi`; empty for none. */
+/** Such as `/pi`; empty if there is none. */
 function prefixOf(header: Header): string {
   const prefix = lastOf(header)?.replace(/\/+$/, "") ?? "";
   return /^(\/[A-Za-z0-9._~-]+)+$/.test(prefix) ? prefix : "";
 }
 
 /**
- * The nearest address that is no proxy: each proxy adds the one that it was asked by at the end, and what stands before
- * the first stranger's address may be made up.
+ * Finds the last address that is not a proxy. Each proxy appends its client's address, so anything before that one may be
+ * forged.
  */
 function clientOf(proxy: string, header: Header, isProxy: (address: string) => boolean): string {
   let client = proxy;

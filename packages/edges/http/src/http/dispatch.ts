@@ -15,7 +15,7 @@ import { isRead, stateOf } from "./middleware.ts";
 import { methodNotAllowed } from "./problem.ts";
 import { dataHeaders, uiHeaders } from "./security-headers.ts";
 
-/** Finds out what is asked for; whether there is any such thing is told further in, to who may know. */
+/** Matches a request to a route. An unknown path is reported later, after the access checks. */
 export function matched(routes: readonly Route[]): Middleware {
   const match = createRouter(routes);
   return async (ctx, next) => {
@@ -27,21 +27,21 @@ export function matched(routes: readonly Route[]): Middleware {
   };
 }
 
-/** What answering takes, besides the table of routes. */
+/** What is needed to answer requests, besides the routes. */
 export interface Answering {
   readonly clock: Pick<Clock, "monotonic">;
   readonly ui: UiFiles;
   /** This node, for the names of its cookies. */
   readonly node: () => NodeId;
-  /** Asked once the body is there, which may take long. @throws MeshError when the caller's login has ended meanwhile */
+  /** Called once the body has arrived, which may take long. @throws MeshError if the caller's login has ended meanwhile */
   readonly recheck: (caller: Caller) => void;
-  /** What a path says that is neither a route nor of the UI. */
+  /** The error for a path that belongs neither to a route nor to the UI. */
   readonly unknownPath: (path: string) => MeshError;
-  /** Whether a path is kept from the UI's files. */
+  /** Whether a path must not be answered from the UI's files. */
   readonly isReserved: (path: string) => boolean;
 }
 
-/** Innermost: answers a request by the table of routes, or from the UI's files. */
+/** The innermost middleware: answers a request from its route or from the UI's files. */
 export function answered(components: Answering, maxBodyBytes: number): Middleware {
   const { clock, node, recheck } = components;
   return async (ctx) => {
@@ -73,7 +73,7 @@ export function answered(components: Answering, maxBodyBytes: number): Middlewar
         },
         ifMatch: ctx.headers["if-match"],
         ifNoneMatch: ctx.headers["if-none-match"],
-        // Node joins the values of a header that came several times: as such they are none that a schema takes.
+        // Node joins the values of a repeated header, and the schema rejects the result.
         idempotencyKey: ctx.headers["idempotency-key"]?.toString(),
         elapsedMs: () => clock.monotonic() - state.startedMs,
         target: ctx.req.url ?? "",
@@ -91,8 +91,8 @@ export function answered(components: Answering, maxBodyBytes: number): Middlewar
 }
 
 /**
- * A wrong password that was to confirm an act is told apart from a login that is over: it names the field. Both are
- * UNAUTHENTICATED, and a client must not throw its user out for a typing error.
+ * Makes the error for a wrong confirmation password name its field. An expired login is UNAUTHENTICATED too, and a client must
+ * not log its user out for a typo.
  */
 async function confirmed(
   asksForPassword: () => boolean,
@@ -108,12 +108,15 @@ async function confirmed(
   }
 }
 
-/** Has a client send its body that asked first whether it should (RFC 9110 section 10.1.1), as curl does with large ones. */
+/** Sends `100 Continue` to a client that waits for it, as curl does for large bodies (RFC 9110 section 10.1.1). */
 function wantBody({ req, res }: Context): void {
   if (req.headers.expect !== undefined) res.writeContinue();
 }
 
-/** @returns undefined where all routes have the same. @throws MeshError for somebody who may not send so much */
+/**
+ * @returns undefined if the default limit applies
+ * @throws MeshError if the caller may not send a large body
+ */
 function bodyLimitOf(
   request: IncomingMessage,
   { maxBodyBytes, maxLargeBodyBytes }: Route,
@@ -143,7 +146,7 @@ function send(ctx: Context, route: Route, { status, body, headers = {} }: RouteA
   const kind = route.answers[status]?.body;
   if (kind === null || kind === undefined) {
     ctx.body = null;
-    // Koa takes an empty body for 204 unless the status is said again.
+    // Koa turns an empty body into 204 unless the status is set again.
     ctx.status = status;
   } else if (typeof kind === "string") {
     ctx.body = body;

@@ -10,26 +10,26 @@ import { compressed, filtered, measured, sharedWithOtherNodes, withProblems } fr
 import type { RequestFilter } from "./request-filter.ts";
 import type { ServerComponents } from "./request-parser.ts";
 
-/** What the peer gives to each of its APIs. */
+/** The components that both the member's API and the set-up API need. */
 export type EdgeBasics = Pick<ServerComponents, "clock" | "logger" | "random" | "tls">;
 
 interface Components extends Answering, Omit<ServerComponents, "onRequest"> {
   readonly clock: Clock;
   readonly requestFilter: RequestFilter;
   readonly routes: readonly Route[];
-  /** Around all that can refuse a request; records what became of it. */
+  /** Records the outcome of a request. It wraps every layer that can refuse one. */
   readonly audit?: Middleware;
-  /** Finds out who asks and whether they may. */
+  /** Authenticates and authorizes. */
   readonly access: Middleware;
   readonly metrics: RequestMetrics;
 }
 
-/** What every API of a peer has in common: one port, its bounds, and the layers that a request goes through, in this order. */
+/** Creates the server that both APIs use, with the layers that a request passes through, in this order. */
 export function createEdge(components: Components, settings: ApiSettings): HttpServer {
   const { access, audit, logger, requestFilter, routes } = components;
   const koa = new Koa();
   koa.on("error", (error: Error) => {
-    // The error middleware has told the client of all others; this one came while its answer was sent.
+    // `withProblems` reports all other errors to the client; this one occurred while the response was being sent.
     logger.debug({ error: error.message }, "Could not send a response");
   });
   koa.use(measured(components, () => server.isStopping()));

@@ -5,19 +5,16 @@ import { normalAddress } from "./connection-info.ts";
 
 const LOOPBACK_NAMES = ["localhost", "127.0.0.1", "[::1]"];
 
-/**
- * @param hostHeader of the request
- * @param localAddress at which it came in, in its normal form
- */
+/** @param localAddress the normalized address at which the request arrived */
 export type HostCheck = (hostHeader: string | undefined, localAddress: string) => boolean;
 
 /**
- * Tells whether a request was meant for this peer. A page of an attacker can have its own name resolve to
- * an address of this peer (DNS rebinding) and would then be of the same origin as this API; but the name that it
- * asks for is still its own. An address cannot be forged in this way, so that the one that was connected to is fine.
+ * Creates the check against DNS rebinding. An attacker's page can make its own name resolve to this peer, and would then share
+ * the API's origin, but its requests still carry that name. An address cannot be forged in this way, so the one that the client
+ * connected to is accepted.
  *
  * @param hosts the addresses that the API listens on
- * @param hostNames more names that are this peer's, asked anew for every request
+ * @param hostNames this peer's other names; called for every request
  */
 export function createHostCheck(hosts: readonly string[], hostNames: () => readonly string[]): HostCheck {
   const known = new Set([...LOOPBACK_NAMES, ...hosts.map(urlHost)].map((name) => name.toLowerCase()));
@@ -33,15 +30,15 @@ export function createHostCheck(hosts: readonly string[], hostNames: () => reado
 }
 
 /**
- * `pi-a.local` for `pi-a-2.local`: mDNS and routers number machines that have the same host name, and take the number
- * away again, without telling the machine. Only on the home network can anybody have such names.
+ * Maps `pi-a-2.local` to `pi-a.local`. mDNS and routers add and remove such numbers for duplicate host names without telling
+ * the machine. These names can only be claimed on the local network.
  */
 function withoutNumber(name: string): string {
   const label = homeLabelOf(name);
   return label === undefined ? name : `${label.replace(/-\d{1,3}$/, "")}${name.slice(label.length)}`;
 }
 
-/** `name:8080` without its port, `[::1]:8080` too; an address of IPv6 in its normal form, without a zone. */
+/** Strips the port from `name:8080` or `[::1]:8080`, and normalizes an IPv6 address. */
 function hostNameOf(hostHeader: string): string {
   const name = hostHeader
     .toLowerCase()
@@ -54,13 +51,13 @@ function hostNameOf(hostHeader: string): string {
 interface Sent {
   /** Over TLS, as far as is known. */
   readonly secure: boolean;
-  /** `Sec-Fetch-Site`, which no page can set itself. */
+  /** `Sec-Fetch-Site`, which pages cannot set. */
   readonly site?: string | readonly string[] | undefined;
 }
 
 /**
- * Tells whether the page that makes a request, if it is one, came from this very peer. Programs send no
- * `Origin`; browsers always do where it matters.
+ * Whether a request comes from a program, or from a page that this peer served. Programs send no `Origin`; browsers always do
+ * where it matters.
  */
 export function isSameOrigin(
   origin: string | undefined,
@@ -69,9 +66,9 @@ export function isSameOrigin(
 ): boolean {
   if (origin === undefined) return true;
   if (hostHeader === undefined || !URL.canParse(origin)) return false;
-  // Proxies may lose the scheme and the port of what they were asked for; the browser knows them.
+  // Proxies may drop the original scheme and port, but the browser knows them.
   if (site === "same-origin" && new URL(origin).hostname === hostNameOf(hostHeader)) return true;
-  // By way of URL on both sides: browsers leave a scheme's own port out of `Origin` and `Host` alike.
+  // Both sides go through URL, because browsers leave a scheme's default port out of `Origin` and `Host`.
   const own = `${secure ? "https" : "http"}://${hostHeader}`;
   return URL.canParse(own) && new URL(origin).origin === new URL(own).origin;
 }

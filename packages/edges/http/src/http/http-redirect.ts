@@ -1,16 +1,12 @@
 import type { ConnectionInfo } from "./connection-info.ts";
 
-/** Where HTTP without TLS is served: to this machine itself, or to nobody. */
+/** Who is served HTTP without TLS: this machine, or nobody. */
 export type PlainHttp = "loopback" | "never";
 
-/** `redirect` to the same over TLS, `refuse` where there is none. */
+/** `redirect` to HTTPS, or `refuse` if the server has no TLS. */
 export type PlainDecision = "serve" | "redirect" | "refuse";
 
-/**
- * Pure: what becomes of a request.
- *
- * @param hasTls whether this server speaks TLS at all
- */
+/** Decides whether a request is served, or has to use TLS. @param hasTls whether this server supports TLS */
 export function decidePlain(
   connection: Pick<ConnectionInfo, "secure" | "loopback">,
   plainHttp: PlainHttp,
@@ -21,12 +17,12 @@ export function decidePlain(
 }
 
 /**
- * Where the same resource is over TLS: same name, same port, same path. 308 (RFC 9110 section 15.4.9) has clients
- * repeat the request as it was.
+ * The HTTPS URL of a request, with the same host, port and path. With 308, clients repeat the request unchanged (RFC 9110
+ * section 15.4.9).
  *
- * @param host the Host header, found to name this peer
- * @param target of the request line
- * @returns undefined for a target that is no path
+ * @param host the Host header, already checked to name this peer
+ * @param target from the request line
+ * @returns undefined if the target is not a path
  */
 export function secureLocation(host: string, target: string): string | undefined {
   return target.startsWith("/") ? `https://${host}${target}` : undefined;

@@ -5,9 +5,9 @@ const BLANK = /[\t\n\r ]*/y;
 type Expected = "value" | "first value" | "key" | "first key" | "colon" | "comma";
 
 /**
- * Where JSON text that `JSON.parse` refused goes wrong: V8's own message names no position in short texts.
+ * Locates the error in text that `JSON.parse` rejected. V8's message has no position for short texts.
  *
- * @returns offset of the first character that cannot be right; the length of the text when it ends too early
+ * @returns the offset of the first invalid character, or the text's length if it ends too early
  */
 export function jsonErrorOffset(text: string): number {
   const open: ("{" | "[")[] = [];
@@ -27,7 +27,7 @@ export function jsonErrorOffset(text: string): number {
   }
 }
 
-/** Pure but for `open`, the stack of what is open. Undefined when the token cannot stand here. */
+/** Consumes one token, and updates `open`, the stack of open brackets. @returns undefined if the token is not allowed here */
 function advance(expected: Expected, token: string, open: ("{" | "[")[]): Expected | "end" | undefined {
   const afterValue = () => (open.length === 0 ? "end" : "comma");
   const inside = open.at(-1);

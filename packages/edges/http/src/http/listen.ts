@@ -10,13 +10,13 @@ interface ListenOptions {
   readonly portOption: string;
 }
 
-/** How often a free port is looked for that all addresses have. */
+/** Attempts to find a port that is free on all addresses. */
 const PORT_ATTEMPTS = 5;
 
 /**
- * Listens on one port of several addresses, or on none of them.
+ * Listens on one port at all of the given addresses, or at none.
  *
- * @throws MeshError FAILED_PRECONDITION when the port is taken, PERMISSION_DENIED, INVALID_ARGUMENT
+ * @throws MeshError FAILED_PRECONDITION if the port is taken, PERMISSION_DENIED, INVALID_ARGUMENT
  */
 export async function listenOnAll(
   options: ListenOptions,
@@ -47,9 +47,9 @@ async function attemptAll(
   try {
     for (const host of options.hosts) {
       const server = createServer({ allowHalfOpen: true, noDelay: true }, onConnection);
-      // `::` takes IPv4 in as well, unless IPv4 is listened on by itself.
+      // `::` also accepts IPv4, unless IPv4 has a listener of its own.
       const where = { host, port, ipv6Only: options.hosts.length > 1 };
-      // Not with the start's signal: that one would go on to close the server after it has started.
+      // Without the start's signal, which would close the server if it aborted later.
       await once(server.listen(where), "listening").catch((error: NodeJS.ErrnoException) => {
         throw listenError(error, where, options.portOption);
       });
@@ -83,21 +83,21 @@ function listenError(
   return error;
 }
 
-/** Where users of this machine ask without a login, over HTTP: the kernel says who they are. */
+/** A Unix socket on which local users need no login, because the kernel identifies them. */
 export interface UserSocket {
   readonly path: string;
-  /** Id of the Unix group whose members may. */
+  /** The Unix group whose members may connect. */
   readonly groupId: number;
-  /** Name of the Unix user at the other end. @throws when that cannot be known */
+  /** Returns the name of the Unix user at the other end. @throws if it cannot be determined */
   readonly userOf: (socket: Socket) => string;
 }
 
-/** @throws errors of the system, as where this process is not in the group */
+/** @throws system errors, for example if this process is not in the group */
 export async function listenForUsers(
   { groupId, path }: Pick<UserSocket, "groupId" | "path">,
   onConnection: (socket: Socket) => void,
 ): Promise<Server> {
-  // Of a peer that was killed.
+  // A peer that was killed leaves its socket behind.
   await rm(path, { force: true });
   const server = createServer({ allowHalfOpen: true }, onConnection);
   await new Promise<void>((resolve, reject) => server.once("error", reject).listen(path, resolve));

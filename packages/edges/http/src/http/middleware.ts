@@ -11,18 +11,18 @@ import { correlationIdOf, loggedProblem } from "./problem.ts";
 import type { RequestFilter } from "./request-filter.ts";
 import { dataHeaders } from "./security-headers.ts";
 
-/** What of a request the layers tell each other, each for those within it. */
+/** The state of a request that the middleware layers share. */
 interface RequestState {
   correlationId: string;
-  /** When it came in, by the monotonic clock. */
+  /** When the request arrived, by the monotonic clock. */
   startedMs: number;
-  /** For logs and metrics: a path of the table of routes, or what kind of request it was. */
+  /** For logs and metrics: the route's path pattern, or the kind of request. */
   route: string;
   target: RequestTarget;
   match: RouteMatch;
-  /** Who asks, as soon as it is known. */
+  /** Set once the caller is identified. */
   caller?: Caller;
-  /** For the audit log, when the path does not say what was acted on. */
+  /** For the audit log, if the path does not name the object. */
   auditTarget?: string;
   answer?: RouteAnswer;
 }
@@ -37,7 +37,7 @@ export function isRead({ method }: { readonly method: string }): boolean {
 
 const METHODS = ["GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS", "PATCH"];
 
-/** Outermost: what follows must not throw. */
+/** The outermost middleware: logs and counts requests. The layers inside it must not throw. */
 export function measured(
   components: { readonly clock: Clock; readonly logger: Logger; readonly metrics: RequestMetrics },
   isStopping: () => boolean,
@@ -48,13 +48,13 @@ export function measured(
     state.startedMs = startedMs;
     state.route = "none";
     await next();
-    // A client that stays connected would be cut off in the middle of the next request.
+    // Otherwise a client that stays connected would be cut off during its next request.
     if (isStopping()) ctx.set("connection", "close");
     const durationMs = components.clock.monotonic() - startedMs;
     const method = METHODS.includes(ctx.method) ? ctx.method : "other";
     const { route, correlationId } = state;
     components.metrics.record({ method, route, status: ctx.status, durationMs });
-    // Not the path: people put tokens there by mistake. What an id in it stood for is in the audit log.
+    // Not the path, where people paste tokens by mistake. The audit log has the valid ids.
     components.logger.debug(
       { method, route, status: ctx.status, durationMs, correlationId },
       "Answered a request",
@@ -62,7 +62,7 @@ export function measured(
   };
 }
 
-/** Turns every error into `application/problem+json`; gives every answer its correlation id. */
+/** Turns every error into `application/problem+json`, and adds the correlation id to every response. */
 export function withProblems(components: { readonly logger: Logger; readonly random: Random }): Middleware {
   return async (ctx, next) => {
     const correlationId = correlationIdOf(ctx.headers["x-correlation-id"], components.random);
@@ -83,19 +83,19 @@ export function withProblems(components: { readonly logger: Logger; readonly ran
 
 export function filtered(requestFilter: RequestFilter): Middleware {
   return async (ctx, next) => {
-    // What only reads is safe from other pages without CORS: they cannot see the answer.
+    // Reads need no origin check: without CORS, other pages cannot see the response.
     requestFilter.admit(ctx.req, !isRead(ctx) && !mayComeFromOtherNodes(ctx));
     await requestFilter.run(next);
   };
 }
 
-/** How long a browser may remember that it may ask, in seconds. */
+/** How long a browser may cache a preflight response, in seconds. */
 const REMEMBERED_S = 600;
 
 /**
- * Lets pages of other origins use the few routes that are for them (Fetch, "CORS protocol"): a page whose node has gone
- * stops outputs by way of another one. Any origin may: what counts is the bearer token, which a browser never adds by
- * itself, and the answer is shared only with requests that carry no cookie.
+ * Enables CORS for the few routes that allow it, so that a page whose node is down can stop outputs through another node. Any
+ * origin is accepted: only a bearer token counts, which a browser never adds by itself, and responses are shared only with
+ * requests that carry no cookie.
  */
 export function sharedWithOtherNodes(requestFilter: RequestFilter, routes: readonly Route[]): Middleware {
   const match = createRouter(routes.filter(({ fromOtherNodes }) => fromOtherNodes === true));
@@ -116,7 +116,7 @@ export function sharedWithOtherNodes(requestFilter: RequestFilter, routes: reado
   };
 }
 
-/** Whether a request may come from a page of another origin: it shows who makes it by a token of its own. */
+/** Whether a request may come from another origin's page, which requires a bearer token. */
 export function mayComeFromOtherNodes(ctx: Context): boolean {
   const { match } = stateOf(ctx);
   const isShared = match.kind === "route" && match.route.fromOtherNodes === true;
@@ -125,12 +125,12 @@ export function mayComeFromOtherNodes(ctx: Context): boolean {
 
 const gzipped = promisify(gzip);
 
-/** Below this, one network packet holds it either way. */
+/** A smaller response fits in one packet anyway. */
 const MIN_BYTES = 1_400;
-/** Higher levels take a Pi Zero several times as long, for a few per cent. */
+/** Higher levels take a Pi Zero several times as long, and save only a few percent. */
 const LEVEL = 2;
 
-/** Compresses large text answers, off the main thread. */
+/** Compresses large text responses, off the main thread. */
 export async function compressed(ctx: Context, next: Next): Promise<void> {
   await next();
   const { body } = ctx;

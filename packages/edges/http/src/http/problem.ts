@@ -9,7 +9,7 @@ import {
   statusOfCode,
 } from "@pi-controller/schema";
 
-/** A request that is wrong in a way only HTTP knows, and that RFC 9110 has a status of its own for. */
+/** An error that is specific to HTTP, and has a status of its own in RFC 9110. */
 export class HttpRejection extends MeshError {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -40,7 +40,7 @@ export function statusOf(error: MeshError): number {
   return error instanceof HttpRejection ? error.status : statusOfCode[error.code].http;
 }
 
-/** Pure: how an error is told over HTTP. What is not a MeshError says nothing about itself. */
+/** Converts an error into an HTTP problem. The details of anything but a MeshError are hidden. */
 export function problemOf(error: unknown, correlationId: string): ProblemAnswer {
   const shown = error instanceof MeshError ? error : new MeshError("INTERNAL", HIDDEN);
   const status = statusOf(shown);
@@ -56,7 +56,7 @@ export function problemOf(error: unknown, correlationId: string): ProblemAnswer 
   };
   const headers = {
     "content-type": "application/problem+json",
-    // RFC 9110 section 11.6.1 asks for it; a cookie is no scheme that it could name.
+    // Required by RFC 9110 section 11.6.1. There is no scheme for cookies.
     ...(status === 401 ? { "www-authenticate": "Bearer" } : {}),
     ...(shown instanceof HttpRejection ? shown.headers : {}),
     ...(retryAfterMs === undefined ? {} : { "retry-after": String(Math.ceil(retryAfterMs / 1_000)) }),
@@ -64,7 +64,7 @@ export function problemOf(error: unknown, correlationId: string): ProblemAnswer 
   return { problem, headers };
 }
 
-/** As `problemOf`; an error that is hidden from the client is logged, with the fields. */
+/** Like `problemOf`, but logs an error that is hidden from the client. */
 export function loggedProblem(
   logger: Logger,
   fields: { readonly error: unknown; readonly correlationId: string; readonly [name: string]: unknown },
@@ -74,7 +74,7 @@ export function loggedProblem(
   return problemOf(fields.error, fields.correlationId);
 }
 
-/** Answers on a bare socket, where there is no request that HTTP could make sense of, and closes it. */
+/** Writes an error response directly to a socket that has no usable request, and closes it. */
 export function answerOnSocket(socket: Duplex, { problem, headers }: ProblemAnswer): void {
   if (!socket.writable) {
     socket.destroy();
@@ -91,13 +91,13 @@ export function answerOnSocket(socket: Duplex, { problem, headers }: ProblemAnsw
   socket.end([status, ...lines, "", body].join("\r\n"), () => socket.destroy());
 }
 
-/** The client's correlation id when it is a proper one, a new one otherwise. */
+/** The client's correlation id if it is valid, otherwise a new one. */
 export function correlationIdOf(header: string | readonly string[] | undefined, random: Random): string {
   const given = correlationIdSchema.safeParse(header);
   return given.success ? given.data : newCorrelationId(random);
 }
 
-/** 16 hexadecimal digits. No secret: it only has to differ from those of the same days. */
+/** 16 hexadecimal digits. It is not a secret, and only has to be unique for a few days. */
 function newCorrelationId(random: Random): string {
   const word = () =>
     Math.floor(random.next() * 2 ** 32)

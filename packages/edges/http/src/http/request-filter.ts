@@ -11,7 +11,11 @@ const BUSY_RETRY_MS = 1_000;
 
 export type RequestFilter = ReturnType<typeof createRequestFilter>;
 
-/** Decides which connections and requests are looked at at all. @throws MeshError INVALID_ARGUMENT for what is no network */
+/**
+ * Creates the first checks of connections and requests: network, rate, host name and origin.
+ *
+ * @throws MeshError INVALID_ARGUMENT for an invalid network
+ */
 export function createRequestFilter({ clock }: { readonly clock: Clock }, options: Options) {
   const { maxRateLimitedAddresses: maxSenders, requestBurst: burst, requestsPerSecond } = options.limits;
   const isOurHost = createHostCheck(options.hosts, options.hostNames);
@@ -20,15 +24,15 @@ export function createRequestFilter({ clock }: { readonly clock: Clock }, option
   const rate = new RateLimiter({ perSecond: requestsPerSecond, burst, maxSenders });
   let inFlight = 0;
 
-  /** Whether somebody may connect, before a byte is read. @param address in its normal form */
+  /** Whether a client may connect, checked before a byte is read. @param address normalized */
   function allowsAddress(address: string): boolean {
     return isAllowed(address) || isProxy(address);
   }
 
-  /** @throws MeshError RESOURCE_EXHAUSTED when too much comes from there, PERMISSION_DENIED for a foreign name */
+  /** @throws MeshError RESOURCE_EXHAUSTED if the address exceeds its rate, PERMISSION_DENIED for a foreign host name */
   function admitTarget(request: IncomingMessage): void {
     const { remoteAddress, localAddress } = connectionInfo(request);
-    // Those who come through a proxy are known only now.
+    // The address of a client behind a proxy is known only now.
     if (!isAllowed(remoteAddress)) {
       throw new MeshError("PERMISSION_DENIED", "Access from your address is not allowed");
     }
@@ -54,7 +58,7 @@ export function createRequestFilter({ clock }: { readonly clock: Clock }, option
     }
   }
 
-  /** Runs `handle` unless too many run already. @throws MeshError RESOURCE_EXHAUSTED */
+  /** Runs `handle` unless too many requests are in flight. @throws MeshError RESOURCE_EXHAUSTED */
   async function run(handle: () => Promise<void>): Promise<void> {
     if (inFlight >= options.limits.maxRequestsInFlight) {
       throw new MeshError("RESOURCE_EXHAUSTED", "This node is overloaded: try again in a moment", {

@@ -78,27 +78,27 @@ export class RequestParser {
         requestTimeout: 0,
         keepAliveTimeout: limits.keepAliveTimeoutMs,
         connectionsCheckingInterval: TIMEOUT_CHECK_MS,
-        // Others, such as h2c that curl offers, are asked for in vain and answered as plain HTTP.
+        // Other upgrades, such as curl's h2c, are ignored, and the request is answered as HTTP/1.1.
         shouldUpgradeCallback: (request) => request.headers.upgrade?.toLowerCase() === "websocket",
       },
       (request, response) => this.#answer(request, response),
     );
-    // A client that asks whether to send a large body is told to when it is wanted, after its rights were checked.
+    // `100 Continue` is sent later, after the client's rights have been checked.
     server.on("checkContinue", (request: IncomingMessage, response: ServerResponse) => {
-      // A body that was not wanted does not come, and nothing says so to what comes next on this connection.
+      // If the body is refused, it never arrives, and the next request on this connection would be mistaken for it.
       response.shouldKeepAlive = false;
       this.#answer(request, response);
     });
     server.on("upgrade", (request, socket, head) => this.#upgrade(request, socket, head));
     server.on("clientError", (error, socket) => this.#refuse(error, socket));
-    // Node closes those on which nothing moves; a WebSocket takes this off and has its own heartbeat.
+    // Closes stalled connections. A WebSocket removes this timeout, and has a heartbeat instead.
     server.setTimeout(limits.stalledTimeoutMs);
-    // It is given its connections; but Node watches over slow requests from this event on alone.
+    // The server never listens itself, but Node only checks for slow requests after this event.
     server.emit("listening");
     return server;
   }
 
-  /** Within its time the whole request must have come, unless it turns out to be an upload. */
+  /** Enforces the request timeout, unless the request turns out to be an upload. */
   #watchBody(request: IncomingMessage): void {
     const { clock } = this.#components;
     if (hasNoBody(request)) return;
@@ -120,7 +120,7 @@ export class RequestParser {
     onRequest(request, response);
   }
 
-  /** Answers what came in the clear from another machine, without looking at what it asks for. */
+  /** Redirects or refuses a request without TLS, whatever its route. */
   #answerPlain(request: IncomingMessage, response: ServerResponse, decision: "redirect" | "refuse"): void {
     const { logger, requestFilter } = this.#components;
     const correlationId = this.#correlationIdOf(request);
@@ -141,7 +141,7 @@ export class RequestParser {
     const { logger, onUpgrade } = this.#components;
     logErrors(logger, socket, "A WebSocket's connection failed");
     try {
-      // Browsers follow no redirect here, and a page that came over TLS would not have asked.
+      // Browsers do not follow a handshake's redirect, and a page served over TLS would not have sent this one.
       if (this.#decide(request) !== "serve") throw plainRefused();
       onUpgrade(request, socket, head);
     } catch (error) {
@@ -150,14 +150,14 @@ export class RequestParser {
     }
   }
 
-  /** Whether it is served, by how it came to this peer or to its proxy. */
+  /** Decides by whether the client reached this peer, or its proxy, over TLS. */
   #decide(request: IncomingMessage): PlainDecision {
     const { requestFilter, tls } = this.#components;
     believeProxy(request, requestFilter.isProxy);
     return decidePlain(connectionInfo(request), this.#options.plainHttp, tls !== undefined);
   }
 
-  /** What does not even parse as HTTP, or takes too long. */
+  /** Answers a request that is malformed or too slow. */
   #refuse(error: Pick<NodeJS.ErrnoException, "code" | "message">, socket: Duplex): void {
     const { logger, random } = this.#components;
     logger.debug({ error: error.message, code: error.code }, "Refused an invalid HTTP request");

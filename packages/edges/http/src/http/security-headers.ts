@@ -1,4 +1,4 @@
-/** For a year, this peer alone: what other names of the same domain do is not its business (RFC 6797). */
+/** One year, without `includeSubDomains`: other names in the domain do not belong to this peer (RFC 6797). */
 export const HSTS = "max-age=31536000";
 
 const common = {
@@ -9,20 +9,20 @@ const common = {
 };
 const openerPolicy = { "cross-origin-opener-policy": "same-origin" };
 
-/** For answers in the clear to other machines: browsers complain of an opener policy that came so. */
+/** For responses without TLS to other machines, where browsers warn about an opener policy. */
 export const plainHeaders: Readonly<Record<string, string>> = {
   ...common,
   "content-security-policy": "default-src 'none'; frame-ancestors 'none'",
-  // Answers change from moment to moment, and tell of the inside of a network.
+  // Responses change constantly, and reveal details of a private network.
   "cache-control": "no-store",
 };
 
-/** For answers that are data: nothing in them may run, should a browser show one as a page. */
+/** For data responses: nothing in them may run if a browser shows one as a page. */
 export const dataHeaders: Readonly<Record<string, string>> = { ...plainHeaders, ...openerPolicy };
 
 /**
- * For the UI: what it loads is this peer's alone. It talks to others for an emergency stop, when this one has gone: which
- * there are, strangers who load the page must not read here.
+ * For the UI, which loads resources only from this peer. It connects to other nodes for an emergency stop when this one is
+ * down. They are not listed here, because strangers can load the page.
  */
 export const uiHeaders: Readonly<Record<string, string>> = {
   ...common,
@@ -39,8 +39,7 @@ export const uiHeaders: Readonly<Record<string, string>> = {
     "form-action 'none'",
     "frame-ancestors 'none'",
   ].join("; "),
-  // The camera scans set-up codes; of what else a browser has, the UI needs nothing. Chromium complains of names that
-  // it does not know, such as `bluetooth`.
+  // The UI needs only the camera, to scan set-up codes. Chromium warns about names that it does not know, such as `bluetooth`.
   "permissions-policy": [
     "camera=(self)",
     ...["geolocation", "microphone", "payment", "usb", "serial", "display-capture"].map(

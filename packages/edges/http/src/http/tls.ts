@@ -2,19 +2,19 @@ import type { Socket } from "node:net";
 import type { Server, TLSSocket } from "node:tls";
 import { type Logger, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 
-/** What the TLS server proves itself with; all PEM. */
+/** The server's key and certificates, as PEM. */
 interface SecureContext {
   readonly key: string;
-  /** The certificate of the server, then those between it and the root. */
+  /** The server's certificate, followed by the intermediates. */
   readonly cert: string;
-  /** The root that certificates of clients are issued under; none are asked for without it. */
+  /** The root of client certificates. Without it, none are requested. */
   readonly ca?: string;
 }
 
-/** Port: certificate and key as they are now. */
+/** Port: the current certificate and key. */
 export interface SecureContextSource {
   secureContext(): SecureContext;
-  /** Calls back when there is a new one: for connections from then on. */
+  /** Calls back when the certificate has been renewed. */
   observe(listener: () => void): Unsubscribe;
 }
 
@@ -57,9 +57,9 @@ export class TlsTerminator {
   }
 
   /**
-   * Takes a socket whose first bytes are still to be read.
+   * Starts the handshake on a socket whose first bytes are still unread.
    *
-   * @param onSecure called when the handshake has ended well; otherwise the socket is closed
+   * @param onSecure called if the handshake succeeds; otherwise the socket is closed
    */
   accept(socket: Socket, onSecure: (secured: TLSSocket) => void): void {
     if (!this.#isRunning) {
@@ -70,7 +70,7 @@ export class TlsTerminator {
     this.#server.then(
       (server) => this.#handOver(server, socket, onSecure),
       (error: unknown) => {
-        // Key and certificate are no pair, for instance: the next connection tries what is there then.
+        // For example, key and certificate do not match. The next connection tries again.
         this.#server = undefined;
         this.#components.logger.error({ error }, "Could not use the certificate");
         socket.destroy();
@@ -86,7 +86,7 @@ export class TlsTerminator {
     const name = nameOf(socket);
     this.#waiting.set(name, onSecure);
     socket.once("close", () => void this.#waiting.delete(name));
-    // Documented by Node: a connection may be given to a server by this event.
+    // Node documents this event as the way to hand a connection to a server.
     server.emit("connection", socket);
   }
 
@@ -119,7 +119,7 @@ export class TlsTerminator {
     }
   }
 
-  /** A new server and not `setSecureContext` on the old one: whether to ask for certificates cannot be changed there. */
+  /** Renewal needs a new server, because `setSecureContext` cannot change whether client certificates are requested. */
   async #createServer({ key, cert, ca }: SecureContext): Promise<Server> {
     const { createServer } = await import("node:tls");
     const server = createServer({
@@ -130,9 +130,9 @@ export class TlsTerminator {
       maxVersion: "TLSv1.3",
       ALPNProtocols: ["http/1.1"],
       handshakeTimeout: this.#handshakeTimeoutMs,
-      // With `ca`, browsers offer certificates issued under the mesh's root alone, and bother nobody without one.
+      // With `ca`, browsers offer only certificates under the mesh's root, and do not prompt users who have none.
       requestCert: ca !== undefined,
-      // Who the client is gets judged for each request, by the fingerprint.
+      // The client is authenticated for each request, by the certificate's fingerprint.
       rejectUnauthorized: false,
     });
     server.on("secureConnection", (socket) => {
@@ -154,13 +154,13 @@ function nameOf({ remoteAddress, remotePort, localAddress, localPort }: Socket):
   return `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
 }
 
-/** Type of the record that every TLS handshake begins with (RFC 8446 section 5.1); no method of HTTP does. */
+/** The record type that begins every TLS handshake (RFC 8446 section 5.1). No HTTP method begins with this byte. */
 const TLS_HANDSHAKE = 0x16;
 
 /**
- * Looks at the first byte that comes, and puts it back: the next reader of the socket gets everything.
+ * Peeks at the first byte to tell TLS from plain HTTP, without consuming it.
  *
- * @param decide called once, unless the connection ends before a byte comes; it is destroyed then
+ * @param decide called once, unless the connection ends first, in which case the socket is destroyed
  */
 export function onFirstByte(socket: Socket, decide: (isTls: boolean) => void): void {
   socket.once("readable", () => {

@@ -13,42 +13,45 @@ const COMMON_ERRORS: readonly ErrorCode[] = [
 ];
 
 const headers: Readonly<Record<string, { description: string; schema: JsonSchema }>> = {
-  ETag: { description: "Of this answer, for If-None-Match and If-Match", schema: { type: "string" } },
-  Location: { description: "Where it is", schema: { type: "string" } },
-  "Set-Cookie": { description: "The session, or that it is over", schema: { type: "string" } },
+  ETag: {
+    description: "The entity tag of this response, for If-None-Match and If-Match",
+    schema: { type: "string" },
+  },
+  Location: { description: "The URL of the object, or the target of a redirect", schema: { type: "string" } },
+  "Set-Cookie": { description: "Sets or clears the session cookie", schema: { type: "string" } },
   "X-Correlation-Id": {
-    description: "The one that the request gave, or a new one: finds the request in logs and events",
+    description: "The request's correlation id, or a new one. It identifies the request in logs and events",
     schema: { type: "string" },
   },
 };
 
 const requestHeaders: Readonly<Record<NonNullable<RouteSpec["headers"]>[number], JsonSchema>> = {
   "If-Match": {
-    description: "Entity tags, separated by commas, or *: changes nothing unless one of them still stands",
+    description: "Comma-separated entity tags, or *. Nothing is changed unless one of them is current",
     schema: { type: "string" },
   },
   "If-None-Match": {
-    description: "Entity tags, separated by commas: answers 304 while one of them still stands",
+    description: "Comma-separated entity tags. The response is 304 if one of them is current",
     schema: { type: "string" },
   },
   "Idempotency-Key": {
     description:
-      "Of one's own making, for a request that may have to be sent again: within ten minutes the same request " +
-      "with the same key is done once, and answered as it was. With or without quotes around it",
+      "A key of your choice that makes retries safe. For ten minutes, a repeated request with the same key " +
+      "runs only once, and gets the same response. Quotes around the key are optional",
     schema: jsonSchemaOf(idempotencyKeySchema, "input"),
   },
 };
 
-/** Ways to say who one is; any one of them will do. */
+/** The security schemes; any one of them is enough. */
 const LOGINS = ["session", "bearer", "clientCertificate"] as const;
 
 interface DocumentOptions {
   readonly version: string;
-  /** Name of the cookie over TLS; each node has its own. */
+  /** The cookie's name over TLS, which differs for each node. */
   readonly sessionCookie: string;
 }
 
-/** The OpenAPI 3.1 document of a table of routes. */
+/** Builds the OpenAPI 3.1 document for a list of routes. */
 export function openApiDocument(routes: readonly RouteSpec[], options: DocumentOptions) {
   const paths: Record<string, Record<string, JsonSchema>> = {};
   for (const route of routes) {
@@ -76,7 +79,7 @@ function securitySchemes(sessionCookie: string): Record<(typeof LOGINS)[number],
       in: "cookie",
       name: sessionCookie,
       description:
-        "Set by logging in; each node has a cookie of its own, without `__Host-` over the loopback",
+        "Set by logging in. Each node has its own cookie, whose name has no `__Host-` prefix over plain HTTP",
     },
     bearer: { type: "http", scheme: "bearer", description: "An API token, or a JWT made from a login" },
     clientCertificate: { type: "mutualTLS", description: "A certificate that the mesh issued" },

@@ -21,7 +21,7 @@ import { procedureRoutes } from "./procedure-routes.ts";
 import type { Route } from "./route.ts";
 import { oidcRoutes, sessionRoutes, terminalLoginRoutes } from "./session-routes.ts";
 
-/** What the API of a member stands on. */
+/** What a member's routes depend on. */
 export interface RouteComponents {
   readonly events: EventReader;
   readonly health: () => Health;
@@ -29,17 +29,15 @@ export interface RouteComponents {
   readonly gateway: Gateway;
   readonly identity: OwnIdentityPort;
   readonly installation: InstallationPort;
-  /** What gives files. */
   readonly downloads?: readonly DownloadImplementation[];
-  /** What takes files. */
   readonly uploads?: readonly UploadImplementation[];
-  /** What features can do; see `peer/src/features.ts`. */
+  /** The procedures of all features. */
   readonly procedures: Procedures;
   /** The request methods and gossip topics of this peer, for the inventory. */
   readonly peerProtocols?: () => readonly PeerProtocol[];
 }
 
-/** All routes of a member, for the router, the OpenAPI document and the inventory alike. */
+/** Lists all routes of a member. The router, the OpenAPI document and the inventory all read this list. */
 export function createRoutes(
   components: RouteComponents,
   options: { readonly version: string; readonly metricsText: () => string },
@@ -55,7 +53,7 @@ export function createRoutes(
   };
   const routes: readonly Route[] = [
     ...procedureRoutes(procedures, gateway).flatMap((each) =>
-      // It is put as well, like a single write.
+      // The released API also accepts a batch by PUT, like a single write.
       each.operationId === "writeGpioBatch"
         ? [each, { ...each, method: "PUT", operationId: "putGpioBatch" } as const]
         : [each],

@@ -12,10 +12,10 @@ import type { Enrolment } from "@pi-controller/trust";
 import * as z from "zod";
 import { type Route, route } from "./route.ts";
 
-/** What strangers may ask who can have no login here: it counts what they have signed. */
+/** Public routes for nodes that cannot log in here. They are authenticated by a signature in the request. */
 export function enrolmentRoutes(enrolment: Pick<Enrolment, "knock" | "revocationOf">): readonly Route[] {
   return [
-    // Of a node that belongs to no mesh yet, so that nobody can have told it who may: the token's signature counts.
+    // Called by a node that is not a member yet. The join token's signature authenticates it.
     route({
       method: "POST",
       path: "/api/v1/enrolment/knock",
@@ -34,23 +34,23 @@ export function enrolmentRoutes(enrolment: Pick<Enrolment, "knock" | "revocation
       errors: ["PERMISSION_DENIED"],
       handle({ body, caller, nameTarget }) {
         enrolment.knock(body, caller.origin);
-        // Not before: what anybody makes up is not kept.
+        // Only after the check, so that unverified input stays out of the audit log.
         nameTarget(body.node);
         return { status: 202 };
       },
     }),
-    // Of a node that members let in no more, so that they cannot tell it in any other way.
+    // Called by a revoked node. Members refuse its mesh connections, so it cannot find out in any other way.
     route({
       method: "GET",
       path: "/api/v1/enrolment/revocation",
       operationId: "getOwnRevocation",
       tag: "enrolment",
-      summary: "Get the proof that a node was revoked, for that node",
+      summary: "Get the proof of a node's revocation; only that node can ask",
       access: "public",
       query: revocationQuestionSchema,
       answers: {
         200: {
-          description: "The proof; empty when there is none for this node, or it asks in another node's name",
+          description: "The proof; empty if the node is not revoked, or the request is not signed by it",
           body: revocationAnswerSchema,
         },
       },
@@ -59,12 +59,12 @@ export function enrolmentRoutes(enrolment: Pick<Enrolment, "knock" | "revocation
   ];
 }
 
-/** This node's machine, for another one that has the same identity. */
+/** Port: answers another machine that has this node's identity. */
 export interface OwnIdentityPort {
   answer(question: SignOfLifeQuestion): SignOfLifeAnswer;
 }
 
-/** Public: two machines with one identity cannot connect to each other as members do. Question and answer are signed by the node. */
+/** Public, because two machines with one identity cannot connect as members. The node's key signs both request and response. */
 export function identityRoutes(identity: OwnIdentityPort): readonly Route[] {
   return [
     route({
@@ -72,7 +72,7 @@ export function identityRoutes(identity: OwnIdentityPort): readonly Route[] {
       path: "/api/v1/enrolment/sign-of-life",
       operationId: "getSignOfLife",
       tag: "enrolment",
-      summary: "Which run of this node answers, for a machine that has the same identity",
+      summary: "Identify this run of the node to a machine that has the same identity",
       access: "public",
       query: signOfLifeQuestionSchema,
       answers: { 200: { description: "Signed by the node", body: signOfLifeAnswerSchema } },
@@ -82,7 +82,7 @@ export function identityRoutes(identity: OwnIdentityPort): readonly Route[] {
   ];
 }
 
-/** Gives new machines what they install themselves from. All of it takes a join token. */
+/** Port: supplies the install script and package to new machines. Every call needs a join token. */
 export interface InstallationPort {
   /** @throws MeshError UNAUTHENTICATED, FAILED_PRECONDITION */
   script(token: string): Promise<string>;
@@ -97,7 +97,7 @@ const carrierSchema = z.strictObject({
   token: z.string().regex(/^picjoin_[A-Za-z0-9_-]{1,200}$/, "must be a join token"),
 });
 
-/** For machines that belong to no mesh yet, and have no login: a join token counts, which is in no address and no log. */
+/** Public routes for new machines. The join token is in the body, so that it appears in no URL or log. */
 export function installationRoutes(installation: InstallationPort): readonly Route[] {
   const shared = {
     method: "POST",
@@ -110,17 +110,19 @@ export function installationRoutes(installation: InstallationPort): readonly Rou
       ...shared,
       path: "/api/v1/installation/script",
       operationId: "getInstallScript",
-      summary: "The script that installs the peer on a machine which has a join token",
+      summary: "Get the script that installs the peer, with a join token",
       action: "get install script",
       body: carrierSchema,
-      answers: { 200: { description: "For sh, as root", body: "text/x-shellscript; charset=utf-8" } },
+      answers: {
+        200: { description: "A shell script to run as root", body: "text/x-shellscript; charset=utf-8" },
+      },
       handle: async ({ body }) => ({ status: 200, body: await installation.script(body.token) }),
     }),
     route({
       ...shared,
       path: "/api/v1/installation/package",
       operationId: "getInstallPackage",
-      summary: "The Debian package of the peer, for a machine which has a join token",
+      summary: "Get the peer's Debian package, with a join token",
       action: "get install package",
       body: carrierSchema.extend({ architecture: z.enum(["arm64", "amd64"], "must be arm64 or amd64") }),
       answers: { 200: { description: "A Debian package", body: "application/vnd.debian.binary-package" } },

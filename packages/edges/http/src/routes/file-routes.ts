@@ -9,10 +9,10 @@ import { clientGone } from "../http/problem.ts";
 import { type Route, route } from "./route.ts";
 import { routeNames } from "./route-names.ts";
 
-/** Got while what was before it is sent. */
+/** Read ahead while earlier bytes are being sent. */
 const READ_AHEAD_BYTES = 2 * 1024 * 1024;
 
-/** What it answers with comes from the disk, or from another node, as fast as the client takes it. */
+/** Streams a file from the disk or another node, at the client's pace. */
 export function downloadRoute(download: DownloadImplementation, gateway: Gateway): Route {
   const { input, mediaType } = download.definition;
   return route({
@@ -29,9 +29,9 @@ export function downloadRoute(download: DownloadImplementation, gateway: Gateway
       };
       const { bytes, content, fileName } = await download.run(said, context);
       const body = new PassThrough({ highWaterMark: READ_AHEAD_BYTES });
-      // Koa closes it when the client goes away, or has asked for the head alone.
+      // Koa closes the stream when the client disconnects, and after a HEAD request.
       body.once("close", () => gone.abort(clientGone()));
-      // Its reader hears of errors; until there is one they must not end the process.
+      // The reader handles errors, but until there is one they must not end the process.
       body.on("error", () => {});
       pipeline(content, body, () => {});
       await once(body, "readable");
@@ -44,7 +44,7 @@ export function downloadRoute(download: DownloadImplementation, gateway: Gateway
   });
 }
 
-/** Its body goes to the disk as it comes, after the caller's right was looked at. */
+/** Streams the body to the handler, after the caller's right has been checked. */
 export function uploadRoute(upload: UploadImplementation, gateway: Gateway): Route {
   const { http, input, maxBytes, output } = upload.definition;
   return route({
@@ -63,7 +63,7 @@ export function uploadRoute(upload: UploadImplementation, gateway: Gateway): Rou
   });
 }
 
-/** What downloads and uploads have in common. Fields of the input that are not in the path are in the query. */
+/** The parts of a route that downloads and uploads share. Input fields that are not in the path are in the query. */
 function specOf({ description, http, input, name, right, summary }: DownloadDefinition | UploadDefinition) {
   const fields = Object.entries(input.shape);
   const isInPath = ([field]: (typeof fields)[number]) => http.path.includes(`{${field}}`);

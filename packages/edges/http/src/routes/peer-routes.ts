@@ -20,7 +20,7 @@ export function peerRoutes({ metricsText, openApi }: Components): readonly Route
       operationId: "getOpenApi",
       access: "authenticated",
       tag: "peer",
-      summary: "This description of the API",
+      summary: "Get this OpenAPI document",
       answers: {
         200: { description: "An OpenAPI 3.1 document", body: z.looseObject({ openapi: z.string() }) },
       },
@@ -32,7 +32,7 @@ export function peerRoutes({ metricsText, openApi }: Components): readonly Route
       operationId: "getPrometheusMetrics",
       access: { verb: "get", resource: "metrics" },
       tag: "peer",
-      summary: "Metrics of all nodes and of this process, for Prometheus",
+      summary: "Get the Prometheus metrics of all nodes and of this process",
       answers: {
         200: { description: "Text format 0.0.4", body: "text/plain; version=0.0.4; charset=utf-8" },
       },
@@ -41,13 +41,13 @@ export function peerRoutes({ metricsText, openApi }: Components): readonly Route
   ];
 }
 
-/** The right to see why a peer is not well. */
+/** The right to see the individual health checks. */
 export const healthAccess: Access = { verb: "get", resource: "health" };
 
 /**
- * For what watches over processes and balances load: it has no login, and needs to know nothing but yes or no.
+ * Public, because process supervisors and load balancers have no login, and need only yes or no.
  *
- * @param maySeeChecks whether somebody may see what was looked at and found
+ * @param maySeeChecks whether a caller may see the individual checks
  */
 export function healthRoutes(
   health: () => Health,
@@ -93,10 +93,10 @@ export function healthRoutes(
 }
 
 const PEM = "application/x-pem-file";
-/** What browsers and phones offer to install. */
+/** The media type that browsers and phones offer to install. */
 const DER = "application/x-x509-ca-cert";
 
-/** The root of the mesh, for everybody: it is no secret. Its short paths are for people who type them into a phone. */
+/** Serves the mesh's root certificate, which is public. The short paths are for typing into a phone. */
 export function certificateRoutes(
   certificates: Pick<CertificateUseCases, "rootCertificate">,
 ): readonly Route[] {
@@ -106,7 +106,7 @@ export function certificateRoutes(
       path,
       operationId,
       tag: "certificates",
-      summary: "The root certificate of the mesh: PEM",
+      summary: "Get the mesh's root certificate as PEM",
       access: "public",
       answers: { 200: { description: "PEM", body: PEM } },
       handle: () => ({
@@ -123,12 +123,12 @@ export function certificateRoutes(
       path: "/root.crt",
       operationId: "downloadRootCertificate",
       tag: "certificates",
-      summary: "The root certificate of the mesh: DER, as browsers and phones install it",
+      summary: "Get the mesh's root certificate as DER, for browsers and phones",
       access: "public",
       answers: { 200: { description: "DER", body: DER } },
       handle: () => ({
         status: 200,
-        // Without a Content-Disposition: phones offer to install what they are sent to, not what they are to save.
+        // No Content-Disposition: with it, phones save the file instead of offering to install it.
         body: new X509Certificate(certificates.rootCertificate()).raw,
       }),
     }),

@@ -21,12 +21,12 @@ type Fields = Readonly<Record<string, unknown>>;
 const READ_ERRORS: readonly ErrorCode[] = ["NOT_FOUND", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED"];
 const WRITE_ERRORS: readonly ErrorCode[] = [...READ_ERRORS, "ALREADY_EXISTS", "ABORTED"];
 const NOT_MODIFIED: AnswerSpec = {
-  description: "The answer is the one that the client has",
+  description: "The client's copy is current",
   body: null,
   headers: ["ETag"],
 };
 
-/** A route of each procedure that is reached over HTTP, but for WebSockets: router, OpenAPI, inventory and audit read them like any other. */
+/** Creates a route for each procedure that has an HTTP binding, except those that are WebSockets. */
 export function procedureRoutes(
   procedures: Pick<Procedures, "definitions">,
   gateway: Gateway,
@@ -61,7 +61,7 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Ga
   };
 }
 
-/** What the parts of a request make together. Each is looked at for itself, so that an error says where it is. */
+/** Merges path, query and body into one input. Each is validated separately, so that an error says where it is. */
 async function inputOf(request: RawRequest, spec: RouteSpec, queryTypes: Fields): Promise<Fields> {
   const query = spec.query === undefined ? {} : typedFields(request.query, queryTypes);
   if (spec.params !== undefined) parseInput(spec.params, request.params, "path");
@@ -115,7 +115,7 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RouteSpec {
     params: inPath.length === 0 ? undefined : fieldsOf(input, inPath),
     query: hasBody ? undefined : others,
     body,
-    // What is put is put whole: to leave it out is a mistake.
+    // A PUT replaces its object, so a missing body is a mistake.
     bodyOptional: method === "POST" && body?.safeParse({}).success === true ? true : undefined,
     headers: headersOf(definition, method),
     answers: answersOf(definition, http),
@@ -158,21 +158,23 @@ function successOf(output: z.ZodType, { status }: HttpBinding): number {
   return status ?? (output instanceof z.ZodNull ? 204 : 200);
 }
 
-/** Some fields of an input, for the OpenAPI document; what comes is parsed as a whole, by the dispatcher. */
+/** Picks some fields of an input schema. The dispatcher still parses the input as a whole. */
 function fieldsOf(input: z.ZodObject, names: readonly string[]): z.ZodObject {
-  // As a whole it may have a name.
+  // The whole schema may have a name in the OpenAPI document.
   if (names.length === Object.keys(input.shape).length) return input;
   return z.strictObject(Object.fromEntries(names.map((name) => [name, input.shape[name] as z.ZodType])));
 }
 
-/** What JSON Schema calls the type of each field of a query. */
+/** The JSON Schema type of each query field. */
 function typesOf(query: z.ZodObject | undefined): Fields {
   if (query === undefined) return {};
   const { properties } = jsonSchemaOf(query, "input") as { properties: Record<string, { type?: unknown }> };
   return Object.fromEntries(Object.entries(properties).map(([name, { type }]) => [name, type]));
 }
 
-/** A query has text alone: that of numbers, booleans and lists becomes what the schema takes; all else it refuses. */
+/**
+ * Converts query strings to the numbers, booleans and arrays that the schema expects. Anything else is left for it to reject.
+ */
 function typedFields(query: Fields, types: Fields): Fields {
   const typed = ([name, text]: readonly [string, unknown]) => [name, typedValue(text, types[name])] as const;
   return Object.fromEntries(Object.entries(query).map(typed));

@@ -12,87 +12,86 @@ export type RouteAccess = "public" | "authenticated" | Right;
 
 export interface AnswerSpec {
   readonly description: string;
-  /** Of the JSON body; a media type for a body that is not JSON; null for none. */
+  /** The schema of a JSON body, the media type of another body, or null for none. */
   readonly body: z.ZodType | string | null;
   readonly headers?: readonly ("ETag" | "Location" | "Set-Cookie")[];
 }
 
-/** What the OpenAPI document says of a route. Who may is asked before anything of the request but its head is looked at. */
+/** Describes a route for the router, the gateway and OpenAPI. `access` is checked before the body is read. */
 export interface RouteSpec {
   readonly access: RouteAccess;
   /** How the gateway limits, authorizes and audits it, beyond `access`. */
   readonly policy?: Partial<Omit<Endpoint, "name" | "right">>;
   readonly method: Method;
-  /** With parameters in braces, as `/api/v1/nodes/{id}`. */
+  /** With parameters in braces, such as `/api/v1/nodes/{id}`. */
   readonly path: string;
   readonly operationId: string;
-  /** What it is about, as `nodes`. */
+  /** The OpenAPI tag, such as `nodes`. */
   readonly tag: string;
   readonly summary: string;
   readonly description?: string | undefined;
-  /** Pages that another node has served may ask, with a bearer token and never with a cookie. */
+  /** Allows requests from pages that another node served, with a bearer token but never a cookie. */
   readonly fromOtherNodes?: true | undefined;
-  /** What the audit log calls it, where the right that it takes does not say it. */
+  /** The action in the audit log. Defaults to the route's right. */
   readonly action?: string | undefined;
   readonly params?: z.ZodObject | undefined;
   readonly query?: z.ZodObject | undefined;
   readonly body?: z.ZodType | undefined;
-  /** Of the body, where it may be larger than usual. */
+  /** Overrides the default limit on the body's size. */
   readonly maxBodyBytes?: number | undefined;
-  /** For a body beyond that, which may also take its time: how large this caller may send it. @throws MeshError */
+  /** Returns this caller's limit for a body above `maxBodyBytes`, which is also exempt from the timeout. @throws MeshError */
   readonly maxLargeBodyBytes?: ((caller: Caller, authorization: string | undefined) => number) | undefined;
-  /** Whether a request without a body is one with an empty object. */
+  /** A missing body counts as an empty object. */
   readonly bodyOptional?: true | undefined;
-  /** Takes a file as its body, which is not kept in memory: see `RawRequest.openUpload`. */
+  /** The body is a file that is streamed: see `RawRequest.openUpload`. */
   readonly upload?: { readonly maxBytes: number };
-  /** Which of these headers it looks at. */
+  /** The request headers that it supports. */
   readonly headers?: readonly ("If-Match" | "If-None-Match" | "Idempotency-Key")[] | undefined;
   readonly answers: Readonly<Record<number, AnswerSpec>>;
-  /** Errors of its own; those that any route can have need no mention. */
+  /** Errors specific to this route. Those that any route can have are left out. */
   readonly errors?: readonly ErrorCode[];
-  /** What errors mean here, where their names do not say it. */
+  /** Explanations for errors whose codes do not say enough. */
   readonly meanings?: Readonly<Partial<Record<ErrorCode, string>>> | undefined;
 }
 
 export interface RouteAnswer {
   readonly status: number;
-  /** JSON unless the route's spec says otherwise; then text or bytes. */
+  /** Sent as JSON, or as text or bytes if the route's spec names a media type. */
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Gives the browser a session of this user; null ends the one that it has. */
+  /** Sets the browser's session cookie; null clears it. */
   readonly session?: { readonly secret: string; readonly principal: Principal } | null;
-  /** Ties a login at a provider to the browser; null unties it. */
+  /** Sets the cookie that binds an OpenID login to the browser; null clears it. */
   readonly oidcState?: string | null;
   /**
-   * Why it failed, for the audit log, where the answer is no problem: a browser that followed a link is led on to a page;
-   * of many writes some were refused.
+   * For the audit log: a failure that the status does not show, such as a redirect to an error page, or a partly refused batch.
    */
   readonly failure?: MeshError;
 }
 
-/** A request as it comes in: nothing of it has been checked but who makes it, and that they may. */
+/** An authorized request whose input has not been validated. */
 export interface RawRequest {
   readonly params: Readonly<Record<string, string>>;
   readonly query: Readonly<Record<string, unknown>>;
   readonly readBody: () => Promise<unknown>;
-  /** The body of a route with `upload`, as it comes. */
+  /** Streams the body of a route with `upload`. */
   readonly openUpload: () => UploadedFile;
   readonly ifMatch: string | undefined;
   readonly ifNoneMatch: string | undefined;
-  /** The header `Idempotency-Key`, as it came. */
+  /** The `Idempotency-Key` header, unparsed. */
   readonly idempotencyKey: string | undefined;
-  /** How long ago the request came in. */
+  /** Time since the request arrived. */
   readonly elapsedMs: () => number;
-  /** The target as in the request line. */
+  /** The target from the request line. */
   readonly target: string;
   readonly caller: Caller;
   readonly arrival: Arrival;
-  /** For the audit log: a name that the path does not have, such as the user's who logs in. */
+  /** For the audit log: names an object that is not in the path, such as the user who logs in. */
   readonly nameTarget: (target: string) => void;
 }
 
 export interface Route extends RouteSpec {
-  /** Checks the request against the schemas, then answers it. @throws MeshError */
+  /** Validates the request, and answers it. @throws MeshError */
   answer(request: RawRequest): Promise<RouteAnswer>;
 }
 
@@ -110,13 +109,13 @@ interface RouteDefinition<
       readonly params: Parsed<Params>;
       readonly query: Parsed<Query>;
       readonly body: Parsed<Body>;
-      /** On whose behalf; strangers get to public routes alone. */
+      /** The acting user. Undefined on public routes. */
       readonly acting: Allowed extends "public" ? undefined : Acting;
     },
   ) => RouteAnswer | Promise<RouteAnswer>;
 }
 
-/** Makes a route of its description and of a handler that gets what the schemas made of the request. */
+/** Builds a route from its description and a handler that receives parsed input. */
 export function route<
   const Allowed extends RouteAccess,
   Params extends z.ZodObject | undefined = undefined,
@@ -136,7 +135,7 @@ export function route<
       const { readBody, ...rest } = request;
       const acting = actingOf(request.caller, definition.access);
       const params = parsed(definition.params, request.params, "path");
-      // A route without a query says nothing of one: to add `?_=1` against a cache is no error.
+      // A route without a query schema ignores the query, so a cache buster such as `?_=1` is harmless.
       const query = parsed(definition.query, request.query, "query");
       const body = parsed(definition.body, definition.body && (await readBody()), "body");
       return handle({ ...rest, params, query, body, acting });
@@ -144,7 +143,7 @@ export function route<
   };
 }
 
-/** A second look: whatever has gone wrong before, a route that is not public is answered to nobody unknown. */
+/** Defence in depth: even if an earlier check failed, a stranger only reaches public routes. */
 function actingOf<Allowed extends RouteAccess>(
   { principal, origin }: Caller,
   access: Allowed,

@@ -4,14 +4,14 @@ import type { Method, Route } from "./route.ts";
 export interface RequestTarget {
   /** Not decoded. */
   readonly path: string;
-  /** A name that is given twice has an array, which no schema takes. */
+  /** A repeated parameter has an array of values. */
   readonly query: Readonly<Record<string, string | readonly string[]>>;
 }
 
 /**
- * Takes the target of a request line apart.
+ * Splits the target of a request line into path and query.
  *
- * @throws MeshError INVALID_ARGUMENT for the forms that only proxies get (RFC 9112 section 3.2)
+ * @throws MeshError INVALID_ARGUMENT for the forms that are meant for proxies (RFC 9112 section 3.2)
  */
 export function parseTarget(target: string): RequestTarget {
   if (!target.startsWith("/"))
@@ -29,14 +29,11 @@ export function parseTarget(target: string): RequestTarget {
 
 export type RouteMatch =
   | { readonly kind: "route"; readonly route: Route; readonly params: Readonly<Record<string, string>> }
-  /** The path exists; these are the methods that it takes. */
+  /** The path exists, but only with these methods. */
   | { readonly kind: "other-method"; readonly allowed: readonly string[] }
   | { readonly kind: "none" };
 
-/**
- * Finds the route of a request, by its path as in the request line: not decoded, without the query. A dozen routes: comparing
- * them one by one costs less than any index.
- */
+/** Creates a linear search for the first matching route. It takes the undecoded path without the query. */
 export function createRouter(routes: readonly Route[]): (method: string, path: string) => RouteMatch {
   const patterns = routes.map((route) => ({ route, pattern: route.path.split("/") }));
   return (method, path) => {
@@ -63,14 +60,14 @@ function paramsOf(
   const params: Record<string, string> = {};
   for (const [index, expected] of pattern.entries()) {
     const segment = segments[index] ?? "";
-    // Text that is no percent encoding is left as it is, for the parameter's schema to refuse.
+    // Invalid percent encoding is passed on unchanged, for the parameter's schema to reject.
     if (expected.startsWith("{")) params[expected.slice(1, -1)] = percentDecoded(segment) ?? segment;
     else if (expected !== segment) return undefined;
   }
   return params;
 }
 
-/** @returns undefined for text that is no percent encoding */
+/** @returns undefined for invalid percent encoding */
 export function percentDecoded(text: string): string | undefined {
   try {
     return decodeURIComponent(text);

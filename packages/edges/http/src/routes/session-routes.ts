@@ -13,7 +13,7 @@ import { type Route, type RouteAnswer, route } from "./route.ts";
 
 export const SESSION_PATH = "/api/v1/session";
 
-/** Who one is: logging in and out, with the cookie of a browser. */
+/** Logging in and out, with a browser's cookie. */
 export function sessionRoutes(security: Pick<SecurityUseCases, "sessions" | "status">): readonly Route[] {
   const { sessions, status } = security;
   return [
@@ -44,10 +44,10 @@ export function sessionRoutes(security: Pick<SecurityUseCases, "sessions" | "sta
       },
       errors: ["UNAUTHENTICATED"],
       async handle({ body, caller, nameTarget }) {
-        // What is no user's name may be a password that slipped into the wrong field.
+        // An unknown name may be a password that was typed into the wrong field.
         if (sessions.knows(body.userName)) nameTarget(body.userName);
         const session = await sessions.login(body, caller.origin);
-        // The browser forgets it now; nobody else shall find it.
+        // The new cookie replaces the old one, so end the old session too.
         const former = caller.credentials.session;
         if (former !== undefined) await sessions.logout(former);
         return { status: 200, body: status(session.principal), session };
@@ -80,7 +80,7 @@ export function sessionRoutes(security: Pick<SecurityUseCases, "sessions" | "sta
 
 const TERMINAL_LOGINS_PATH = "/api/v1/terminal-logins";
 
-/** Public: the program that asks has no login yet. It gets one when somebody who has approves it, by a procedure. */
+/** Public, because the program has no login yet. A user approves its request through a procedure. */
 export function terminalLoginRoutes(terminalLogins: SecurityUseCases["terminalLogins"]): readonly Route[] {
   return [
     route({
@@ -88,13 +88,14 @@ export function terminalLoginRoutes(terminalLogins: SecurityUseCases["terminalLo
       path: TERMINAL_LOGINS_PATH,
       operationId: "beginTerminalLogin",
       tag: "session",
-      summary: "Ask for a login that somebody approves on this node's page",
+      summary: "Request a login for a program, to be approved on this node's page",
       description:
-        "Show the code to them. They type it on the page, and then the public key is that of an API token of theirs.",
+        "Show the code to the user. Once they enter it on the page, the public key becomes one of their API " +
+        "tokens.",
       access: "public",
       action: "begin terminal-logins",
       body: terminalLoginRequestSchema,
-      answers: { 201: { description: "It waits for somebody to approve", body: newTerminalLoginSchema } },
+      answers: { 201: { description: "The login is waiting for approval", body: newTerminalLoginSchema } },
       errors: ["RESOURCE_EXHAUSTED"],
       handle: ({ body, caller }) => ({ status: 201, body: terminalLogins.begin(body, caller.origin) }),
     }),
@@ -103,7 +104,7 @@ export function terminalLoginRoutes(terminalLogins: SecurityUseCases["terminalLo
       path: `${TERMINAL_LOGINS_PATH}/{id}`,
       operationId: "getTerminalLogin",
       tag: "session",
-      summary: "Show whether somebody has approved a login",
+      summary: "Show whether a login has been approved",
       access: "public",
       params: z.object({ id: z.string().max(64) }),
       answers: { 200: { description: "The API token, once there is one", body: terminalLoginStateSchema } },
@@ -116,8 +117,8 @@ export function terminalLoginRoutes(terminalLogins: SecurityUseCases["terminalLo
 const CALLBACK_PATH = "/api/v1/oidc/callback";
 
 /**
- * Login through an OpenID provider: a browser follows links here, so that failures lead it back to the UI with the
- * code of the error in the fragment, `/#oidc-error=UNAVAILABLE`, which no server and no log sees.
+ * Login through an OpenID provider. The browser follows redirects, so a failure leads back to the UI with the error code in the
+ * fragment, as in `/#oidc-error=UNAVAILABLE`, which no server or log sees.
  */
 export function oidcRoutes(oidc: SecurityUseCases["oidc"]): readonly Route[] {
   return [
@@ -126,12 +127,12 @@ export function oidcRoutes(oidc: SecurityUseCases["oidc"]): readonly Route[] {
       path: "/api/v1/oidc/login",
       operationId: "beginOidcLogin",
       tag: "session",
-      summary: "Go to the OpenID provider to log in",
+      summary: "Begin a login at the OpenID provider",
       access: "public",
       action: "login",
       answers: {
         302: {
-          description: "To the provider, or back to the UI",
+          description: "A redirect to the provider, or back to the UI on failure",
           body: null,
           headers: ["Location", "Set-Cookie"],
         },
@@ -147,11 +148,15 @@ export function oidcRoutes(oidc: SecurityUseCases["oidc"]): readonly Route[] {
       path: CALLBACK_PATH,
       operationId: "completeOidcLogin",
       tag: "session",
-      summary: "Come back from the OpenID provider",
+      summary: "Complete a login at the OpenID provider",
       access: "public",
       action: "login",
       answers: {
-        302: { description: "To the UI, logged in or not", body: null, headers: ["Location", "Set-Cookie"] },
+        302: {
+          description: "A redirect to the UI, whether or not the login succeeded",
+          body: null,
+          headers: ["Location", "Set-Cookie"],
+        },
       },
       handle: ({ caller, target }) =>
         orBackToUi(caller, async () => {

@@ -9,12 +9,12 @@ import { type Route, route } from "./route.ts";
 import { percentDecoded } from "./router.ts";
 import { SESSION_PATH } from "./session-routes.ts";
 
-/** Anybody may send so much, sixteen at a time: it has to fit into the memory of a Pi Zero 2 W. */
+/** Strangers may send this much, sixteen at a time, and it must fit in the memory of a Pi Zero 2 W. */
 const MAX_RESTORE_BYTES = 2.2 * 1024 ** 2;
-/** Those who know the set-up code, and say so before they send it: the largest backup, as JSON. */
+/** The largest backup, as JSON. Only for a caller who sends the set-up code in a header. */
 const MAX_LARGE_RESTORE_BYTES = 25 * 1024 ** 2;
 
-/** What a node that belongs to no mesh answers, and nothing else. */
+/** The routes of an unclaimed node. */
 export function setupRoutes({ setup }: { readonly setup: SetupUseCases }): readonly Route[] {
   return [
     route({
@@ -47,7 +47,7 @@ export function setupRoutes({ setup }: { readonly setup: SetupUseCases }): reado
       tag: "enrolment",
       summary: "Create a mesh from a backup, with this node as its first",
       description:
-        "A backup of more than 2 MB is taken from those who also send the set-up code as `Authorization: Bearer CODE`.",
+        "For a backup of more than 2 MB, also send the set-up code as `Authorization: Bearer CODE`.",
       access: "public",
       action: "restore mesh",
       body: restoreRequestSchema,

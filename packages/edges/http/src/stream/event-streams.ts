@@ -10,8 +10,8 @@ import type { Stream, StreamLine } from "./stream-line.ts";
 import type { StreamSource } from "./stream-sockets.ts";
 
 /**
- * Port: this peer's event log, for reading. What a listener of `observe` is told can be read with `after` from within
- * that call. Any of these may throw MeshError UNAVAILABLE or DATA_LOSS.
+ * Port: read access to this peer's event log. A listener of `observe` can already read the new event with `after`. Every method
+ * may throw MeshError UNAVAILABLE or DATA_LOSS.
  */
 export type EventReader = Pick<
   EventLog,
@@ -19,9 +19,9 @@ export type EventReader = Pick<
 >;
 
 /**
- * All who follow the events: one look at the log for all of them, when `wake` says that there is something new in it.
+ * The source of event streams. Call `wake` when the log has a new event.
  *
- * @param self this peer, known only after the start
+ * @param self this node's id, which is known only after the start
  */
 export function eventStreams(events: EventReader, self: () => NodeId): StreamSource & { wake(): void } {
   const streams = new Set<Stream>();
@@ -44,12 +44,12 @@ export function eventStreams(events: EventReader, self: () => NodeId): StreamSou
   };
 }
 
-/** Events in one go. A batch is the most that waits in memory for a client: the log keeps the rest. */
+/** Events per read, and so the most that waits in memory for one client. */
 const BATCH = 64;
 
 /**
- * Sends one client what happens. It reads the log at the client's own pace, so that a slow client costs no
- * memory; when the log has moved on beyond it, the client is told how many it missed.
+ * Sends events to one client. It reads the log at the client's pace, so a slow client costs no memory. If events are deleted
+ * before they are sent, the client is told how many it missed.
  */
 function eventStream(
   line: StreamLine,
@@ -70,9 +70,9 @@ function eventStream(
     drained();
   }
 
-  /** There may be something new in the log, or room for it on the line. */
+  /** Called when the log has new events, or the socket has room for more. */
   function drained(): void {
-    // Reading the log may make it write what waits, and tell of that, before it answers: also while the hello is made.
+    // Reading can flush the log, which calls this function again, even before the hello is sent.
     if (!isGreeted || isReading || line.unsent > 0 || !line.isOpen) return;
     isReading = true;
     try {
@@ -94,7 +94,7 @@ function eventStream(
     if (cursor >= latest) return;
     const batch = events.after(cursor, filter, BATCH);
     for (const { sequence, event } of batch) send({ kind: "event", sequence, event });
-    // Not until the log has nothing more: a batch may be short because an entry could not be read.
+    // A short batch is not the end of the log: an entry may have been unreadable.
     cursor = batch.at(-1)?.sequence ?? latest;
   }
 
@@ -108,10 +108,7 @@ interface StreamStart {
   readonly gap: boolean;
 }
 
-/**
- * Where a stream begins. Without a position of this log it begins now: to send all that the log has to
- * somebody who did not ask for it would be a surprise.
- */
+/** Finds where a stream begins. Without a position in this log it begins now, because the client did not ask for history. */
 function startOf({ after, log }: EventStreamQuery, events: EventReader): StreamStart {
   const latest = events.latestSequence;
   if (after === undefined) return { cursor: latest, gap: false };
@@ -120,7 +117,7 @@ function startOf({ after, log }: EventStreamQuery, events: EventReader): StreamS
   return { cursor: Math.max(after, beforeOldest), gap: after < beforeOldest };
 }
 
-/** The newest sequence number that is no longer in the log; 0 when all still are. */
+/** The newest sequence number that has been deleted from the log, or 0. */
 function lastGone(events: EventReader): number {
   const { oldestSequence } = events;
   return oldestSequence === undefined ? events.latestSequence : oldestSequence - 1;

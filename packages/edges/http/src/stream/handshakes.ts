@@ -21,9 +21,8 @@ interface Components extends IdentifyComponents {
 }
 
 /**
- * Decides who gets a WebSocket: it passes the same filter and gateway as a REST request.
- *
- * @returns takes a handshake, and answers in its own time; throws nothing
+ * Creates the handler for WebSocket handshakes, which pass the same filter and gateway as REST requests. It answers
+ * asynchronously, and never throws.
  */
 export function handshakes(components: Components) {
   const { logger, random } = components;
@@ -49,7 +48,7 @@ async function admit(components: Components, handshake: Handshake, correlationId
   try {
     refuseWhileStopping();
     requestFilter.admit(request, true);
-    // A browser says the origin of every WebSocket; of the site it may say what it thinks of `ws:` against `https:`.
+    // Browsers always send `Origin` here, whereas `Sec-Fetch-Site` may treat `ws:` and `https:` as different sites.
     if (request.headers.origin === undefined) refuseOtherSites(request.headers);
     isOurPage = true;
     if (source === undefined) throw new MeshError("NOT_FOUND", `WebSocket ${path} not found`);
@@ -94,9 +93,9 @@ function recordRefusal(
 }
 
 /**
- * The WebSocket of browsers, and Node's own, hides an HTTP answer to a handshake from the program: it could not tell
- * a login that is over from a cable that is cut, and would try for ever. Browsers give themselves away by `Origin`
- * (RFC 6455 section 4.1), Node by Fetch Metadata. Others get the answer that HTTP has for it.
+ * Whether a refusal must be sent as a close code. The WebSocket clients of browsers and Node hide the HTTP response, so a
+ * program could not tell an expired login from a network failure, and would retry forever. Browsers are recognized by `Origin`
+ * (RFC 6455 section 4.1), and Node by Fetch Metadata.
  */
 function seesOnlyCloseCodes({ code }: MeshError, { headers }: IncomingMessage): boolean {
   const ofLogin = code === "UNAUTHENTICATED" || code === "PERMISSION_DENIED";

@@ -12,12 +12,12 @@ import type { Stream, StreamLine } from "./stream-line.ts";
 import type { StreamSource } from "./stream-sockets.ts";
 
 /**
- * What may wait in memory for one client before it counts as slow: some 400 changes at pins. From then on the feed of the
- * node that is followed keeps what comes, and what is overwritten there before it was read is counted.
+ * Unsent bytes at which a client counts as slow: about 400 pin changes. Further changes stay in the source node's feed, which
+ * counts those that are overwritten before they are read.
  */
 const MAX_UNSENT_BYTES = 128 * 1024;
 
-/** The WebSockets of all procedures that yield: each is at its path. */
+/** Creates a WebSocket source for each procedure that yields. */
 export function procedureStreams(procedures: Procedures, gateway: Gateway): readonly StreamSource[] {
   return procedures.definitions.flatMap((definition) => {
     const { http, right, yields } = definition;

@@ -10,29 +10,29 @@ interface Components {
 
 interface Options {
   readonly heartbeatMs: number;
-  /** Why the client may follow this no longer; undefined while it may. */
+  /** Returns why the stream must end, or undefined while the client may keep it. */
   readonly objection: () => MeshError | undefined;
 }
 
-/** What is sent over a line. */
+/** Produces the messages for one WebSocket. */
 export interface Stream {
-  /** The line is open. @throws MeshError when there is no such stream to be had */
+  /** Called once the socket is open. @throws MeshError if the stream is not available */
   start(): void;
-  /** Something that was sent has left this process: there may be room for more. */
+  /** Called when sent data has left this process, so there may be room for more. */
   drained(): void;
-  /** What to say when there was nothing else to say for a while. */
+  /** The message to send after a period of silence. */
   heartbeat(): object;
   closed(): void;
 }
 
-/** A client that sends so many messages is not one of ours; the protocol has none from client to server. */
+/** The protocol has no client messages, so a client that sends this many is disconnected. */
 const MAX_CLIENT_MESSAGES = 8;
 /** How long a client may take to answer a close. */
 const CLOSE_TIMEOUT_MS = 2_000;
-/** A client that took nothing and answered no ping for so many heartbeats is gone. */
+/** A client that reads nothing and answers no ping for this many heartbeats is considered gone. */
 const SILENT_HEARTBEATS = 2;
 
-/** One client's WebSocket: sends what a stream has, finds out when nobody is there any more, and ends with a reason. */
+/** One client's WebSocket. It sends a stream's messages, detects a dead client, and closes with a reason. */
 export class StreamLine {
   readonly #components: Components;
   readonly #options: Options;
@@ -54,7 +54,7 @@ export class StreamLine {
     this.#quietTimer = new SingleTimer(components.clock, () => this.#endQuiet());
   }
 
-  /** @throws MeshError as the stream */
+  /** @throws MeshError as `Stream.start` */
   start(stream: Stream): void {
     const { socket } = this.#components;
     this.#stream = stream;
@@ -75,12 +75,12 @@ export class StreamLine {
     return socket.readyState === socket.OPEN;
   }
 
-  /** Messages that are still to leave this process. */
+  /** The number of messages that have not left this process yet. */
   get unsent(): number {
     return this.#unsent;
   }
 
-  /** How much of them there is. */
+  /** Their size in bytes. */
   get unsentBytes(): number {
     return this.#components.socket.bufferedAmount;
   }
@@ -89,7 +89,7 @@ export class StreamLine {
     this.#spokeAtMs = this.#components.clock.monotonic();
     this.#unsent += 1;
     this.#components.socket.send(JSON.stringify(message), (error) => {
-      // A socket that cannot be written closes by itself, and says so with its own event.
+      // A socket that cannot be written closes itself, and emits its own event.
       if (error !== undefined && error !== null) return;
       if (this.#wasBlocked) this.#heard();
       this.#unsent -= 1;
@@ -97,13 +97,13 @@ export class StreamLine {
     });
   }
 
-  /** Ends the stream when its client may follow it no longer. */
+  /** Ends the stream if the client has lost its right to it. */
   recheck(): void {
     const objection = this.#options.objection();
     if (objection !== undefined) this.close(objection);
   }
 
-  /** Ends it for what came up that the client may not have caused. */
+  /** Ends the stream with an error, which may be an internal one. */
   fail(error: unknown): void {
     this.close(shownError(error, this.#components.logger));
   }
@@ -112,7 +112,7 @@ export class StreamLine {
     closeSocket(this.#components, error);
   }
 
-  /** Says that the line lives once nothing was sent for a heartbeat. A timer a message would cost more than to look again. */
+  /** Sends a heartbeat after a period of silence. Checking the time here is cheaper than resetting a timer for each message. */
   #endQuiet(): void {
     const { heartbeatMs } = this.#options;
     const quietMs = this.#components.clock.monotonic() - this.#spokeAtMs;
@@ -129,7 +129,7 @@ export class StreamLine {
       return;
     }
     this.#silentHeartbeats += 1;
-    // Small messages to somebody who is gone are taken by the kernel; only to come unstuck is a sign of life.
+    // The kernel accepts small messages even for a dead client, so only recovery from back-pressure is a sign of life.
     this.#wasBlocked = this.#unsent > 0;
     if (this.isOpen) socket.ping();
     this.#pingTimer.set(this.#options.heartbeatMs);
@@ -148,14 +148,14 @@ export class StreamLine {
   }
 }
 
-/** An error as a client may see it; what was not meant for it is logged. */
+/** Converts an error for the client. An internal one is logged and hidden. */
 export function shownError(error: unknown, logger: Logger): MeshError {
   if (error instanceof MeshError) return error;
   logger.error({ error }, "A stream failed");
   return new MeshError("INTERNAL", "Internal error: see the log of this node");
 }
 
-/** Closes with the code that stands for the error, and cuts the line when the client does not answer. */
+/** Closes a socket with the code for an error, and terminates it if the client does not respond. */
 export function closeSocket({ socket, clock }: Omit<Components, "logger">, error: MeshError): void {
   socket.close(statusOfCode[error.code].webSocket, closeReason(error.message));
   const timer = clock.setTimer(() => socket.terminate(), CLOSE_TIMEOUT_MS);
@@ -166,6 +166,6 @@ export function closeSocket({ socket, clock }: Omit<Components, "logger">, error
 function closeReason(message: string): string {
   const bytes = Buffer.from(message);
   if (bytes.length <= 123) return message;
-  // Cut between characters: half a one would be no UTF-8.
+  // Cut at a character boundary, so that the text stays valid UTF-8.
   return `${bytes.toString("utf8", 0, 116).replace(/\uFFFD$/, "")}...`;
 }

@@ -16,18 +16,18 @@ export interface Handshake {
   readonly head: Buffer;
 }
 
-/** What somebody wants to follow, and who. */
+/** The query and caller of a stream. */
 export interface StreamRequest {
-  /** As it came. */
+  /** Not validated. */
   readonly query: unknown;
   readonly caller: Caller;
 }
 
-/** Makes the streams of one path. */
+/** Creates the streams for one path. */
 export interface StreamSource {
   readonly path: string;
   readonly access: Right;
-  /** @throws MeshError INVALID_ARGUMENT for a query that is none of its */
+  /** @throws MeshError INVALID_ARGUMENT for an invalid query */
   open(line: StreamLine, request: StreamRequest): Stream;
 }
 
@@ -39,14 +39,14 @@ interface Components {
 
 type Options = Pick<ApiLimits, "maxStreams" | "maxStreamsPerAddress" | "streamHeartbeatMs">;
 
-/** Larger messages from clients end the connection: there is nothing that they have to say. */
+/** Clients have nothing to send, so a larger message ends the connection. */
 const MAX_CLIENT_MESSAGE_BYTES = 256;
-/** How long clients may take to say goodbye when the peer stops. */
+/** Time allowed for the closing handshake when the peer stops. */
 const GOODBYE_MS = 1_000;
 
 export type StreamSockets = ReturnType<typeof streamSockets>;
 
-/** All clients that follow something. Bounded, in all and for each address. */
+/** Manages all open WebSockets, with limits in total and per address. */
 export function streamSockets({ sources, clock, logger }: Components, options: Options) {
   const { maxStreams, maxStreamsPerAddress, streamHeartbeatMs: heartbeatMs } = options;
   const server = new WebSocketServer({
@@ -58,12 +58,12 @@ export function streamSockets({ sources, clock, logger }: Components, options: O
   const lines = new Map<StreamLine, { readonly path: string; readonly address: string }>();
   const sockets = new Set<WebSocket>();
 
-  /** How many follow what is at a path. */
+  /** The number of open streams at a path. */
   function size(path: string): number {
     return [...lines.values()].filter((line) => line.path === path).length;
   }
 
-  /** Tells all that the peer stops, and waits a moment for their goodbyes. */
+  /** Closes all sockets, and briefly waits for their clients to confirm. */
   async function stop(): Promise<void> {
     const leaving = [...sockets];
     const closed = leaving.map((socket) => new Promise((resolve) => void socket.once("close", resolve)));
@@ -75,16 +75,16 @@ export function streamSockets({ sources, clock, logger }: Components, options: O
     timer.cancel();
   }
 
-  /** Ends the streams of all who may follow them no longer. */
+  /** Ends the streams of clients that have lost their right. */
   function recheck(): void {
     for (const line of lines.keys()) line.recheck();
   }
 
   /**
-   * Takes over a connection whose WebSocket handshake was found to be allowed. What is wrong with the query
-   * is told with a close code: a browser hides an HTTP answer to a handshake from the page.
+   * Takes over a connection whose handshake was authorized. An invalid query is reported with a close code, because a browser
+   * hides the HTTP response from the page.
    *
-   * @param objection why the client may follow this no longer, asked now and then; undefined while it may
+   * @param objection called periodically; returns why the stream must end, or undefined
    */
   function accept(
     handshake: Handshake,
@@ -102,7 +102,7 @@ export function streamSockets({ sources, clock, logger }: Components, options: O
     });
   }
 
-  /** Completes the handshake, only to say with a close code why there is no stream to be had. */
+  /** Completes the handshake only to report a refusal with a close code. */
   function refuse(handshake: Handshake, error: MeshError): void {
     take(handshake, () => {
       throw error;

@@ -3,7 +3,7 @@ import { extname, join, sep } from "node:path";
 import { errorCode } from "@pi-controller/runtime";
 import { percentDecoded } from "../routes/router.ts";
 
-/** Kinds of files that a built UI has; anything else is offered as a download. */
+/** Media types of the built UI's files. Any other file is served as a download. */
 const types: Readonly<Record<string, string>> = {
   ".css": "text/css; charset=utf-8",
   ".html": "text/html; charset=utf-8",
@@ -24,10 +24,10 @@ interface UiAnswer {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** No file of a UI is larger; one that is was put there by mistake. */
+/** No UI file is this large; such a file was put there by mistake. */
 const MAX_FILE_BYTES = 16 * 1024 * 1024;
 
-/** As it stands in the page that is built: the folder of the path that was asked for. */
+/** The base element in the built page, which is relative to the requested path. */
 const OWN_BASE = '<base href="./">';
 
 const MISSING = ["ENOENT", "ENOTDIR", "EISDIR", "ENAMETOOLONG", "ELOOP"];
@@ -45,13 +45,13 @@ ${body}
 </html>
 `;
 
-/** In the place of the UI's page. */
+/** Shown instead of the UI if it has not been built. */
 export const UI_NOT_BUILT = page(
   `<p>This peer runs and serves its API: see <a href="/api/v1/openapi.json">its description</a>, once you are
 logged in.</p>`,
 );
 
-/** The same of a node that belongs to no mesh; it can be set up without the UI. */
+/** The same for an unclaimed node, which can also be set up without the UI. */
 export const SETUP_UI_NOT_BUILT =
   page(`<p>This node belongs to no mesh yet. Its set-up code is on its console, in its log, and in the file
 <code>setup-code</code> of its data directory. To make a mesh with this node in it, write</p>
@@ -66,16 +66,16 @@ export const SETUP_UI_NOT_BUILT =
 <p>To have this node join a mesh that there is, approve it on any of the mesh's nodes, with the same code.</p>`);
 
 /**
- * @param path of the URL, not decoded
- * @param encodings that the client takes, as in `Accept-Encoding`
- * @returns undefined when there is no such file, nor can it be a page of the UI's own router
+ * @param path the URL's path, not decoded
+ * @param encodings the `Accept-Encoding` header
+ * @returns undefined if the path is neither a file nor a possible page of the UI's router
  */
 export type UiFiles = (path: string, encodings: string) => Promise<UiAnswer | undefined>;
 
 /**
- * The built UI's files. They are read at every request, so that a new build shows without a restart.
+ * Serves the built UI. Files are read for every request, so a new build needs no restart.
  *
- * @param notBuilt the page that is shown while there is no UI, HTML
+ * @param notBuilt the HTML to show while there is no UI
  */
 export function uiFiles(directory: string | undefined, notBuilt: string): UiFiles {
   async function answer(path: string, encodings: string): Promise<UiAnswer | undefined> {
@@ -91,10 +91,7 @@ export function uiFiles(directory: string | undefined, notBuilt: string): UiFile
     return { status: 503, body: Buffer.from(notBuilt), headers };
   }
 
-  /**
-   * The UI's page says where the UI begins, as seen from the path that was asked for: a proxy may have taken another one
-   * off before it.
-   */
+  /** Sets the page's base relative to the requested path, because a proxy may have stripped a prefix. */
   async function readPage(path: string, encodings: string): Promise<UiAnswer | undefined> {
     const folders = path.split("/").length - 2;
     const page = await read("index.html", folders > 0 ? "" : encodings);
@@ -154,15 +151,15 @@ function contentTypeOf(extension: string): string {
 }
 
 /**
- * The file that a URL's path asks for, relative to the UI's directory.
+ * Maps a URL's path to a file, relative to the UI's directory.
  *
  * @param path not decoded, with a leading slash
- * @returns undefined when it cannot be one of ours: hidden, or a way out of the directory
+ * @returns undefined for a hidden file, or a path that leaves the directory
  */
 function assetPathOf(path: string): string | undefined {
   const decoded = percentDecoded(path);
   if (decoded === undefined) return undefined;
-  // A backslash or a NUL never is in a name that we built; a dot in front covers `..` and hidden files.
+  // Built files have no backslash or NUL in their names. A leading dot covers `..` and hidden files.
   const segments = decoded.split("/").filter((segment) => segment !== "");
   const proper = segments.every((segment) => /^[^.\\\0:][^\\\0:]*$/.test(segment));
   return proper ? segments.join("/") : undefined;

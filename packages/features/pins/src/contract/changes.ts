@@ -7,7 +7,7 @@ const MAX_FOLLOWED = 100;
 
 export const watchPins = procedure({
   name: "pins.changes",
-  summary: "Follow, as a WebSocket, edges, writes and safe states at the pins of a node",
+  summary: "Watch a node's pins for edges, writes and safe states, over a WebSocket",
   input: gpioStreamQuerySchema.extend({
     id: z
       .string()

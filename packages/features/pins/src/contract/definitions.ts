@@ -6,13 +6,13 @@ export const nodeFields = { id: nodeIdSchema };
 export const reservationFields = { id: reservationIdSchema };
 
 /**
- * The path does not say in which namespace a reservation is. So it is asked first whether somebody may in any, and its
- * owner, who knows, asks again.
+ * The path does not name a reservation's namespace. The gateway checks for the right in any namespace, and the owner checks
+ * again for the actual one.
  */
 export const pinRight = (verb: Verb): Right => ({ verb, resource: "gpio", namespace: { any: true } });
 export const reservationRight = (verb: Verb): Right => ({ ...pinRight(verb), name: "id" });
 
-/** What drivers of hardware refuse, as a board or kernel that cannot do it. */
+/** Errors of drivers whose board or kernel does not support a request. */
 export const hardwareErrors = ["OUT_OF_RANGE", "UNIMPLEMENTED"] as const satisfies readonly ErrorCode[];
 
 export const pinMeanings: Readonly<Partial<Record<ErrorCode, string>>> = {

@@ -22,7 +22,7 @@ const gpio = "/api/v1/gpio";
 
 export const showPins = procedure({
   name: "pins.show",
-  summary: "Show the header of a node, what its pins can do and what holds them",
+  summary: "Show a node's pins, their capabilities and their reservations",
   input: z.strictObject(nodeFields),
   output: nodeGpioSchema,
   returns: "The header and its limits",
@@ -35,8 +35,8 @@ export const listReservations = procedure({
   name: "pins.list",
   summary: "List the reservations of pins and devices of all nodes",
   description:
-    "Those of namespaces that one may list. What is observed at a pin is asked of its owner; where that does " +
-    "not answer at once its status is `unknown`.",
+    "Only namespaces that you may list are included. Each pin's observed state comes from its owner, and " +
+    "is `unknown` if the owner does not answer promptly.",
   input: gpioQuerySchema,
   output: gpioPageSchema,
   returns: "One page of reservations",
@@ -49,9 +49,9 @@ export const reservePin = procedure({
   name: "pins.reserve",
   summary: "Reserve a pin, or a device on a bus, of any node",
   description:
-    "The node with the pin grants it. A grant carries a token, which every later request shows; it ends by " +
-    "itself unless it is renewed within `ttlMs`. A caller that asks again because no answer came sends the " +
-    "same Idempotency-Key, and gets the very same grant.",
+    "The node that has the pin grants the reservation, with a token that every later request must carry. " +
+    "The lease ends unless it is renewed within `ttlMs`. To retry after a lost response, send the same " +
+    "Idempotency-Key: it returns the same grant.",
   input: reservationRequestSchema,
   output: gpioViewSchema,
   returns: "The reservation is granted",
@@ -74,7 +74,7 @@ export const reservePin = procedure({
 
 export const getReservation = procedure({
   name: "pins.get",
-  summary: "Show one reservation, with what its owner sees at the pin now",
+  summary: "Show one reservation, with the current state of its pin",
   input: z.strictObject(reservationFields),
   output: gpioViewSchema,
   returns: "The reservation",
@@ -88,8 +88,9 @@ export const releasePin = procedure({
   name: "pins.release",
   summary: "Release a reservation, or leave the queue",
   description:
-    "The pin goes to its `onExpire` state, then to the next in line. With `force=true` it is taken from " +
-    "its holder, which takes the right to revoke gpio instead of the one to delete it. Releasing a reservation that is gone succeeds.",
+    "The pin goes to its `onExpire` state, and then to the next request in the queue. `force=true` takes " +
+    "it from its holder, and needs the right to revoke gpio instead of the right to delete it. Releasing " +
+    "a reservation that has already ended succeeds.",
   input: releaseQuerySchema.extend(reservationFields),
   output: z.null(),
   returns: "The reservation is released",
@@ -119,10 +120,10 @@ export const renewPin = procedure({
 export const transferPin = procedure({
   name: "pins.transfer",
   summary: "Hand a reservation over to another user",
-  description: "The pin stays as it is. There is a new token, and the old one is good for nothing.",
+  description: "The pin keeps its state. The new holder gets a new token, and the old one becomes invalid.",
   input: transferSchema.extend(reservationFields),
   output: gpioViewSchema,
-  returns: "The reservation as its new holder has it",
+  returns: "The reservation, with its new holder and token",
   right: reservationRight("update"),
   idempotency: "handler",
   errors: ["NOT_FOUND", "ABORTED", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED"],

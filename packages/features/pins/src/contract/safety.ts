@@ -25,7 +25,7 @@ export const listStops = procedure({
   summary: "List active emergency stops",
   input: z.strictObject({}),
   output: stopListSchema,
-  returns: "Those of the mesh and those of nodes",
+  returns: "The mesh-wide stops, and those of single nodes",
   right: { verb: "list", resource: "gpio-stops" },
   errors: [],
   http: { method: "GET", path: stops },
@@ -35,8 +35,9 @@ export const stopAllPins = procedure({
   name: "pins.stop-all",
   summary: "Stop all outputs of all nodes",
   description:
-    "Every output goes to its safe state and stays there until the stop is cleared and somebody writes to it " +
-    "again. Nodes that cannot be reached now stop as soon as they can; `unconfirmed` names them. Needs no body.",
+    "Every output goes to its safe state, and stays there until the stop is cleared and the output is " +
+    "written again. Unreachable nodes are listed in `unconfirmed`, and stop as soon as they are " +
+    "reachable. The body is optional.",
   input: stopRequestSchema,
   output: stopListSchema,
   returns: "The active stops, and the nodes that have not confirmed them",
@@ -66,7 +67,7 @@ export const clearStopOfAll = procedure({
 export const stopPins = procedure({
   name: "pins.stop",
   summary: "Stop all outputs of one node",
-  description: "As for all nodes. Needs no body.",
+  description: "Like the stop of all nodes, for one node. The body is optional.",
   input: stopRequestSchema.extend(nodeFields),
   output: stopListSchema,
   returns: "The active stops",
@@ -81,7 +82,7 @@ export const stopPins = procedure({
 export const clearStop = procedure({
   name: "pins.clear-stop",
   summary: "Clear the emergency stop of one node",
-  description: "Outputs stay safe until the next write, and where the whole mesh is stopped they stay so.",
+  description: "Outputs stay safe until the next write. A mesh-wide stop still applies.",
   input: z.strictObject(nodeFields),
   output: stopListSchema,
   returns: "The stops that are still active",
@@ -104,17 +105,14 @@ export const listPinQuotas = procedure({
   http: { method: "GET", path: quotas },
 });
 
-/**
- * To set a quota takes a right to quotas as such, and not one in the tenant's namespace: a user who may do everything in
- * there must not be able to lift their own limit.
- */
+/** Needs a mesh-wide right to quotas, so that a user with all rights in a namespace cannot raise their own limit. */
 export const setPinQuota = procedure({
   name: "pin-quotas.set",
   summary: "Set the quota of a namespace in the whole mesh",
   description: "Fields that are left out are not limited. Existing reservations are kept.",
   input: gpioQuotaSchema,
   output: gpioQuotaViewSchema,
-  returns: "The quota, and what is used of it",
+  returns: "The quota and its usage",
   right: { verb: "create", resource: "gpio-quotas" },
   errors: [],
   http: { method: "PUT", path: `${quotas}/{namespace}`, body: gpioQuotaBodySchema },

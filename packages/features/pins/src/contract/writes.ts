@@ -17,7 +17,7 @@ import {
 import { gpioBatchResultSchema, gpioBatchSchema, gpioWriteSchema, i2cScanSchema } from "./schemas/writes.ts";
 
 const gpio = "/api/v1/gpio";
-/** With a pin, or with a device on a bus. */
+/** The fields that writes to pins and to bus devices share. */
 const write = {
   right: reservationRight("update"),
   isFrequent: true,
@@ -31,9 +31,9 @@ export const writePin = procedure({
   name: "pins.write",
   summary: "Set the level of a pin, or its PWM",
   description:
-    "The owner of the pin looks at the token at the moment of the write. While the owner is away the value is " +
-    "kept for it when `applyWithinMs` says for how long: it is written when the owner returns and the lease " +
-    "still stands.",
+    "The pin's owner checks the token at the moment of the write. With `applyWithinMs`, a write to an " +
+    "offline owner is deferred, and applied if the owner returns in that time and the lease is still " +
+    "valid.",
   input: gpioWriteSchema.extend(reservationFields),
   output: gpioViewSchema,
   returns: "The value is set; `observed` is the state of the pin",
@@ -53,8 +53,8 @@ export const writePins = procedure({
   name: "pins.write-batch",
   summary: "Write to many pins of many nodes at once",
   description:
-    "Each write has a result of its own, in the order of the request: some may be made and others not. Those " +
-    "to one node are made together.",
+    "Each write has its own result, in request order, so some may succeed while others fail. Writes to " +
+    "the same node are applied together.",
   input: gpioBatchSchema,
   output: gpioBatchResultSchema,
   returns: "The result of each write",
@@ -70,10 +70,10 @@ export const transferI2c = procedure({
   ...write,
   name: "pins.i2c",
   summary: "Read from and write to a reserved device on an I2C bus",
-  description: "All steps are done in their order, with nobody else on the bus in between.",
+  description: "The operations run in order, with exclusive use of the bus.",
   input: i2cTransactionSchema.extend(reservationFields),
   output: busResultSchema,
-  returns: "What was read, step by step; null for a write",
+  returns: "The bytes read by each operation; null for a write",
   http: { method: "POST", path: `${gpio}/{id}/i2c`, body: i2cTransactionSchema },
 });
 
@@ -84,7 +84,7 @@ export const transferSpi = procedure({
   description: "The chip stays selected over all transfers.",
   input: spiTransactionSchema.extend(reservationFields),
   output: busResultSchema,
-  returns: "What came back, transfer by transfer",
+  returns: "The bytes received in each transfer",
   http: { method: "POST", path: `${gpio}/{id}/spi`, body: spiTransactionSchema },
 });
 
@@ -92,7 +92,8 @@ export const scanI2c = procedure({
   name: "pins.scan-i2c",
   summary: "Look for devices on an I2C bus of a node",
   description:
-    "It speaks to every address, which some devices take for a command: it takes the right to reserve.",
+    "The scan probes every address, which some devices treat as a command, so it needs the right to " +
+    "reserve pins.",
   input: z.strictObject({
     ...nodeFields,
     bus: z

@@ -7,19 +7,19 @@ import type { GpioEvents } from "../owner/components.ts";
 import type { ChangeFeed } from "../owner/reporting/change-ring.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
 
-/** What the use cases stand on. Each of them picks what it uses. */
+/** The dependencies of the use cases. Each picks those that it needs. */
 export interface GpioUseCaseComponents {
-  /** By which owners are asked, wherever they are: see `ownerProcedures`. */
+  /** Calls the owners of pins, here or on other nodes: see `ownerProcedures`. */
   readonly procedures: Pick<Procedures, "call">;
-  /** Of this node's pins. */
+  /** Changes of this node's pins. */
   readonly feed: ChangeFeed;
   readonly network: Pick<Network, "self">;
   readonly documents: Pick<Documents, "mesh" | "node">;
-  /** What all nodes go by. */
+  /** The mesh-wide quotas and policy. */
   readonly settings: AgreedSettings;
   readonly nodes: MeshNodes;
   readonly events: GpioEvents;
-  /** The believable time in ms since 1970. @param node as that one has it, for what it is to judge */
+  /** The mesh's wall clock, in ms since 1970. @param node returns that node's time instead, for values that it will check */
   readonly now: (node?: NodeId) => number;
   readonly clock: Clock;
   readonly logger: Logger;

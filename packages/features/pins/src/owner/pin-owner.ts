@@ -19,7 +19,7 @@ import type { Renewal, Renewed, Transfer } from "../contract/schemas/reservation
 import type { StopRequest } from "../contract/schemas/safety.ts";
 import { gpioBatchSchema } from "../contract/schemas/writes.ts";
 
-/** One of its reservations as the owner tells it. */
+/** A reservation as its owner reports it. */
 export const ownedReservationSchema = z.object({
   record: reservationRecordSchema,
   ...gpioViewSchema.pick({ gpio: true, position: true, remainingMs: true }).shape,
@@ -32,7 +32,7 @@ export type OwnedReservation = z.infer<typeof ownedReservationSchema>;
 export const pinWriteSchema = gpioBatchSchema.shape.writes.element;
 export type PinWrite = z.infer<typeof pinWriteSchema>;
 
-/** Of one write among several. */
+/** The result of one write in a batch. */
 export const writeResultSchema = z.union([
   z.object({ id: reservationIdSchema, observed: observedSchema }),
   z.object({
@@ -47,38 +47,43 @@ export interface ReleaseOptions {
   readonly force: boolean;
 }
 
-/** `NodeGpio` without what the asking peer knows itself. */
+/** `NodeGpio` without the fields that the calling peer fills in. */
 export type OwnGpio = Omit<NodeGpio, "node" | "nodeName" | "status" | "membership">;
 
 /**
- * What a node does with its own pins. It alone grants, and checks every token at the call of the driver; who asks has
- * been authenticated, whether they may is checked in here. All of it throws MeshError: PERMISSION_DENIED; NOT_FOUND for a
- * reservation that is not, or not any more; ABORTED for a token that is not that of the grant that stands (the pin has
- * another holder, or the term is over); FAILED_PRECONDITION while an emergency stop stands, for what somebody else holds,
- * and where the hardware is not there; RESOURCE_EXHAUSTED for quotas and budgets; INVALID_ARGUMENT that names the field.
+ * Controls this node's pins. Only the owner grants them, and it checks the token of every write right before the driver call.
+ * Callers are already authenticated; their rights are checked here.
+ *
+ * Every method throws MeshError: PERMISSION_DENIED; NOT_FOUND for an unknown or ended reservation; ABORTED for a stale token;
+ * FAILED_PRECONDITION during an emergency stop, for another holder's reservation, or for missing hardware; RESOURCE_EXHAUSTED
+ * for quotas and budgets; INVALID_ARGUMENT naming the field.
  */
 export interface PinOwner {
   describe(): Promise<OwnGpio>;
-  /** Those asked for that there are; all when none is named. Only those that the requester may get. */
+  /** Returns the existing reservations among `ids`, or all without `ids`. Those that the caller may not get are left out. */
   list(ids: readonly ReservationId[] | undefined, context: CallOrigin): Promise<readonly OwnedReservation[]>;
-  /** On the disk before it resolves. @throws ALREADY_EXISTS when the resource is taken and waiting was not asked for */
+  /**
+   * The reservation is on disk before this resolves.
+   *
+   * @throws ALREADY_EXISTS if the resource is taken and the request does not wait
+   */
   reserve(request: Omit<ReservationRequest, "node">, context: CallOrigin): Promise<OwnedReservation>;
   renew(id: ReservationId, renewal: Renewal, context: CallOrigin): Promise<Renewed>;
   transfer(id: ReservationId, transfer: Transfer, context: CallOrigin): Promise<OwnedReservation>;
-  /** What is there no more is released: no error. */
+  /** Succeeds if the reservation has already ended. */
   release(id: ReservationId, options: ReleaseOptions, context: CallOrigin): Promise<void>;
-  /** Those that can be made are made, in one call of the driver as far as it goes. One result each, in their order. */
+  /** Applies the valid writes, in one driver call where possible. @returns one result per write, in order */
   write(writes: readonly PinWrite[], context: CallOrigin): Promise<readonly WriteResult[]>;
   i2c(id: ReservationId, transaction: I2cTransaction, context: CallOrigin): Promise<BusResult>;
   spi(id: ReservationId, transaction: SpiTransaction, context: CallOrigin): Promise<BusResult>;
   scan(bus: number, context: CallOrigin): Promise<readonly number[]>;
   /**
-   * Leaves every output in its safe state, before anything else; latched, on the disk when it resolves.
+   * Puts every output in its safe state first, and then latches the stop. It is on disk when this resolves.
    *
-   * @param ofMesh set when all nodes stop: this record is put into the mesh document, where it may be already, instead
-   *   of one of this node's own into its own. It needs the right for all nodes, and `by` has to be who asks
+   * @param ofMesh for a mesh-wide stop: the record for the mesh document, which may already have it. This needs the right for
+   *   all nodes, and `by` must be the caller
    */
   stop(request: StopRequest, context: CallOrigin, ofMesh?: EmergencyStop): Promise<readonly EmergencyStop[]>;
-  /** Clears the stops of this node alone. Outputs stay safe until somebody writes again. */
+  /** Clears this node's own stops. Outputs stay safe until the next write. */
   clear(ids: readonly string[] | undefined, context: CallOrigin): Promise<readonly EmergencyStop[]>;
 }

@@ -3,10 +3,10 @@ import { namespaceSchema, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const gpioStreamQuerySchema = z.strictObject({
-  /** Left out: of this node. */
+  /** Defaults to this node. */
   node: nodeIdSchema.optional(),
   namespace: namespaceSchema.optional().describe("Namespace of the reservation"),
-  /** Reservations, separated by commas. */
+  /** Reservation ids, separated by commas. */
   id: z.string().max(4_096).optional(),
 });
 export type GpioStreamQuery = z.infer<typeof gpioStreamQuerySchema>;
@@ -17,10 +17,15 @@ export const gpioStreamMessageSchema = z.discriminatedUnion("kind", [
   z.object({
     kind: z.literal("changes"),
     changes: z.array(gpioChangeSchema),
-    /** Older changes that were left out because reader, link or kernel was too slow; the last level of each pin is told. */
+    /**
+     * Earlier changes that were dropped because the reader, link or kernel was too slow. Each pin's last level is always sent.
+     */
     coalesced: z.int(),
   }),
-  /** The node is out of reach (true), or answers again. What happened in between counts as coalesced, if it can be counted. */
+  /**
+   * The node has become unreachable (true), or answers again (false). Missed changes count as coalesced where their number is
+   * known.
+   */
   z.object({ kind: z.literal("interrupted"), interrupted: z.boolean(), reason: z.string() }),
   z.object({ kind: z.literal("heartbeat") }),
 ]);

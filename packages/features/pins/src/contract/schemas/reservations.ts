@@ -24,7 +24,7 @@ export type GpioQuery = z.infer<typeof gpioQuerySchema>;
 export const gpioPageSchema = pageSchema(gpioViewSchema);
 export type GpioPage = z.infer<typeof gpioPageSchema>;
 
-/** Body of `POST /api/v1/gpio/{id}/renew`; without `ttlMs` the term stays what it was. */
+/** Body of `POST /api/v1/gpio/{id}/renew`. Without `ttlMs`, the lease keeps its length. */
 export const renewalSchema = z.strictObject({
   token: fencingTokenSchema,
   ttlMs: ttlMsSchema.optional().describe("Length of the lease"),
@@ -38,7 +38,7 @@ export const renewedSchema = z.object({
 });
 export type Renewed = z.infer<typeof renewedSchema>;
 
-/** Body of `POST /api/v1/gpio/{id}/transfer`: the pin stays as it is, the old token is good for nothing. */
+/** Body of `POST /api/v1/gpio/{id}/transfer`. The pin keeps its state, and the old token becomes invalid. */
 export const transferSchema = z.strictObject({
   token: fencingTokenSchema,
   to: userNameSchema.describe("Name of the user who holds it from now on"),
@@ -48,7 +48,7 @@ export type Transfer = z.infer<typeof transferSchema>;
 
 /** Query of `DELETE /api/v1/gpio/{id}`. */
 export const releaseQuerySchema = z.strictObject({
-  /** Not needed to give up a place in line. */
+  /** Not needed to leave the queue. */
   token: fencingTokenSchema.optional(),
   force: z.enum(["true", "false"]).optional().describe("Release it even if somebody else holds it"),
 });

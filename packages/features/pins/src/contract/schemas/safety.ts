@@ -7,18 +7,18 @@ export const stopRequestSchema = z.strictObject({
 });
 export type StopRequest = z.infer<typeof stopRequestSchema>;
 
-/** Answer of `GET /api/v1/gpio-stops`, and of stopping and clearing. */
+/** Response of `GET /api/v1/gpio-stops`, and of setting or clearing a stop. */
 export const stopListSchema = z.object({
   mesh: z.array(emergencyStopSchema),
   nodes: z.array(z.object({ node: nodeIdSchema, nodeName: z.string(), stops: z.array(emergencyStopSchema) })),
-  /** After a mesh-wide stop: who has not confirmed it; they hear of it as soon as they can be reached. */
+  /** Nodes that have not confirmed a mesh-wide stop. They apply it as soon as they are reachable. */
   unconfirmed: z.array(nodeIdSchema),
 });
 export type StopList = z.infer<typeof stopListSchema>;
 
 export const gpioQuotaViewSchema = z.object({
   ...gpioQuotaSchema.shape,
-  /** What the tenant holds now, as far as this peer knows. */
+  /** The namespace's current usage, as far as this peer knows. */
   used: z.object({
     pins: z.int(),
     pwm: z.int(),

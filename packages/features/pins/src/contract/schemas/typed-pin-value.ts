@@ -10,9 +10,9 @@ const LEVELS: Readonly<Record<string, "high" | "low">> = {
 };
 
 /**
- * What people type for a pin: `high`, `off`, or for PWM `7.5%`, `50Hz` or both with a comma.
+ * Parses a value as people type it: `high`, `off`, or for PWM `7.5%`, `50Hz`, or both with a comma.
  *
- * @returns undefined for what is neither
+ * @returns undefined for other text
  */
 export function pinValueOf(text: string): GpioValue | undefined {
   const level = LEVELS[text.toLowerCase()];

@@ -30,15 +30,15 @@ export const gpioBatchSchema = z.strictObject({
 });
 export type GpioBatch = z.infer<typeof gpioBatchSchema>;
 
-/** One result for each write, in their order. Those to one node are made together, others not. */
+/** One result per write, in request order. Only writes to the same node are applied together. */
 export const gpioBatchResultSchema = z.object({
   results: z.array(
     z.object({
       id: reservationIdSchema,
       ok: z.boolean(),
-      /** Set when it was made. */
+      /** Set if the write succeeded. */
       observed: observedSchema.nullable(),
-      /** Set when it was not: code and reason as of a request of its own. */
+      /** Set if the write failed: the error that a single write would have had. */
       error: z.object({ code: z.string(), detail: z.string() }).nullable(),
     }),
   ),

@@ -1,6 +1,6 @@
 import { canonicalJson } from "@pi-controller/document";
 import { isDriven, type ReservationRecord, type ReservationRequest } from "@pi-controller/hardware/schemas";
-import { type CallOrigin, otherRequest, requestKeyOf } from "@pi-controller/procedures";
+import { type CallOrigin, keyReused, requestKeyOf } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import { decide } from "../../ledger/decide.ts";
 import { settleMode } from "../../ledger/settle-mode.ts";
@@ -215,7 +215,7 @@ function earlierGrant(parts: OwnerParts, request: OwnRequest, context: CallOrigi
   const key = requestKeyOf(context);
   const found = key === null ? undefined : parts.registry.findRequest(key);
   if (found === undefined) return undefined;
-  if (!isOf(found.record, request)) throw otherRequest();
+  if (!isOf(found.record, request)) throw keyReused();
   return found;
 }
 

@@ -37,7 +37,7 @@ spec:
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-          description: Whether it does what the spec says
+          description: Whether the hardware follows the spec
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
@@ -51,7 +51,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Holds a pin of a node's header, and drives or reads it. Deleting the object frees the pin.
+          description: Reserves a pin of a node's header, and drives or reads it. Deleting the object frees the pin.
           required:
             - spec
           properties:
@@ -87,34 +87,34 @@ spec:
                     - output
                     - pwm
                 state:
-                  description: "Mode output: the level that the pin is to have. May be changed at any time."
+                  description: "Mode output: the desired level. May be changed at any time."
                   type: string
                   enum:
                     - low
                     - high
                 initialState:
-                  description: "Mode output: the level that the pin begins with. Left out: that of state, or low."
+                  description: "Mode output: the initial level. Defaults to state, or else low."
                   type: string
                   enum:
                     - low
                     - high
                 drive:
-                  description: "Mode output: which levels are driven. open-drain drives low alone, open-source high. Left out:
-                    push-pull."
+                  description: "Mode output: which levels are driven. open-drain drives only low, open-source only high.
+                    Defaults to push-pull."
                   type: string
                   enum:
                     - push-pull
                     - open-drain
                     - open-source
                 pullResistor:
-                  description: "Mode input: the pin's own resistor. Left out: none."
+                  description: "Mode input: the internal pull resistor. Defaults to none."
                   type: string
                   enum:
                     - none
                     - up
                     - down
                 edges:
-                  description: "Mode input: changes that the status follows. Left out: both."
+                  description: "Mode input: the edges that update the status. Defaults to both."
                   type: string
                   enum:
                     - none
@@ -122,27 +122,27 @@ spec:
                     - falling
                     - both
                 debounceMilliseconds:
-                  description: "Mode input: a level has to stand for so long to count."
+                  description: "Mode input: how long a level must be stable to count."
                   type: integer
                   minimum: 0
                   maximum: 10000
                 frequency:
-                  description: "Mode pwm: in Hz. May be changed at any time. Left out: 1000."
+                  description: "Mode pwm: the frequency in Hz. May be changed at any time. Defaults to 1000."
                   type: integer
                   minimum: 1
                   maximum: 30000000
                 dutyCycle:
-                  description: "Mode pwm: in per cent of the period. May be changed at any time. Left out: 0."
+                  description: "Mode pwm: percentage of the period. May be changed at any time. Defaults to 0."
                   type: number
                   minimum: 0
                   maximum: 100
                 activeLow:
-                  description: "Turns the signal over: a state of high is a line that is low."
+                  description: "Inverts the signal: the state high means that the line is low."
                   type: boolean
                 onExpire:
                   default: input
-                  description: "What becomes of the pin when the object is deleted, or its lease or watchdog runs out: low or
-                    high, an input (not driven), or hold (stays as it was)."
+                  description: "The pin's state after the object is deleted, or its lease or watchdog expires: low, high, input
+                    (not driven), or hold (unchanged)."
                   type: string
                   enum:
                     - low
@@ -150,27 +150,27 @@ spec:
                     - input
                     - hold
                 watchdogSeconds:
-                  description: The pin goes to its onExpire state when nothing was written for so long.
+                  description: The pin goes to its onExpire state if nothing is written for this long.
                   type: integer
                   minimum: 1
                   maximum: 3600
                 power:
                   type: string
                   maxLength: 16
-                  description: What hangs on the pin takes this much, as 100mW or 0.1W. Counts towards the budgets of the board
-                    and of the namespace.
+                  description: Power drawn by the load on the pin, such as 100mW or 0.1W. Counts towards the budgets of the
+                    board and the namespace.
                   x-kubernetes-validations:
                     - rule: self.matches('^[0-9]{1,6}([.][0-9]{1,3})?m?W$')
                       message: must be a power such as 500mW or 2W
                 leaseDurationSeconds:
-                  description: "The pin goes to its onExpire state when nobody has renewed it for so long. Each change of the
-                    spec renews it, such as one of renewTime. Left out: it is held until the object is
-                    deleted."
+                  description: The pin goes to its onExpire state if the lease is not renewed for this long. Any change of the
+                    spec, such as to renewTime, renews it. If omitted, the pin is held until the object is
+                    deleted.
                   type: integer
                   minimum: 1
                   maximum: 2592000
                 renewTime:
-                  description: Set to the present time to renew the lease, and to feed the watchdog, without changing anything
+                  description: Set this to the current time to renew the lease and feed the watchdog, without changing anything
                     else.
                   type: string
                   format: date-time
@@ -258,10 +258,10 @@ spec:
               type: object
               properties:
                 state:
-                  description: "What the node last saw at the pin: low or high; of a PWM signal its duty cycle, as 25%."
+                  description: The last observed level, low or high, or the duty cycle of a PWM signal, such as 25%.
                   type: string
                 assignedNode:
-                  description: The Kubernetes node whose pin or bus it is.
+                  description: The Kubernetes node that has the pin or bus.
                   type: string
                 reservation:
                   description: "Id of the reservation in the mesh: pictl pins get ID."

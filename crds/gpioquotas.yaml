@@ -44,8 +44,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Limits what the objects and pods of a namespace may hold of the pins and buses of the cluster's
-            nodes.
+          description: Limits how many of the cluster's pins and bus devices the objects and pods of a namespace may hold.
           required:
             - spec
           properties:
@@ -92,7 +91,8 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^[0-9]{1,6}([.][0-9]{1,3})?m?W$')
                           message: must be a power such as 500mW or 2W
-                  description: Limits; what is left out is not limited. Objects above a limit stay pending until there is room.
+                  description: The limits. An omitted resource is unlimited. Objects above a limit stay pending until there is
+                    room.
               required:
                 - hard
             status:
@@ -113,7 +113,7 @@ spec:
                     power-budget:
                       type: string
                 used:
-                  description: What the namespace holds.
+                  description: The namespace's current usage.
                   type: object
                   properties:
                     gpiopins:

@@ -37,7 +37,7 @@ spec:
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-          description: Whether it does what the spec says
+          description: Whether the hardware follows the spec
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
@@ -51,7 +51,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Holds a device on a node's I2C bus, so that nobody else speaks to it, and says whether it answers.
+          description: Reserves a device on a node's I2C bus for exclusive use, and reports whether it answers.
           required:
             - spec
           properties:
@@ -73,30 +73,30 @@ spec:
                     maxLength: 63
                 bus:
                   default: 1
-                  description: Number of the I2C bus; that of the header is 1.
+                  description: Number of the I2C bus. The header's bus is 1.
                   type: integer
                   minimum: 0
                   maximum: 99
                 address:
                   type: string
                   maxLength: 4
-                  description: Address of the device on the bus, as 0x48.
+                  description: Address of the device on the bus, such as 0x48.
                   x-kubernetes-validations:
                     - rule: self.matches('^0x[0-7][0-9A-Fa-f]$')
                       message: must be an address of 7 bits such as 0x48
                 deviceType:
-                  description: What the device is, for people, as bme280. Nothing depends on it.
+                  description: A label for the device, such as bme280. It has no effect.
                   type: string
                   maxLength: 63
                 leaseDurationSeconds:
-                  description: "The pin goes to its onExpire state when nobody has renewed it for so long. Each change of the
-                    spec renews it, such as one of renewTime. Left out: it is held until the object is
-                    deleted."
+                  description: The pin goes to its onExpire state if the lease is not renewed for this long. Any change of the
+                    spec, such as to renewTime, renews it. If omitted, the pin is held until the object is
+                    deleted.
                   type: integer
                   minimum: 1
                   maximum: 2592000
                 renewTime:
-                  description: Set to the present time to renew the lease, and to feed the watchdog, without changing anything
+                  description: Set this to the current time to renew the lease and feed the watchdog, without changing anything
                     else.
                   type: string
                   format: date-time
@@ -121,14 +121,14 @@ spec:
               type: object
               properties:
                 connected:
-                  description: "Whether the device answered when it was last asked: after it was reserved, and after each change
-                    of the spec."
+                  description: Whether the device answered the last probe. It is probed after it is reserved, and after each
+                    change of the spec.
                   type: boolean
                 lastResponse:
                   description: When the device last answered.
                   type: string
                 assignedNode:
-                  description: The Kubernetes node whose pin or bus it is.
+                  description: The Kubernetes node that has the pin or bus.
                   type: string
                 reservation:
                   description: "Id of the reservation in the mesh: pictl pins get ID."

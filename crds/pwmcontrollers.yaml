@@ -37,7 +37,7 @@ spec:
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-          description: Whether it does what the spec says
+          description: Whether the hardware follows the spec
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
@@ -51,7 +51,8 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Holds a pin of a node's header, and puts a PWM signal on it. Deleting the object ends the signal.
+          description: Reserves a pin of a node's header, and outputs a PWM signal on it. Deleting the object stops the
+            signal.
           required:
             - spec
           properties:
@@ -80,13 +81,13 @@ spec:
                       message: must be a pin such as GPIO17, 17 (its BCM number) or header:11
                 frequency:
                   default: 1000
-                  description: In Hz. May be changed at any time.
+                  description: Frequency in Hz. May be changed at any time.
                   type: integer
                   minimum: 1
                   maximum: 30000000
                 dutyCycle:
                   default: 0
-                  description: In per cent of the period. May be changed at any time.
+                  description: Percentage of the period. May be changed at any time.
                   type: number
                   minimum: 0
                   maximum: 100
@@ -101,12 +102,12 @@ spec:
                     - software
                 inverted:
                   default: false
-                  description: Turns the signal over.
+                  description: Inverts the signal.
                   type: boolean
                 onExpire:
                   default: input
-                  description: "What becomes of the pin when the object is deleted, or its lease or watchdog runs out: low or
-                    high, an input (not driven), or hold (stays as it was)."
+                  description: "The pin's state after the object is deleted, or its lease or watchdog expires: low, high, input
+                    (not driven), or hold (unchanged)."
                   type: string
                   enum:
                     - low
@@ -114,27 +115,27 @@ spec:
                     - input
                     - hold
                 watchdogSeconds:
-                  description: The pin goes to its onExpire state when nothing was written for so long.
+                  description: The pin goes to its onExpire state if nothing is written for this long.
                   type: integer
                   minimum: 1
                   maximum: 3600
                 power:
                   type: string
                   maxLength: 16
-                  description: What hangs on the pin takes this much, as 100mW or 0.1W. Counts towards the budgets of the board
-                    and of the namespace.
+                  description: Power drawn by the load on the pin, such as 100mW or 0.1W. Counts towards the budgets of the
+                    board and the namespace.
                   x-kubernetes-validations:
                     - rule: self.matches('^[0-9]{1,6}([.][0-9]{1,3})?m?W$')
                       message: must be a power such as 500mW or 2W
                 leaseDurationSeconds:
-                  description: "The pin goes to its onExpire state when nobody has renewed it for so long. Each change of the
-                    spec renews it, such as one of renewTime. Left out: it is held until the object is
-                    deleted."
+                  description: The pin goes to its onExpire state if the lease is not renewed for this long. Any change of the
+                    spec, such as to renewTime, renews it. If omitted, the pin is held until the object is
+                    deleted.
                   type: integer
                   minimum: 1
                   maximum: 2592000
                 renewTime:
-                  description: Set to the present time to renew the lease, and to feed the watchdog, without changing anything
+                  description: Set this to the current time to renew the lease and feed the watchdog, without changing anything
                     else.
                   type: string
                   format: date-time
@@ -177,13 +178,13 @@ spec:
                   description: Whether there is a signal on the pin.
                   type: boolean
                 currentDutyCycle:
-                  description: What the node last saw, in per cent.
+                  description: The last observed duty cycle, in percent.
                   type: number
                 currentFrequency:
-                  description: What the node last saw, in Hz.
+                  description: The last observed frequency, in Hz.
                   type: number
                 assignedNode:
-                  description: The Kubernetes node whose pin or bus it is.
+                  description: The Kubernetes node that has the pin or bus.
                   type: string
                 reservation:
                   description: "Id of the reservation in the mesh: pictl pins get ID."

@@ -34,7 +34,7 @@ spec:
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-          description: Whether it does what the spec says
+          description: Whether the hardware follows the spec
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
@@ -48,7 +48,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Holds a chip select of a node's SPI bus, so that nobody else speaks to the device on it.
+          description: Reserves a chip select of a node's SPI bus for exclusive use.
           required:
             - spec
           properties:
@@ -76,23 +76,23 @@ spec:
                   maximum: 99
                 chipSelect:
                   default: 0
-                  description: Number of the chip select that the device hangs on.
+                  description: Number of the chip select that the device is wired to.
                   type: integer
                   minimum: 0
                   maximum: 9
                 deviceType:
-                  description: What the device is, for people, as bme280. Nothing depends on it.
+                  description: A label for the device, such as bme280. It has no effect.
                   type: string
                   maxLength: 63
                 leaseDurationSeconds:
-                  description: "The pin goes to its onExpire state when nobody has renewed it for so long. Each change of the
-                    spec renews it, such as one of renewTime. Left out: it is held until the object is
-                    deleted."
+                  description: The pin goes to its onExpire state if the lease is not renewed for this long. Any change of the
+                    spec, such as to renewTime, renews it. If omitted, the pin is held until the object is
+                    deleted.
                   type: integer
                   minimum: 1
                   maximum: 2592000
                 renewTime:
-                  description: Set to the present time to renew the lease, and to feed the watchdog, without changing anything
+                  description: Set this to the current time to renew the lease and feed the watchdog, without changing anything
                     else.
                   type: string
                   format: date-time
@@ -116,7 +116,7 @@ spec:
               type: object
               properties:
                 assignedNode:
-                  description: The Kubernetes node whose pin or bus it is.
+                  description: The Kubernetes node that has the pin or bus.
                   type: string
                 reservation:
                   description: "Id of the reservation in the mesh: pictl pins get ID."

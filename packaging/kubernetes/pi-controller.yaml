@@ -39,7 +39,7 @@ spec:
     - jsonPath: .status.state
       name: State
       type: string
-    - description: Whether it does what the spec says
+    - description: Whether the hardware follows the spec
       jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
@@ -56,7 +56,7 @@ spec:
     name: v1
     schema:
       openAPIV3Schema:
-        description: Holds a pin of a node's header, and drives or reads it. Deleting
+        description: Reserves a pin of a node's header, and drives or reads it. Deleting
           the object frees the pin.
         properties:
           apiVersion:
@@ -68,31 +68,31 @@ spec:
           spec:
             properties:
               activeLow:
-                description: 'Turns the signal over: a state of high is a line that
+                description: 'Inverts the signal: the state high means that the line
                   is low.'
                 type: boolean
               debounceMilliseconds:
-                description: 'Mode input: a level has to stand for so long to count.'
+                description: 'Mode input: how long a level must be stable to count.'
                 maximum: 10000
                 minimum: 0
                 type: integer
               drive:
                 description: 'Mode output: which levels are driven. open-drain drives
-                  low alone, open-source high. Left out: push-pull.'
+                  only low, open-source only high. Defaults to push-pull.'
                 enum:
                 - push-pull
                 - open-drain
                 - open-source
                 type: string
               dutyCycle:
-                description: 'Mode pwm: in per cent of the period. May be changed
-                  at any time. Left out: 0.'
+                description: 'Mode pwm: percentage of the period. May be changed at
+                  any time. Defaults to 0.'
                 maximum: 100
                 minimum: 0
                 type: number
               edges:
-                description: 'Mode input: changes that the status follows. Left out:
-                  both.'
+                description: 'Mode input: the edges that update the status. Defaults
+                  to both.'
                 enum:
                 - none
                 - rising
@@ -100,22 +100,22 @@ spec:
                 - both
                 type: string
               frequency:
-                description: 'Mode pwm: in Hz. May be changed at any time. Left out:
-                  1000.'
+                description: 'Mode pwm: the frequency in Hz. May be changed at any
+                  time. Defaults to 1000.'
                 maximum: 30000000
                 minimum: 1
                 type: integer
               initialState:
-                description: 'Mode output: the level that the pin begins with. Left
-                  out: that of state, or low.'
+                description: 'Mode output: the initial level. Defaults to state, or
+                  else low.'
                 enum:
                 - low
                 - high
                 type: string
               leaseDurationSeconds:
-                description: 'The pin goes to its onExpire state when nobody has renewed
-                  it for so long. Each change of the spec renews it, such as one of
-                  renewTime. Left out: it is held until the object is deleted.'
+                description: The pin goes to its onExpire state if the lease is not
+                  renewed for this long. Any change of the spec, such as to renewTime,
+                  renews it. If omitted, the pin is held until the object is deleted.
                 maximum: 2592000
                 minimum: 1
                 type: integer
@@ -137,9 +137,9 @@ spec:
                 type: object
               onExpire:
                 default: input
-                description: 'What becomes of the pin when the object is deleted,
-                  or its lease or watchdog runs out: low or high, an input (not driven),
-                  or hold (stays as it was).'
+                description: 'The pin''s state after the object is deleted, or its
+                  lease or watchdog expires: low, high, input (not driven), or hold
+                  (unchanged).'
                 enum:
                 - low
                 - high
@@ -155,35 +155,36 @@ spec:
                 - message: must be a pin such as GPIO17, 17 (its BCM number) or header:11
                   rule: 'type(self) == int ? self >= 0 && self <= 57 : self.matches(''^(GPIO)?[0-9]{1,2}$|^header:[0-9]{1,2}$'')'
               power:
-                description: What hangs on the pin takes this much, as 100mW or 0.1W.
-                  Counts towards the budgets of the board and of the namespace.
+                description: Power drawn by the load on the pin, such as 100mW or
+                  0.1W. Counts towards the budgets of the board and the namespace.
                 maxLength: 16
                 type: string
                 x-kubernetes-validations:
                 - message: must be a power such as 500mW or 2W
                   rule: self.matches('^[0-9]{1,6}([.][0-9]{1,3})?m?W$')
               pullResistor:
-                description: 'Mode input: the pin''s own resistor. Left out: none.'
+                description: 'Mode input: the internal pull resistor. Defaults to
+                  none.'
                 enum:
                 - none
                 - up
                 - down
                 type: string
               renewTime:
-                description: Set to the present time to renew the lease, and to feed
+                description: Set this to the current time to renew the lease and feed
                   the watchdog, without changing anything else.
                 format: date-time
                 type: string
               state:
-                description: 'Mode output: the level that the pin is to have. May
-                  be changed at any time.'
+                description: 'Mode output: the desired level. May be changed at any
+                  time.'
                 enum:
                 - low
                 - high
                 type: string
               watchdogSeconds:
-                description: The pin goes to its onExpire state when nothing was written
-                  for so long.
+                description: The pin goes to its onExpire state if nothing is written
+                  for this long.
                 maximum: 3600
                 minimum: 1
                 type: integer
@@ -289,7 +290,7 @@ spec:
           status:
             properties:
               assignedNode:
-                description: The Kubernetes node whose pin or bus it is.
+                description: The Kubernetes node that has the pin or bus.
                 type: string
               conditions:
                 description: 'Reserved: a node has granted it. Ready: it does what
@@ -341,8 +342,8 @@ spec:
                 pattern: ^[0-9a-f]{8}-[0-7][0-9A-HJKMNP-TV-Z]{25}$
                 type: string
               state:
-                description: 'What the node last saw at the pin: low or high; of a
-                  PWM signal its duty cycle, as 25%.'
+                description: The last observed level, low or high, or the duty cycle
+                  of a PWM signal, such as 25%.
                 type: string
             type: object
         required:
@@ -399,8 +400,8 @@ spec:
     name: v1
     schema:
       openAPIV3Schema:
-        description: Limits what the objects and pods of a namespace may hold of the
-          pins and buses of the cluster's nodes.
+        description: Limits how many of the cluster's pins and bus devices the objects
+          and pods of a namespace may hold.
         properties:
           apiVersion:
             type: string
@@ -411,8 +412,8 @@ spec:
           spec:
             properties:
               hard:
-                description: Limits; what is left out is not limited. Objects above
-                  a limit stay pending until there is room.
+                description: The limits. An omitted resource is unlimited. Objects
+                  above a limit stay pending until there is room.
                 properties:
                   gpiopins:
                     description: How many GPIOPins and pins claimed by pods the namespace
@@ -490,7 +491,7 @@ spec:
                     type: string
                 type: object
               used:
-                description: What the namespace holds.
+                description: The namespace's current usage.
                 properties:
                   gpiopins:
                     type: string
@@ -548,7 +549,7 @@ spec:
     - jsonPath: .status.connected
       name: Connected
       type: boolean
-    - description: Whether it does what the spec says
+    - description: Whether the hardware follows the spec
       jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
@@ -565,8 +566,8 @@ spec:
     name: v1
     schema:
       openAPIV3Schema:
-        description: Holds a device on a node's I2C bus, so that nobody else speaks
-          to it, and says whether it answers.
+        description: Reserves a device on a node's I2C bus for exclusive use, and
+          reports whether it answers.
         properties:
           apiVersion:
             type: string
@@ -577,7 +578,7 @@ spec:
           spec:
             properties:
               address:
-                description: Address of the device on the bus, as 0x48.
+                description: Address of the device on the bus, such as 0x48.
                 maxLength: 4
                 type: string
                 x-kubernetes-validations:
@@ -585,19 +586,18 @@ spec:
                   rule: self.matches('^0x[0-7][0-9A-Fa-f]$')
               bus:
                 default: 1
-                description: Number of the I2C bus; that of the header is 1.
+                description: Number of the I2C bus. The header's bus is 1.
                 maximum: 99
                 minimum: 0
                 type: integer
               deviceType:
-                description: What the device is, for people, as bme280. Nothing depends
-                  on it.
+                description: A label for the device, such as bme280. It has no effect.
                 maxLength: 63
                 type: string
               leaseDurationSeconds:
-                description: 'The pin goes to its onExpire state when nobody has renewed
-                  it for so long. Each change of the spec renews it, such as one of
-                  renewTime. Left out: it is held until the object is deleted.'
+                description: The pin goes to its onExpire state if the lease is not
+                  renewed for this long. Any change of the spec, such as to renewTime,
+                  renews it. If omitted, the pin is held until the object is deleted.
                 maximum: 2592000
                 minimum: 1
                 type: integer
@@ -610,7 +610,7 @@ spec:
                 maxProperties: 16
                 type: object
               renewTime:
-                description: Set to the present time to renew the lease, and to feed
+                description: Set this to the current time to renew the lease and feed
                   the watchdog, without changing anything else.
                 format: date-time
                 type: string
@@ -641,7 +641,7 @@ spec:
           status:
             properties:
               assignedNode:
-                description: The Kubernetes node whose pin or bus it is.
+                description: The Kubernetes node that has the pin or bus.
                 type: string
               conditions:
                 description: 'Reserved: a node has granted it. Ready: it does what
@@ -681,8 +681,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               connected:
-                description: 'Whether the device answered when it was last asked:
-                  after it was reserved, and after each change of the spec.'
+                description: Whether the device answered the last probe. It is probed
+                  after it is reserved, and after each change of the spec.
                 type: boolean
               lastResponse:
                 description: When the device last answered.
@@ -744,7 +744,7 @@ spec:
     - jsonPath: .status.currentDutyCycle
       name: Duty
       type: number
-    - description: Whether it does what the spec says
+    - description: Whether the hardware follows the spec
       jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
@@ -761,8 +761,8 @@ spec:
     name: v1
     schema:
       openAPIV3Schema:
-        description: Holds a pin of a node's header, and puts a PWM signal on it.
-          Deleting the object ends the signal.
+        description: Reserves a pin of a node's header, and outputs a PWM signal on
+          it. Deleting the object stops the signal.
         properties:
           apiVersion:
             type: string
@@ -774,24 +774,24 @@ spec:
             properties:
               dutyCycle:
                 default: 0
-                description: In per cent of the period. May be changed at any time.
+                description: Percentage of the period. May be changed at any time.
                 maximum: 100
                 minimum: 0
                 type: number
               frequency:
                 default: 1000
-                description: In Hz. May be changed at any time.
+                description: Frequency in Hz. May be changed at any time.
                 maximum: 30000000
                 minimum: 1
                 type: integer
               inverted:
                 default: false
-                description: Turns the signal over.
+                description: Inverts the signal.
                 type: boolean
               leaseDurationSeconds:
-                description: 'The pin goes to its onExpire state when nobody has renewed
-                  it for so long. Each change of the spec renews it, such as one of
-                  renewTime. Left out: it is held until the object is deleted.'
+                description: The pin goes to its onExpire state if the lease is not
+                  renewed for this long. Any change of the spec, such as to renewTime,
+                  renews it. If omitted, the pin is held until the object is deleted.
                 maximum: 2592000
                 minimum: 1
                 type: integer
@@ -814,9 +814,9 @@ spec:
                 type: object
               onExpire:
                 default: input
-                description: 'What becomes of the pin when the object is deleted,
-                  or its lease or watchdog runs out: low or high, an input (not driven),
-                  or hold (stays as it was).'
+                description: 'The pin''s state after the object is deleted, or its
+                  lease or watchdog expires: low, high, input (not driven), or hold
+                  (unchanged).'
                 enum:
                 - low
                 - high
@@ -832,21 +832,21 @@ spec:
                 - message: must be a pin such as GPIO17, 17 (its BCM number) or header:11
                   rule: 'type(self) == int ? self >= 0 && self <= 57 : self.matches(''^(GPIO)?[0-9]{1,2}$|^header:[0-9]{1,2}$'')'
               power:
-                description: What hangs on the pin takes this much, as 100mW or 0.1W.
-                  Counts towards the budgets of the board and of the namespace.
+                description: Power drawn by the load on the pin, such as 100mW or
+                  0.1W. Counts towards the budgets of the board and the namespace.
                 maxLength: 16
                 type: string
                 x-kubernetes-validations:
                 - message: must be a power such as 500mW or 2W
                   rule: self.matches('^[0-9]{1,6}([.][0-9]{1,3})?m?W$')
               renewTime:
-                description: Set to the present time to renew the lease, and to feed
+                description: Set this to the current time to renew the lease and feed
                   the watchdog, without changing anything else.
                 format: date-time
                 type: string
               watchdogSeconds:
-                description: The pin goes to its onExpire state when nothing was written
-                  for so long.
+                description: The pin goes to its onExpire state if nothing is written
+                  for this long.
                 maximum: 3600
                 minimum: 1
                 type: integer
@@ -899,7 +899,7 @@ spec:
                 description: Whether there is a signal on the pin.
                 type: boolean
               assignedNode:
-                description: The Kubernetes node whose pin or bus it is.
+                description: The Kubernetes node that has the pin or bus.
                 type: string
               conditions:
                 description: 'Reserved: a node has granted it. Ready: it does what
@@ -939,10 +939,10 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               currentDutyCycle:
-                description: What the node last saw, in per cent.
+                description: The last observed duty cycle, in percent.
                 type: number
               currentFrequency:
-                description: What the node last saw, in Hz.
+                description: The last observed frequency, in Hz.
                 type: number
               lastUpdated:
                 description: When this status was written.
@@ -998,7 +998,7 @@ spec:
     - jsonPath: .status.assignedNode
       name: Node
       type: string
-    - description: Whether it does what the spec says
+    - description: Whether the hardware follows the spec
       jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
@@ -1015,8 +1015,7 @@ spec:
     name: v1
     schema:
       openAPIV3Schema:
-        description: Holds a chip select of a node's SPI bus, so that nobody else
-          speaks to the device on it.
+        description: Reserves a chip select of a node's SPI bus for exclusive use.
         properties:
           apiVersion:
             type: string
@@ -1034,19 +1033,18 @@ spec:
                 type: integer
               chipSelect:
                 default: 0
-                description: Number of the chip select that the device hangs on.
+                description: Number of the chip select that the device is wired to.
                 maximum: 9
                 minimum: 0
                 type: integer
               deviceType:
-                description: What the device is, for people, as bme280. Nothing depends
-                  on it.
+                description: A label for the device, such as bme280. It has no effect.
                 maxLength: 63
                 type: string
               leaseDurationSeconds:
-                description: 'The pin goes to its onExpire state when nobody has renewed
-                  it for so long. Each change of the spec renews it, such as one of
-                  renewTime. Left out: it is held until the object is deleted.'
+                description: The pin goes to its onExpire state if the lease is not
+                  renewed for this long. Any change of the spec, such as to renewTime,
+                  renews it. If omitted, the pin is held until the object is deleted.
                 maximum: 2592000
                 minimum: 1
                 type: integer
@@ -1059,7 +1057,7 @@ spec:
                 maxProperties: 16
                 type: object
               renewTime:
-                description: Set to the present time to renew the lease, and to feed
+                description: Set this to the current time to renew the lease and feed
                   the watchdog, without changing anything else.
                 format: date-time
                 type: string
@@ -1088,7 +1086,7 @@ spec:
           status:
             properties:
               assignedNode:
-                description: The Kubernetes node whose pin or bus it is.
+                description: The Kubernetes node that has the pin or bus.
                 type: string
               conditions:
                 description: 'Reserved: a node has granted it. Ready: it does what

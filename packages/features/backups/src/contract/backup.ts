@@ -10,13 +10,13 @@ import { clusterBackupViewSchema } from "./cluster-backup.ts";
 import { targetViewSchema } from "./target.ts";
 import { trialSchema } from "./trial.ts";
 
-/** What a backup has, by name: people read it, and a trial compares it with what it finds once it has restored it. */
+/** The names of the objects in a backup. Users read it, and a trial compares it with what it has restored. */
 export const backupSummarySchema = z.object({
   users: z.array(z.string()),
-  /** Namespaces that have one. */
+  /** The namespaces that have a quota. */
   quotas: z.array(z.string()),
   nodes: z.array(z.string()),
-  /** Of pins and devices, without those that end by themselves. */
+  /** The number of reservations of pins and devices, excluding those with a lease. */
   reservations: z.int().nonnegative(),
   clusters: z.array(z.string()),
 });
@@ -24,26 +24,26 @@ export type BackupSummary = z.infer<typeof backupSummarySchema>;
 
 export const backupViewSchema = z.object({
   id: ulidSchema,
-  /** Which node made it. */
+  /** The node that made the backup. */
   node: nodeIdSchema,
   nodeName: z.string(),
   madeAt: timestampSchema,
-  /** Who asked for it; null when it was made by schedule. */
+  /** The user who asked for it; null for a scheduled backup. */
   by: z.string().nullable(),
   bytes: z.int(),
   sha256: z.string(),
   summary: backupSummarySchema,
   trial: trialSchema,
-  /** Whether the present emergency kit opens it; else the one before does. */
+  /** Whether the current emergency kit opens it, rather than an earlier one. */
   isOfPresentKit: z.boolean(),
-  /** Nodes that have a copy, as far as this one knows. */
+  /** The nodes that are known to have a copy. */
   holders: z.array(z.object({ node: nodeIdSchema, name: z.string() })),
 });
 export type BackupView = z.infer<typeof backupViewSchema>;
 
-/** The kit, as far as the mesh knows it: not its key. */
+/** The public data of the emergency kit. */
 export const kitViewSchema = z.object({
-  /** What backups are encrypted for: the public half of the key. */
+  /** The public key that backups are encrypted for. */
   recipient: z.string(),
   createdAt: timestampSchema,
   createdBy: z.string(),
@@ -56,22 +56,22 @@ export const backupScheduleSchema = z.strictObject({
     .min(1, "must be a whole number of hours from 1 to 744")
     .max(744, "must be a whole number of hours from 1 to 744")
     .nullable()
-    .describe("null for none"),
+    .describe("Hours between scheduled backups; null turns them off"),
   keep: z
     .int("must be a whole number from 2 to 100")
     .min(2, "must be a whole number from 2 to 100")
     .max(100, "must be a whole number from 2 to 100")
-    .describe("How many backups are kept; older ones are deleted"),
+    .describe("Number of backups to keep; older ones are deleted"),
 });
 export type BackupSchedule = z.infer<typeof backupScheduleSchema>;
 
-/** A node of the mesh that this one was restored from, whose place no machine has taken yet. */
+/** A node of the mesh that this one was restored from, which no machine has replaced yet. */
 export const lostNodeSchema = z.object({
   id: nodeIdSchema,
   name: z.string(),
   displayName: z.string().optional(),
   model: z.string().nullable(),
-  /** How many it had. */
+  /** The number of its reservations. */
   reservations: z.int().nonnegative(),
 });
 export type LostNode = z.infer<typeof lostNodeSchema>;
@@ -79,16 +79,16 @@ export type LostNode = z.infer<typeof lostNodeSchema>;
 export const backupListSchema = z.object({
   /** Newest first. */
   items: z.array(backupViewSchema),
-  /** What clusters have in them, newest first. */
+  /** The backups of clusters, newest first. */
   clusters: z.array(clusterBackupViewSchema),
   kit: kitViewSchema.nullable(),
   schedule: backupScheduleSchema,
-  /** What is wrong with the backups as a whole and what to do, for people; null while all is well. */
+  /** What is wrong with the backups overall, with advice; null if nothing is. */
   problem: z.string().nullable(),
   /** The backup targets of all nodes. */
   targets: z.array(targetViewSchema),
   lostNodes: z.array(lostNodeSchema),
-  /** The backup that this mesh was made of. */
+  /** The backup that this mesh was restored from, if any. */
   restoredFrom: z
     .object({
       meshName: z.string(),
@@ -109,13 +109,13 @@ export type BackupList = z.infer<typeof backupListSchema>;
 export const backupIdInputSchema = z.strictObject({ id: ulidSchema });
 export const kitCreationSchema = z.strictObject({ password: passwordSchema });
 export const replacementSchema = z.strictObject({
-  node: nodeIdSchema.describe("The machine that takes the place"),
-  lostNode: nodeNameSchema.describe("Name of the node whose place it takes"),
+  node: nodeIdSchema.describe("The node that replaces the lost one"),
+  lostNode: nodeNameSchema.describe("Name of the lost node"),
 });
 export const replacementResultSchema = z.object({
-  /** Reservations that stand again. */
+  /** The number of reservations that were restored. */
   reservations: z.int(),
-  /** Those that could not be made, and why. */
+  /** The reservations that could not be restored, each with the reason. */
   problems: z.array(z.string()),
 });
 export type ReplacementResult = z.infer<typeof replacementResultSchema>;

@@ -2,35 +2,35 @@ import { nodeIdSchema, sha256Schema, timestampSchema, ulidSchema } from "@pi-con
 import * as z from "zod";
 import { trialSchema } from "./trial.ts";
 
-/** Of the data of a cluster, before it is compressed. The root helper takes no more. */
+/** The root helper's limit for a cluster's uncompressed data. */
 export const MAX_CLUSTER_BYTES = 2 * 1024 ** 3;
-/** Compressed and encrypted; data that cannot be compressed grows by less. */
+/** The limit after compression and encryption, which add less than 1 % to incompressible data. */
 export const MAX_CLUSTER_FILE_BYTES = Math.ceil(MAX_CLUSTER_BYTES * 1.01);
 
-/** As clusters are called. */
+/** The same pattern as for the id of a cluster. */
 export const savedClusterIdSchema = z
   .string()
   .regex(/^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$/, "must be the name of a cluster");
 
-/** What a cluster has in it, as a file of its own. */
+/** A backup of a cluster's data, in a file of its own. */
 export const clusterBackupViewSchema = z.object({
   id: ulidSchema,
-  /** The backup of the mesh that it was made with; null for one that was uploaded. */
+  /** The mesh backup that it belongs to; null for an upload. */
   backup: ulidSchema.nullable(),
   cluster: savedClusterIdSchema,
-  /** Which made it, or took the upload. */
+  /** The node that made the backup or received the upload. */
   node: nodeIdSchema,
   nodeName: z.string(),
   madeAt: timestampSchema,
-  /** Null when it could not be made: `trial` says why. */
+  /** Null if the backup failed; `trial` then says why. */
   file: z.object({ sha256: sha256Schema, bytes: z.int().positive() }).nullable(),
-  /** Whether it was opened, and its data found whole. One that was uploaded is `skipped`: no node has its key. */
+  /** The result of the integrity check. It is `skipped` for an upload, since no node has the key. */
   trial: trialSchema,
-  /** How many things of Kubernetes were found in it; null where nobody could count them. */
+  /** The number of Kubernetes objects in it; null if they could not be counted. */
   objects: z.int().nonnegative().nullable(),
-  /** Whether the present emergency kit opens it; null where nobody knows. */
+  /** Whether the current emergency kit opens it; null if that is unknown. */
   isOfPresentKit: z.boolean().nullable(),
-  /** Nodes that have a copy, as far as this one knows. */
+  /** The nodes that are known to have a copy. */
   holders: z.array(z.object({ node: nodeIdSchema, name: z.string() })),
 });
 export type ClusterBackupView = z.infer<typeof clusterBackupViewSchema>;

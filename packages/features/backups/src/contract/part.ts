@@ -8,31 +8,32 @@ export const partRestoreSchema = z.strictObject({
     .min(1)
     .max(64)
     .describe(
-      "users (with roles), settings (pin quotas and policy), nodes (names and labels), or another of the `parts` that the list of backups names",
+      "The part to restore: users (with roles), settings (pin quotas and policy), nodes (names and labels), or another of the " +
+        "parts in the list of backups",
     ),
   names: z
     .array(z.string().min(1).max(100))
     .max(200)
     .optional()
-    .describe("Only users, namespaces or nodes that were called so; all when left out"),
-  kitKey: z.string().min(1, "enter the key").max(20_000).describe("Of the emergency kit"),
-  password: passwordSchema.optional().describe("Your own; needed for users"),
-  newPassword: newPasswordSchema.optional().describe("For users who were deleted since the backup"),
+    .describe("Restore only the objects with these names (default: all)"),
+  kitKey: z.string().min(1, "enter the key").max(20_000).describe("The key from the emergency kit"),
+  password: passwordSchema.optional().describe("Your own password; required to restore users"),
+  newPassword: newPasswordSchema.optional().describe("Password for users who were deleted since the backup"),
   dryRun: z.boolean().default(false).describe("Only show what would change"),
 });
 export type PartRestore = z.infer<typeof partRestoreSchema>;
 
 export const partRestoreResultSchema = z.object({
   madeAt: z.string(),
-  /** What is otherwise than in the backup; all else stays as it is. */
+  /** The objects that differ from the backup. All others stay as they are. */
   changes: z.array(
     z.object({
-      /** Of the user, the namespace, or the node. */
+      /** The object's name, such as that of a user, a namespace or a node. */
       name: z.string(),
-      /** For people. */
+      /** A description of the change. */
       change: z.string(),
       state: z.enum(["planned", "done", "impossible"]),
-      /** Why it cannot be done. */
+      /** Why the change is impossible. */
       problem: z.string().nullable(),
     }),
   ),

@@ -19,7 +19,7 @@ const backups = "/api/v1/backups";
 
 export const listBackups = procedure({
   name: "backups.list",
-  summary: "List backups, and show how the mesh is backed up",
+  summary: "List backups, with their schedule and targets",
   input: z.strictObject({}),
   output: backupListSchema,
   right: { verb: "list", resource: "backups" },
@@ -29,10 +29,10 @@ export const listBackups = procedure({
 
 export const createBackup = procedure({
   name: "backups.create",
-  summary: "Back the mesh up now",
+  summary: "Back up the mesh now",
   description:
-    "Returns as soon as the backup is stored. It is then restored into a throw-away peer; `trial` of the backup tells how " +
-    "that went.",
+    "Returns as soon as the backup is stored. It is then tested by a restore into a temporary peer, and its `trial` field shows " +
+    "the result.",
   input: z.strictObject({}),
   output: backupViewSchema,
   right: { verb: "create", resource: "backups" },
@@ -43,7 +43,7 @@ export const createBackup = procedure({
 export const downloadBackup = procedure({
   name: "backups.download",
   summary: "Download a backup",
-  description: "An age file, as text. The key of the emergency kit opens it.",
+  description: "An ASCII-armored age file, which the emergency kit's key decrypts.",
   input: backupIdInputSchema,
   output: z.string(),
   returns: "The file",
@@ -55,10 +55,9 @@ export const downloadBackup = procedure({
 
 export const createKit = procedure({
   name: "backups.create-kit",
-  summary: "Create an emergency kit, whose key opens all backups from now on",
+  summary: "Create an emergency kit, whose key decrypts all future backups",
   description:
-    "Returns the page to print. The key in it is shown this once, and stored nowhere. Earlier backups still need the kit " +
-    "that they were made for.",
+    "Returns a page to print. Its key is shown only once, and is not stored. Earlier backups still need their earlier kit.",
   input: kitCreationSchema,
   output: z.string(),
   returns: "The kit, to be printed",
@@ -80,9 +79,9 @@ export const scheduleBackups = procedure({
 
 export const replaceLostNode = procedure({
   name: "backups.replace-node",
-  summary: "Give a machine the name, labels and reservations of a node that was lost",
+  summary: "Give a node the name, labels and reservations of a lost node",
   description:
-    "In a mesh that was restored from a backup: `lostNodes` of the list of backups has those that still wait.",
+    "For a mesh that was restored from a backup. The list of backups names the candidates in `lostNodes`.",
   input: replacementSchema,
   output: replacementResultSchema,
   right: { verb: "update", resource: "backups" },
@@ -93,7 +92,7 @@ export const replaceLostNode = procedure({
 
 export const forgetLostNode = procedure({
   name: "backups.forget-node",
-  summary: "Give up what a lost node had",
+  summary: "Discard a lost node and its reservations",
   input: z.strictObject({ lostNode: replacementSchema.shape.lostNode }),
   output: z.null(),
   right: { verb: "delete", resource: "backups" },
@@ -118,7 +117,7 @@ export const addBackupTarget = procedure({
 export const removeBackupTarget = procedure({
   name: "backups.remove-target",
   summary: "Stop copying backups to a target",
-  description: "The copies that are there stay.",
+  description: "Existing copies stay on the target.",
   input: targetRemovalSchema,
   output: z.null(),
   right: { verb: "delete", resource: "backups" },
@@ -130,8 +129,8 @@ export const deleteBackup = procedure({
   name: "backups.delete",
   summary: "Delete a backup from all nodes and all backup targets",
   description:
-    "What clusters have in them goes with the backup of the mesh that it was made with; by an id of its own it goes alone. " +
-    "Nodes that are off delete their copies when they are back. Files that somebody downloaded stay.",
+    "Deleting a mesh backup also deletes its cluster backups; a cluster backup can be deleted alone by its own id. Offline " +
+    "nodes delete their copies when they return. Downloaded files are not affected.",
   input: backupIdInputSchema,
   output: z.null(),
   right: { verb: "delete", resource: "backups" },
@@ -140,8 +139,8 @@ export const deleteBackup = procedure({
 
 export const downloadClusterBackup = downloadProcedure({
   name: "backups.download-cluster",
-  summary: "Download a backup of what is in a cluster",
-  description: "An age file, up to 2 GB. The key of the emergency kit opens it.",
+  summary: "Download a cluster backup",
+  description: "An age file of up to 2 GB, which the emergency kit's key decrypts.",
   input: backupIdInputSchema,
   right: { verb: "get", resource: "backups", name: "id" },
   http: { method: "GET", path: "/api/v1/cluster-backups/{id}/file" },
@@ -150,12 +149,12 @@ export const downloadClusterBackup = downloadProcedure({
 
 export const uploadClusterBackup = uploadProcedure({
   name: "backups.upload-cluster",
-  summary: "Upload a backup of what is in a cluster",
+  summary: "Upload a cluster backup",
   description:
-    "For a mesh that was restored on new machines: the body is the file `pi-controller-…-CLUSTER.age`, from where backups " +
-    "were copied to. `clusters.restore` opens it with the key of the emergency kit.",
+    "For a mesh that was restored on new machines. The body is the file `pi-controller-…-CLUSTER.age` from a backup target. " +
+    "`clusters.restore` decrypts it with the emergency kit's key.",
   input: z.strictObject({
-    cluster: savedClusterIdSchema.describe("The cluster that the backup was made of"),
+    cluster: savedClusterIdSchema.describe("The cluster that was backed up"),
   }),
   output: clusterBackupViewSchema,
   right: { verb: "create", resource: "backups" },
@@ -165,10 +164,10 @@ export const uploadClusterBackup = uploadProcedure({
 
 export const restoreBackupPart = procedure({
   name: "backups.restore-part",
-  summary: "Put users, settings or names of nodes back to how a backup has them",
+  summary: "Restore one part of a backup, such as users or node names",
   description:
-    "In a mesh that runs. What was made since the backup stays, and so does everything else. With `dryRun`, only shows what " +
-    "would change.",
+    "Restores into the running mesh. Objects that were created since the backup are kept, and other parts are not affected. " +
+    "With `dryRun`, only shows what would change.",
   input: partRestoreSchema,
   output: partRestoreResultSchema,
   right: { verb: "update", resource: "backups" },

@@ -28,7 +28,8 @@ export const targetAdditionSchema = z.strictObject({
   node: nodeIdSchema.describe("The node that makes the copies"),
   kind: z.enum(["folder", "s3", "ssh"], "must be folder, s3 or ssh").describe("Type of the backup target"),
   place: line("a folder or an address").describe(
-    "/mnt/usb/backups; https://s3.example.org/BUCKET; or for SSH nas.local/backups, with :PORT after the host if it is not 22",
+    "The target's location: /mnt/usb/backups, https://s3.example.org/BUCKET, or for SSH nas.local/backups, with :PORT after the " +
+      "host if it is not 22",
   ),
   userName: line("a user name").optional().describe("SSH user, or S3 access key id"),
   targetPassword: line("a password").optional().describe("SSH password, or S3 secret access key"),
@@ -52,7 +53,7 @@ export const targetAdditionSchema = z.strictObject({
 });
 export type TargetAddition = z.infer<typeof targetAdditionSchema>;
 
-/** One of the two is null. */
+/** Exactly one of the two fields is set. */
 export const targetAdditionResultSchema = z.object({
   hostKey: z.string().nullable(),
   target: targetViewSchema.nullable(),

@@ -9,7 +9,7 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, nodeNameSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** Names a cluster in URLs and in kubeconfig. */
+/** Identifies a cluster in URLs and in its kubeconfig. */
 export const clusterIdSchema = z
   .string()
   .regex(
@@ -21,14 +21,14 @@ export const clusterRoles = ["server", "agent"] as const;
 export const clusterRoleSchema = z.enum(clusterRoles);
 export type ClusterRole = z.infer<typeof clusterRoleSchema>;
 
-/** A node for a cluster; the plan chooses its role when that is left out. */
+/** A node to add to a cluster. If the role is omitted, the plan chooses it. */
 export const clusterNodeRequestSchema = z.strictObject({
   node: nodeIdSchema,
   role: clusterRoleSchema.optional(),
 });
 export type ClusterNodeRequest = z.infer<typeof clusterNodeRequestSchema>;
 
-/** What all servers of a cluster have to agree on. Cannot be changed later. */
+/** The network settings, which all servers share. They cannot be changed later. */
 export const clusterNetworkSchema = z.strictObject({
   podCidr: z.cidrv4().default("10.42.0.0/16"),
   serviceCidr: z.cidrv4().default("10.43.0.0/16"),
@@ -39,11 +39,14 @@ export const clusterNetworkSchema = z.strictObject({
 });
 
 const networkRequestSchema = clusterNetworkSchema.extend({
-  podCidr: z.cidrv4().optional().describe("10.42.0.0/16 when left out, or another range if that is in use"),
+  podCidr: z
+    .cidrv4()
+    .optional()
+    .describe("Address range for pods (default: 10.42.0.0/16, or another range if that is in use)"),
   serviceCidr: z
     .cidrv4()
     .optional()
-    .describe("10.43.0.0/16 when left out, or another range if that is in use"),
+    .describe("Address range for services (default: 10.43.0.0/16, or another range if that is in use)"),
 });
 
 const descriptionSchema = z.string().trim().max(500).describe("Free text about the cluster");
@@ -76,15 +79,12 @@ export const clusterCreationSchema = z.strictObject({
 });
 export type ClusterCreation = z.infer<typeof clusterCreationSchema>;
 
-/** What was found on a node before anything was changed. */
+/** A result of checking a node before any change. */
 export const nodeFindingSchema = z.object({
-  /**
-   * `repair`: the operation mends it. `warning`: it will work, but not well. `problem`: nothing starts before a person
-   * has mended it.
-   */
+  /** `repair`: the operation fixes it. `warning`: the cluster will work, but not well. `problem`: the user has to fix it first. */
   kind: z.enum(["repair", "warning", "problem"]),
   message: z.string().max(300),
-  /** What to do about it. */
+  /** What the user can do about it. */
   advice: z.string().max(500).nullable(),
 });
 export type NodeFinding = z.infer<typeof nodeFindingSchema>;
@@ -92,18 +92,18 @@ export type NodeFinding = z.infer<typeof nodeFindingSchema>;
 export const clusterNodeViewSchema = z.object({
   node: nodeIdSchema,
   name: nodeNameSchema,
-  /** Its name in Kubernetes: another one than `name` where two nodes are called the same, or it was renamed since. */
+  /** Its name in Kubernetes. It differs from `name` if two nodes share a name, or the node was renamed after joining. */
   kubeName: nodeNameSchema,
   role: clusterRoleSchema,
   /** Why the plan gave it this role. */
   reason: z.string().max(300),
-  /** `joining` and `leaving` while an operation changes it; `unknown` when nobody could ask lately. */
+  /** `joining` and `leaving` while an operation changes it; `unknown` if no server has answered recently. */
   state: z.enum(["joining", "ready", "not-ready", "cordoned", "leaving", "unknown"]),
-  /** Of K3s, as it runs there. */
+  /** The K3s version that runs on the node. */
   version: z.string().nullable(),
-  /** Of its certificates, the first one that ends. */
+  /** When the first of its certificates expires. */
   certificateExpiresAt: timestampSchema.nullable(),
-  /** What on the machine is not as it should be, for people. */
+  /** The ways in which the machine differs from what the cluster needs. */
   drift: z.array(z.string().max(300)),
   simulated: z.boolean(),
 });
@@ -119,21 +119,21 @@ export const clusterViewSchema = z.object({
   datastore: z.enum(["sqlite", "etcd"]),
   network: clusterNetworkSchema,
   disable: z.array(z.enum(k3sComponents)),
-  /** Where its API answers, best first, as `https://pi-a.local:6443`. */
+  /** The URLs of its API, best first, such as `https://pi-a.local:6443`. */
   apiUrls: z.array(z.url()),
   nodes: z.array(clusterNodeViewSchema),
   createdAt: timestampSchema,
   createdBy: z.string(),
-  /** When a server of it was last asked; null: never. */
+  /** When one of its servers was last asked; null if never. */
   asOf: timestampSchema.nullable(),
-  /** The operation that changes it now. */
+  /** The operation that is changing the cluster, if any. */
   operation: operationIdSchema.nullable(),
 });
 export type ClusterView = z.infer<typeof clusterViewSchema>;
 
 export const clusterListSchema = z.object({ items: z.array(clusterViewSchema) });
 
-/** What a change does with one node. */
+/** The plan for one node. */
 export const plannedNodeSchema = clusterNodeViewSchema
   .pick({ node: true, name: true, kubeName: true, role: true, reason: true })
   .extend({ findings: z.array(nodeFindingSchema) });
@@ -150,16 +150,16 @@ export const plannedVolumeSchema = k3sVolumeSchema.extend({
 });
 export type PlannedVolume = z.infer<typeof plannedVolumeSchema>;
 
-/** Every change of a cluster answers with its operation; a dry run with one that is `planned`. */
+/** The response to every change of a cluster. In a dry run, the operation's state is `planned`. */
 export const clusterChangeSchema = z.object({
   cluster: clusterIdSchema,
   version: k3sVersionSchema,
   datastore: clusterViewSchema.shape.datastore,
-  /** The roles that the plan gives to nodes, to be shown and changed before it starts. */
+  /** The role of each node, which the user can review in a dry run. */
   nodes: z.array(plannedNodeSchema),
   /** Older peers leave it out. */
   volumes: z.array(plannedVolumeSchema).default([]),
-  /** Whether nothing stands in the way. Only a dry run answers with false: anything else is then an error. */
+  /** Whether the plan can run. Only a dry run returns false; a real request fails instead. */
   canStart: z.boolean(),
   operation: operationViewSchema,
 });
@@ -171,8 +171,8 @@ export const clusterDeletionSchema = z.strictObject({ id, deleteVolumes, dryRun 
 export const clusterRestoreSchema = z.strictObject({
   id,
   nodes,
-  backup: ulidSchema.optional().describe("Of the cluster; the newest when left out"),
-  kitKey: z.string().min(1, "enter the key").max(20_000).describe("Of the emergency kit"),
+  backup: ulidSchema.optional().describe("Id of the cluster backup (default: the newest)"),
+  kitKey: z.string().min(1, "enter the key").max(20_000).describe("The key from the emergency kit"),
   dryRun,
 });
 export type ClusterRestore = z.infer<typeof clusterRestoreSchema>;
@@ -240,10 +240,10 @@ export const createCluster = procedure({
 
 export const restoreCluster = procedure({
   name: "clusters.restore",
-  summary: "Restore what was in a cluster from a backup",
+  summary: "Restore a cluster from a backup",
   description:
-    "On nodes that you choose, in the place of the cluster if it is still there: all that was changed in it since the backup " +
-    "is lost, and it is removed from the nodes that it has. Volumes stay on their nodes. Returns the operation; with `dryRun`, only the plan.",
+    "Restores the cluster on the nodes that you choose. If it still exists, it is removed from its current nodes, and all " +
+    "changes since the backup are lost. Volumes stay on their nodes. Returns the operation; with `dryRun`, only the plan.",
   input: clusterRestoreSchema,
   output: clusterChangeSchema,
   right: { verb: "create", resource: "clusters" },

@@ -9,7 +9,7 @@ export type ReleaseFileKind = (typeof releaseFileKinds)[number];
 export const releaseArchitectures = ["arm64", "x64"] as const;
 export type ReleaseArchitecture = (typeof releaseArchitectures)[number];
 
-/** What K3s calls its files, beside the version. */
+/** The file names of a K3s release, which are the same for every version. */
 export const releaseFileNameSchema = z
   .string()
   .regex(
@@ -17,7 +17,7 @@ export const releaseFileNameSchema = z
     "must be a file of a K3s release: k3s-arm64, k3s, k3s-airgap-images-arm64.tar.zst or k3s-airgap-images-amd64.tar.zst",
   );
 
-/** @param fileName that `releaseFileNameSchema` takes */
+/** @param fileName a name that `releaseFileNameSchema` accepts */
 export function describeFileName(fileName: string): {
   readonly architecture: ReleaseArchitecture;
   readonly kind: ReleaseFileKind;
@@ -28,16 +28,15 @@ export function describeFileName(fileName: string): {
   };
 }
 
-/** One file of a release of K3s that the mesh knows by its hash. */
+/** A file of a K3s release, identified by its hash. */
 export const releaseFileSchema = z.object({
   version: k3sVersionSchema,
   architecture: z.enum(releaseArchitectures),
   kind: z.enum(releaseFileKinds),
-  /** As K3s calls it. */
   fileName: releaseFileNameSchema,
   sha256: sha256Schema,
   bytes: z.int().positive(),
-  /** `download`: checked against the checksums of the release. `upload`: as a user gave it. */
+  /** `download`: verified against the release's checksums. `upload`: supplied by a user. */
   source: z.enum(["download", "upload"]),
   addedBy: z.string(),
   addedAt: timestampSchema,
@@ -45,23 +44,23 @@ export const releaseFileSchema = z.object({
 export type ReleaseFile = z.infer<typeof releaseFileSchema>;
 
 export const releaseFileViewSchema = releaseFileSchema.extend({
-  /** Nodes that have it. */
+  /** The nodes that have the file. */
   holders: z.array(nodeIdSchema),
-  /** Whether somebody who may add releases stands behind it; nodes install nothing else. */
+  /** Whether a user with the right to add releases has signed it. Nodes install only confirmed files. */
   confirmed: z.boolean(),
 });
 
-/** A file on its way into the mesh, at the node that was asked. */
+/** A transfer of a file into the node that answered the request. */
 export const releaseTransferSchema = z.object({
   version: k3sVersionSchema,
   fileName: releaseFileNameSchema,
   source: z.enum(["download", "upload", "import"]),
-  /** `waiting`: until others have come. */
+  /** `waiting`: queued behind other transfers. */
   state: z.enum(["waiting", "running", "done", "failed"]),
   doneBytes: z.int(),
   /** Null while it is not known. */
   totalBytes: z.int().nullable(),
-  /** Why it failed, for people. */
+  /** Why the transfer failed. */
   reason: z.string().nullable(),
 });
 export type ReleaseTransfer = z.infer<typeof releaseTransferSchema>;
@@ -70,9 +69,9 @@ export const releaseListSchema = z.object({
   items: z.array(releaseFileViewSchema),
   /** Versions that can be downloaded, the recommended one first; empty without internet. */
   available: z.array(k3sVersionSchema),
-  /** The latest ones of the node that was asked. */
+  /** The latest transfers of the node that answered the request. */
   transfers: z.array(releaseTransferSchema),
-  /** On the disk of the node that was asked; null when it cannot be read. */
+  /** The disk space of that node; null if it cannot be read. */
   room: z.object({ freeBytes: z.int(), usedBytes: z.int() }).nullable(),
 });
 export type ReleaseList = z.infer<typeof releaseListSchema>;
@@ -88,7 +87,7 @@ const architectures = z
 
 export const listReleases = procedure({
   name: "k3s-releases.list",
-  summary: "List the files of K3s releases that this mesh has, and versions that can be downloaded",
+  summary: "List the mesh's K3s releases, and the versions that can be downloaded",
   input: z.strictObject({}),
   output: releaseListSchema,
   right: { verb: "list", resource: "k3s-releases" },
@@ -99,7 +98,7 @@ export const downloadRelease = procedure({
   name: "k3s-releases.download",
   summary: "Download a K3s release to this node",
   description:
-    "Answers at once; `GET /api/v1/k3s-releases` shows the progress. Other nodes take the files from this one.",
+    "Returns at once; `GET /api/v1/k3s-releases` shows the progress. Other nodes fetch the files from this one.",
   input: z.strictObject({ version, architectures }),
   output: z.object({ transfers: z.array(releaseTransferSchema) }),
   right: { verb: "create", resource: "k3s-releases" },
@@ -108,9 +107,10 @@ export const downloadRelease = procedure({
 
 export const importRelease = procedure({
   name: "k3s-releases.import",
-  summary: "Take a K3s release from this node's import directory",
+  summary: "Import a K3s release from this node's import directory",
   description:
-    "For files that somebody copied there, as from a USB stick. Answers at once; `GET /api/v1/k3s-releases` shows the progress.",
+    "For files that you copied there, for example from a USB drive. Returns at once; `GET /api/v1/k3s-releases` shows the " +
+    "progress.",
   input: z.strictObject({ version }),
   output: z.object({ transfers: z.array(releaseTransferSchema) }),
   right: { verb: "create", resource: "k3s-releases" },
@@ -145,14 +145,14 @@ export const deleteRelease = procedure({
   http: { method: "DELETE", path: `${releases}/{version}` },
 });
 
-/** The largest file that is taken as an upload. */
+/** The size limit for an upload. */
 export const MAX_RELEASE_FILE_BYTES = 2 * 1024 ** 3;
 
 export const uploadReleaseFile = uploadProcedure({
   name: "k3s-releases.upload",
   summary: "Upload a file of a K3s release",
   description:
-    "The body is the file, as `curl -T k3s-arm64 https://pi-a.local:8080/api/v1/k3s-releases/v1.37.2+k3s1/` sends it.",
+    "The body is the file, for example from `curl -T k3s-arm64 https://pi-a.local:8080/api/v1/k3s-releases/v1.37.2+k3s1/`.",
   input: z.strictObject({
     version,
     fileName: releaseFileNameSchema.describe("The file to upload"),

@@ -6,12 +6,12 @@ const deviceType = z
   .string()
   .max(63)
   .optional()
-  .describe("What the device is, for people, as bme280. Nothing depends on it.");
+  .describe("A label for the device, such as bme280. It has no effect.");
 
 const i2cSpec = z.object({
   ...placeFields,
-  bus: z.int().min(0).max(99).default(1).describe("Number of the I2C bus; that of the header is 1."),
-  address: withRules(z.string().max(4).describe("Address of the device on the bus, as 0x48."), [
+  bus: z.int().min(0).max(99).default(1).describe("Number of the I2C bus. The header's bus is 1."),
+  address: withRules(z.string().max(4).describe("Address of the device on the bus, such as 0x48."), [
     {
       rule: "self.matches('^0x[0-7][0-9A-Fa-f]$')",
       message: "must be an address of 7 bits such as 0x48",
@@ -26,15 +26,14 @@ export const i2cDevice = {
   kind: "I2CDevice",
   plural: "i2cdevices",
   shortNames: ["i2c"],
-  description:
-    "Holds a device on a node's I2C bus, so that nobody else speaks to it, and says whether it answers.",
+  description: "Reserves a device on a node's I2C bus for exclusive use, and reports whether it answers.",
   spec: withRules(i2cSpec, unchangeable(["nodeSelector", "bus", "address", "leaseDurationSeconds"])),
   status: z.object({
     connected: z
       .boolean()
       .optional()
       .describe(
-        "Whether the device answered when it was last asked: after it was reserved, and after each change of the spec.",
+        "Whether the device answered the last probe. It is probed after it is reserved, and after each change of the spec.",
       ),
     lastResponse: z.string().optional().describe("When the device last answered."),
     ...statusFields,
@@ -57,7 +56,7 @@ const spiSpec = z.object({
     .min(0)
     .max(9)
     .default(0)
-    .describe("Number of the chip select that the device hangs on."),
+    .describe("Number of the chip select that the device is wired to."),
   deviceType,
   ...leaseFields,
 });
@@ -66,7 +65,7 @@ export const spiDevice = {
   kind: "SPIDevice",
   plural: "spidevices",
   shortNames: ["spi"],
-  description: "Holds a chip select of a node's SPI bus, so that nobody else speaks to the device on it.",
+  description: "Reserves a chip select of a node's SPI bus for exclusive use.",
   spec: withRules(spiSpec, unchangeable(["nodeSelector", "bus", "chipSelect", "leaseDurationSeconds"])),
   status: z.object(statusFields),
   columns: [

@@ -2,29 +2,29 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { namespaceSchema, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** More objects are only counted. */
+/** Objects beyond this limit are counted, but not listed. */
 export const MOST_CLUSTER_PINS = 1_000;
 
 export const clusterPinSchema = z.object({
-  /** Of Kubernetes, as `GPIOPin`; `ResourceClaim` is what pods claim. */
+  /** The Kubernetes kind, such as `GPIOPin`, or `ResourceClaim` for a pod's claim. */
   kind: z.string(),
   namespace: z.string(),
   name: z.string(),
-  /** As `GPIO17` or `i2c-1:0x48`. None while a pod waits for any pin that fits. */
+  /** Such as `GPIO17` or `i2c-1:0x48`. Empty while a pod waits for any matching pin. */
   resources: z.array(z.string()),
-  /** Whose pin it is, by its id in the mesh and by its name in Kubernetes; null while it has none. */
+  /** The pin's node, by mesh id and by Kubernetes name; null until one is assigned. */
   node: nodeIdSchema.nullable(),
   kubeName: z.string().nullable(),
   /**
-   * `ready`: has its pin, which does what was asked. `not-ready`: has its pin, with a problem. `pending`: has none yet.
-   * `releasing`: was deleted, and its pin is not free yet. `unknown`: the node of the pin does not answer.
+   * `ready`: holds its pin, which follows the spec. `not-ready`: holds its pin, but has a problem. `pending`: has no pin yet.
+   * `releasing`: was deleted, but its pin is not free yet. `unknown`: the pin's node does not answer.
    */
   state: z.enum(["ready", "not-ready", "pending", "releasing", "unknown"]),
-  /** Since when it is in this state. */
+  /** When it entered this state. */
   since: timestampSchema,
-  /** Why it is not ready, for people. */
+  /** Why it is not ready. */
   message: z.string().nullable(),
-  /** Pods that use it, of the same namespace. */
+  /** The pods that use it, all in its namespace. */
   pods: z.array(z.string()),
 });
 export type ClusterPin = z.infer<typeof clusterPinSchema>;
@@ -32,27 +32,27 @@ export type ClusterPin = z.infer<typeof clusterPinSchema>;
 export const clusterPinQuotaSchema = z.object({
   namespace: z.string(),
   name: z.string(),
-  /** As Kubernetes writes them: `gpiopins` 10, `power-budget` 2W. */
+  /** In Kubernetes' notation, such as `gpiopins` 10 or `power-budget` 2W. */
   limits: z.array(z.object({ resource: z.string(), hard: z.string(), used: z.string().nullable() })),
 });
 export type ClusterPinQuota = z.infer<typeof clusterPinQuotaSchema>;
 
 export const clusterPinsSchema = z.object({
-  /** What needs attention first, then by namespace and name. */
+  /** Objects that need attention come first, then the rest by namespace and name. */
   items: z.array(clusterPinSchema).max(MOST_CLUSTER_PINS),
-  /** How many there are, with those that are left out. */
+  /** The number of objects, including those that are not listed. */
   total: z.int(),
   quotas: z.array(clusterPinQuotaSchema).max(MOST_CLUSTER_PINS),
 });
 export type ClusterPins = z.infer<typeof clusterPinsSchema>;
 
 export const clusterPinsInputSchema = z.strictObject({
-  /** Of the cluster. */
+  /** The cluster's id. */
   id: z.string().min(1).max(40),
-  namespace: namespaceSchema.optional().describe("Only what is in this namespace"),
+  namespace: namespaceSchema.optional().describe("Only objects in this namespace"),
 });
 
-/** Who may see a cluster may not yet see its pins: each namespace takes the right of its own, as in the rest of the mesh. */
+/** The right to see a cluster does not cover its pins. As elsewhere in the mesh, each namespace needs its own right. */
 export const listClusterPinsRight = {
   verb: "list",
   resource: "gpio",
@@ -61,10 +61,10 @@ export const listClusterPinsRight = {
 
 export const listClusterPins = procedure({
   name: "clusters.pins",
-  summary: "List the pins that a cluster's Kubernetes holds and asks for",
+  summary: "List the pins that a cluster's workloads hold or have requested",
   description:
-    "Its GPIOPins, PWMControllers, I2CDevices and SPIDevices, the claims of its pods, and its GPIOQuotas, as far as " +
-    "one may list gpio in their namespaces. A server of the cluster is asked.",
+    "Asks a server of the cluster for its GPIOPins, PWMControllers, I2CDevices, SPIDevices, pod claims and GPIOQuotas. Only " +
+    "namespaces in which you may list gpio are included.",
   input: clusterPinsInputSchema,
   output: clusterPinsSchema,
   right: listClusterPinsRight,

@@ -44,14 +44,14 @@ export const leaseFields = {
     .max(30 * 24 * 3_600)
     .optional()
     .describe(
-      "The pin goes to its onExpire state when nobody has renewed it for so long. Each change of the spec renews it, " +
-        "such as one of renewTime. Left out: it is held until the object is deleted.",
+      "The pin goes to its onExpire state if the lease is not renewed for this long. Any change of the spec, such as to " +
+        "renewTime, renews it. If omitted, the pin is held until the object is deleted.",
     ),
   renewTime: z.iso
     .datetime({ offset: true })
     .optional()
     .describe(
-      "Set to the present time to renew the lease, and to feed the watchdog, without changing anything else.",
+      "Set this to the current time to renew the lease and feed the watchdog, without changing anything else.",
     ),
 };
 
@@ -60,18 +60,17 @@ export const safetyFields = {
   onExpire: onExpireSchema
     .default("input")
     .describe(
-      "What becomes of the pin when the object is deleted, or its lease or watchdog runs out: low or high, an input " +
-        "(not driven), or hold (stays as it was).",
+      "The pin's state after the object is deleted, or its lease or watchdog expires: low, high, input (not driven), or hold " +
+        "(unchanged).",
     ),
   watchdogSeconds: z
     .int()
     .min(1)
     .max(3_600)
     .optional()
-    .describe("The pin goes to its onExpire state when nothing was written for so long."),
+    .describe("The pin goes to its onExpire state if nothing is written for this long."),
   power: powerSchema(
-    "What hangs on the pin takes this much, as 100mW or 0.1W. Counts towards the budgets of the board and of the " +
-      "namespace.",
+    "Power drawn by the load on the pin, such as 100mW or 0.1W. Counts towards the budgets of the board and the namespace.",
   ).optional(),
 };
 
@@ -97,9 +96,9 @@ export const frequency = z
   .min(1)
   .max(30_000_000)
   .describe(
-    "In Hz. What a pin can do depends on the board: a pin without hardware PWM goes up to some hundred Hz.",
+    "Frequency in Hz. The limit depends on the board: a pin without hardware PWM reaches a few hundred Hz.",
   );
-export const dutyCycle = z.number().min(0).max(100).describe("In per cent of the period.");
+export const dutyCycle = z.number().min(0).max(100).describe("Percentage of the period.");
 
 const conditionSchema = z.object({
   type: z.string().max(316),
@@ -113,7 +112,7 @@ export type Condition = z.infer<typeof conditionSchema>;
 
 /** Status fields of every kind that reserves something. */
 export const statusFields = {
-  assignedNode: z.string().optional().describe("The Kubernetes node whose pin or bus it is."),
+  assignedNode: z.string().optional().describe("The Kubernetes node that has the pin or bus."),
   reservation: reservationIdSchema
     .optional()
     .describe("Id of the reservation in the mesh: pictl pins get ID."),
@@ -146,7 +145,7 @@ export const endColumns: readonly Column[] = [
     name: "Ready",
     type: "string",
     jsonPath: '.status.conditions[?(@.type=="Ready")].status',
-    description: "Whether it does what the spec says",
+    description: "Whether the hardware follows the spec",
   },
   { name: "Reason", type: "string", jsonPath: '.status.conditions[?(@.type=="Ready")].reason' },
   {

@@ -21,31 +21,34 @@ const spec = z.object({
     .enum(["input", "output", "pwm"])
     .default("input")
     .describe("input reads the pin, output and pwm drive it."),
-  state: levelSchema
-    .optional()
-    .describe("Mode output: the level that the pin is to have. May be changed at any time."),
+  state: levelSchema.optional().describe("Mode output: the desired level. May be changed at any time."),
   initialState: levelSchema
     .optional()
-    .describe("Mode output: the level that the pin begins with. Left out: that of state, or low."),
+    .describe("Mode output: the initial level. Defaults to state, or else low."),
   drive: outputModeSchema.shape.drive
     .unwrap()
     .optional()
     .describe(
-      "Mode output: which levels are driven. open-drain drives low alone, open-source high. Left out: push-pull.",
+      "Mode output: which levels are driven. open-drain drives only low, open-source only high. Defaults to push-pull.",
     ),
-  pullResistor: pullSchema.optional().describe("Mode input: the pin's own resistor. Left out: none."),
-  edges: edgesSchema.optional().describe("Mode input: changes that the status follows. Left out: both."),
+  pullResistor: pullSchema.optional().describe("Mode input: the internal pull resistor. Defaults to none."),
+  edges: edgesSchema.optional().describe("Mode input: the edges that update the status. Defaults to both."),
   debounceMilliseconds: z
     .int()
     .min(0)
     .max(10_000)
     .optional()
-    .describe("Mode input: a level has to stand for so long to count."),
-  frequency: frequency.optional().describe("Mode pwm: in Hz. May be changed at any time. Left out: 1000."),
+    .describe("Mode input: how long a level must be stable to count."),
+  frequency: frequency
+    .optional()
+    .describe("Mode pwm: the frequency in Hz. May be changed at any time. Defaults to 1000."),
   dutyCycle: dutyCycle
     .optional()
-    .describe("Mode pwm: in per cent of the period. May be changed at any time. Left out: 0."),
-  activeLow: z.boolean().optional().describe("Turns the signal over: a state of high is a line that is low."),
+    .describe("Mode pwm: percentage of the period. May be changed at any time. Defaults to 0."),
+  activeLow: z
+    .boolean()
+    .optional()
+    .describe("Inverts the signal: the state high means that the line is low."),
   ...safetyFields,
   ...leaseFields,
 });
@@ -55,7 +58,8 @@ export const gpioPin = {
   kind: "GPIOPin",
   plural: "gpiopins",
   shortNames: ["gpio"],
-  description: "Holds a pin of a node's header, and drives or reads it. Deleting the object frees the pin.",
+  description:
+    "Reserves a pin of a node's header, and drives or reads it. Deleting the object frees the pin.",
   spec: withRules(spec, [
     onlyIn(["output"], "state"),
     onlyIn(["output"], "initialState"),
@@ -91,7 +95,7 @@ export const gpioPin = {
     state: z
       .string()
       .optional()
-      .describe("What the node last saw at the pin: low or high; of a PWM signal its duty cycle, as 25%."),
+      .describe("The last observed level, low or high, or the duty cycle of a PWM signal, such as 25%."),
     ...statusFields,
   }),
   columns: [

@@ -34,7 +34,7 @@ const used = z.object({
 
 const spec = z.object({
   hard: hard.describe(
-    "Limits; what is left out is not limited. Objects above a limit stay pending until there is room.",
+    "The limits. An omitted resource is unlimited. Objects above a limit stay pending until there is room.",
   ),
 });
 
@@ -47,7 +47,7 @@ const claimVerdict = z.object({
 
 const status = z.object({
   hard: used.optional().describe("The limits that are enforced."),
-  used: used.optional().describe("What the namespace holds."),
+  used: used.optional().describe("The namespace's current usage."),
   claims: z
     .array(claimVerdict)
     .optional()
@@ -62,7 +62,7 @@ export const gpioQuota = {
   plural: "gpioquotas",
   shortNames: ["gq"],
   description:
-    "Limits what the objects and pods of a namespace may hold of the pins and buses of the cluster's nodes.",
+    "Limits how many of the cluster's pins and bus devices the objects and pods of a namespace may hold.",
   spec,
   status,
   columns: [

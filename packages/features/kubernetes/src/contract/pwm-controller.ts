@@ -16,12 +16,12 @@ import { type ResourceKind, unchangeable, withRules } from "./kind.ts";
 const spec = z.object({
   ...placeFields,
   ...pinField,
-  frequency: frequency.default(1_000).describe("In Hz. May be changed at any time."),
-  dutyCycle: dutyCycle.default(0).describe("In per cent of the period. May be changed at any time."),
+  frequency: frequency.default(1_000).describe("Frequency in Hz. May be changed at any time."),
+  dutyCycle: dutyCycle.default(0).describe("Percentage of the period. May be changed at any time."),
   method: pwmModeSchema.shape.method.describe(
     "hardware is exact and only some pins have it; software works on all pins, at low frequencies; auto prefers hardware.",
   ),
-  inverted: z.boolean().default(false).describe("Turns the signal over."),
+  inverted: z.boolean().default(false).describe("Inverts the signal."),
   ...safetyFields,
   ...leaseFields,
 });
@@ -32,7 +32,7 @@ export const pwmController = {
   plural: "pwmcontrollers",
   shortNames: ["pwm"],
   description:
-    "Holds a pin of a node's header, and puts a PWM signal on it. Deleting the object ends the signal.",
+    "Reserves a pin of a node's header, and outputs a PWM signal on it. Deleting the object stops the signal.",
   spec: withRules(
     spec,
     unchangeable([
@@ -48,8 +48,8 @@ export const pwmController = {
   ),
   status: z.object({
     active: z.boolean().optional().describe("Whether there is a signal on the pin."),
-    currentDutyCycle: z.number().optional().describe("What the node last saw, in per cent."),
-    currentFrequency: z.number().optional().describe("What the node last saw, in Hz."),
+    currentDutyCycle: z.number().optional().describe("The last observed duty cycle, in percent."),
+    currentFrequency: z.number().optional().describe("The last observed frequency, in Hz."),
     ...statusFields,
   }),
   columns: [

@@ -3,13 +3,13 @@ import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const meshAddressSchema = z.object({
-  /** Null while there is none. */
+  /** Null if no address is set. */
   address: z.ipv4().nullable(),
   nodes: z.array(
     z.object({
       id: nodeIdSchema,
       name: z.string(),
-      /** `has-it`: the address leads there. `ready`: it would take over. `off`: it does not take part; `problem` says why. */
+      /** `has-it`: the node holds the address. `ready`: it is on standby. `off`: it does not take part, and `problem` says why. */
       state: z.enum(["has-it", "ready", "off", "unknown"]),
       problem: z.string().nullable(),
       /** Whether the node's machine is simulated: it never answers at the address. */
@@ -23,7 +23,7 @@ const http = { path: "/api/v1/mesh/address" } as const;
 
 export const getMeshAddress = procedure({
   name: "mesh-address.get",
-  summary: "Show the virtual address of the mesh, and which node has it",
+  summary: "Show the mesh's virtual IP address, and which node holds it",
   input: z.strictObject({}),
   output: meshAddressSchema,
   right: { verb: "get", resource: "mesh" },
@@ -32,10 +32,10 @@ export const getMeshAddress = procedure({
 
 export const setMeshAddress = procedure({
   name: "mesh-address.set",
-  summary: "Give the mesh a virtual address, at which a node that is on answers",
+  summary: "Give the mesh a virtual IP address that fails over between nodes",
   description:
-    "A free address of the local network that the router gives to nobody else. Nodes need keepalived for it. Takes a login " +
-    "with a password or an API token, as all nodes check who has set it.",
+    "Choose an unused local address that your router does not hand out. The nodes need keepalived. Requires a password login or " +
+    "an API token, because every node verifies who set the address.",
   input: z.strictObject({
     address: z
       .ipv4("must be an address such as 192.168.1.50")
@@ -48,7 +48,7 @@ export const setMeshAddress = procedure({
 
 export const removeMeshAddress = procedure({
   name: "mesh-address.remove",
-  summary: "Take the virtual address from the mesh",
+  summary: "Remove the mesh's virtual IP address",
   input: z.strictObject({}),
   output: z.null(),
   right: { verb: "update", resource: "mesh" },

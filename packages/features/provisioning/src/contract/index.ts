@@ -9,7 +9,7 @@ const oneLine = (what: string) =>
     .max(1_024, `must be ${what} of at most 1024 characters`)
     .regex(/^[^\r\n\0]*$/, `must be ${what} on one line`);
 
-/** How to become root on another machine. The first request leaves all but the port out, and is told the host key. */
+/** The SSH login for a machine. The first request sends only the port, and gets the host key in return. */
 const sshFields = {
   port: z.int().min(1).max(65_535).default(22).describe("SSH port"),
   hostKey: z
@@ -19,12 +19,12 @@ const sshFields = {
       "must be a fingerprint such as SHA256:…, as shown by `ssh-keygen -l`",
     )
     .optional()
-    .describe("Fingerprint that somebody has compared; without it the answer has the one that was found"),
+    .describe("Fingerprint of the machine's host key; if omitted, the answer reports it for you to verify"),
   userName: z
     .string()
     .regex(/^[^\s:\0]{1,64}$/, "must be a user of that machine, such as pi")
     .optional()
-    .describe("Root, or somebody who may use sudo"),
+    .describe("SSH user: root, or a user who may use sudo"),
   sshPassword: oneLine("a password").optional().describe("Password of that user, for SSH and sudo"),
   privateKey: z
     .string()
@@ -33,12 +33,16 @@ const sshFields = {
     .describe("SSH private key in OpenSSH, PEM, PKCS#8 or PuTTY format"),
   passphrase: oneLine("a passphrase").optional().describe("Passphrase of the private key"),
   sudoPassword: oneLine("a password").optional().describe("Password for sudo, if it differs"),
-  password: passwordSchema.optional().describe("Your own in this mesh"),
+  password: passwordSchema.optional().describe("Your own password in this mesh"),
 };
 
 export const provisionInputSchema = z.strictObject({
   id: nodeIdSchema,
-  cluster: z.string().max(63).optional().describe("Adds a member to this cluster, instead of all else"),
+  cluster: z
+    .string()
+    .max(63)
+    .optional()
+    .describe("Add the node to this cluster, instead of installing the peer"),
   ...sshFields,
 });
 export type ProvisionInput = z.output<typeof provisionInputSchema>;
@@ -47,14 +51,14 @@ export const deprovisionInputSchema = z.strictObject({
   id: nodeIdSchema,
   remove: z
     .enum(["kubernetes", "peer"], "must be kubernetes or peer")
-    .describe("`peer` revokes the node as well, and takes what `provision` takes"),
+    .describe("What to remove; `peer` also revokes the node, and needs the same SSH login as `provision`"),
   ...sshFields,
 });
 export type DeprovisionInput = z.output<typeof deprovisionInputSchema>;
 
-/** One of the two is null. */
+/** Exactly one of the two fields is set. */
 export const provisioningSchema = z.object({
-  /** The machine's, to be compared by a person and sent back. */
+  /** The machine's host key, which the user verifies and sends back. */
   hostKey: z.string().nullable(),
   operation: operationViewSchema.nullable(),
 });
@@ -62,11 +66,10 @@ export type Provisioning = z.infer<typeof provisioningSchema>;
 
 export const provisionNode = procedure({
   name: "nodes.provision",
-  summary: "Install the peer on a machine that was registered by hand, or add a member to a cluster",
+  summary: "Install the peer on a registered machine over SSH, or add a node to a cluster",
   description:
-    "Asked without `hostKey`, it only tells the machine's host key, for you to compare. Asked again with it and a login, it " +
-    "answers with the operation that installs the peer and has it join. Passwords and keys stay in this node's memory " +
-    "until then.",
+    "Without `hostKey`, only returns the machine's host key for you to verify. With it and a login, returns the operation that " +
+    "installs the peer and joins it to the mesh. Passwords and keys stay in this node's memory until that ends.",
   input: provisionInputSchema,
   output: provisioningSchema,
   right: { verb: "update", resource: "nodes", name: "id" },
@@ -76,8 +79,8 @@ export const provisionNode = procedure({
 
 export const deprovisionNode = procedure({
   name: "nodes.deprovision",
-  summary: "Take Kubernetes or the peer off a node",
-  description: "For `peer` it is asked twice, as `provision`.",
+  summary: "Remove Kubernetes or the peer from a node",
+  description: "Removing the peer takes two requests, like `provision`.",
   input: deprovisionInputSchema,
   output: provisioningSchema,
   right: { verb: "update", resource: "nodes", name: "id" },
@@ -86,16 +89,16 @@ export const deprovisionNode = procedure({
 });
 
 export const installationPageSchema = z.object({
-  /** Of this node, by its address: a new machine may know no names. */
+  /** This node's URL with its IP address, since a new machine may be unable to resolve names. */
   url: z.string(),
-  /** SHA-256 of the public key that it serves with, as `sha256//…`: what curl takes for `--pinnedpubkey`. */
+  /** The SHA-256 of this node's TLS public key, in the format of curl's `--pinnedpubkey`: `sha256//…`. */
   publicKey: z.string(),
 });
 export type InstallationPage = z.infer<typeof installationPageSchema>;
 
 export const getInstallation = procedure({
   name: "installation.get",
-  summary: "Where a new machine gets the install script of this node, with a join token",
+  summary: "Show where a new machine can fetch the install script with a join token",
   input: z.strictObject({}),
   output: installationPageSchema,
   right: { verb: "create", resource: "join-tokens" },
@@ -106,25 +109,30 @@ export const findMachinesInputSchema = z.strictObject({
   range: z
     .cidrv4("must be a range of addresses such as 192.168.1.0/24")
     .optional()
-    .describe("Each address in it is tried once: at most 256, of a private network that the node is in"),
-  node: nodeIdSchema.optional().describe("That looks around in its network; the asked one when left out"),
+    .describe("Address range to scan: at most 256 addresses, in one of the node's private networks"),
+  node: nodeIdSchema
+    .optional()
+    .describe("The node whose network is searched (default: the one that you call)"),
 });
 
 export const foundMachineSchema = z.object({
   address: z.string(),
-  /** Of the machine with the next MAC address: the same Pi on Ethernet and on Wi-Fi, unless two were made one after the other. */
+  /** The addresses of an adjacent MAC address: usually the same Pi on Ethernet and Wi-Fi, but possibly the next Pi made. */
   otherAddresses: z.array(z.string()).optional(),
   macAddress: z.string(),
-  /** What it has called itself when it got its address; null when that is not known. */
+  /** The host name in its DHCP lease; null if unknown. */
   name: z.string().nullable(),
-  /** `range`: it answered in the range. `leases`: of a DHCP server on the node. `neighbours`: the node has spoken with it. */
+  /**
+   * `range`: it answered the scan. `leases`: it has a lease from a DHCP server on the node. `neighbours`: the node has talked to
+   * it.
+   */
   foundBy: z.array(z.enum(["range", "leases", "neighbours"])),
 });
 export type FoundMachine = z.infer<typeof foundMachineSchema>;
 
 export const foundMachinesSchema = z.object({
   items: z.array(foundMachineSchema),
-  /** That can be asked for. */
+  /** The ranges that the node can scan. */
   ranges: z.array(z.string()),
   /** Lease files that the node cannot read. */
   problems: z.array(z.string()),
@@ -135,8 +143,8 @@ export const findMachines = procedure({
   name: "machines.find",
   summary: "Find Raspberry Pis on the network that do not run Pi-Controller yet",
   description:
-    "Without a range nothing is sent: it lists those with a lease of a DHCP server on the node (dnsmasq, ISC, Kea), and those " +
-    "that the node has spoken with lately. Register one by its address, then install the peer there.",
+    "Without a range, sends nothing: it lists machines that have a lease from a DHCP server on the node (dnsmasq, ISC, Kea), or " +
+    "that the node has talked to recently. Register one by its address, then install the peer on it.",
   input: findMachinesInputSchema,
   output: foundMachinesSchema,
   right: { verb: "create", resource: "nodes" },
@@ -145,7 +153,7 @@ export const findMachines = procedure({
   http: { method: "POST", path: "/api/v1/machines/find" },
 });
 
-/** What a person types on a new machine: nobody but the node with this key can answer, and the token is in no address. */
+/** The command that installs the peer on a new machine. It pins this node's key, and keeps the token out of the URL. */
 export function installCommand({ url, publicKey }: InstallationPage, token: string): string {
   const check = `--insecure --pinnedpubkey '${publicKey}'`;
   const body = `--json '{"token":"${token}"}'`;

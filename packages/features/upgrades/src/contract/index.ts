@@ -8,7 +8,7 @@ import * as z from "zod";
 export { comparePackageVersions } from "@pi-controller/hosts/contract";
 export * from "./systems.ts";
 
-/** A Debian package of Pi-Controller that the mesh knows by its hash. */
+/** A Debian package of Pi-Controller, identified by its hash. */
 export const peerPackageSchema = z.object({
   version: packageVersionSchema,
   architecture: packageArchitectureSchema,
@@ -20,22 +20,22 @@ export const peerPackageSchema = z.object({
 export type PeerPackage = z.infer<typeof peerPackageSchema>;
 
 export const peerPackageViewSchema = peerPackageSchema.extend({
-  /** Nodes that have it. */
+  /** The nodes that have the file. */
   holders: z.array(nodeIdSchema),
-  /** Whether somebody who may add packages stands behind it; nodes install nothing else. */
+  /** Whether a user with the right to add packages has signed it. Nodes install only confirmed packages. */
   confirmed: z.boolean(),
 });
 export type PeerPackageView = z.infer<typeof peerPackageViewSchema>;
 
-/** What is installed on a node, as it said itself when it last started. */
+/** A node's installed version, as it last reported it. */
 export const nodeVersionViewSchema = z.object({
   id: nodeIdSchema,
   name: z.string(),
   isAlive: z.boolean(),
-  /** Null where it is not known. */
+  /** Null if unknown. */
   version: packageVersionSchema.nullable(),
   architecture: packageArchitectureSchema.nullable(),
-  /** Why it cannot be upgraded from here, and what to do; null when it can. */
+  /** Why the mesh cannot upgrade this node, with advice; null if it can. */
   obstacle: z.string().nullable(),
   /** Whether the node's machine is simulated: an upgrade goes through its steps there, but installs nothing. */
   simulated: z.boolean().default(false),
@@ -46,30 +46,30 @@ export const upgradeListSchema = z.object({
   items: z.array(nodeVersionViewSchema),
   /** The newest version first. */
   packages: z.array(peerPackageViewSchema),
-  /** What somebody had shared by the asked node, while it is being packed, or why it could not be. */
+  /** The state of a request to share a package, made through this node, while it runs or after it failed. */
   sharing: z.object({ state: z.enum(["running", "failed"]), reason: z.string().nullable() }).nullable(),
 });
 export type UpgradeList = z.infer<typeof upgradeListSchema>;
 
-/** What upgrades of the mesh are about, among the subjects of operations. */
+/** The subject of the operations that upgrade the mesh. */
 export const UPGRADE_SUBJECT = "pi-controller";
 
 const upgrades = "/api/v1/upgrades";
 const wanted = {
   version: packageVersionSchema
     .optional()
-    .describe("The newest that the mesh has packages of, when left out"),
+    .describe("The version to install (default: the newest package in the mesh)"),
   healthyWithinMs: z
     .int()
     .min(10_000)
     .max(3_600_000)
     .default(300_000)
-    .describe("How long each node may take to be back in the mesh before it returns to its version"),
+    .describe("How long each node may take to rejoin the mesh before it rolls back"),
 };
 
 export const listUpgrades = procedure({
   name: "upgrades.list",
-  summary: "List which version of Pi-Controller each node has, and the packages that the mesh has",
+  summary: "List each node's version of Pi-Controller, and the available packages",
   input: z.strictObject({}),
   output: upgradeListSchema,
   right: { verb: "list", resource: "upgrades" },
@@ -89,9 +89,10 @@ export const planUpgrade = procedure({
 
 export const startUpgrade = procedure({
   name: "upgrades.start",
-  summary: "Upgrade Pi-Controller on all nodes, one after the other",
+  summary: "Upgrade Pi-Controller on all nodes, one at a time",
   description:
-    "A node whose new version does not work goes back by itself; then the upgrade ends, and all others go back as well.",
+    "If the new version fails on a node, that node rolls back by itself. The upgrade then stops, and all other nodes roll back " +
+    "too.",
   input: z.strictObject({ ...wanted, password: passwordSchema }),
   output: operationViewSchema,
   right: { verb: "create", resource: "upgrades" },
@@ -99,15 +100,15 @@ export const startUpgrade = procedure({
   http: { method: "POST", path: upgrades, status: 202 },
 });
 
-/** Ours has 80 MB at most. */
+/** Our package is at most 80 MB. */
 export const MAX_PACKAGE_BYTES = 500_000_000;
 
 export const uploadPackage = uploadProcedure({
   name: "upgrades.upload",
   summary: "Upload a Debian package of Pi-Controller",
   description:
-    "The body is the file, as `curl -T pi-controller_0.2.0_arm64.deb https://pi-a.local:8080/api/v1/upgrades/packages/` sends it. " +
-    "Version and architecture are read from it.",
+    "The body is the file, for example from `curl -T pi-controller_0.2.0_arm64.deb " +
+    "https://pi-a.local:8080/api/v1/upgrades/packages/`. The version and architecture are read from it.",
   input: z.strictObject({
     fileName: z
       .string()
@@ -123,10 +124,10 @@ export const uploadPackage = uploadProcedure({
 
 export const sharePackage = procedure({
   name: "upgrades.share",
-  summary: "Have a node share the version that it has with the mesh",
+  summary: "Share a node's installed version with the mesh",
   description:
-    "For a version that somebody has installed there by hand. Answers at once; the package is in the list as soon as the node " +
-    "has packed it, in a minute or so.",
+    "For a version that you installed on that node by hand. Returns at once; the package is listed after about a minute, when " +
+    "the node has built it.",
   input: z.strictObject({ id: nodeIdSchema }),
   output: z.null(),
   right: { verb: "create", resource: "upgrades" },
@@ -134,10 +135,10 @@ export const sharePackage = procedure({
   http: { method: "POST", path: `${upgrades}/packages` },
 });
 
-/** Packs what a node has installed; null until that is done. Asked by the node whose user wants it. */
+/** Packages a node's installed version, and returns null until that is done. The node that received the user's request calls it. */
 export const packVersion = procedure({
   name: "upgrades.pack",
-  summary: "Pack the version of Pi-Controller that this node has installed",
+  summary: "Package this node's installed version of Pi-Controller",
   input: z.strictObject({ node: nodeIdSchema }),
   output: peerPackageSchema.pick({ version: true, architecture: true, sha256: true, bytes: true }).nullable(),
   at: ({ node }) => node,

@@ -4,15 +4,15 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** Which system a node has, as it said itself when it last started. */
+/** A node's operating system, as it last reported it. */
 export const nodeSystemViewSchema = z.object({
   id: nodeIdSchema,
   name: z.string(),
   isAlive: z.boolean(),
-  /** Null where it is not known, as is the kernel. */
+  /** Null if unknown, like `kernel`. */
   operatingSystem: z.string().max(200).nullable(),
   kernel: z.string().max(100).nullable(),
-  /** Why it cannot be upgraded from here, and what to do; null when it can. */
+  /** Why the mesh cannot upgrade this node, with advice; null if it can. */
   obstacle: z.string().max(300).nullable(),
   /** Packages on hold (`apt-mark hold`), which an upgrade leaves alone. */
   heldPackages: z.array(z.string()).default([]),
@@ -25,19 +25,19 @@ const systems = "/api/v1/upgrades/systems";
 const wanted = {
   release: debianReleaseSchema
     .optional()
-    .describe("Another release of Debian, such as trixie; newer packages of the same one when left out"),
-  node: nodeIdSchema.optional().describe("Only this one; all that can be upgraded when left out"),
+    .describe("Debian release to upgrade to, such as trixie (default: only update the current release)"),
+  node: nodeIdSchema.optional().describe("Upgrade only this node (default: all that can be upgraded)"),
   healthyWithinMs: z
     .int()
     .min(60_000)
     .max(3_600_000)
     .default(600_000)
-    .describe("How long each node may take to be back in the mesh before it returns to its system"),
+    .describe("How long each node may take to rejoin the mesh before it rolls back"),
 };
 
 export const listSystems = procedure({
   name: "upgrades.list-systems",
-  summary: "List which system and kernel each node has, and whether they can be upgraded from here",
+  summary: "List each node's operating system and kernel, and whether it can be upgraded",
   input: z.strictObject({}),
   output: z.object({ items: z.array(nodeSystemViewSchema) }),
   right: { verb: "list", resource: "upgrades" },
@@ -57,10 +57,10 @@ export const planSystemUpgrade = procedure({
 
 export const startSystemUpgrade = procedure({
   name: "upgrades.start-systems",
-  summary: "Upgrade Debian and the kernel of nodes with two systems, one after the other",
+  summary: "Upgrade Debian and the kernel on nodes with two systems, one at a time",
   description:
-    "Each node makes the newer system beside the one that runs, and restarts with it. A node that does not come back with it " +
-    "returns to the one before by itself; then the upgrade ends, and all others return as well.",
+    "Each node builds the new system next to the running one, and reboots into it. A node that does not come back rolls back by " +
+    "itself. The upgrade then stops, and all other nodes roll back too.",
   input: z.strictObject({ ...wanted, password: passwordSchema }),
   output: operationViewSchema,
   right: { verb: "create", resource: "upgrades" },

@@ -1,5 +1,5 @@
 import type { Clock, KeyCipher, Logger, Random } from "@pi-controller/runtime";
-import type { LogComponent } from "./config/options.ts";
+import type { LogComponent } from "./config/log-levels.ts";
 import type { Log } from "./log.ts";
 
 /** What the process passes to the peer that it runs. */

@@ -2,7 +2,7 @@ import { type KeyCipher, systemClock, systemRandom } from "@pi-controller/runtim
 import { MeshError } from "@pi-controller/schema";
 import { protectKeys, TrustStore } from "@pi-controller/trust";
 import type { Config } from "./config/config.ts";
-import type { LogComponent } from "./config/options.ts";
+import type { LogComponent } from "./config/log-levels.ts";
 import type { PeerContext, PeerEnvironment, StageContext } from "./context.ts";
 import { systemdNotifier } from "./machine/systemd.ts";
 import type { MemberStage } from "./member/stage.ts";

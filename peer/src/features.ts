@@ -6,6 +6,7 @@ import {
   type BackupsPorts,
   backupsFeature,
 } from "@pi-controller/backups";
+import { manifests } from "@pi-controller/catalog/manifests";
 import { clustersFeature, releasesFeature } from "@pi-controller/clusters";
 import type { Cleanup, Feature } from "@pi-controller/feature";
 import { firewallFeature, removeFirewall } from "@pi-controller/firewall";
@@ -45,17 +46,17 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
   const { bootEpoch, config, env, eventLog, host, nodes, recentLog, security, wear } = member;
   const { context, files, importDirectory, packages } = openShared(member);
   const releases = releasesFeature(
-    context("files"),
+    { ...context(manifests.clusters), ...member.component("files") },
     { isNeeded: (sha256) => backups.isBackup(sha256) },
-    { importDirectory, downloadUrl: config.k3sDownloadUrl, channelsUrl: config.k3sChannelsUrl, env },
+    { importDirectory, env },
   );
   const clusters = clustersFeature(
-    context("clusters"),
+    context(manifests.clusters),
     { releases: releases.provide, backups: () => backups.clusters },
     { buildDateMs: buildDateMs() },
   );
   const backups: BackupsFeature = backupsFeature(
-    context("backups"),
+    context(manifests.backups),
     {
       ...backupsPorts(member),
       clusterToBackUp: clusters.clusterToBackUp,
@@ -63,33 +64,37 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     },
     backupsOptions(config.dataDir),
   );
-  const address = meshAddressFeature(context("mesh-address"));
+  const address = meshAddressFeature(context(manifests.meshAddress));
   const features: readonly MemberFeature[] = [
     member.pins,
     { earlyServices: [files], services: [packages] },
     member.identity,
     { procedures: operationProcedures(member.operations) },
-    logsFeature({ ...context("peer"), lines: recentLog, run: String(bootEpoch) }),
-    machineFeature(context("peer")),
-    interfacesFeature(context("peer"), interfacesPorts(member)),
-    doctorFeature(context("peer"), doctorPorts(member)),
+    logsFeature({ ...context(manifests.logs), lines: recentLog, run: String(bootEpoch) }),
+    machineFeature(context(manifests.machine)),
+    interfacesFeature(context(manifests.machine), interfacesPorts(member)),
+    doctorFeature(context(manifests.machine), doctorPorts(member)),
     releases,
     clusters,
-    kubernetesFeature(context("kubernetes"), kubernetesPorts(member, clusters), {
+    kubernetesFeature(context(manifests.kubernetes), kubernetesPorts(member, clusters), {
       buildDateMs: buildDateMs(),
       env,
       places: host.podDevices,
     }),
     backups,
-    provisioningFeature(context("provisioning"), provisioningPorts(member)),
-    upgradesFeature({ ...context("upgrades"), runningVersion: productVersion(), watchPackages: watchDpkg }),
+    provisioningFeature(context(manifests.provisioning), provisioningPorts(member)),
+    upgradesFeature({
+      ...context(manifests.upgrades),
+      runningVersion: productVersion(),
+      watchPackages: watchDpkg,
+    }),
     address,
-    firewallFeature(context("firewall"), {
+    firewallFeature(context(manifests.firewall), {
       ownPorts: () => portsForOthers(config, member.ports()),
       clusterPlace: () => clusters.place(),
       addressPeers: () => address.peers(),
     }),
-    nodesFeature({ ...context("peer"), nodes, events: eventLog, wear }),
+    nodesFeature({ ...context(manifests.roster), nodes, events: eventLog, wear }),
     {
       procedures: securityProcedures({
         security: security.useCases,

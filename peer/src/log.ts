@@ -4,7 +4,7 @@ import { RecentLines } from "@pi-controller/logs";
 import type { Logger } from "@pi-controller/runtime";
 import { type DestinationStream, type Level, pino } from "pino";
 import type { Config } from "./config/config.ts";
-import type { LogComponent } from "./config/options.ts";
+import type { LogComponent } from "./config/log-levels.ts";
 
 /** The process's log. Each component gets a child logger with its name and its configured level. */
 export interface Log {

@@ -1,8 +1,8 @@
-import { builtInRoles, type PrincipalView, type Rule } from "@pi-controller/schema";
+import { accessModelOf, type PrincipalView, type Rule } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { canWithAuthority, mayWithPins } from "./context.ts";
 
-const admin = builtInRoles.admin.rules as unknown as readonly Rule[];
+const admin = accessModelOf([]).builtInRoles.admin.rules;
 
 describe("canWithAuthority", () => {
   it("needs both the permission and a password that unseals the authority", () => {

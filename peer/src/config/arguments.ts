@@ -1,6 +1,5 @@
 import { parseArgs } from "node:util";
-import type { FieldProblem } from "@pi-controller/schema";
-import type { OptionDefinition } from "./options.ts";
+import type { FieldProblem, SettingDefinition } from "@pi-controller/schema";
 
 export interface ParsedArguments {
   readonly settings: ReadonlyMap<string, { readonly value: unknown; readonly origin: string }>;
@@ -23,7 +22,7 @@ export const commandFlags = [
 /** Parses the flags, and appends any errors to `problems`. */
 export function parseArguments(
   argv: readonly string[],
-  definitions: readonly OptionDefinition[],
+  definitions: readonly SettingDefinition[],
   problems: FieldProblem[],
 ): ParsedArguments {
   const byFlag = new Map(definitions.map((definition) => [definition.key, definition]));

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { decodeTyped, errorMessage } from "@pi-controller/runtime";
 import type { TypedScalar } from "@pi-controller/runtime/yaml";
-import type { FieldProblem } from "@pi-controller/schema";
-import { flag, optionDefinitions } from "./options.ts";
+import { type FieldProblem, switchSetting } from "@pi-controller/schema";
+import { settingDefinitions } from "./settings.ts";
 
 export interface Setting {
   readonly value: unknown;
@@ -17,7 +17,7 @@ export const DEFAULT_CONFIG_FILE = "/etc/pi-controller/config.yaml";
 
 /** The key of each switch by its negated form, which the file accepts like the flag `--no-mdns`. */
 const NEGATED_SWITCHES: ReadonlyMap<string, string> = new Map(
-  optionDefinitions.filter(({ schema }) => schema === flag).map(({ key }) => [`no-${key}`, key]),
+  settingDefinitions.filter(({ schema }) => schema === switchSetting).map(({ key }) => [`no-${key}`, key]),
 );
 
 /** Reads the settings in a YAML file, and appends any errors to `problems`. */
@@ -38,7 +38,7 @@ export async function readSettings(
   }
   // Loaded only when there is a file: most peers have none.
   const yaml = await import("@pi-controller/runtime/yaml");
-  const keys = [...optionDefinitions.map(({ key }) => key), ...NEGATED_SWITCHES.keys()];
+  const keys = [...settingDefinitions.map(({ key }) => key), ...NEGATED_SWITCHES.keys()];
   const { root, problems: syntaxErrors } = yaml.parseTypedYaml(text, keys);
   for (const { line, message } of syntaxErrors) add(`line ${line}: ${message}`);
   if (root === undefined) return settings;
@@ -70,13 +70,13 @@ export async function readSettings(
  * file keeps the peer from starting.
  */
 function isAltered(key: string, { text, comment, lostPrefix }: TypedScalar): boolean {
-  const schema = optionDefinitions.find((definition) => definition.key === key)?.schema;
+  const schema = settingDefinitions.find((definition) => definition.key === key)?.schema;
   const accepts = (whole: string): boolean => schema?.safeParse(whole).success === true;
   return (lostPrefix && accepts(`&${text}`)) || (/^ #\d/.test(comment) && accepts(text + comment));
 }
 
 /** Text that is neither yes nor no is returned as it is, for the switch's schema to refuse. */
 function oppositeOf(text: string): boolean | string {
-  const parsed = flag.safeParse(text);
+  const parsed = switchSetting.safeParse(text);
   return parsed.success ? !parsed.data : text;
 }

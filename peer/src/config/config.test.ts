@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { loadConfig, printConfig } from "./config.ts";
 import { helpText } from "./help.ts";
-import { optionDefinitions } from "./options.ts";
+import { logLevelSetting } from "./log-levels.ts";
+import { settingDefinitions } from "./settings.ts";
 
 let directory: string;
 beforeEach(() => {
@@ -252,13 +253,13 @@ describe("printConfig", () => {
   });
 
   it("masks secrets", () => {
-    const secret = { ...optionDefinitions[0], key: "pass-word", secret: true };
+    const secret = { ...logLevelSetting, key: "pass-word", secret: true };
     expect(printConfig({ passWord: "swordfish" }, [secret])).toBe("pass-word: ********\n");
   });
 });
 
 describe("helpText", () => {
   it("tells of every setting", () => {
-    for (const { key } of optionDefinitions) expect(helpText()).toContain(`--${key}`);
+    for (const { key } of settingDefinitions) expect(helpText()).toContain(`--${key}`);
   });
 });

@@ -1,22 +1,22 @@
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { withoutQuotes } from "@pi-controller/runtime";
-import { type FieldProblem, fieldProblems, MeshError, plainWords } from "@pi-controller/schema";
-import type * as z from "zod";
+import {
+  type FieldProblem,
+  fieldProblems,
+  type Manifest,
+  MeshError,
+  plainWords,
+  type SettingDefinition,
+  type SettingsOf,
+} from "@pi-controller/schema";
 import { placeOfData } from "../storage/data-place.ts";
 import { parseArguments } from "./arguments.ts";
 import { readSettings, type Setting } from "./config-file.ts";
-import { type OptionDefinition, optionDefinitions } from "./options.ts";
+import { type Settings, settingDefinitions } from "./settings.ts";
 
-type CamelCase<Text extends string> = Text extends `${infer Head}-${infer Tail}`
-  ? `${Head}${Capitalize<CamelCase<Tail>>}`
-  : Text;
-type Definition = (typeof optionDefinitions)[number];
-
-/** A peer's settings, validated and frozen. The keys are the options' names in camel case. */
-export type Config = {
-  readonly [Option in Definition as CamelCase<Option["key"]>]: z.infer<Option["schema"]>;
-};
+/** A peer's settings, validated and frozen. */
+export type Config = Settings;
 
 export interface ConfigSources {
   /** Without the program's own name. */
@@ -33,19 +33,19 @@ const ENVIRONMENT_PREFIX = "PI_CONTROLLER_";
  */
 export async function loadConfig({ argv, env }: ConfigSources): Promise<Config> {
   const problems: FieldProblem[] = [];
-  const flags = parseArguments(argv, optionDefinitions, problems);
+  const flags = parseArguments(argv, settingDefinitions, problems);
   const environment = fromEnvironment(env, problems);
   const file = await readSettings(flags.configFile ?? env[`${ENVIRONMENT_PREFIX}CONFIG`], problems);
   const config: Record<string, unknown> = {};
   const given = (key: string) => flags.settings.get(key) ?? environment.get(key) ?? file.get(key);
   const port = portToListenOn(given("port"), given("listen"), problems);
-  for (const definition of optionDefinitions) {
+  for (const definition of settingDefinitions) {
     const { key } = definition;
     const setting = key === "port" ? port : given(key);
     config[toCamelCase(key)] =
       setting === undefined ? definition.defaultValue : check(definition, setting, problems);
   }
-  checkTogether(config, problems);
+  checkCombinations(config, problems);
   if (problems.length > 0) {
     const list = problems.map(({ field, message }) => `  ${field}: ${message}`).join("\n");
     throw new MeshError("INVALID_ARGUMENT", `The configuration is not valid:\n${list}`, { fields: problems });
@@ -53,10 +53,19 @@ export async function loadConfig({ argv, env }: ConfigSources): Promise<Config> 
   return Object.freeze(config) as Config;
 }
 
+/** Picks the settings that a manifest declares. */
+export function settingsOf<Declared extends Manifest>(
+  { settings = [] }: Declared,
+  config: Readonly<Record<string, unknown>>,
+): SettingsOf<Declared> {
+  const names = settings.map(({ key }) => toCamelCase(key));
+  return Object.fromEntries(names.map((name) => [name, config[name]])) as SettingsOf<Declared>;
+}
+
 /** Formats the settings as a configuration file, with secrets masked. */
 export function printConfig(
   config: Readonly<Record<string, unknown>>,
-  definitions: readonly OptionDefinition[] = optionDefinitions,
+  definitions: readonly SettingDefinition[] = settingDefinitions,
 ): string {
   const lines = definitions.map(({ key, secret }) => {
     const value = config[toCamelCase(key)];
@@ -88,17 +97,17 @@ function portToListenOn(
   return port ?? { value: first, origin: listen.origin };
 }
 
-function check(definition: OptionDefinition, setting: Setting, problems: FieldProblem[]): unknown {
+function check(definition: SettingDefinition, setting: Setting, problems: FieldProblem[]): unknown {
   const { value, origin, source } = setting;
   if (value === null) {
     const message = "has no value: add one, or remove the line to use the default";
     problems.push({ field: origin, message });
     return undefined;
   }
-  const result = definition.schema.safeParse(tidied(definition, value), { error: plainWords });
+  const result = definition.schema.safeParse(normalised(definition, value), { error: plainWords });
   if (result.success) return result.data;
   // A number or boolean in the file may be meant as a string, such as a client id that has only digits.
-  const asText = source === undefined ? result : definition.schema.safeParse(tidied(definition, source));
+  const asText = source === undefined ? result : definition.schema.safeParse(normalised(definition, source));
   if (asText.success) return asText.data;
   const message = fieldProblems(result.error)
     // The value itself follows.
@@ -110,8 +119,8 @@ function check(definition: OptionDefinition, setting: Setting, problems: FieldPr
 }
 
 /** Normalises a value: strips stray quotes, and splits a list that was given as one string. */
-function tidied(definition: OptionDefinition, value: unknown): unknown {
-  if (Array.isArray(value)) return value.flatMap((entry) => tidied(definition, entry));
+function normalised(definition: SettingDefinition, value: unknown): unknown {
+  if (Array.isArray(value)) return value.flatMap((entry) => normalised(definition, entry));
   if (typeof value !== "string") return definition.list ? [value] : value;
   if (definition.list) {
     const texts = value.split(",").map(withoutQuotes);
@@ -128,7 +137,7 @@ function tidied(definition: OptionDefinition, value: unknown): unknown {
 }
 
 /** Checks rules that involve several settings, skipping settings that are invalid on their own. */
-function checkTogether(config: Partial<Config>, problems: FieldProblem[]): void {
+function checkCombinations(config: Partial<Config>, problems: FieldProblem[]): void {
   if (config.oidcIssuer !== undefined && config.oidcIssuer !== "" && config.oidcClientId === "") {
     problems.push({ field: "oidc-client-id", message: "is required with oidc-issuer" });
   }
@@ -136,8 +145,8 @@ function checkTogether(config: Partial<Config>, problems: FieldProblem[]): void 
 
 function fromEnvironment(env: ConfigSources["env"], problems: FieldProblem[]): Map<string, Setting> {
   const settings = new Map<string, Setting>();
-  const known = new Map<string, OptionDefinition>(
-    optionDefinitions.map((definition) => [variableOf(definition.key), definition]),
+  const known = new Map<string, SettingDefinition>(
+    settingDefinitions.map((definition) => [variableOf(definition.key), definition]),
   );
   for (const [variable, text] of Object.entries(env)) {
     if (!variable.startsWith(ENVIRONMENT_PREFIX) || text === undefined) continue;

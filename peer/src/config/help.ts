@@ -1,11 +1,12 @@
+import type { SettingDefinition } from "@pi-controller/schema";
 import { commandFlags } from "./arguments.ts";
 import { DEFAULT_CONFIG_FILE } from "./config-file.ts";
-import { type OptionDefinition, optionDefinitions } from "./options.ts";
+import { settingDefinitions } from "./settings.ts";
 
 /** The text of `--help`. */
 export function helpText(): string {
   const rows = [
-    ...optionDefinitions.map((definition) => ({ flag: flagOf(definition), help: helpOf(definition) })),
+    ...settingDefinitions.map((definition) => ({ flag: flagOf(definition), help: helpOf(definition) })),
     ...commandFlags.map((command) => ({
       flag: `--${command.flag}${"placeholder" in command ? ` ${command.placeholder}` : ""}`,
       help: command.help,
@@ -28,11 +29,11 @@ You can also set every flag in a YAML file (--config, or ${DEFAULT_CONFIG_FILE})
 `;
 }
 
-function flagOf({ key, placeholder }: OptionDefinition): string {
+function flagOf({ key, placeholder }: SettingDefinition): string {
   return placeholder === undefined ? `--${key}` : `--${key} ${placeholder}`;
 }
 
-function helpOf({ help, defaultValue, list }: OptionDefinition): string {
+function helpOf({ help, defaultValue, list }: SettingDefinition): string {
   const values = Array.isArray(defaultValue) ? defaultValue.map(String) : [String(defaultValue)];
   const shown = typeof defaultValue === "boolean" ? "" : values.filter((value) => value !== "").join(",");
   return [help, shown === "" ? "" : `(default ${shown})`, list ? "[repeatable]" : ""]

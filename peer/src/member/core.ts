@@ -1,4 +1,5 @@
 import { earlierAuditMethod } from "@pi-controller/access";
+import { manifests } from "@pi-controller/catalog/manifests";
 import type { Feature, KnownNodes } from "@pi-controller/feature";
 import { createOperations, type Operations } from "@pi-controller/operations";
 import { createPins, earlierPinMethods, type MemberPins, type PinMachine } from "@pi-controller/pins";
@@ -11,7 +12,8 @@ import {
 } from "@pi-controller/procedures";
 import { selfRegistration } from "@pi-controller/roster";
 import type { Service } from "@pi-controller/runtime";
-import type { Board, EventData, EventType } from "@pi-controller/schema";
+import type { Board, NodeId } from "@pi-controller/schema";
+import type { EventBus } from "@pi-controller/telemetry";
 import { type Trust, userByName } from "@pi-controller/trust";
 import { forgetRevoked } from "./forget-revoked.ts";
 import {
@@ -116,9 +118,14 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     earlier: [...earlierPinMethods, earlierAuditMethod],
   });
   const shared = sharedPorts(components, state, { nodes: meshNodes, evidence: security.evidence });
-  const pins = createMemberPins(components, { ...shared, procedures }, options);
+  const pins = createMemberPins(
+    components,
+    { ...shared, procedures, events: eventsAbout(self, events.of(manifests.pins)) },
+    options,
+  );
   const operations = createOperations({
     ...component("operations"),
+    events: eventsAbout(self, events.of(manifests.operations)),
     ...shared,
     gossip,
     now: () => trust.now(),
@@ -156,7 +163,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
       forgetRevoked({ ...component("roster"), documents, trust, nodes }, self),
     ],
     async farewell(reason) {
-      events.emit("cluster.node.stopping", { node: self, data: { reason } });
+      events.of(manifests.roster).emit("cluster.node.stopping", { node: self, data: { reason } });
       await events.flush();
       await membership.leave();
     },
@@ -208,17 +215,24 @@ function meshNodesOf({ network, trust }: Dependencies, { membership, roster }: M
 /** The ports that both pins and operations use. */
 function sharedPorts(
   { network }: Dependencies,
-  { documents, events }: MeshState,
+  { documents }: MeshState,
   { evidence, nodes }: { readonly nodes: MeshNodes; readonly evidence: UserEvidence },
 ) {
-  const emit = <Type extends EventType>(type: Type, data: EventData<Type>, correlationId?: string) =>
-    void events.emit(type, { node: network.self, data, correlationId });
-  return { network, documents, nodes, evidence, events: { emit } };
+  return { network, documents, nodes, evidence };
+}
+
+/** Emits events that are about this node. */
+function eventsAbout<Own>(node: NodeId, bus: EventBus<Own>) {
+  return {
+    emit: <Type extends keyof Own & string>(type: Type, data: Own[Type], correlationId?: string) =>
+      void bus.emit(type, { node, data, correlationId }),
+  };
 }
 
 function createMemberPins(
   { board, component, pinMachine, privateKey, signer, trust }: Dependencies,
-  ports: ReturnType<typeof sharedPorts> & { readonly procedures: Dispatcher },
+  ports: ReturnType<typeof sharedPorts> &
+    Pick<Parameters<typeof createPins>[0], "events"> & { readonly procedures: Dispatcher },
   { bootEpoch }: MemberCoreOptions,
 ): MemberPins {
   return createPins(
@@ -246,7 +260,7 @@ function createRegistration(
   { bootEpoch, keysInTpm = false, name, version }: MemberCoreOptions,
 ): Service {
   return selfRegistration(
-    { ...component("roster"), network, documents, events, board },
+    { ...component("roster"), network, documents, events: events.of(manifests.roster), board },
     { name, version, bootEpoch, isAlone: () => trust.view.members.size === 1, apiUrls, keysInTpm },
   );
 }

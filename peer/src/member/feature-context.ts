@@ -1,7 +1,7 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Gateway } from "@pi-controller/access";
-import type { FeatureContext, FeatureEvents } from "@pi-controller/feature";
+import type { FeatureContext } from "@pi-controller/feature";
 import { meshFileStore } from "@pi-controller/files";
 import type { WearWatch } from "@pi-controller/hardware";
 import { PackageSource } from "@pi-controller/hosts/package";
@@ -10,9 +10,8 @@ import type { IdentityFeature } from "@pi-controller/identity";
 import type { RecentLines } from "@pi-controller/logs";
 import { announcementsCollection, boardsCollection } from "@pi-controller/roster";
 import { ulidFactory } from "@pi-controller/runtime";
-import { matchesFilter } from "@pi-controller/telemetry";
-import type { Config } from "../config/config.ts";
-import type { LogComponent } from "../config/options.ts";
+import { type Config, settingsOf } from "../config/config.ts";
+import type { FeatureManifest } from "../config/feature-manifest.ts";
 import { isSimulated } from "../machine/board.ts";
 import type { OwnHost } from "../machine/host.ts";
 import { isReady } from "../network/is-ready.ts";
@@ -39,7 +38,7 @@ export interface Member extends FeatureParts<MemberSecurity> {
   readonly ports: () => Ports;
 }
 
-/** Opens what all features share. @returns with it the context of a feature, by the name under which that logs */
+/** Opens what all features share. @returns with it the context of a feature, by its manifest */
 export function openShared(member: Member) {
   const { component, config, documents, gossip, host, knownNodes: nodes, network, security, trust } = member;
   const importDirectory = config.importDir === "" ? join(config.dataDir, IMPORT) : config.importDir;
@@ -55,11 +54,10 @@ export function openShared(member: Member) {
   );
   const packages = new PackageSource({ importDirectory, directory: join(config.dataDir, PACKING) });
   const accepted = new AcceptedSignatures(join(config.dataDir, ACCEPTED), component("peer").logger);
-  const events = featureEvents(member);
-  const context = (name: LogComponent): FeatureContext<Config> => ({
-    ...component(name),
-    settings: config,
-    newId: ulidFactory(component(name)),
+  const context = <Declared extends FeatureManifest>(manifest: Declared): FeatureContext<Declared> => ({
+    ...component(manifest.name),
+    settings: settingsOf(manifest, config),
+    newId: ulidFactory(component(manifest.name)),
     now: () => trust.now(),
     nodes,
     roster: member.nodes,
@@ -68,10 +66,10 @@ export function openShared(member: Member) {
     documents,
     network,
     gossip,
-    events,
+    events: member.events.of(manifest),
     files,
     async dataDirectory() {
-      const path = join(config.dataDir, FEATURE_DATA, name);
+      const path = join(config.dataDir, FEATURE_DATA, manifest.name);
       await mkdir(path, { recursive: true, mode: 0o700 });
       return path;
     },
@@ -89,14 +87,4 @@ export function openShared(member: Member) {
     isReady,
   });
   return { context, files, importDirectory, packages };
-}
-
-function featureEvents({ eventLog, events }: Pick<Member, "eventLog" | "events">): FeatureEvents {
-  return {
-    emit: events.emit.bind(events),
-    subscribe: (filter, listener) =>
-      eventLog.observe(({ event }) => {
-        if (matchesFilter(filter, event)) listener(event);
-      }),
-  };
 }

@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
 import { join } from "node:path";
+import { manifests } from "@pi-controller/catalog/manifests";
 import { createIdentity, type IdentityFeature } from "@pi-controller/identity";
 import type { Introduction, SelfReportSigner } from "@pi-controller/mesh";
 import { type Clock, type Logger, sleep } from "@pi-controller/runtime";
@@ -58,13 +59,17 @@ export function createMemberIdentity(
       onContested(others) {
         suspendPins(others);
         const hostNames = others.map(({ hostName }) => hostName);
-        core().events.emit("security.identity.duplicated", { node: self, data: { hostNames } });
+        core()
+          .events.of(manifests.identity)
+          .emit("security.identity.duplicated", { node: self, data: { hostNames } });
       },
       // Each node logs this itself, from the proof: gossip from two machines with one identity is unreliable.
       onFound({ machines, node }) {
         if (node === self) return;
         const hostNames = machines.map(({ hostName }) => hostName);
-        core().events.emit("security.identity.duplicated", { node, data: { hostNames } });
+        core()
+          .events.of(manifests.identity)
+          .emit("security.identity.duplicated", { node, data: { hostNames } });
       },
       onSettled(outcome) {
         if (outcome === "kept") onSettled({ kind: "again" });

@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
+import { manifests } from "@pi-controller/catalog/manifests";
 import { type ConnectionGater, discoveryTag, type SelfReportSigner } from "@pi-controller/mesh";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
-import type { NodeId } from "@pi-controller/schema";
+import { accessModelOf, type NodeId } from "@pi-controller/schema";
 import {
   MeshSecrets,
   memberGater,
@@ -49,7 +50,11 @@ export async function loadLocalNode(
   const signer = selfReportSigner(privateKey);
   const trust = Trust.load(
     { ...component("trust"), store },
-    { buildDateMs: buildDateMs(), isSynchronised: () => existsSync(SYNCHRONISED_FILE) },
+    {
+      buildDateMs: buildDateMs(),
+      isSynchronised: () => existsSync(SYNCHRONISED_FILE),
+      accessModel: accessModelOf(Object.values(manifests)),
+    },
   );
   const gater = memberGater(trust, self);
   const secrets = new MeshSecrets(

@@ -1,3 +1,4 @@
+import { manifests } from "@pi-controller/catalog/manifests";
 import { Documents, type Store } from "@pi-controller/document";
 import {
   type AddressBook,
@@ -91,7 +92,8 @@ export function createMeshState(components: MeshStateComponents, options: MeshSt
   const { bootEpoch, name, startedAtMs, version } = options;
   const { self } = network;
   const replication = createReplication(components, options, (peer) => connector.isNeeded(peer));
-  const { documents, events, membership, metrics } = replication;
+  const { documents, membership, metrics } = replication;
+  const events = replication.events.of(manifests.roster);
   const members = membersOf(trust);
   const roster = createRoster(
     { ...component("roster"), documents, members, membership, addressBook, metrics },
@@ -168,7 +170,7 @@ function createReplication(
       log: eventLog,
       hasAudience: () => network.status().connections.length > 0,
     },
-    { self: network.self },
+    { self: network.self, manifests: Object.values(manifests) },
   );
   const metrics = createMetricsExchange(components, membership, bootEpoch);
   return { membership, documents, carrier, news, rollover, events, metrics };

@@ -3,12 +3,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { authorize } from "@pi-controller/access";
+import { manifests } from "@pi-controller/catalog/manifests";
 import { openPinHardware, type PinHardware, type PinHardwareOptions } from "@pi-controller/hardware";
 import { simulatedSigner } from "@pi-controller/mesh/simulated";
 import { AgreedSettings, createPinOwner, type PinOwner, StoredAtStart } from "@pi-controller/pins";
 import type { CallOrigin } from "@pi-controller/procedures";
 import { silentLogger, systemClock, systemRandom, unsyncedPageFile } from "@pi-controller/runtime";
-import { type Board, builtInRoles, ruleSchema } from "@pi-controller/schema";
+import { accessModelOf, type Board } from "@pi-controller/schema";
 import * as z from "zod";
 import { machineTime } from "../../../peer/src/machine/machine-time.ts";
 import { sealOf } from "../../../peer/src/member/own-seal.ts";
@@ -23,7 +24,10 @@ export interface BenchOwner {
 }
 
 const NODE = "bench-node-0001";
-const USER = { userName: "bench", rules: z.array(ruleSchema).parse(builtInRoles.operator.rules) };
+const USER = {
+  userName: "bench",
+  rules: accessModelOf(Object.values(manifests)).builtInRoles.operator.rules,
+};
 
 /** The owner of the pins of a board as a peer has it: LevelDB with synced writes, and the board's driver. */
 export async function benchOwner(

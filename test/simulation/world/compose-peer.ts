@@ -1,3 +1,4 @@
+import { manifests } from "@pi-controller/catalog/manifests";
 import { SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
 import type { Feature } from "@pi-controller/feature";
 import {
@@ -16,7 +17,7 @@ import {
 import { evidence } from "@pi-controller/pins/testing";
 import { announcementsCollection } from "@pi-controller/roster";
 import type { Clock, Service } from "@pi-controller/runtime";
-import type { Board } from "@pi-controller/schema";
+import { accessModelOf, type Board } from "@pi-controller/schema";
 import { EventLog, publishIntervalMs } from "@pi-controller/telemetry";
 import {
   type Keyring,
@@ -67,7 +68,10 @@ export function composePeer(machine: SimulatedMachine, context: SimulatedPeerCon
   const logger = worldLogger((message, fields) => context.onError(machine, message, fields));
   const store = machine.trustDisk.open();
   if (store === undefined) throw new Error(`${machine.name} belongs to no mesh`);
-  const trust = Trust.load({ clock: machine.clock, logger, store }, { buildDateMs: BUILD_MS });
+  const trust = Trust.load(
+    { clock: machine.clock, logger, store },
+    { buildDateMs: BUILD_MS, accessModel: accessModelOf(Object.values(manifests)) },
+  );
   const gater = machine.isRogue ? openGater : memberGater(trust, id);
   const secrets = new MeshSecrets({ logger, trust, node: node.key, store }, { tagOf: discoveryTag });
   const addressBook = new AddressBook();

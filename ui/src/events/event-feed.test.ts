@@ -4,12 +4,12 @@ import {
   addEvent,
   addGap,
   emptyFeed,
-  eventTypeChoices,
   itemId,
   matchesEvent,
   mergeTimeline,
   newestEvent,
 } from "./event-feed.ts";
+import { eventTypeChoices } from "./event-text.ts";
 
 const start = Date.UTC(2026, 10, 21);
 const numbered = (number: number) =>

@@ -1,5 +1,5 @@
 import type { StreamGap } from "@pi-controller/client";
-import { eventTypes, type MeshEvent } from "@pi-controller/schema";
+import type { MeshEvent } from "@pi-controller/schema";
 import { compareText } from "../format/names.ts";
 
 /** An event from the live stream, or a notice that events were missed. */
@@ -97,13 +97,6 @@ export function matchesEvent(event: MeshEvent, filter: EventFilter): boolean {
   return filter.type.endsWith(".*")
     ? event.type.startsWith(filter.type.slice(0, -1))
     : event.type === filter.type;
-}
-
-/** The choices for the type filter: each prefix, followed by its types. */
-export function eventTypeChoices(): readonly string[] {
-  const types = Object.keys(eventTypes);
-  const areas = [...new Set(types.map((type) => `${type.split(".").slice(0, -1).join(".")}.*`))];
-  return areas.flatMap((area) => [area, ...types.filter((type) => type.startsWith(area.slice(0, -1)))]);
 }
 
 /** Whether the event makes the node list stale. */

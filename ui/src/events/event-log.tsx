@@ -1,5 +1,5 @@
 import { listEvents } from "@pi-controller/nodes/contract";
-import type { MeshEvent } from "@pi-controller/schema";
+import type { MeshEvent, Severity } from "@pi-controller/schema";
 import { useMemo } from "preact/hooks";
 import { Icon, type IconLook } from "../components/icon.tsx";
 import { TimeOfDay } from "../components/time.tsx";
@@ -8,7 +8,7 @@ import { filledIn } from "../forms/filled-in.ts";
 import { nodePath } from "../nodes/paths.ts";
 import { shortId, useNameOf, usePages, useSession } from "../session/session-context.ts";
 import { type EventFilter, type FeedItem, itemId, matchesEvent, mergeTimeline } from "./event-feed.ts";
-import { describeEvent, type Severity, subjectOf } from "./event-text.ts";
+import { describeEvent, subjectOf } from "./event-text.ts";
 
 interface EventLog {
   /** Matching events and notices of gaps, newest first. */

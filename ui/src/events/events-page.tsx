@@ -7,8 +7,9 @@ import { ALL, asChoices, InlineSelect } from "../forms/fields.tsx";
 import { textsIn } from "../forms/filled-in.ts";
 import { query, replaceQuery } from "../route/location.ts";
 import { shortId, useNodes, useSession } from "../session/session-context.ts";
-import { eventTypeChoices, type FeedItem } from "./event-feed.ts";
+import type { FeedItem } from "./event-feed.ts";
 import { EventList, useEventLog } from "./event-log.tsx";
+import { eventTypeChoices } from "./event-text.ts";
 
 const PAGE_SIZE = 100;
 

@@ -1,7 +1,10 @@
-import { builtInRoles, type PrincipalView, type Rule, resources } from "@pi-controller/schema";
+import { manifests } from "@pi-controller/catalog/manifests";
+import { accessModelOf, type PrincipalView, type Rule } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { securitySections } from "./paths.ts";
 import { shownSections } from "./sections.ts";
+
+const { builtInRoles, resources } = accessModelOf(Object.values(manifests));
 
 const principalOf = (rules: readonly unknown[]): PrincipalView => ({
   userId: "u1",

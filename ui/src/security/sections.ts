@@ -1,4 +1,4 @@
-import { type PrincipalView, type Resource, rulesAllow } from "@pi-controller/schema";
+import { type PrincipalView, rulesAllow } from "@pi-controller/schema";
 import { type SecuritySection, securitySections } from "./paths.ts";
 
 /** These tabs show every user their own or public data. */
@@ -14,7 +14,6 @@ const openToAllUsers: readonly SecuritySection[] = [
 export function shownSections(principal: PrincipalView): readonly SecuritySection[] {
   return securitySections.filter(
     (section) =>
-      openToAllUsers.includes(section) ||
-      rulesAllow(principal.rules, { verb: "list", resource: section as Resource }),
+      openToAllUsers.includes(section) || rulesAllow(principal.rules, { verb: "list", resource: section }),
   );
 }

@@ -1,25 +1,26 @@
 import {
   type Access,
-  builtInRoles,
+  accessModelOf,
   type Resource,
   type Rule,
-  resources,
   rulesAllow,
   type Verb,
   verbs,
+  writableByOperators,
 } from "@pi-controller/schema";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { authorize, effectiveRules, intersectRules } from "./authorize.ts";
 
 const someVerbs = ["get", "list", "delete"] as const satisfies Verb[];
+const accessModel = accessModelOf([{ name: "gpio", resources: { gpio: writableByOperators } }]);
 const someResources = ["nodes", "gpio", "users"] as const satisfies Resource[];
 const someNames = ["pi-1", "pi-2"];
 
 const rule: fc.Arbitrary<Rule> = fc.record(
   {
     verbs: fc.uniqueArray(fc.constantFrom<Verb | "*">("*", ...someVerbs), { minLength: 1 }),
-    resources: fc.uniqueArray(fc.constantFrom<Resource | "*">("*", ...someResources), { minLength: 1 }),
+    resources: fc.uniqueArray(fc.constantFrom<Resource>("*", ...someResources), { minLength: 1 }),
     namespaces: fc.uniqueArray(fc.constantFrom("plant", "home"), { minLength: 1 }),
     names: fc.uniqueArray(fc.constantFrom(...someNames), { minLength: 1 }),
   },
@@ -45,7 +46,7 @@ const allAccesses: Access[] = someVerbs.flatMap((verb) =>
 function naivelyAllowed(list: readonly Rule[], access: Access): boolean {
   return list.some((one) => {
     const expanded = (one.verbs.includes("*") ? [...verbs] : one.verbs).flatMap((verb) =>
-      (one.resources.includes("*") ? [...resources] : one.resources).flatMap((resource) =>
+      (one.resources.includes("*") ? accessModel.resources : one.resources).flatMap((resource) =>
         (one.namespaces ?? [undefined, "plant", "home", "other"]).flatMap((namespace) =>
           (one.names ?? [undefined, ...someNames, "pi-3"]).map((name) =>
             JSON.stringify([verb, resource, namespace ?? null, name ?? null]),
@@ -101,10 +102,11 @@ describe("authorize", () => {
 });
 
 describe("effectiveRules", () => {
-  const custom = new Map([
+  const roles = new Map([
     ["gardener", { rules: [{ verbs: ["update"], resources: ["gpio"], namespaces: ["garden"] }] as Rule[] }],
     ["admin", { rules: [] as Rule[] }],
   ]);
+  const custom = { accessModel, roles };
 
   it("adds up the roles, and gives nothing for one that does not exist", () => {
     const mine = effectiveRules(["monitor", "gardener", "gone"], custom, null);
@@ -116,7 +118,7 @@ describe("effectiveRules", () => {
   });
 
   it("keeps the built-in roles, whatever a custom one is called", () => {
-    expect(effectiveRules(["admin"], custom, null)).toEqual(builtInRoles.admin.rules);
+    expect(effectiveRules(["admin"], custom, null)).toEqual(accessModel.builtInRoles.admin.rules);
     expect(effectiveRules(["constructor"], custom, null)).toEqual([]);
   });
 
@@ -133,9 +135,13 @@ describe("effectiveRules", () => {
       resources: ["*"],
       names: [`pi-${index}`],
     }));
-    const roles = Array.from({ length: 32 }, (_, index) => `role-${index}`);
+    const names = Array.from({ length: 32 }, (_, index) => `role-${index}`);
     const all: Rule[] = Array.from({ length: 64 }, () => ({ verbs: ["*"], resources: ["*"] }));
-    const absurd = effectiveRules(roles, new Map(roles.map((role) => [role, { rules: many }])), all);
+    const absurd = effectiveRules(
+      names,
+      { accessModel, roles: new Map(names.map((role) => [role, { rules: many }])) },
+      all,
+    );
     expect(absurd.length).toBeLessThanOrEqual(1_024);
   });
 });

@@ -1,4 +1,4 @@
-import { type Access, builtInRoles, laterRulesOf, type Rule, rulesAllow } from "@pi-controller/schema";
+import { type Access, type AccessModel, isBuiltInRole, type Rule, rulesAllow } from "@pi-controller/schema";
 
 /**
  * The one decision of who may do what: pure, and called for every request, stream and message.
@@ -34,39 +34,30 @@ function describeAccess(
  */
 const MAX_RULES = 1_024;
 
-export type CustomRoles = ReadonlyMap<string, { readonly rules: readonly Rule[] }>;
+/** The built-in and custom roles of a mesh. */
+export interface RoleDefinitions {
+  readonly accessModel: AccessModel;
+  readonly roles: ReadonlyMap<string, { readonly rules: readonly Rule[] }>;
+}
 
 /**
  * What somebody may do: all that their roles allow, and of that only what the scope of their credential allows, too.
  *
  * @param roles names; one that does not exist (any more) gives nothing
- * @param customRoles those of the mesh, by name; none of them stands in for a built-in one
  * @param scope null when the credential narrows nothing
  */
 export function effectiveRules(
   roles: readonly string[],
-  customRoles: CustomRoles,
+  definitions: RoleDefinitions,
   scope: readonly Rule[] | null,
 ): readonly Rule[] {
-  const granted = roles.flatMap((role) => rulesOfRole(role, customRoles) ?? []);
+  const granted = roles.flatMap((role) => rulesOfRole(role, definitions) ?? []);
   return scope === null ? granted.slice(0, MAX_RULES) : intersectRules(granted, scope);
 }
 
-/** @returns the rules of a role, or undefined when there is no such role */
-export function rulesOfRole(role: string, customRoles: CustomRoles): readonly Rule[] | undefined {
-  return isBuiltIn(role)
-    ? [
-        ...builtInRoles[role].rules.map(({ verbs, resources }) => ({
-          verbs: [...verbs],
-          resources: [...resources],
-        })),
-        ...laterRulesOf(role),
-      ]
-    : customRoles.get(role)?.rules;
-}
-
-export function isBuiltIn(role: string): role is keyof typeof builtInRoles {
-  return Object.hasOwn(builtInRoles, role);
+/** @returns undefined if the role does not exist. A custom role cannot shadow a built-in one. */
+function rulesOfRole(role: string, { accessModel, roles }: RoleDefinitions): readonly Rule[] | undefined {
+  return isBuiltInRole(role) ? accessModel.builtInRoles[role].rules : roles.get(role)?.rules;
 }
 
 /** Rules that allow exactly what both lists allow: each pair of rules, taken together. */

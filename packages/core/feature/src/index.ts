@@ -9,9 +9,9 @@ import type { CallContext, Implementation, Procedures, Requester } from "@pi-con
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { NodeUseCases } from "@pi-controller/roster";
-import type { Clock, Logger, Random, Service, Unsubscribe } from "@pi-controller/runtime";
-import type { Access, Board, Health, MeshEvent, NodeId } from "@pi-controller/schema";
-import type { EventFilter, Events } from "@pi-controller/telemetry";
+import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
+import type { Access, Board, EventsOf, Health, Manifest, NodeId, SettingsOf } from "@pi-controller/schema";
+import type { EventBus } from "@pi-controller/telemetry";
 import type { BackupPart } from "./backup.ts";
 import type { MetricsCollector } from "./metrics.ts";
 
@@ -44,10 +44,10 @@ export interface Feature {
  * What the peer offers to every feature. A feature picks the members that it uses, and declares a port for anything that it
  * needs from another feature.
  *
- * @typeParam Settings the settings that the feature declares in its manifest
+ * @typeParam Declared `typeof manifest`, which gives `settings` and `events` their types
  */
-export interface FeatureContext<Settings = unknown> {
-  readonly settings: Settings;
+export interface FeatureContext<Declared extends Manifest = Manifest> {
+  readonly settings: SettingsOf<Declared>;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -67,7 +67,7 @@ export interface FeatureContext<Settings = unknown> {
   readonly network: Pick<Network, "self" | "request" | "handle">;
   /** Broadcasts to all members, with no guarantee of delivery. */
   readonly gossip: Gossip;
-  readonly events: FeatureEvents;
+  readonly events: EventBus<EventsOf<Declared>>;
   /** Large files, passed from node to node. */
   readonly files: FileStore;
   /** Creates this feature's private directory if necessary, and returns its path. It is wiped when the node leaves its mesh. */
@@ -96,12 +96,6 @@ export interface FeatureContext<Settings = unknown> {
   readonly hostNames: () => readonly string[];
   /** Asks the API at a URL whether it is ready, over a new connection. Never rejects. */
   readonly isReady: (url: string) => Promise<boolean>;
-}
-
-/** The mesh's event log. */
-export interface FeatureEvents extends Pick<Events, "emit"> {
-  /** Calls `listener` with each new event that matches, from any node. Events of other nodes can be lost. */
-  subscribe(filter: EventFilter, listener: (event: MeshEvent) => void): Unsubscribe;
 }
 
 /**

@@ -1,9 +1,9 @@
-import type { EventData, EventType, MetricsSample } from "@pi-controller/schema";
+import type { CoreEvents, MetricsSample } from "@pi-controller/schema";
 
-export type HardwareEventType = Extract<EventType, `hardware.${string}`>;
+export type HardwareEventType = Extract<keyof CoreEvents, `hardware.${string}`>;
 
 export type HardwareEvent = {
-  readonly [Type in HardwareEventType]: { readonly type: Type; readonly data: EventData<Type> };
+  readonly [Type in HardwareEventType]: { readonly type: Type; readonly data: CoreEvents[Type] };
 }[HardwareEventType];
 
 export interface AlarmState {

@@ -1,6 +1,6 @@
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import type { EventData } from "@pi-controller/schema";
+import type { CoreEvents } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { DAY_SECONDS, diskWear, wearWatch } from "./disk-wear.ts";
 import type { DiskCounters } from "./machine.ts";
@@ -77,7 +77,7 @@ describe("diskWear", () => {
 describe("wearWatch", () => {
   it("tells once of each reason to worry, and averages over the last day", async () => {
     const clock = new VirtualClock();
-    const told: EventData<"storage.wear.high">[] = [];
+    const told: CoreEvents["storage.wear.high"][] = [];
     let bytesPerHour = GIGABYTE / 24;
     let counters = twoDays;
     const machine = { diskCounters: async () => counters };

@@ -1,8 +1,8 @@
 import { type Clock, type Logger, repeat, type Service, type Timer } from "@pi-controller/runtime";
 import {
+  type CoreEvents,
   diskLife,
   diskNames,
-  type EventData,
   formatDiskBytes,
   formatYears,
   type NodeWear,
@@ -14,7 +14,7 @@ export interface WearWatchComponents {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Takes that the disk may not last: once a run for each reason. */
-  readonly emit: (data: EventData<"storage.wear.high">) => void;
+  readonly emit: (data: CoreEvents["storage.wear.high"]) => void;
 }
 
 export interface WearWatch extends Service {

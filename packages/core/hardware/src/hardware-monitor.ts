@@ -7,7 +7,7 @@ import {
   type Service,
   type Timer,
 } from "@pi-controller/runtime";
-import type { EventData, MetricsSample } from "@pi-controller/schema";
+import type { CoreEvents, MetricsSample } from "@pi-controller/schema";
 import { type HardwareEventType, nextAlarms, noAlarms } from "./alarms.ts";
 import type { Machine } from "./machine.ts";
 
@@ -17,7 +17,7 @@ export interface HardwareMonitorComponents {
   readonly random: Random;
   readonly logger: Logger;
   readonly publish: (sample: MetricsSample) => void;
-  readonly emit: <Type extends HardwareEventType>(type: Type, data: EventData<Type>) => void;
+  readonly emit: <Type extends HardwareEventType>(type: Type, data: CoreEvents[Type]) => void;
 }
 
 export interface HardwareMonitorOptions {

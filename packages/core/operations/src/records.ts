@@ -1,5 +1,5 @@
 import { defineCollection } from "@pi-controller/document";
-import { nodeIdSchema, type Resource, timestampSchema, verbSchema } from "@pi-controller/schema";
+import { nodeIdSchema, timestampSchema, verbSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { operationIdSchema, operationProblemSchema, stepIdSchema } from "./contract/index.ts";
 
@@ -16,7 +16,7 @@ const plannedStepSchema = z.object({
  * What an operation takes a right on. Also resources of later versions, of which nothing is known here: a peer that did not see
  * such operations would not coordinate them when it is elected.
  */
-const anyResourceSchema = z.custom<Resource>((value) => typeof value === "string" && value.length <= 64);
+const anyResourceSchema = z.string().max(64);
 
 /** Peers of versions before that see none of operations on these. */
 const laterResources: ReadonlySet<string> = new Set(["logs", "upgrades", "backups"]);

@@ -1,6 +1,7 @@
 import type { Unsubscribe } from "@pi-controller/runtime";
-import type { NodeId, NodeRecord } from "@pi-controller/schema";
-import type { Events } from "@pi-controller/telemetry";
+import type { EventsOf, NodeId, NodeRecord } from "@pi-controller/schema";
+import type { EventBus } from "@pi-controller/telemetry";
+import type { manifest } from "./manifest.ts";
 
 /** Who belongs to the mesh, as verified by the provider of this port; what the documents say is no proof. */
 export interface MembersPort {
@@ -17,4 +18,4 @@ export function isListed({ id, kind }: NodeRecord, members: Pick<MembersPort, "h
   return kind === "manual" || members.has(id);
 }
 
-export type EventsPort = Pick<Events, "emit">;
+export type EventsPort = Pick<EventBus<EventsOf<typeof manifest>>, "emit">;

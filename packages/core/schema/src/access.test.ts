@@ -1,8 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { builtInRoles, joinRules, laterRulesOf, partRules, type Rule, rulesAllow } from "./access.ts";
+import { type Rule, rulesAllow } from "./access.ts";
+import { accessModelOf } from "./manifest/access-model.ts";
 
-const monitor = builtInRoles.monitor.rules as unknown as readonly Rule[];
-const admin = builtInRoles.admin.rules as unknown as readonly Rule[];
+const { builtInRoles } = accessModelOf([]);
+const monitor = builtInRoles.monitor.rules;
+const admin = builtInRoles.admin.rules;
 
 describe("rulesAllow", () => {
   it("lets a monitor look at nodes and change none", () => {
@@ -43,31 +45,5 @@ describe("rulesAllow", () => {
     const rules: readonly Rule[] = [{ verbs: ["get"], resources: ["gpio"], namespaces: ["home"] }];
     expect(rulesAllow(rules, { verb: "get", resource: "gpio", namespace: { any: true } })).toBe(true);
     expect(rulesAllow(rules, { verb: "delete", resource: "gpio", namespace: { any: true } })).toBe(false);
-  });
-});
-
-describe("rules about resources that came after the first release", () => {
-  it("let operators and monitors see operations and clusters, and no kubeconfig", () => {
-    for (const role of ["operator", "monitor"] as const) {
-      const rules = laterRulesOf(role);
-      expect(rulesAllow(rules, { verb: "list", resource: "operations" })).toBe(true);
-      expect(rulesAllow(rules, { verb: "get", resource: "clusters", name: "home" })).toBe(true);
-      expect(rulesAllow(rules, { verb: "create", resource: "clusters" })).toBe(false);
-      expect(rulesAllow(rules, { verb: "get", resource: "kubeconfigs", name: "home" })).toBe(false);
-    }
-  });
-
-  it("are apart in answers, so that older programs understand the rest", () => {
-    const rules: Rule[] = [
-      { verbs: ["get"], resources: ["nodes", "clusters"], names: ["home"] },
-      { verbs: ["*"], resources: ["*"] },
-    ];
-    const parted = partRules(rules);
-    expect(parted).toEqual({
-      rules: [{ verbs: ["get"], resources: ["nodes"], names: ["home"] }, rules[1]],
-      laterRules: [{ verbs: ["get"], resources: ["clusters"], names: ["home"] }],
-    });
-    expect(joinRules(parted).rules).toHaveLength(3);
-    expect(partRules([...monitor])).toEqual({ rules: monitor });
   });
 });

@@ -21,6 +21,7 @@ export * from "./node.ts";
 export * from "./node-name.ts";
 export { plainWords } from "./plain-words.ts";
 export * from "./primitives.ts";
+export * from "./released-rules.ts";
 export * from "./remote-value.ts";
 export * from "./session-api.ts";
 export * from "./terminal-login-api.ts";

@@ -8,6 +8,7 @@ import {
   nodeNameSchema,
   timestampSchema,
 } from "./primitives.ts";
+import { releasedRuleSchema, splitRulesShape } from "./released-rules.ts";
 
 // This node, before and after it belongs to a mesh.
 
@@ -65,9 +66,7 @@ export const principalViewSchema = z.object({
   displayName: z.string().optional(),
   roles: z.array(z.string()),
   /** What may be done, all roles and the scope of the credential taken together. */
-  rules: z.array(ruleSchema),
-  /** More of the same, about resources that the first release does not know. */
-  laterRules: z.array(ruleSchema).optional(),
+  ...splitRulesShape,
   via: z.enum(["session", "api-token", "jwt", "client-certificate", "oidc"]),
   /** Of a session: when it ends unless it is used, and in any case. */
   idleExpiresAt: timestampSchema.nullable(),
@@ -175,9 +174,10 @@ export const apiTokenViewSchema = z.object({
   name: z.string(),
   userId: z.string(),
   userName: z.string(),
-  scope: z.array(ruleSchema).nullable(),
-  /** More of the same, about resources that the first release does not know. */
-  laterScope: z.array(ruleSchema).optional(),
+  /** Null if the token has all rights of its user. Split like `splitRulesShape`; `joinScope` reassembles it. */
+  scope: z.array(releasedRuleSchema).nullable(),
+  laterScope: splitRulesShape.laterRules,
+  extraScope: splitRulesShape.extraRules,
   createdAt: timestampSchema,
   expiresAt: timestampSchema,
   node: nodeIdSchema,
@@ -189,7 +189,7 @@ export const apiTokenListSchema = z.object({ items: z.array(apiTokenViewSchema) 
 export const newApiTokenSchema = apiTokenViewSchema.extend({ token: z.string() });
 export type NewApiToken = z.infer<typeof newApiTokenSchema>;
 
-/** Returns an API token with its whole scope in `scope`. On the wire, rules that older clients do not know are in `laterScope`. */
-export function joinScope<View extends ApiTokenView>({ laterScope = [], ...view }: View) {
-  return { ...view, scope: view.scope && [...view.scope, ...laterScope] };
+/** Returns an API token with its whole scope in `scope`. */
+export function joinScope<View extends ApiTokenView>({ laterScope = [], extraScope = [], ...view }: View) {
+  return { ...view, scope: view.scope && [...view.scope, ...laterScope, ...extraScope] };
 }

@@ -2,6 +2,7 @@ import * as z from "zod";
 import { roleNameSchema, ruleSchema, userNameSchema } from "./access.ts";
 import { newPasswordSchema, passwordSchema } from "./credentials.ts";
 import { displayNameSchema, timestampSchema } from "./primitives.ts";
+import { splitRulesShape } from "./released-rules.ts";
 
 export const userViewSchema = z.object({
   id: z.string(),
@@ -68,9 +69,7 @@ export type PasswordChange = z.infer<typeof passwordChangeSchema>;
 export const roleViewSchema = z.object({
   name: roleNameSchema,
   description: z.string(),
-  rules: z.array(ruleSchema),
-  /** More of the same, about resources that the first release does not know. */
-  laterRules: z.array(ruleSchema).optional(),
+  ...splitRulesShape,
   builtIn: z.boolean(),
 });
 export type RoleView = z.infer<typeof roleViewSchema>;

@@ -1,20 +1,13 @@
-import {
-  type EventType,
-  eventSchema,
-  eventTypes,
-  type MeshEvent,
-  type NodeId,
-  parseJson,
-} from "@pi-controller/schema";
+import { type EventTypes, eventSchema, type MeshEvent, type NodeId, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const MAX_EVENTS = 200;
-/** Events are small: what is larger is no event of ours. */
+/** No genuine event comes close to this size. */
 const MAX_EVENT_BYTES = 8 * 1024;
-/** A batch ends before this, well under what gossip takes. */
+/** Well below the size limit of a gossip message. */
 const MAX_BATCH_BYTES = 64 * 1024;
 
-/** Each event is judged by itself, so that one a newer peer made does not take the others with it. */
+/** Events are validated one by one, so that an invalid one does not discard the whole batch. */
 const messageSchema = z.object({ version: z.literal(1), events: z.array(z.unknown()).max(MAX_EVENTS) });
 
 const encoder = new TextEncoder();
@@ -40,16 +33,16 @@ export function encodeEvents(events: readonly MeshEvent[]): Uint8Array[] {
 
 export interface ReceivedEvents {
   readonly events: readonly MeshEvent[];
-  /** Why others were left out, each a sentence for the log. */
+  /** The reason for each rejected event, for the log. */
   readonly refused: readonly string[];
 }
 
 /**
  * Reads a message of the topic `events`.
  *
- * @param from its author, proven by a signature: nobody speaks of what happened at another peer
+ * @param from the sender, proven by a signature. A peer may only send its own events
  */
-export function decodeEvents(payload: Uint8Array, from: NodeId): ReceivedEvents {
+export function decodeEvents(payload: Uint8Array, from: NodeId, types: EventTypes): ReceivedEvents {
   const json =
     payload.byteLength > 2 * MAX_BATCH_BYTES ? undefined : parseJson(new TextDecoder().decode(payload));
   const message = messageSchema.safeParse(json);
@@ -57,7 +50,7 @@ export function decodeEvents(payload: Uint8Array, from: NodeId): ReceivedEvents 
   const refused: string[] = [];
   const events = message.data.events.flatMap((item) => {
     const parsed = eventSchema.safeParse(item);
-    const reason = parsed.success ? refusal(parsed.data, from) : "an event does not fit the schema";
+    const reason = parsed.success ? refusal(parsed.data, from, types) : "an event does not fit the schema";
     if (parsed.success && reason === undefined) return [parsed.data];
     refused.push(reason ?? "");
     return [];
@@ -65,15 +58,13 @@ export function decodeEvents(payload: Uint8Array, from: NodeId): ReceivedEvents 
   return { events, refused };
 }
 
-function refusal(event: MeshEvent, from: NodeId): string | undefined {
+function refusal(event: MeshEvent, from: NodeId, types: EventTypes): string | undefined {
   if (event.source !== from) return "an event names another peer as its source than the one that sent it";
   if (JSON.stringify(event).length > MAX_EVENT_BYTES) return "an event is too large";
-  if (!isKnown(event.type)) return undefined;
-  const { observed, data } = eventTypes[event.type];
-  if (observed) return `events of the type ${event.type} stay with the peer that observed`;
+  const definition = types.get(event.type);
+  // An unknown type comes from a newer peer.
+  if (definition === undefined) return undefined;
+  const { isLocal, data } = definition;
+  if (isLocal) return `events of the type ${event.type} stay with the peer that observed`;
   return data.safeParse(event.data).success ? undefined : `the data of an event does not fit ${event.type}`;
-}
-
-function isKnown(type: string): type is EventType {
-  return Object.hasOwn(eventTypes, type);
 }

@@ -1,9 +1,32 @@
-import { eventTypes, type MeshEvent } from "@pi-controller/schema";
+import {
+  defineManifest,
+  eventText,
+  eventTypesOf,
+  localEvent,
+  type MeshEvent,
+  meshEvent,
+} from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
+import * as z from "zod";
 import { decodeEvents, encodeEvents, MAX_EVENTS } from "./event-codec.ts";
 import { EventLog } from "./event-log.ts";
 import { Events } from "./events.ts";
 import { simulatedMesh } from "./testing/simulated-mesh.ts";
+
+const text = () => eventText.info("happened");
+const manifest = defineManifest({
+  name: "sample",
+  events: {
+    "cluster.node.removed": meshEvent({ name: z.string() }, text),
+    "cluster.node.started": meshEvent({ name: z.string(), version: z.string(), bootEpoch: z.int() }, text),
+    "cluster.node.stopping": meshEvent({ reason: z.string() }, text),
+    "cluster.node.alive": localEvent({ previous: z.string() }, text),
+    "cluster.node.failed": localEvent({ previous: z.string() }, text),
+    "cluster.node.left": localEvent({ previous: z.string() }, text),
+    "mesh.partition.healed": localEvent({ durationMs: z.number() }, text),
+  },
+});
+const eventTypes = eventTypesOf([manifest]);
 
 const ids = ["peer-aaaa", "peer-bbbb", "peer-cccc"];
 
@@ -20,11 +43,11 @@ async function make({ connected = true } = {}) {
       maxBytes: 2 ** 24,
     });
     const hasAudience = () => peer.network.status().connections.length > 0;
-    const events = new Events({ ...peer, log, hasAudience }, { self: peer.id });
+    const events = new Events({ ...peer, log, hasAudience }, { self: peer.id, manifests: [manifest] });
     await log.start();
     await events.start();
     const types = () => log.query({}, { limit: 500 }).items.map(({ type }) => type);
-    peers.push({ ...peer, log, events, types });
+    peers.push({ ...peer, log, events, bus: events.of(manifest), types });
   }
   const [one, two, three] = peers as [(typeof peers)[0], (typeof peers)[0], (typeof peers)[0]];
   return { ...mesh, one, two, three };
@@ -33,9 +56,22 @@ async function make({ connected = true } = {}) {
 const removed = { node: "peer-zzzz", data: { name: "pi" } };
 
 describe("Events", () => {
+  it("calls a subscriber with the events of its type from any peer, until it unsubscribes", async () => {
+    const { one, two, clock } = await make();
+    const names: string[] = [];
+    const unsubscribe = two.bus.subscribe("cluster.node.removed", ({ data }) => void names.push(data.name));
+    one.bus.emit("cluster.node.stopping", { node: "peer-aaaa", data: { reason: "SIGTERM" } });
+    one.bus.emit("cluster.node.removed", removed);
+    await clock.advance(1_000);
+    unsubscribe();
+    one.bus.emit("cluster.node.removed", removed);
+    await clock.advance(1_000);
+    expect(names).toEqual(["pi"]);
+  });
+
   it("has an event in every log within a moment, the same one", async () => {
     const { clock, one, two, three } = await make();
-    const event = one.events.emit("cluster.node.removed", { ...removed, correlationId: "request-7" });
+    const event = one.bus.emit("cluster.node.removed", { ...removed, correlationId: "request-7" });
     await clock.advance(250);
     expect(event).toMatchObject({ source: "peer-aaaa", node: "peer-zzzz", correlationId: "request-7" });
     for (const { log } of [one, two, three]) expect(log.query({}, { limit: 10 }).items).toEqual([event]);
@@ -43,7 +79,7 @@ describe("Events", () => {
 
   it("keeps what it observed to itself", async () => {
     const { clock, one, two } = await make();
-    one.events.emit("cluster.node.left", { node: "peer-bbbb", data: { previous: "alive" } });
+    one.bus.emit("cluster.node.left", { node: "peer-bbbb", data: { previous: "alive" } });
     await clock.advance(1_000);
     expect(one.types()).toEqual(["cluster.node.left"]);
     expect(two.types()).toEqual([]);
@@ -51,7 +87,7 @@ describe("Events", () => {
 
   it("sends events of one moment in one message", async () => {
     const { clock, one, two } = await make();
-    for (let count = 0; count < 150; count++) one.events.emit("cluster.node.removed", removed);
+    for (let count = 0; count < 150; count++) one.bus.emit("cluster.node.removed", removed);
     await clock.advance(250);
     expect(one.gossip.published).toHaveLength(1);
     expect(two.types()).toHaveLength(150);
@@ -62,7 +98,7 @@ describe("Events", () => {
 
   it("waits for the first connection, so that others hear of a start", async () => {
     const { clock, connectAll, one, two } = await make({ connected: false });
-    one.events.emit("cluster.node.started", {
+    one.bus.emit("cluster.node.started", {
       node: "peer-aaaa",
       data: { name: "a", version: "1", bootEpoch: 1 },
     });
@@ -74,21 +110,21 @@ describe("Events", () => {
 
   it("does not wait for ever, and tells later events at once when somebody is there", async () => {
     const { clock, connectAll, one, two } = await make({ connected: false });
-    one.events.emit("cluster.node.removed", removed);
+    one.bus.emit("cluster.node.removed", removed);
     await clock.advance(70_000);
     expect(one.gossip.published).toHaveLength(1);
     await connectAll();
-    one.events.emit("cluster.node.removed", removed);
+    one.bus.emit("cluster.node.removed", removed);
     await clock.advance(100);
     expect(two.types()).toHaveLength(1);
   });
 
   it("tells what is waiting when it is told to, and when it stops", async () => {
     const { clock, one, two } = await make();
-    one.events.emit("cluster.node.removed", removed);
+    one.bus.emit("cluster.node.removed", removed);
     await one.events.flush();
     expect(one.gossip.published).toHaveLength(1);
-    one.events.emit("cluster.node.stopping", { node: "peer-aaaa", data: { reason: "SIGTERM" } });
+    one.bus.emit("cluster.node.stopping", { node: "peer-aaaa", data: { reason: "SIGTERM" } });
     await one.events.stop();
     await clock.advance(100);
     expect(two.types()).toEqual(["cluster.node.stopping", "cluster.node.removed"]);
@@ -96,7 +132,7 @@ describe("Events", () => {
 
   it("leaves the oldest out, with a message, when more happens than can be told", async () => {
     const { clock, one, two } = await make();
-    for (let count = 0; count < 1_500; count++) one.events.emit("cluster.node.removed", removed);
+    for (let count = 0; count < 1_500; count++) one.bus.emit("cluster.node.removed", removed);
     await clock.advance(1_000);
     expect(one.messages).toEqual(["More events than can be told; the oldest is left out."]);
     expect(two.log.latestSequence).toBe(1_000);
@@ -105,7 +141,7 @@ describe("Events", () => {
 
   it("skips lies and garbage with one message, and takes the rest", async () => {
     const { clock, one, two } = await make();
-    const good = one.events.emit("cluster.node.removed", removed);
+    const good = one.bus.emit("cluster.node.removed", removed);
     await clock.advance(100);
     const forged = { ...good, id: good.id.replace(/.$/, "0"), source: "peer-cccc" };
     const newer = {
@@ -124,7 +160,7 @@ describe("Events", () => {
 
   it("does not log an event twice that comes twice", async () => {
     const { clock, one, two } = await make();
-    const event = one.events.emit("cluster.node.removed", removed);
+    const event = one.bus.emit("cluster.node.removed", removed);
     for (const payload of encodeEvents([event])) await one.gossip.publish("events", payload);
     await clock.advance(1_000);
     expect(two.types()).toHaveLength(1);
@@ -142,7 +178,7 @@ describe("decodeEvents", () => {
     data: { celsius: 81 },
   };
   const decode = (...events: unknown[]) =>
-    decodeEvents(Buffer.from(JSON.stringify({ version: 1, events })), "peer-aaaa");
+    decodeEvents(Buffer.from(JSON.stringify({ version: 1, events })), "peer-aaaa", eventTypes);
 
   it.each([
     ["another source", { ...event, source: "peer-bbbb" }, "names another peer"],
@@ -165,7 +201,7 @@ describe("decodeEvents", () => {
     ["cluster.node.failed", { previous: "suspect", reason: "no answer" }],
     ["mesh.partition.healed", { durationMs: 70_000 }],
   ] as const)("refuses %s, which its observer keeps to itself", (type, data) => {
-    expect(eventTypes[type].data.safeParse(data).success).toBe(true);
+    expect(manifest.events[type].data.safeParse(data).success).toBe(true);
     expect(decode({ ...event, type, data })).toEqual({
       events: [],
       refused: [`events of the type ${type} stay with the peer that observed`],
@@ -194,7 +230,7 @@ describe("encodeEvents", () => {
       data: { text: "x".repeat(size) },
     });
     const counts = (events: MeshEvent[]) =>
-      encodeEvents(events).map((payload) => decodeEvents(payload, "peer-aaaa").events.length);
+      encodeEvents(events).map((payload) => decodeEvents(payload, "peer-aaaa", eventTypes).events.length);
     expect(counts([])).toEqual([]);
     expect(counts(Array.from({ length: 450 }, () => event(10)))).toEqual([200, 200, 50]);
     expect(counts(Array.from({ length: 20 }, () => event(7_000)))).toEqual([9, 9, 2]);

@@ -9,60 +9,65 @@ import {
   ulidFactory,
 } from "@pi-controller/runtime";
 import {
-  type EventData,
-  type EventType,
-  eventTypes,
+  type CoreEvents,
+  coreManifest,
+  type EventsOf,
+  type EventTypes,
+  eventTypesOf,
+  type Manifest,
   type MeshEvent,
   type NodeId,
 } from "@pi-controller/schema";
+import type { EventBus, EventInput } from "./event-bus.ts";
 import { decodeEvents, encodeEvents } from "./event-codec.ts";
 import type { EventLog, EventLogComponents } from "./event-log.ts";
 
 export interface EventsComponents extends EventLogComponents {
   readonly gossip: Gossip;
-  readonly log: Pick<EventLog, "append">;
+  readonly log: Pick<EventLog, "append" | "observe">;
   /**
-   * Whether any other peer is connected. While none is, events wait to be told, at most a minute, so that
-   * `cluster.node.started` is heard although it comes before the first connection. Left out: they never wait.
+   * Whether any other peer is connected. While none is, events are queued for up to a minute, because
+   * `cluster.node.started` is emitted before the first connection. Without this function, events never wait.
    */
   readonly hasAudience?: () => boolean;
 }
 
-export interface EventInput<Type extends EventType> {
-  readonly node: NodeId;
-  readonly data: EventData<Type>;
-  /** Of the request that caused it; without one the event stands for itself. */
-  readonly correlationId?: string | undefined;
+export interface EventsOptions {
+  readonly self: NodeId;
+  /** The manifests of all features. Events from other peers are validated against them. */
+  readonly manifests: readonly Manifest[];
 }
 
 const EVENTS_TOPIC = "events";
-/** Events of one moment travel together. Short against the 250 ms in which all peers should have them. */
+/** Batches events that happen together. Well below the 250 ms in which they should reach all peers. */
 const BATCH_DELAY_MS = 10;
-/** After the first connection, until gossip knows what the other peer wants to hear. */
+/** The time that gossip needs after the first connection to learn the other peer's subscriptions. */
 const AUDIENCE_DELAY_MS = 500;
-const AUDIENCE_PATIENCE_MS = 60_000;
+const AUDIENCE_TIMEOUT_MS = 60_000;
 const MAX_QUEUE = 1_000;
 const LOG_PERIOD_MS = 60_000;
-/** Messages of one sender: far above what any peer has to tell. */
+/** The message rate limit per sender, far above normal traffic. */
 const SENDER_LIMIT = { burst: 200, perSecond: 20, maxSenders: 2_000 };
 
-/** Tells the mesh what happened here, and logs what happened anywhere. */
+/** Gossips this peer's events, and logs the events of all peers. */
 export class Events implements Service {
   readonly name = "events";
   readonly #components: EventsComponents;
   readonly #self: NodeId;
+  readonly #types: EventTypes;
   readonly #nextId: () => string;
   readonly #limitedLogger: Logger;
   readonly #senders = new RateLimiter(SENDER_LIMIT);
   readonly #sendTimer: SingleTimer;
   #queue: MeshEvent[] = [];
-  /** Since when events wait for somebody to hear them. */
+  /** When queued events began to wait for a connection. */
   #aloneSinceMs: number | undefined;
   #unsubscribe: Unsubscribe | undefined;
 
-  constructor(components: EventsComponents, options: { readonly self: NodeId }) {
+  constructor(components: EventsComponents, options: EventsOptions) {
     this.#components = components;
     this.#self = options.self;
+    this.#types = eventTypesOf(options.manifests);
     this.#nextId = ulidFactory(components);
     this.#sendTimer = new SingleTimer(components.clock, () => {
       if (this.#shouldWait()) this.#sendTimer.set(AUDIENCE_DELAY_MS);
@@ -77,27 +82,37 @@ export class Events implements Service {
     );
   }
 
-  /** Tells what is still waiting, as nobody will later. */
+  /** Sends the queued events before it stops. */
   async stop(): Promise<void> {
     this.#unsubscribe?.();
     this.#unsubscribe = undefined;
     await this.flush();
   }
 
-  /** Tells the mesh now what is waiting; resolves once it was handed to the network. */
+  /** Sends the queued events now. Resolves once the network has taken them. */
   async flush(): Promise<void> {
     this.#sendTimer.cancel();
     await this.#send();
   }
 
-  /**
-   * Records that something happened. An event of a type that is `observed` stays in this peer's log, any
-   * other is told to the mesh as well, within moments and without a promise that all hear it.
-   *
-   * @returns the event
-   * @throws MeshError UNAVAILABLE when the log is not open
-   */
-  emit<Type extends EventType>(type: Type, { node, data, correlationId }: EventInput<Type>): MeshEvent {
+  /** Emits one of core's events. See `EventBus.emit`. */
+  emit<Type extends keyof CoreEvents>(type: Type, input: EventInput<CoreEvents[Type]>): MeshEvent {
+    return this.#emit(coreManifest, type, input);
+  }
+
+  /** The typed bus for the events that a manifest declares. */
+  of<Declared extends Manifest>(manifest: Declared): EventBus<EventsOf<Declared>> {
+    return {
+      emit: (type, input) => this.#emit(manifest, type, input as EventInput<object>),
+      subscribe: (type, listener) =>
+        this.#components.log.observe(({ event }) => {
+          // The data fits: the compiler checks local events, and `decodeEvents` checks those of other peers.
+          if (event.type === type) listener(event as Parameters<typeof listener>[0]);
+        }),
+    };
+  }
+
+  #emit(manifest: Manifest, type: string, { node, data, correlationId }: EventInput<object>): MeshEvent {
     const id = this.#nextId();
     const event: MeshEvent = {
       id,
@@ -109,7 +124,7 @@ export class Events implements Service {
       data: { ...data },
     };
     this.#components.log.append(event);
-    if (!eventTypes[type].observed) this.#enqueue(event);
+    if (!manifest.events?.[type]?.isLocal) this.#enqueue(event);
     return event;
   }
 
@@ -127,7 +142,7 @@ export class Events implements Service {
     const { hasAudience, clock } = this.#components;
     const nowMs = clock.monotonic();
     const waitedMs = this.#aloneSinceMs === undefined ? 0 : nowMs - this.#aloneSinceMs;
-    if (waitedMs >= AUDIENCE_PATIENCE_MS) {
+    if (waitedMs >= AUDIENCE_TIMEOUT_MS) {
       this.#aloneSinceMs = undefined;
       return false;
     }
@@ -160,7 +175,7 @@ export class Events implements Service {
       this.#limitedLogger.warn({ from }, "A peer sends more events than it should; skipped.");
       return;
     }
-    const { events, refused } = decodeEvents(payload, from);
+    const { events, refused } = decodeEvents(payload, from, this.#types);
     for (const event of events) log.append(event);
     const [reason] = refused;
     if (reason === undefined) return;

@@ -1,3 +1,4 @@
+export type { EventBus, EventInput, TypedEvent } from "./event-bus.ts";
 export { type EventFilter, eventFilter, matchesFilter } from "./event-filter.ts";
 export { defaultRetention, EventLog } from "./event-log.ts";
 export type { LoggedEvent } from "./event-store.ts";

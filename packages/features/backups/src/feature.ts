@@ -1,6 +1,7 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { backupNews } from "./backup-news.ts";
 import type { ClusterRestores } from "./clusters/cluster-restores.ts";
+import type { manifest } from "./manifest.ts";
 import { type BackupsOptions, type BackupsPorts, createModules } from "./modules.ts";
 import { backupProcedures } from "./procedures.ts";
 
@@ -13,7 +14,7 @@ export interface BackupsFeature extends Feature {
 
 /** Makes, tests, copies and restores backups of the mesh and its clusters. */
 export function backupsFeature(
-  context: FeatureContext,
+  context: FeatureContext<typeof manifest>,
   ports: BackupsPorts,
   options: BackupsOptions,
 ): BackupsFeature {

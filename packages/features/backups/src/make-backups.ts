@@ -7,6 +7,7 @@ import type { BackupSummary, KitView, Trial } from "./contract/index.ts";
 import type { EmergencyKit } from "./emergency-kit.ts";
 import { newAgeKey } from "./format/age.ts";
 import { MAX_BACKUP_CHARACTERS, sealBackup } from "./format/backup-file.ts";
+import type { manifest } from "./manifest.ts";
 import type { MeshSource } from "./mesh-source.ts";
 import type { BackupNodes, RestoreTrial } from "./ports.ts";
 import { type BackupRecord, backupsCollection } from "./records.ts";
@@ -22,7 +23,7 @@ export interface MakeBackupsComponents {
   readonly schedule: Pick<Schedule, "current">;
   readonly source: MeshSource;
   readonly trial: RestoreTrial;
-  readonly events: Pick<FeatureContext["events"], "emit">;
+  readonly events: Pick<FeatureContext<typeof manifest>["events"], "emit">;
   /** Signs with this node's key. */
   readonly sign: (bytes: Uint8Array) => Uint8Array;
   readonly newId: () => string;

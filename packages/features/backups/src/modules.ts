@@ -14,6 +14,7 @@ import type { NodeSigner } from "./format/backup-file.ts";
 import { type KitAuthorityComponents, kitAuthority } from "./kit-authority.ts";
 import { LostNodes } from "./lost-nodes.ts";
 import { MakeBackups } from "./make-backups.ts";
+import type { manifest } from "./manifest.ts";
 import { MeshSource } from "./mesh-source.ts";
 import { RestoreFinisher } from "./pending-restore.ts";
 import type { ClusterSource, PinRestores, RestoreTrial } from "./ports.ts";
@@ -65,7 +66,7 @@ export interface BackupModules {
 
 /** Creates and connects the modules. Starts nothing. */
 export function createModules(
-  context: FeatureContext,
+  context: FeatureContext<typeof manifest>,
   ports: BackupsPorts,
   options: BackupsOptions,
 ): BackupModules {

@@ -1,10 +1,13 @@
-import { resources, verbs } from "@pi-controller/schema";
+import { manifests } from "@pi-controller/catalog/manifests";
+import { accessModelOf, verbs } from "@pi-controller/schema";
 import { Button } from "../../components/button.tsx";
 import { Icon } from "../../components/icon.tsx";
 import { Problem } from "../../components/loaded-content.tsx";
 import { Field, fieldsOf } from "../../forms/fields.tsx";
 import { useProblems } from "../../forms/submission.tsx";
 import { addDraft, problemText, type RuleDraft, toggled } from "./rules.ts";
+
+const { resources } = accessModelOf(Object.values(manifests));
 
 interface Properties {
   readonly legend: string;

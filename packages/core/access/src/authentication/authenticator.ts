@@ -73,7 +73,8 @@ export class CredentialAuthenticator {
     if (session !== undefined) return this.#ofSession(session);
     if (bearer !== undefined) return this.#ofBearer(bearer, origin.address);
     if (clientCertificate !== undefined) return this.#ofCertificate(clientCertificate, origin.address);
-    return unixUser === undefined ? undefined : principalOfUnixUser(unixUser, this.#components.node);
+    const { node, trust } = this.#components;
+    return unixUser === undefined ? undefined : principalOfUnixUser(unixUser, node, trust.view.accessModel);
   }
 
   /** Whether a principal found earlier is still one: asked now and then by streams. */

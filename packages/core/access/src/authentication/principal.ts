@@ -1,10 +1,11 @@
 import {
+  type AccessModel,
   MeshError,
   type NodeId,
   type PrincipalView,
-  partRules,
   type Rule,
   type SessionStatus,
+  splitRules,
 } from "@pi-controller/schema";
 import { fingerprintOf, type StatementOf, type Trust, type TrustView } from "@pi-controller/trust";
 import { effectiveRules } from "../authorize.ts";
@@ -31,7 +32,7 @@ export function principalOf(user: StatementOf<"user">, view: TrustView, facts: C
     userId: user.id,
     userName: user.name,
     roles,
-    rules: effectiveRules(roles, view.roles, scope),
+    rules: effectiveRules(roles, view, scope),
     via,
     credentialId,
     idleExpiresAt: idleExpiresAtMs === undefined ? null : timestamp(idleExpiresAtMs),
@@ -89,12 +90,12 @@ export function principalOfCredential(
  *
  * @param name of the Unix user; the mesh may have a user of the same name, who is somebody else
  */
-export function principalOfUnixUser(name: string, node: NodeId): Principal {
+export function principalOfUnixUser(name: string, node: NodeId, accessModel: AccessModel): Principal {
   return {
     userId: null,
     userName: `unix:${name}`,
     roles: ["monitor"],
-    rules: rulesAt(node),
+    rules: rulesAt(node, accessModel),
     via: "unix-group",
     credentialId: name,
     idleExpiresAt: null,
@@ -109,9 +110,9 @@ export function needsLogin(): MeshError {
   return new MeshError("PERMISSION_DENIED", "This takes a login to the mesh: pictl login");
 }
 
-function rulesAt(node: NodeId): readonly Rule[] {
+function rulesAt(node: NodeId, { builtInRoles }: AccessModel): readonly Rule[] {
   return [
-    ...effectiveRules(["monitor"], new Map(), null),
+    ...builtInRoles.monitor.rules,
     // Pins of other nodes take evidence, which there is none of.
     { verbs: ["*"], resources: ["gpio"] },
     { verbs: ["create", "delete"], resources: ["gpio-stops"], names: [node] },
@@ -161,6 +162,6 @@ export function principalView(
     // Programs of the first release know no other credentials. The name begins with `unix:`.
     via: via === "unix-group" ? "session" : via,
     roles: [...roles],
-    ...partRules(rules),
+    ...splitRules(rules),
   };
 }

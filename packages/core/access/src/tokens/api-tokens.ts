@@ -5,7 +5,8 @@ import {
   MeshError,
   type NewApiToken,
   type NodeId,
-  partRules,
+  requireKnownResources,
+  splitRules,
 } from "@pi-controller/schema";
 import {
   datedBy,
@@ -65,6 +66,11 @@ export class ApiTokens {
   /** As `create`, for a key whose secret half somebody else keeps. @param publicKey in base64url */
   async register(request: ApiTokenRequest, publicKey: string, acting: Acting): Promise<ApiTokenView> {
     const { trust, keyring } = this.#components;
+    requireKnownResources(
+      trust.view.accessModel,
+      { field: "scope", subject: "API token" },
+      request.scope ?? [],
+    );
     const userId = requireUser(acting);
     this.#requireRoom(userId);
     const key = await keyring.unlockUser({ id: userId }, request.password);
@@ -131,7 +137,7 @@ export class ApiTokens {
       name,
       userId: user,
       userName: trust.view.users.get(user)?.name ?? "",
-      ...partedScope(scope),
+      ...splitScope(scope),
       createdAt,
       expiresAt,
       node,
@@ -140,10 +146,14 @@ export class ApiTokens {
   }
 }
 
-function partedScope(scope: ApiToken["scope"]): Pick<ApiTokenView, "scope" | "laterScope"> {
+function splitScope(scope: ApiToken["scope"]): Pick<ApiTokenView, "scope" | "laterScope" | "extraScope"> {
   if (scope === null) return { scope };
-  const { rules, laterRules } = partRules(scope);
-  return { scope: rules, ...(laterRules && { laterScope: laterRules }) };
+  const { rules, laterRules, extraRules } = splitRules(scope);
+  return {
+    scope: rules,
+    ...(laterRules && { laterScope: laterRules }),
+    ...(extraRules && { extraScope: extraRules }),
+  };
 }
 
 function requireUser({ principal }: Acting): string {

@@ -62,7 +62,7 @@ describe("Evidence", () => {
   });
 
   it("is there for no Unix user, and not believed of one when their node makes it up", async () => {
-    const principal = principalOfUnixUser("ada", mesh.node.node);
+    const principal = principalOfUnixUser("ada", mesh.node.node, mesh.trust.view.accessModel);
     const credentials = { unixUser: "ada" };
     const refused = { code: "PERMISSION_DENIED", message: expect.stringContaining("pictl login") };
     await expect(evidence.of(acting(principal), credentials, THERE.node)).rejects.toMatchObject(refused);

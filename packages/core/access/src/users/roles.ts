@@ -1,15 +1,15 @@
 import {
-  builtInRoles,
   type Confirmation,
+  isBuiltInRole,
   MeshError,
   parseInput,
-  partRules,
   type RoleChange,
   type RoleView,
+  requireKnownResources,
   roleNameSchema,
+  splitRules,
 } from "@pi-controller/schema";
 import type { Keyring, Trust, TrustView } from "@pi-controller/trust";
-import { isBuiltIn, rulesOfRole } from "../authorize.ts";
 import type { Acting } from "../caller.ts";
 import { withOwnAuthority } from "./user-rules.ts";
 
@@ -22,17 +22,17 @@ const MAX_ROLES = 200;
 /** How many users are named who have a role that is to go. */
 const MAX_NAMED = 5;
 
-export function listRoles({ roles }: Pick<TrustView, "roles">): RoleView[] {
-  const builtIn = Object.entries(builtInRoles).map(([name, { description }]) => ({
+export function listRoles({ accessModel, roles }: Pick<TrustView, "accessModel" | "roles">): RoleView[] {
+  const builtIn = Object.entries(accessModel.builtInRoles).map(([name, { description, rules }]) => ({
     name,
     description,
-    ...partRules(rulesOfRole(name, roles) ?? []),
+    ...splitRules(rules),
     builtIn: true,
   }));
   const custom = [...roles.values()]
-    .filter(({ name }) => !isBuiltIn(name))
+    .filter(({ name }) => !isBuiltInRole(name))
     .toSorted((one, other) => (one.name < other.name ? -1 : 1))
-    .map(({ name, description, rules }) => ({ name, description, ...partRules(rules), builtIn: false }));
+    .map(({ name, description, rules }) => ({ name, description, ...splitRules(rules), builtIn: false }));
   return [...builtIn, ...custom];
 }
 
@@ -43,6 +43,7 @@ export async function putRole(
   change: RoleChange,
   acting: Acting,
 ): Promise<RoleView> {
+  requireKnownResources(trust.view.accessModel, { field: "rules", subject: "role" }, change.rules);
   requireCustom(parseInput(roleNameSchema, name, "role name"));
   const before = trust.view.roles.get(name);
   if (before === undefined && trust.view.roles.size >= MAX_ROLES) {
@@ -56,7 +57,7 @@ export async function putRole(
   await withOwnAuthority(keyring, acting, change.password, (authority) =>
     trust.publish([trust.sign(role, [authority])]),
   );
-  return { name, description, ...partRules(change.rules), builtIn: false };
+  return { name, description, ...splitRules(change.rules), builtIn: false };
 }
 
 export async function removeRole(
@@ -82,6 +83,6 @@ export async function removeRole(
 }
 
 function requireCustom(name: string): void {
-  if (isBuiltIn(name))
+  if (isBuiltInRole(name))
     throw new MeshError("FAILED_PRECONDITION", `Role ${name} is built in and cannot be changed`);
 }

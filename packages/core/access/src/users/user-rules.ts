@@ -1,4 +1,4 @@
-import { builtInRoles, MeshError, type UserChange } from "@pi-controller/schema";
+import { builtInRoleNames, isBuiltInRole, MeshError, type UserChange } from "@pi-controller/schema";
 import {
   type AuthorityKey,
   type Keyring,
@@ -7,7 +7,6 @@ import {
   type TrustView,
   withAuthority,
 } from "@pi-controller/trust";
-import { isBuiltIn } from "../authorize.ts";
 import type { Acting } from "../caller.ts";
 
 type User = StatementOf<"user">;
@@ -18,12 +17,12 @@ type User = StatementOf<"user">;
  */
 export function requireRoles(roles: readonly string[], view: TrustView, had: readonly string[] = []): void {
   const fields = roles.flatMap((role, index) =>
-    isBuiltIn(role) || view.roles.has(role) || had.includes(role)
+    isBuiltInRole(role) || view.roles.has(role) || had.includes(role)
       ? []
       : [{ field: `roles[${index}]`, message: `role ${role} does not exist` }],
   );
   if (fields.length === 0) return;
-  const known = [...Object.keys(builtInRoles), ...view.roles.keys()].slice(0, 20).join(", ");
+  const known = [...builtInRoleNames, ...view.roles.keys()].slice(0, 20).join(", ");
   const unknown = fields.map(({ message }) => message).join("; ");
   throw new MeshError("INVALID_ARGUMENT", `Invalid user: ${unknown} (there are ${known})`, { fields });
 }

@@ -6,6 +6,7 @@ import { Emitter, seededRandom, silentLogger, type Unsubscribe } from "@pi-contr
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { Board, NodeId } from "@pi-controller/schema";
 import { EventLog, Events, MetricsExchange } from "@pi-controller/telemetry";
+import { manifest } from "../manifest.ts";
 import { createMeshWatch } from "../mesh-watch.ts";
 import { createNodes } from "../nodes.ts";
 import type { MembersPort } from "../ports.ts";
@@ -100,7 +101,8 @@ async function startPeer(
     minEvents: 0,
     maxBytes: 2 ** 24,
   });
-  const events = new Events({ ...components, log }, { self: id });
+  const eventService = new Events({ ...components, log }, { self: id, manifests: [manifest] });
+  const events = eventService.of(manifest);
   const metrics = new MetricsExchange(
     {
       ...components,
@@ -136,7 +138,7 @@ async function startPeer(
     },
     { version: "1.0.0", bootEpoch: 1, startedAtMs: clock.now(), name },
   );
-  const services = [log, documents, events, metrics, membership, network, roster, watch, registration];
+  const services = [log, documents, eventService, metrics, membership, network, roster, watch, registration];
   for (const service of services) await service.start(new AbortController().signal);
   return {
     id,

@@ -1,4 +1,6 @@
+export * from "./access-model.ts";
 export * from "./core-manifest.ts";
+export * from "./event-types.ts";
 export * from "./events.ts";
 export * from "./manifest.ts";
 export * from "./settings.ts";

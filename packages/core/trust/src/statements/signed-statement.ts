@@ -7,6 +7,7 @@ import {
   toBase64Url,
   verifyEncodedSignature,
 } from "../crypto/index.ts";
+import { mergeExtraRules, separateExtraRules } from "./extra-rules.ts";
 import {
   type Envelope,
   envelopeSchema,
@@ -93,7 +94,7 @@ export function readEnvelope(input: unknown): SignedStatement {
   } catch (error) {
     throw new MeshError("INVALID_ARGUMENT", "Invalid statement: it is no JSON", { cause: error });
   }
-  return new SignedStatement(envelope, parseInput(statementSchema, json, "statement"));
+  return new SignedStatement(envelope, mergeExtraRules(parseInput(statementSchema, json, "statement")));
 }
 
 /** Whether two envelopes are one, signatures included. */
@@ -110,7 +111,7 @@ export function sameEnvelope(one: Envelope, other: Envelope): boolean {
  * @throws MeshError INVALID_ARGUMENT when the statement is not one
  */
 export function signStatement(statement: Statement, keys: readonly SigningKey[]): Envelope {
-  const text = JSON.stringify(parseInput(statementSchema, statement, "statement"));
+  const text = JSON.stringify(parseInput(statementSchema, separateExtraRules(statement), "statement"));
   return signed({ statement: text, signatures: [] }, keys);
 }
 

@@ -154,10 +154,14 @@ export const credentialSchema = statement("credential", {
   sealedSeed: blob,
 });
 
+/** Present only in the signed text: see `separateExtraRules`. */
+const extraRules = z.array(ruleSchema).max(64).optional();
+
 export const roleSchema = statement("role", {
   name: roleNameSchema,
   description: z.string().max(200),
   rules: z.array(ruleSchema).max(64),
+  extraRules,
   deleted: z.boolean(),
 });
 
@@ -168,6 +172,7 @@ export const apiTokenSchema = statement("api-token", {
   publicKey: bytes(32),
   /** Narrows what the user may; null for all of it. */
   scope: z.array(ruleSchema).max(64).nullable(),
+  extraRules,
   createdAt: timestampSchema,
   expiresAt: timestampSchema,
   /** On which it was made and shown: when that node is revoked, so is the token. */

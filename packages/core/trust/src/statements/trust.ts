@@ -7,7 +7,7 @@ import {
   RecentMap,
   type Unsubscribe,
 } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { type AccessModel, MeshError } from "@pi-controller/schema";
 import { MajorityClock, type MajorityClockOptions } from "./majority-clock.ts";
 import { readEnvelope, type SignedStatement, sameEnvelope, signStatement } from "./signed-statement.ts";
 import { checkSignatures, MAX_VERSION_OF_OTHERS } from "./signer-rules.ts";
@@ -48,6 +48,8 @@ export interface TrustComponents {
 
 export interface TrustOptions extends MajorityClockOptions {
   readonly limits?: SetLimits;
+  /** By default, only the resources of core exist. */
+  readonly accessModel?: AccessModel;
 }
 
 /**
@@ -76,7 +78,7 @@ export class Trust {
     this.#limitedLogger = limitedLogger({ clock, logger }, LOG_PERIOD_MS);
     this.#changed = new Emitter((error) => logger.error({ error }, "A listener of the trust failed"));
     this.#set = set;
-    this.#view = viewOf(set.resolution, store.meshId);
+    this.#view = viewOf(set.resolution, store.meshId, options.accessModel);
     this.clock = new MajorityClock({ clock, lastSeenMs: store.lastSeenMs() }, options);
     this.clock.noteIssued(set.resolution.standing.values());
   }
@@ -264,7 +266,7 @@ export class Trust {
     this.#unsaved = this.#save(set, keys, mustLast) ? new Set() : keys;
     if (set === this.#set) return;
     this.#set = set;
-    this.#view = viewOf(set.resolution, this.#view.meshId);
+    this.#view = viewOf(set.resolution, this.#view.meshId, this.#view.accessModel);
     this.clock.noteIssued(changed);
     this.#changed.emit(this.#view);
   }

@@ -1,4 +1,4 @@
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type AccessModel, accessModelOf, MeshError, type NodeId } from "@pi-controller/schema";
 import { fromBase64Url } from "../crypto/index.ts";
 import { dated } from "./dating.ts";
 import { type Resolution, resolve } from "./resolve.ts";
@@ -36,7 +36,9 @@ export interface TrustView {
   /** Of the users, those who count as admins though their statements say otherwise: see `lastKeepers`. */
   readonly lastKeepers?: ReadonlySet<UserId>;
   readonly credentials: ReadonlyMap<UserId, StatementOf<"credential">>;
-  /** Custom roles; the built-in ones are in the schema package. */
+  /** The resources and built-in roles of this peer's features. These are not signed, and can differ between versions. */
+  readonly accessModel: AccessModel;
+  /** Custom roles. */
   readonly roles: ReadonlyMap<string, StatementOf<"role">>;
   /** All that are known, revoked and expired ones included: the reader judges them by time. */
   readonly joinTokens: ReadonlyMap<string, StatementOf<"join-token">>;
@@ -47,7 +49,11 @@ export interface TrustView {
 }
 
 /** What a program sees of what stands: see `TrustView` for what is left out. */
-export function viewOf(resolution: Resolution, meshId: string): TrustView {
+export function viewOf(
+  resolution: Resolution,
+  meshId: string,
+  accessModel: AccessModel = accessModelOf([]),
+): TrustView {
   const { genesis, standing } = resolution;
   const find = (key: string) => standing.get(key);
   const byKind = Map.groupBy(
@@ -103,6 +109,7 @@ export function viewOf(resolution: Resolution, meshId: string): TrustView {
     users,
     lastKeepers: new Set(keepers.map(({ id }) => id)),
     credentials: indexed(all("credential"), "user"),
+    accessModel,
     roles: indexed(all("role"), "name", ({ deleted }) => !deleted),
     joinTokens: indexed(joinTokens, "id"),
     apiTokens: indexed(apiTokens, "id"),

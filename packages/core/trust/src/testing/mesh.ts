@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Clock, silentLogger, systemClock } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
+import { accessModelOf, readableByAll, writableByOperators } from "@pi-controller/schema";
 import { PasswordHasher } from "../crypto/password.ts";
 import type { AuthorityKey, Keyring } from "../keys.ts";
 import { type FoundedMesh, newMesh } from "../statements/building/mesh.ts";
@@ -10,6 +11,14 @@ import { passwordKeyring } from "../statements/keyring.ts";
 import { Trust } from "../statements/trust.ts";
 import { TrustStore } from "../statements/trust-store.ts";
 import { type TestNode, testNode } from "./nodes.ts";
+
+/** Core cannot import features, so a sample manifest supplies resources for tests of roles and scopes. */
+const accessModel = accessModelOf([
+  {
+    name: "sample",
+    resources: { gpio: writableByOperators, "gpio-stops": writableByOperators, fans: readableByAll },
+  },
+]);
 
 /** The least that a credential may cost: 10 ms. */
 export const testCost = { memoryKib: 8_192, passes: 1, parallelism: 1 };
@@ -54,7 +63,10 @@ export async function testMesh(index: number | string = 0): Promise<TestMesh> {
   const open = (envelopes: FoundedMesh["envelopes"], with_: Clock): Trust => {
     const directory = temporaryDirectory();
     const store = TrustStore.create(directory, founded.meshId, envelopes);
-    const trust = Trust.load({ store, clock: with_, logger: silentLogger }, { buildDateMs: TEST_BUILD_MS });
+    const trust = Trust.load(
+      { store, clock: with_, logger: silentLogger },
+      { buildDateMs: TEST_BUILD_MS, accessModel },
+    );
     opened.push({ trust, directory });
     return trust;
   };

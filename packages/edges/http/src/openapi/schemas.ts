@@ -1,3 +1,4 @@
+import { manifests } from "@pi-controller/catalog/manifests";
 import * as pins from "@pi-controller/pins/contract";
 import * as schemas from "@pi-controller/schema";
 import * as z from "zod";
@@ -113,7 +114,12 @@ function optionsFor(io: "input" | "output") {
   return {
     io,
     target: "draft-2020-12",
-    override({ jsonSchema }: { jsonSchema: JsonSchema }) {
+    override({ zodSchema, jsonSchema }: { zodSchema: unknown; jsonSchema: JsonSchema }) {
+      // Contracts accept any resource name, but a request may only use those that the manifests declare.
+      if (io === "input" && zodSchema === schemas.resourceSchema) {
+        delete jsonSchema["pattern"];
+        jsonSchema["enum"] = schemas.accessModelOf(Object.values(manifests)).resources;
+      }
       // Answers may get new fields: a client that refuses what it does not know would break.
       if (io === "output" && jsonSchema["additionalProperties"] === false) {
         delete jsonSchema["additionalProperties"];

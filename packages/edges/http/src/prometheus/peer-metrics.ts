@@ -1,5 +1,6 @@
+import { manifests } from "@pi-controller/catalog/manifests";
 import type { MetricFamily, MetricSample } from "@pi-controller/feature/metrics";
-import { eventTypes } from "@pi-controller/schema";
+import { eventTypesOf } from "@pi-controller/schema";
 
 /** Upper bounds in seconds: from a cached answer on a fast machine to a join that has to dial. */
 const BUCKETS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10] as const;
@@ -76,10 +77,11 @@ function histogramSamples({ method, route, counts, total, sumSeconds }: Duration
 
 /** Counts events by type. Types that this version does not know count as one, to bound the labels. */
 export class EventCounter {
+  readonly #knownTypes = eventTypesOf(Object.values(manifests));
   readonly #counts = new Map<string, number>();
 
   count(type: string): void {
-    const label = Object.hasOwn(eventTypes, type) ? type : "other";
+    const label = this.#knownTypes.has(type) ? type : "other";
     this.#counts.set(label, (this.#counts.get(label) ?? 0) + 1);
   }
 

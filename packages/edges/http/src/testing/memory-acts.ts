@@ -1,5 +1,5 @@
 import type { SecurityUseCases } from "@pi-controller/access";
-import { builtInRoles, MeshError, type RoleView, type UserView } from "@pi-controller/schema";
+import { isBuiltInRole, MeshError, type RoleView, type UserView } from "@pi-controller/schema";
 import type { SetupUseCases } from "@pi-controller/trust";
 import { nodeId } from "./samples.ts";
 import {
@@ -94,7 +94,7 @@ function memoryUsers(): SecurityUseCases["users"] {
     roles: () => [...roles.values()],
     async putRole(name, { description = "", rules, ...confirmation }) {
       confirm(confirmation);
-      if (Object.hasOwn(builtInRoles, name)) throw new MeshError("FAILED_PRECONDITION", "It is built in");
+      if (isBuiltInRole(name)) throw new MeshError("FAILED_PRECONDITION", "It is built in");
       const role = { name, description, rules, builtIn: false };
       roles.set(name, role);
       return role;

@@ -7,9 +7,10 @@ import {
   principalView,
   type SecurityUseCases,
 } from "@pi-controller/access";
+import { manifests } from "@pi-controller/catalog/manifests";
 import {
   type Access,
-  builtInRoles,
+  accessModelOf,
   MeshError,
   type Rule,
   rulesAllow,
@@ -202,5 +203,7 @@ export class MemorySecurity implements SecurityUseCases {
 }
 
 function monitored() {
-  return builtInRoles.monitor.rules[0].resources;
+  return accessModelOf(Object.values(manifests)).builtInRoles.monitor.rules.flatMap(
+    ({ resources }) => resources,
+  );
 }

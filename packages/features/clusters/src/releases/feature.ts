@@ -11,6 +11,7 @@ import {
   type ReleaseList,
   uploadReleaseFile,
 } from "../contract/k3s-release.ts";
+import type { manifest } from "../manifest.ts";
 import { type AddReleasesComponents, beginDownload, beginImport, takeUpload } from "./add-releases.ts";
 import { OfficialFiles, type OfficialFilesComponents } from "./official-files.ts";
 import { ReleaseProvider } from "./provide-releases.ts";
@@ -28,7 +29,7 @@ import { ReleaseWebsite, type ReleaseWebsiteOptions } from "./release-website.ts
 
 type ReleasesComponents = Omit<OfficialFilesComponents, "website"> &
   ReleaseCatalogueComponents &
-  Pick<FeatureContext, "logger">;
+  Pick<FeatureContext<typeof manifest>, "logger" | "settings">;
 
 export interface Releases extends Required<Pick<Feature, "procedures" | "uploads" | "services">> {
   readonly provide: ReleaseProvider;
@@ -40,10 +41,15 @@ const TIDY_INTERVAL_MS = 3_600_000;
 export function releasesFeature(
   components: ReleasesComponents,
   ports: Pick<DropOldFilesComponents, "isNeeded">,
-  options: ReleaseWebsiteOptions & Pick<AddReleasesComponents, "importDirectory">,
+  options: Omit<ReleaseWebsiteOptions, "channelsUrl" | "downloadUrl"> &
+    Pick<AddReleasesComponents, "importDirectory">,
 ): Releases {
-  const { clock, files, logger } = components;
-  const website = new ReleaseWebsite(options);
+  const { clock, files, logger, settings } = components;
+  const website = new ReleaseWebsite({
+    ...options,
+    downloadUrl: settings.k3sDownloadUrl,
+    channelsUrl: settings.k3sChannelsUrl,
+  });
   const catalogue = new ReleaseCatalogue(components);
   const transfers = new ReleaseTransfers(components);
   const adding = { files, catalogue, transfers, website, importDirectory: options.importDirectory };

@@ -145,6 +145,10 @@ export class ReleaseMesh {
       {
         clock,
         logger: silentLogger,
+        settings: {
+          k3sDownloadUrl: `${this.website.url}/download`,
+          k3sChannelsUrl: `${this.website.url}/channels`,
+        },
         files: node.store,
         documents,
         network,
@@ -159,8 +163,6 @@ export class ReleaseMesh {
       {},
       {
         importDirectory,
-        downloadUrl: `${this.website.url}/download`,
-        channelsUrl: `${this.website.url}/channels`,
         env: {},
       },
     );

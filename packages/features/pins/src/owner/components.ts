@@ -2,17 +2,19 @@ import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document
 import type { PinHardware } from "@pi-controller/hardware";
 import type { UserEvidence } from "@pi-controller/procedures";
 import type { Clock, Logger, Random, UnsyncedPage } from "@pi-controller/runtime";
-import type { EventData, EventType, NodeId } from "@pi-controller/schema";
+import type { EventsOf, NodeId } from "@pi-controller/schema";
+import type { manifest } from "../manifest.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
 import type { Seal, StoredAtStart } from "./records/sealing.ts";
 
-export type GpioEventType = Extract<EventType, `gpio.${string}`>;
+export type GpioEventData = EventsOf<typeof manifest>;
+export type GpioEventType = keyof GpioEventData;
 
 /** Port: where the owner tells what happened. */
 export interface GpioEvents {
   emit<Type extends GpioEventType>(
     type: Type,
-    data: EventData<Type>,
+    data: GpioEventData[Type],
     correlationId: string | undefined,
   ): void;
 }

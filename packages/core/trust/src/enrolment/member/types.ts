@@ -3,8 +3,8 @@ import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
 import type {
   Approval,
   Confirmation,
+  CoreEvents,
   EnrolmentKnock,
-  EventData,
   JoinTokenRequest,
   JoinTokenView,
   Labels,
@@ -44,7 +44,7 @@ export interface EnrolmentEvents {
     type: Type,
     event: {
       readonly node: NodeId;
-      readonly data: EventData<Type>;
+      readonly data: CoreEvents[Type];
       readonly correlationId?: string | undefined;
     },
   ): void;

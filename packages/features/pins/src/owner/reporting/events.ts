@@ -1,9 +1,8 @@
 import { LogLimiter, RateLimiter } from "@pi-controller/runtime";
-import type { EventData } from "@pi-controller/schema";
-import type { GpioEvents, PinOwnerComponents } from "../components.ts";
+import type { GpioEventData, GpioEvents, PinOwnerComponents } from "../components.ts";
 import type { Reservation } from "../reservation.ts";
 
-export function eventDataOf({ record }: Reservation): EventData<"gpio.reservation.granted"> {
+export function eventDataOf({ record }: Reservation): GpioEventData["gpio.reservation.granted"] {
   const { id, resource, namespace, name, holder } = record;
   return { reservation: id, resource, namespace, name: name ?? null, holder: holder.userName };
 }

@@ -1,110 +1,28 @@
 import { homedir, hostname } from "node:os";
 import { join } from "node:path";
-import { multiaddrTextSchema, nodeNameSchema, toNodeName } from "@pi-controller/schema";
+import { manifests } from "@pi-controller/catalog/manifests";
+import {
+  hasPortInRange,
+  integerSetting,
+  type Manifest,
+  multiaddrTextSchema,
+  nodeNameSchema,
+  type SettingDefinition,
+  type SettingsOf,
+  type SettingValues,
+  switchSetting,
+  toNodeName,
+} from "@pi-controller/schema";
 import * as z from "zod";
 import { placeOfData } from "../storage/data-place.ts";
+import type { FeatureManifest } from "./feature-manifest.ts";
+import { logLevelSetting } from "./log-levels.ts";
 
-/** How one setting is written on the command line, in the environment and in the file. */
-export interface OptionDefinition {
-  /** Key in the file, flag `--key`, and variable `PI_CONTROLLER_KEY`. */
-  readonly key: string;
-  /** What stands for the value in the help; none for a switch. */
-  readonly placeholder?: string;
-  /** May be given several times; separated by commas in the environment. */
-  readonly list?: boolean;
-  /** Never printed. */
-  readonly secret?: boolean;
-  readonly help: string;
-  readonly schema: z.ZodType;
-  readonly defaultValue: unknown;
-}
-
-const logLevels = ["debug", "info", "warn", "error"] as const;
-/** The parts of a peer that log under a name of their own. */
-export const logComponents = [
-  "api",
-  "audit",
-  "backups",
-  "certificates",
-  "clusters",
-  "connector",
-  "discovery",
-  "documents",
-  "enrolment",
-  "events",
-  "files",
-  "firewall",
-  "gpio",
-  "hardware",
-  "kubernetes",
-  "membership",
-  "mesh",
-  "mesh-address",
-  "metrics",
-  "network",
-  "operations",
-  "peer",
-  "provisioning",
-  "upgrades",
-  "roster",
-  "sessions",
-  "systemd",
-  "trust",
-  "users",
-] as const;
-export type LogComponent = (typeof logComponents)[number];
-
-const LOG_LEVELS_EXPECTED = `must be ${logLevels.join(", ")}, or levels by component such as info,mesh=debug`;
-const LOG_LEVELS =
-  /^((debug|info|warn|error)|[a-z-]+=(debug|info|warn|error))(,((debug|info|warn|error)|[a-z-]+=(debug|info|warn|error)))*$/;
-
-/** Whether `host:port` has a port that there is; a host alone and a bare IPv6 address have none. */
-function hasPortInRange(text: string): boolean {
-  const [, digits] = /^[^:]*:(\d+)$|\]:(\d+)$/.exec(text)?.filter((part) => part !== undefined) ?? [];
-  return digits === undefined || (Number(digits) >= 1 && Number(digits) <= 65_535);
-}
-
-/** Whether every component that levels are asked for is one: a mistyped one would be quiet for ever. */
-function namesComponents(levels: string): boolean {
-  const known: ReadonlySet<string> = new Set(logComponents);
-  return levels
-    .split(",")
-    .filter((item) => item.includes("="))
-    .every((item) => known.has(item.split("=")[0] ?? ""));
-}
-
-/** A number, or its decimal digits: coercion would take an empty value for 0, and `true` for 1. */
-function number(expected: string, least: number, most: number) {
-  return z
-    .union(
-      [
-        z.number(),
-        z
-          .string()
-          .regex(/^\d{1,15}$/)
-          .transform(Number),
-      ],
-      expected,
-    )
-    .pipe(z.int(expected).min(least, expected).max(most, expected));
-}
-
-const port = number("must be a port from 1 to 65535, or 0 for any free port", 0, 65_535);
-
-/** YAML 1.1 and people know more words for it than YAML 1.2. */
-export const flag = z.union(
-  [z.boolean(), z.stringbool({ truthy: ["true", "yes", "on", "1"], falsy: ["false", "no", "off", "0"] })],
-  "must be true or false",
-);
-
-const webAddress = z.url({
-  protocol: /^https?$/,
-  error: "must be a URL such as https://mirror.example.org/k3s",
-});
+const port = integerSetting("must be a port from 1 to 65535, or 0 for any free port", 0, 65_535);
 
 const boards = ["pi-5", "pi-4", "pi-3", "pi-zero-2w"] as const;
 
-/** @param stateDirectory what systemd has made for the service: one or more, with colons between them */
+/** @param stateDirectory the state directories that systemd created for the service, separated by colons */
 function defaultDataDirectory(stateDirectory = ""): string {
   const usual =
     process.getuid?.() === 0 ? "/var/lib/pi-controller" : join(homedir(), ".local/share/pi-controller");
@@ -112,8 +30,8 @@ function defaultDataDirectory(stateDirectory = ""): string {
   return given === "" ? usual : placeOfData(given, usual);
 }
 
-/** Every setting of a peer, in the order of the help. */
-export const optionDefinitions = [
+/** The settings that belong to no feature, in the order of `--help`. */
+const coreSettings = [
   {
     key: "data-dir",
     placeholder: "DIRECTORY",
@@ -182,7 +100,7 @@ export const optionDefinitions = [
   {
     key: "hsts",
     help: "make browsers use only HTTPS, for a year; turn it on once all your browsers trust the root certificate",
-    schema: flag,
+    schema: switchSetting,
     defaultValue: false,
   },
   {
@@ -190,7 +108,7 @@ export const optionDefinitions = [
     placeholder: "FILE",
     help: "file with the set-up code of a new peer; without one, a code is generated at the first start",
     schema: z.string("must be a file"),
-    // People who flash a card can write here: it shows as a drive.
+    // The boot partition shows up as a drive on the computer that flashes the card.
     defaultValue: "/boot/firmware/setup-code",
   },
   {
@@ -204,7 +122,7 @@ export const optionDefinitions = [
     key: "join",
     placeholder: "PEER",
     list: true,
-    help: "peer to connect to on another network: host, host:port or multiaddr; a name may stand for several peers",
+    help: "peer to connect to on another network: host, host:port or multiaddr; a name may resolve to several peers",
     schema: z.array(
       z.union(
         [
@@ -222,16 +140,16 @@ export const optionDefinitions = [
   {
     key: "mdns",
     help: "find peers on the local network by mDNS; turn it off with --no-mdns",
-    schema: flag,
+    schema: switchSetting,
     defaultValue: true,
   },
   {
     key: "board",
     placeholder: "BOARD",
     help:
-      `auto, or a simulated board: ${boards.map((board) => `simulated-${board}`).join(", ")}; a simulated one ` +
-      "suffers from what is written into the file board-faults in the data directory: overheat, brown-out; its " +
-      "pins do what the file simulated-pins says, as GPIO17 high",
+      `auto, or a simulated board: ${boards.map((board) => `simulated-${board}`).join(", ")}. To simulate ` +
+      "a fault, write overheat or brown-out into the file board-faults in the data directory; to drive an input, " +
+      "write a line such as GPIO17 high into simulated-pins",
     schema: z.enum(
       ["auto", ...boards.map((board) => `simulated-${board}` as const)],
       `must be auto or ${boards.map((board) => `simulated-${board}`).join(", ")}`,
@@ -239,33 +157,9 @@ export const optionDefinitions = [
     defaultValue: "auto",
   },
   {
-    key: "gpio-driver",
-    placeholder: "DRIVER",
-    help: "gpiod (Linux kernel), pigpio (needs its daemon; not on a Pi 5), simulated, or auto",
-    schema: z.enum(["auto", "gpiod", "pigpio", "simulated"], "must be auto, gpiod, pigpio or simulated"),
-    defaultValue: "auto",
-  },
-  {
-    key: "gpio-chip",
-    placeholder: "LABEL",
-    help: "label or name of the GPIO chip, such as gpiochip0, on machines other than a Raspberry Pi",
-    schema: z.string("must be a label").max(64, "must have at most 64 characters"),
-    defaultValue: "",
-  },
-  {
-    key: "pigpiod",
-    placeholder: "HOST:PORT",
-    help: "address of the pigpio daemon",
-    schema: z
-      .string("must be host:port")
-      .regex(/^([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\]):\d{1,5}$/, "must be host:port, such as 127.0.0.1:8888")
-      .refine(hasPortInRange, "must be host:port, such as 127.0.0.1:8888"),
-    defaultValue: "127.0.0.1:8888",
-  },
-  {
     key: "ui-dir",
     placeholder: "DIRECTORY",
-    help: "directory of the web UI; by default the included one",
+    help: "directory of the web UI; by default the bundled one",
     schema: z.string("must be a directory"),
     defaultValue: "",
   },
@@ -273,48 +167,48 @@ export const optionDefinitions = [
     key: "events-keep",
     placeholder: "COUNT",
     help: "number of events to keep in the local log",
-    schema: number("must be a whole number from 100 to 10000000", 100, 10_000_000),
+    schema: integerSetting("must be a whole number from 100 to 10000000", 100, 10_000_000),
     defaultValue: 100_000,
   },
   {
     key: "events-keep-days",
     placeholder: "DAYS",
     help: "days to keep events in the local log",
-    schema: number("must be a whole number of days from 1 to 3650", 1, 3_650),
+    schema: integerSetting("must be a whole number of days from 1 to 3650", 1, 3_650),
     defaultValue: 30,
   },
   {
     key: "audit-keep",
     placeholder: "COUNT",
     help: "number of records to keep in the local audit log",
-    schema: number("must be a whole number from 1000 to 10000000", 1_000, 10_000_000),
+    schema: integerSetting("must be a whole number from 1000 to 10000000", 1_000, 10_000_000),
     defaultValue: 200_000,
   },
   {
     key: "audit-keep-days",
     placeholder: "DAYS",
     help: "days to keep records in the local audit log",
-    schema: number("must be a whole number of days from 1 to 3650", 1, 3_650),
+    schema: integerSetting("must be a whole number of days from 1 to 3650", 1, 3_650),
     defaultValue: 365,
   },
   {
     key: "session-idle-hours",
     placeholder: "HOURS",
     help: "hours until an unused browser session expires",
-    schema: number("must be a whole number of hours from 1 to 720", 1, 720),
+    schema: integerSetting("must be a whole number of hours from 1 to 720", 1, 720),
     defaultValue: 8,
   },
   {
     key: "session-days",
     placeholder: "DAYS",
-    help: "days until a browser session expires at the latest",
-    schema: number("must be a whole number of days from 1 to 90", 1, 90),
+    help: "maximum lifetime of a browser session in days",
+    schema: integerSetting("must be a whole number of days from 1 to 90", 1, 90),
     defaultValue: 7,
   },
   {
     key: "tpm",
-    help: "encrypt this peer's private keys so that only the TPM 2.0 of this machine opens them; needs tpm2-tools",
-    schema: flag,
+    help: "encrypt this peer's private keys so that only the TPM 2.0 of this machine can decrypt them; needs tpm2-tools",
+    schema: switchSetting,
     defaultValue: false,
   },
   {
@@ -355,36 +249,13 @@ export const optionDefinitions = [
     defaultValue: "single sign-on",
   },
   {
-    key: "k3s-download-url",
-    placeholder: "URL",
-    help: "URL to download K3s releases from, followed by VERSION/FILE; change it to use a mirror",
-    schema: webAddress,
-    defaultValue: "https://github.com/k3s-io/k3s/releases/download",
-  },
-  {
-    key: "k3s-channels-url",
-    placeholder: "URL",
-    help: "URL of the list of latest K3s versions; change it to use a mirror",
-    schema: webAddress,
-    defaultValue: "https://update.k3s.io/v1-release/channels",
-  },
-  {
     key: "import-dir",
     placeholder: "DIRECTORY",
     help: "directory to import K3s files from; by default `import` in the data directory",
     schema: z.string("must be a directory"),
     defaultValue: "",
   },
-  {
-    key: "log-level",
-    placeholder: "LEVELS",
-    help: `${logLevels.join(", ")}; or by component, such as info,mesh=debug. Components: ${logComponents.join(", ")}`,
-    schema: z
-      .string(LOG_LEVELS_EXPECTED)
-      .regex(LOG_LEVELS, LOG_LEVELS_EXPECTED)
-      .refine(namesComponents, `must only name these components: ${logComponents.join(", ")}`),
-    defaultValue: "info",
-  },
+  logLevelSetting,
   {
     key: "log-format",
     placeholder: "FORMAT",
@@ -395,7 +266,16 @@ export const optionDefinitions = [
   {
     key: "recover",
     help: "move damaged files aside, and restore the data or the membership from other nodes",
-    schema: flag,
+    schema: switchSetting,
     defaultValue: false,
   },
-] as const satisfies readonly OptionDefinition[];
+] as const satisfies readonly SettingDefinition[];
+
+/** Every setting of a peer: its own, followed by those in the manifests of its features. */
+export const settingDefinitions: readonly SettingDefinition[] = [
+  ...coreSettings,
+  ...Object.values(manifests).flatMap(({ settings = [] }: Manifest) => settings),
+];
+
+/** The validated values of `settingDefinitions`, by their keys in camel case. */
+export type Settings = SettingValues<(typeof coreSettings)[number]> & SettingsOf<FeatureManifest>;

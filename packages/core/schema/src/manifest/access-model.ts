@@ -1,0 +1,81 @@
+import * as z from "zod";
+import { type Resource, type Rule, ruleSchemaWith } from "../access.ts";
+import { parseInput } from "../errors.ts";
+import { releasedResources } from "../released-rules.ts";
+import { coreManifest } from "./core-manifest.ts";
+import type { Manifest, RoleGrants } from "./manifest.ts";
+
+/** The roles that every mesh has and nobody can change. */
+export const builtInRoleNames = ["admin", "operator", "monitor"] as const;
+export type BuiltInRoleName = (typeof builtInRoleNames)[number];
+
+export function isBuiltInRole(role: string): role is BuiltInRoleName {
+  return builtInRoleNames.some((name) => name === role);
+}
+
+export interface BuiltInRole {
+  readonly description: string;
+  readonly rules: readonly Rule[];
+}
+
+/** The resources of a set of features, and what the built-in roles may do with them. */
+export interface AccessModel {
+  readonly resources: readonly Resource[];
+  readonly builtInRoles: Readonly<Record<BuiltInRoleName, BuiltInRole>>;
+}
+
+type DeclaredResource = readonly [name: Resource, grants: RoleGrants];
+
+/** Combines the resources of core and of the given manifests. */
+export function accessModelOf(manifests: readonly Manifest[]): AccessModel {
+  const declared = [coreManifest, ...manifests]
+    .flatMap((manifest): DeclaredResource[] => Object.entries(manifest.resources ?? {}))
+    .toSorted(([one], [other]) => rankOf(one) - rankOf(other));
+  return {
+    resources: declared.map(([name]) => name),
+    builtInRoles: {
+      admin: { description: "Full access", rules: [{ verbs: ["*"], resources: ["*"] }] },
+      operator: {
+        description: "Controls pins and jobs, and sees what a monitor sees",
+        rules: rulesOf("operator", declared),
+      },
+      monitor: { description: "Sees nodes, measurements and events", rules: rulesOf("monitor", declared) },
+    },
+  };
+}
+
+/**
+ * Checks the rules in a user's request, so that a typo does not silently grant nothing.
+ *
+ * @param field the name of the request field that holds the rules
+ * @param subject what the error message calls the request
+ * @throws MeshError INVALID_ARGUMENT that names each unknown resource and lists the valid ones
+ */
+export function requireKnownResources(
+  { resources }: AccessModel,
+  { field, subject }: { readonly field: string; readonly subject: string },
+  rules: readonly Rule[],
+): void {
+  const schema = z.object({ [field]: z.array(ruleSchemaWith(z.enum(resources))) });
+  parseInput(schema, { [field]: rules }, subject);
+}
+
+/** Released resources keep their order in responses. New ones follow. */
+function rankOf(resource: Resource): number {
+  const index = releasedResources.indexOf(resource);
+  return index === -1 ? releasedResources.length : index;
+}
+
+/** One rule for each distinct list of verbs, with full access first. */
+function rulesOf(role: keyof RoleGrants, declared: readonly DeclaredResource[]): Rule[] {
+  const rules = new Map<string, Rule>();
+  for (const [resource, { [role]: verbs }] of declared) {
+    if (verbs === undefined) continue;
+    const key = verbs.join();
+    const rule = rules.get(key) ?? { verbs: [...verbs], resources: [] };
+    rule.resources.push(resource);
+    rules.set(key, rule);
+  }
+  const hasAllVerbs = ({ verbs }: Rule) => Number(verbs.includes("*"));
+  return [...rules.values()].toSorted((one, other) => hasAllVerbs(other) - hasAllVerbs(one));
+}

@@ -1,0 +1,74 @@
+import { contracts } from "@pi-controller/catalog/contracts";
+import { manifests } from "@pi-controller/catalog/manifests";
+import type { ProcedureDefinition } from "@pi-controller/procedures";
+import {
+  accessModelOf,
+  coreManifest,
+  eventSchema,
+  type Manifest,
+  resourceSchema,
+  rulesAllow,
+  splitRules,
+} from "@pi-controller/schema";
+import { describe, expect, it } from "vitest";
+import { settingDefinitions } from "./config/settings.ts";
+
+const all: readonly Manifest[] = [coreManifest, ...Object.values(manifests)];
+const { builtInRoles, resources } = accessModelOf(Object.values(manifests));
+const eventTypes = all.flatMap(({ events = {} }) => Object.keys(events));
+
+/** The resources of a procedure's rights. Other exports of a contract have none. */
+function resourcesRequiredBy(exported: unknown): string[] {
+  const { right, withForce, allUsersRight } = exported as Partial<ProcedureDefinition>;
+  return [right, withForce, allUsersRight].flatMap((each) => (typeof each === "object" ? each.resource : []));
+}
+
+describe("the manifests of all features", () => {
+  it("declare the resource of every procedure's right", () => {
+    const required = Object.values(contracts)
+      .flatMap((contract): unknown[] => Object.values(contract))
+      .flatMap(resourcesRequiredBy);
+    expect(required).toContain("nodes");
+    expect(required.filter((resource) => !resources.includes(resource))).toEqual([]);
+  });
+
+  it.each([
+    ["name", all.map(({ name }) => name)],
+    ["resource", resources],
+    ["event type", eventTypes],
+    ["setting", settingDefinitions.map(({ key }) => key)],
+  ])("declare no %s twice", (_kind, names) => {
+    expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([]);
+  });
+
+  it("use names that other peers accept", () => {
+    expect(resources.filter((name) => !resourceSchema.safeParse(name).success)).toEqual([]);
+    expect(eventTypes.filter((type) => !eventSchema.shape.type.safeParse(type).success)).toEqual([]);
+  });
+
+  it("give the built-in roles the rules that they had in the first release", () => {
+    const verbs = ["get", "list", "watch"];
+    const readable = ["nodes", "metrics", "events", "mesh", "health", "gpio-quotas", "gpio-policy"];
+    expect(splitRules(builtInRoles.operator.rules).rules).toEqual([
+      { verbs: ["*"], resources: ["gpio", "gpio-stops", "jobs"] },
+      { verbs, resources: readable },
+    ]);
+    expect(splitRules(builtInRoles.monitor.rules).rules).toEqual([
+      { verbs, resources: [...readable, "gpio", "gpio-stops"] },
+    ]);
+  });
+
+  it.each(["operator", "monitor"] as const)(
+    "let the %s see operations and clusters, but no kubeconfig",
+    (role) => {
+      const { rules } = builtInRoles[role];
+      expect(rulesAllow(rules, { verb: "list", resource: "operations" })).toBe(true);
+      expect(rulesAllow(rules, { verb: "get", resource: "clusters", name: "home" })).toBe(true);
+      expect(rulesAllow(rules, { verb: "create", resource: "clusters" })).toBe(false);
+      expect(rulesAllow(rules, { verb: "get", resource: "kubeconfigs", name: "home" })).toBe(false);
+      expect(splitRules(rules).laterRules).toEqual([
+        { verbs: ["get", "list", "watch"], resources: ["operations", "clusters", "upgrades"] },
+      ]);
+    },
+  );
+});

@@ -8,6 +8,7 @@ import {
 } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { clustersFeature, releasesFeature } from "@pi-controller/clusters";
+import { k3sActions } from "@pi-controller/clusters/root";
 import type { Cleanup, Feature } from "@pi-controller/feature";
 import { firewallFeature, removeFirewall } from "@pi-controller/firewall";
 import { watchDpkg } from "@pi-controller/hosts/package";
@@ -60,6 +61,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     {
       ...backupsPorts(member),
       clusterToBackUp: clusters.clusterToBackUp,
+      k3s: member.host.rootClient(k3sActions),
       parts: () => features.flatMap(({ backupParts = [] }) => backupParts),
     },
     backupsOptions(config.dataDir),
@@ -106,7 +108,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
   return features;
 }
 
-function backupsPorts(member: Member): Omit<BackupsPorts, "clusterToBackUp" | "parts"> {
+function backupsPorts(member: Member): Omit<BackupsPorts, "clusterToBackUp" | "k3s" | "parts"> {
   const { component, config, documents, pins, security, signer, trust } = member;
   return {
     trust,

@@ -1,5 +1,7 @@
 import { existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { k3sActions } from "@pi-controller/clusters/root";
+import { writeK3sFiles } from "@pi-controller/clusters/testing";
 import { directClient, hostActions, K3S_VOLUMES_FOLDER, type RootClientFactory } from "@pi-controller/hosts";
 import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
 import { fetchHostKey, SshConnection, sshAccess } from "@pi-controller/hosts/ssh";
@@ -8,7 +10,6 @@ import {
   describeContract,
   hostContractSuite,
   type MachineUnderTest,
-  writeK3sFiles,
   writePeerPackage,
 } from "@pi-controller/hosts/testing";
 import { SerialQueue } from "@pi-controller/runtime";
@@ -143,7 +144,7 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
   });
 
   it("brings the kubelet to the peer while that runs, and by a new socket after each start", async () => {
-    const host = throughHelper(hostActions);
+    const host = throughHelper(k3sActions);
     await host.installK3s(files);
     await machine.run(["systemctl", "start", "pi-controller"]);
     await host.offerDevices(["gpio17"]);
@@ -171,7 +172,7 @@ describe.skipIf(skipWithout(capabilities.machines))("root's work on a machine wi
   }, 120_000);
 
   describe("what pods have left in the running system", () => {
-    const host = () => throughHelper(hostActions);
+    const host = () => ({ ...throughHelper(hostActions), ...throughHelper(k3sActions) });
     const shell = (script: string) => machine.run(["sh", "-ec", script]);
     const leftovers = () =>
       shell(`{ cat /proc/self/mounts; ls /run/netns; ip -brief link; iptables-save; } |

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { SYSTEM_SCRIPT } from "../../packages/core/hosts/src/actions/upgrade-system.ts";
+import { SYSTEM_SCRIPT } from "../../packages/features/upgrades/src/root/upgrade-system.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { cardOffsets, makeCardImage } from "../support/card-image.ts";
 import { debianSystem } from "../support/machines/system.ts";

@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
-import { directClient, hostActions, type RootAccess, type SharedAddress } from "@pi-controller/hosts";
+import { directClient, type RootAccess } from "@pi-controller/hosts";
+import { addressActions, type SharedAddress } from "@pi-controller/mesh-address/root";
 import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { Ethernet, type Host } from "../support/namespaces.ts";
@@ -26,7 +27,7 @@ async function masterScript({ address }: Host): Promise<string> {
     priority: 100,
     page: { address: "127.0.0.1", port: 8_080 },
   };
-  await directClient(hostActions, access as RootAccess).shareAddress(shared);
+  await directClient(addressActions, access as RootAccess).shareAddress(shared);
   const path = /notify_master "(.*)" root/.exec([...files.values()].join("\n"))?.[1];
   return files.get(path ?? "") ?? expect.unreachable("keepalived runs no script");
 }

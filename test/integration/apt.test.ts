@@ -1,10 +1,11 @@
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, existsSync, readFileSync } from "node:fs";
-import { directClient, hostActions, localAccess, type RootAccess, runApt } from "@pi-controller/hosts";
+import { directClient, localAccess, type RootAccess, runApt } from "@pi-controller/hosts";
 import { watchDpkg } from "@pi-controller/hosts/package";
+import { upgradeActions } from "@pi-controller/upgrades/root";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { UPGRADE_SCRIPT } from "../../packages/core/hosts/src/actions/upgrade-unit.ts";
+import { UPGRADE_SCRIPT } from "../../packages/features/upgrades/src/root/upgrade-unit.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { AptRoot } from "../support/apt-root.ts";
 import { Cleanup } from "../support/peer-process.ts";
@@ -142,7 +143,7 @@ describe.skipIf(isSkipped)("a failed installation", () => {
 
 describe.skipIf(isSkipped)("an upgrade of Pi-Controller", () => {
   const host = () =>
-    directClient(hostActions, {
+    directClient(upgradeActions, {
       ...localAccess(),
       run: root.run,
       exists: async (path) => existsSync(root.path(path)),

@@ -1,8 +1,8 @@
-import type { Host } from "@pi-controller/hosts";
+import type { K3sClient } from "@pi-controller/clusters/root";
 import { KubeClient, parseKubeconfig } from "@pi-controller/kube";
 
 interface Server {
-  readonly host: Pick<Host, "kubeconfig">;
+  readonly host: Pick<K3sClient, "kubeconfig">;
 }
 
 const PATH = "/api/v1/namespaces/default/configmaps";

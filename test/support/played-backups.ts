@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterBackups, Clusters } from "@pi-controller/clusters";
-import type { Host } from "@pi-controller/hosts";
+import type { K3sClient } from "@pi-controller/clusters/root";
 import { checkDatastore } from "../../packages/features/backups/src/clusters/check-datastore.ts";
 import { clusterSource } from "../../packages/features/backups/src/clusters/cluster-source.ts";
 
@@ -18,7 +18,7 @@ export class PlayedBackups implements ClusterBackups {
     this.#directory = directory;
   }
 
-  async save({ clusters, host }: { readonly clusters: Clusters; readonly host: Host }): Promise<void> {
+  async save({ clusters, host }: { readonly clusters: Clusters; readonly host: K3sClient }): Promise<void> {
     const record = clusters.place()?.cluster;
     if (record === undefined) throw new Error("There is no cluster");
     await clusterSource(clusters.clusterToBackUp, host).read(async ({ bytes, content, datastore, token }) => {

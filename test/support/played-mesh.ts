@@ -2,9 +2,10 @@ import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Clusters, clustersFeature, type K3sReleases } from "@pi-controller/clusters";
+import { type K3sClient, type K3sFiles, k3sActions } from "@pi-controller/clusters/root";
 import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext, SignatureCheck } from "@pi-controller/feature";
-import { type Host, hostActions, type K3sFiles } from "@pi-controller/hosts";
+import { type Host, hostActions } from "@pi-controller/hosts";
 import { SimulatedMachine } from "@pi-controller/hosts/simulated";
 import type { OperationPlan, Operations, OperationView } from "@pi-controller/operations";
 import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
@@ -24,7 +25,7 @@ const GIBIBYTE = 2 ** 30;
 
 export interface PlayedMachine {
   readonly node: NodeId;
-  readonly host: Host;
+  readonly host: Host & K3sClient;
   /** What is `/` for it. */
   readonly root: string;
   readonly address: string;
@@ -139,9 +140,10 @@ export class PlayedMesh {
     const board = boardOf(name, special);
     const service = new SimulatedMachine(
       { clock: systemClock(), logger: silentLogger, board: async () => board },
-      { dataDirectory, version: "0.1.0", allowList: [hostActions] },
+      { dataDirectory, version: "0.1.0", allowList: [hostActions, k3sActions] },
     );
-    const host = service.rootClient(hostActions);
+    const { rootClient } = service;
+    const host = { ...rootClient(hostActions), ...rootClient(k3sActions) };
     const { address, faultFile, root } = service.place;
     prepareForStandIn(dataDirectory, variables);
     await service.start();
@@ -151,6 +153,7 @@ export class PlayedMesh {
     this.#answers.set(node, new Map());
     const components = {
       host,
+      rootClient,
       nodes: {
         self: node,
         nameOf: (id: NodeId) => this.#byNode(id)?.[0] ?? id,

@@ -8,13 +8,13 @@ import {
   uncutText,
 } from "@pi-controller/runtime/yaml";
 
-/** Stands in the place of a secret that the Pi has taken off the card. */
+/** Replaces a secret that the Pi has removed from the card. */
 export const TAKEN = "taken";
 
 export interface CardProblem {
   /** Counted from 1. */
   readonly line: number;
-  /** What was expected; never what is there, which may be a secret. */
+  /** Says what was expected, never what was found, which may be a secret. */
   readonly message: string;
 }
 
@@ -23,7 +23,7 @@ export interface Setting<Value> {
   readonly value: Value;
 }
 
-/** Its place in the text, to take it out there. */
+/** A setting with its position in the text, so that it can be removed from there. */
 export interface SecretSetting extends Setting<string> {
   readonly range: readonly [start: number, end: number];
 }
@@ -129,7 +129,7 @@ export class CardReader {
     return found && { line: found.line, value: YES.includes(found.value) };
   }
 
-  /** A text that will be taken out of the file; undefined once that has been done. */
+  /** Reads a secret that will be removed from the file; undefined once it has been. */
   secret(node: TypedNode | undefined, rule: SecretRule): SecretSetting | undefined {
     const found = this.text(node, { ...rule, parse: (text) => (text === TAKEN ? TAKEN : rule.parse(text)) });
     return found?.value === TAKEN && !rule.keepsTaken ? undefined : found;

@@ -1,7 +1,7 @@
-// pi-controller.yaml: what people write onto a card's boot partition for the Pi that starts from it.
+// Parses pi-controller.yaml, the settings file that users write onto a card's boot partition.
 
 import { isIP } from "node:net";
-import { type InterfaceName, interfaceNames } from "@pi-controller/hosts/contract";
+import { type InterfaceName, interfaceNames } from "@pi-controller/machine/card";
 import { decodeTyped, withoutQuotes } from "@pi-controller/runtime";
 import { matchKey, parseTypedYaml, type TypedNode } from "@pi-controller/runtime/yaml";
 import { type CardProblem, CardReader, type SecretSetting, type Setting } from "./card-reader.ts";
@@ -11,9 +11,9 @@ import { publicKeysIn } from "./ssh-keys.ts";
 
 export interface Wifi {
   readonly name: string;
-  /** Undefined for a network without one. */
+  /** Undefined for an open network. */
   readonly password: SecretSetting | undefined;
-  /** Two capitals. */
+  /** An ISO 3166-1 alpha-2 code. */
   readonly country: string;
   readonly hidden: boolean;
 }
@@ -21,7 +21,7 @@ export interface Wifi {
 /** Whether to turn each interface of the GPIO header on or off. */
 type InterfaceSettings = { readonly [Name in InterfaceName]?: Setting<boolean> | undefined };
 
-/** What is undefined stays on the Pi as it is. */
+/** A setting that is undefined is left unchanged on the Pi. */
 export interface CardSettings extends InterfaceSettings {
   readonly name?: Setting<string> | undefined;
   readonly setupCode?: SecretSetting | undefined;
@@ -29,16 +29,16 @@ export interface CardSettings extends InterfaceSettings {
   readonly wifi?: Setting<Wifi> | undefined;
   readonly timeServers?: Setting<readonly string[]> | undefined;
   readonly sshKeys?: Setting<readonly string[]> | undefined;
-  /** Whether the system partition is only read. */
+  /** Whether the system partition is read-only. */
   readonly readOnlyRoot?: Setting<boolean> | undefined;
-  /** Whether the card gets partitions for another system, in which this one is upgraded. */
+  /** Whether the card gets partitions for a second system, which system upgrades need. */
   readonly secondSystem?: Setting<boolean> | undefined;
 }
 
 export interface CardReading {
   readonly settings: CardSettings;
   readonly problems: readonly CardProblem[];
-  /** What `range` of secrets refers to. */
+  /** The text that the `range` of a secret refers to. */
   readonly text: string;
 }
 
@@ -49,7 +49,7 @@ const KEYS = [
 ];
 const WIFI_KEYS = ["name", "password", "country", "hidden"];
 const HOST_LABEL = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/i;
-/** Of a password, as WPA has it: 8 to 63 characters of ASCII, or the key that is made of them. */
+/** A WPA passphrase of 8 to 63 ASCII characters, or the key derived from one. */
 const WIFI_PASSWORD = /^(?:[ -~]{8,63}|[0-9a-f]{64})$/i;
 
 /**

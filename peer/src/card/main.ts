@@ -1,10 +1,10 @@
-// Runs as root before the peer starts (pi-controller-card.service), and ends.
+// Applies the card's settings as root, before the peer starts (pi-controller-card.service).
 import { readdir, readFile } from "node:fs/promises";
 import { localAccess } from "@pi-controller/hosts";
 import { ifThere } from "@pi-controller/runtime";
-import { takeCard } from "./take-card.ts";
+import { applyCard } from "./apply-card.ts";
 
-await takeCard({
+await applyCard({
   access: localAccess(),
   readBytes: (path) => ifThere(readFile(path)),
   listFiles: async (directory) => {

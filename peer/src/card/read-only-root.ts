@@ -12,18 +12,17 @@ import {
 import { restartIfBooting } from "./restart.ts";
 
 const INIT = `init=${FIRST_PROGRAM}`;
-/** Has the script make room for a second system beside the data partition. */
+/** A marker that makes the script reserve room for a second system. */
 const TWO_SYSTEMS = "/usr/lib/pi-controller-read-only-root/two-systems";
-/** Of the data partition, and its type once the script has filled it. */
+/** The data partition's label, and its type once the script has filled it. */
 const DATA_LABEL = "pi-data";
 const FINISHED = "0x83";
 
 /**
- * Has the system partition only read from the next start on, or written again. While the machine starts, that start follows at
- * once.
+ * Makes the system partition read-only, or writable again, from the next boot on. During boot, it reboots at once.
  *
- * @param place of the boot partition, where the kernel's command line is
- * @throws Error that says why the system partition is not protected
+ * @param place the mount point of the boot partition
+ * @throws Error with the reason why the system partition is not protected
  */
 export async function setReadOnlyRoot(access: RootAccess, place: string, wanted: boolean): Promise<void> {
   if (await usesDataPartition(access)) {
@@ -37,7 +36,7 @@ export async function setReadOnlyRoot(access: RootAccess, place: string, wanted:
   const parameters = kernelParameters(commandLine ?? "");
   const isChosen = parameters.includes(INIT);
   const problem = isChosen ? await access.read(PROTECTION_PROBLEM) : undefined;
-  // Without its first program the machine would not find its data again, once somebody has repaired them.
+  // Without its init script, the machine would not find its data after that has been repaired.
   if (problem !== undefined && (wanted || (await hasDataPartition(access)))) throw new Error(problem.trim());
   if (isChosen === wanted) return;
   if (commandLine === undefined) throw new Error("there is no cmdline.txt, as Raspberry Pis have it");
@@ -52,15 +51,15 @@ export async function setReadOnlyRoot(access: RootAccess, place: string, wanted:
   if (script === undefined) throw new Error(`${PROTECTION_SCRIPT} is missing`);
   await access.write(FIRST_PROGRAM, script, 0o755);
   await access.write(path, withKernelParameter(commandLine, INIT), 0o644);
-  // Of an attempt before that.
+  // Left by an earlier attempt.
   await access.remove(PROTECTION_PROBLEM);
   await restartIfBooting(access);
 }
 
 /**
- * Has room made for a second system when the data partition is made. Where that has failed, it is tried again at once.
+ * Reserves room for a second system when the data partition is created. If that has failed, it is retried at once.
  *
- * @throws Error when it is too late for it
+ * @throws Error if it is too late
  */
 export async function setSecondSystem(
   access: RootAccess,
@@ -81,7 +80,7 @@ export async function setSecondSystem(
   await restartIfBooting(access);
 }
 
-/** Whether there is one, in use or damaged. */
+/** A damaged data partition counts too. */
 async function hasDataPartition(access: RootAccess): Promise<boolean> {
   if (await usesDataPartition(access)) return true;
   if (!(await access.exists(PROTECTION_PROBLEM))) return false;

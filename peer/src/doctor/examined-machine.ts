@@ -1,6 +1,7 @@
 import { networkInterfaces } from "node:os";
-import { type Host, localAccess } from "@pi-controller/hosts";
+import { localAccess } from "@pi-controller/hosts";
 import type { ExaminedMachine } from "@pi-controller/machine/doctor";
+import type { MachineClient } from "@pi-controller/machine/root";
 import { isLoopback } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
 import { buildDateMs, productVersion } from "../version.ts";
@@ -10,7 +11,7 @@ import { countMulticastNeighbours } from "./multicast-probe.ts";
 export interface KnownFacts
   extends Pick<ExaminedMachine, "board" | "hasRootHelper" | "nowMs" | "sample">,
     Pick<ExaminedMachine["peer"], "isCopied" | "isRunning" | "ports" | "user"> {
-  readonly host: Pick<Host, "interfaces">;
+  readonly host: Pick<MachineClient, "interfaces">;
 }
 
 /** This machine, as the doctor sees it. */

@@ -1,7 +1,7 @@
 // `pi-controller doctor`: checks this machine, whether or not its peer is running or set up.
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { hostActions, localAccess } from "@pi-controller/hosts";
+import { localAccess } from "@pi-controller/hosts";
 import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
 import {
   type Check,
@@ -11,6 +11,7 @@ import {
   type Jumper,
 } from "@pi-controller/machine/contract";
 import { diagnose } from "@pi-controller/machine/doctor";
+import { machineActions } from "@pi-controller/machine/root";
 import { errorMessage, silentLogger, systemClock, systemRandom } from "@pi-controller/runtime";
 import { type Board, MeshError, type SessionStatus } from "@pi-controller/schema";
 import type { Config } from "../config/config.ts";
@@ -31,7 +32,7 @@ export async function runDoctor(config: Config, { jumper, reportFile }: DoctorFl
       board,
       sample: await machine.sample(),
       nowMs: clock.now(),
-      host: helperClient(hostActions),
+      host: helperClient(machineActions),
       hasRootHelper: existsSync(HELPER_SOCKET),
       isCopied: undefined,
       isRunning: session !== undefined,

@@ -1,5 +1,18 @@
+import { k3sActions } from "@pi-controller/clusters/root";
 import { firewallActions } from "@pi-controller/firewall/root";
 import { hostActions, type RootActionSet } from "@pi-controller/hosts";
+import { machineActions } from "@pi-controller/machine/root";
+import { addressActions } from "@pi-controller/mesh-address/root";
+import { provisioningActions } from "@pi-controller/provisioning/root";
+import { upgradeActions } from "@pi-controller/upgrades/root";
 
 /** Everything that the peer can have done as root. The root helper and the simulated machine run nothing else. */
-export const allowList: readonly RootActionSet[] = [hostActions, firewallActions];
+export const allowList: readonly RootActionSet[] = [
+  hostActions,
+  firewallActions,
+  addressActions,
+  provisioningActions,
+  machineActions,
+  upgradeActions,
+  k3sActions,
+];

@@ -2,9 +2,11 @@ import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { k3sActions } from "@pi-controller/clusters/root";
+import { writeK3sFiles } from "@pi-controller/clusters/testing";
 import { hostActions } from "@pi-controller/hosts";
 import { HelperServer, helperClient } from "@pi-controller/hosts/helper";
-import { startSimulatedHelper, writeK3sFiles } from "@pi-controller/hosts/testing";
+import { startSimulatedHelper } from "@pi-controller/hosts/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { allowList } from "./allow-list.ts";
 
@@ -12,6 +14,7 @@ async function startHelper(options: Parameters<typeof startSimulatedHelper>[1]) 
   const helper = await startSimulatedHelper(allowList, options);
   return {
     ...helper,
+    host: helper.rootClient(k3sActions),
     files: writeK3sFiles(helper.directory, "v1.37.1+k3s1"),
     newerFiles: writeK3sFiles(helper.directory, "v1.37.2+k3s1"),
   };

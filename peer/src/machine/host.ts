@@ -3,12 +3,12 @@ import { resolve } from "node:path";
 import {
   DEVICE_DRIVER,
   deviceSpecification,
-  type Host,
-  hostActions,
+  type K3sClient,
+  k3sActions,
   type PodDevices,
   podDevicesIn,
-  type RootClientFactory,
-} from "@pi-controller/hosts";
+} from "@pi-controller/clusters/root";
+import { type Host, hostActions, type RootClientFactory } from "@pi-controller/hosts";
 import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
 import { podKubeconfig } from "@pi-controller/kubernetes";
 import type { Clock, Logger, Service } from "@pi-controller/runtime";
@@ -19,11 +19,9 @@ import { productVersion } from "../version.ts";
 import { isSimulated } from "./board.ts";
 
 /** This peer's access to privileged operations on its own machine. */
-export interface OwnHost {
+export interface OwnHost extends PodHost {
   readonly host: Host;
   readonly rootClient: RootClientFactory;
-  /** Where Kubernetes finds this peer. */
-  readonly podDevices: PodDevices;
   /** The services that `host` needs. */
   readonly services: readonly Service[];
   /** Whether privileged operations are available now. */
@@ -46,34 +44,35 @@ type HostConfig = Pick<Config, "board" | "dataDir">;
  * operations use the pod's own permissions instead.
  */
 export async function createHost(components: HostComponents, config: HostConfig): Promise<OwnHost> {
-  const own = await createOwnHost(components, config);
-  const pod = podHost(components.env);
-  return pod === undefined ? own : { ...own, host: { ...own.host, ...pod.host }, podDevices: pod.podDevices };
+  const root = isSimulated(config) ? await simulatedRoot(components, config) : helperRoot();
+  const { rootClient } = root;
+  const kubelet = podHost(components.env) ?? {
+    k3s: rootClient(k3sActions),
+    podDevices: isSimulated(config) ? podDevicesIn(resolve(config.dataDir)) : podDevicesIn(),
+  };
+  return { ...root, ...kubelet, host: rootClient(hostActions) };
 }
 
-async function createOwnHost(components: HostComponents, config: HostConfig): Promise<OwnHost> {
-  if (isSimulated(config)) {
-    const { SimulatedMachine } = await import("@pi-controller/hosts/simulated");
-    const options = { dataDirectory: config.dataDir, version: productVersion(), allowList };
-    // As systemd ends the peer of a real machine.
-    const onPowerOff = () => void process.kill(process.pid, "SIGTERM");
-    const machine = new SimulatedMachine({ ...components, onPowerOff }, options);
-    const { rootClient } = machine;
-    const podDevices = podDevicesIn(resolve(config.dataDir));
-    return {
-      host: rootClient(hostActions),
-      rootClient,
-      podDevices,
-      services: [machine],
-      hasRoot: () => true,
-      describe: () => "simulated",
-    };
-  }
+type Root = Pick<OwnHost, "describe" | "hasRoot" | "rootClient" | "services">;
+
+async function simulatedRoot(components: HostComponents, config: HostConfig): Promise<Root> {
+  const { SimulatedMachine } = await import("@pi-controller/hosts/simulated");
+  const options = { dataDirectory: config.dataDir, version: productVersion(), allowList };
+  // As systemd ends the peer of a real machine.
+  const onPowerOff = () => void process.kill(process.pid, "SIGTERM");
+  const machine = new SimulatedMachine({ ...components, onPowerOff }, options);
+  return {
+    rootClient: machine.rootClient,
+    services: [machine],
+    hasRoot: () => true,
+    describe: () => "simulated",
+  };
+}
+
+function helperRoot(): Root {
   const hasRoot = () => existsSync(HELPER_SOCKET);
   return {
-    host: helperClient(hostActions),
     rootClient: helperClient,
-    podDevices: podDevicesIn(),
     services: [],
     hasRoot,
     describe: () =>
@@ -88,7 +87,8 @@ const DEVICES_FILE = "/var/run/cdi/pi-controller.json";
 
 /** The host operations that give pins to pods. */
 export interface PodHost {
-  readonly host: Pick<Host, "kubeconfig" | "nodeKubeconfig" | "offerDevices">;
+  readonly k3s: Pick<K3sClient, "kubeconfig" | "nodeKubeconfig" | "offerDevices">;
+  /** Where Kubernetes finds this peer. */
   readonly podDevices: PodDevices;
 }
 
@@ -114,7 +114,7 @@ export function podHost(env: Readonly<Record<string, string | undefined>>): PodH
   };
   return {
     podDevices,
-    host: {
+    k3s: {
       kubeconfig,
       nodeKubeconfig: kubeconfig,
       async offerDevices(names) {

@@ -16,6 +16,7 @@ export function kubernetesPorts(
 ): KubernetesPorts {
   return {
     clusters,
+    k3s: member.host.k3s,
     meshPins: meshPins(member),
     ownPins: ownPins(member),
     openSocket: (path, device) =>

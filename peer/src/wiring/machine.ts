@@ -1,4 +1,5 @@
 import type { DoctorPorts, InterfacesPorts } from "@pi-controller/machine";
+import { machineActions } from "@pi-controller/machine/root";
 import { showPins } from "@pi-controller/pins/contract";
 import { MeshError } from "@pi-controller/schema";
 import type { Member } from "../member/feature-context.ts";
@@ -28,7 +29,7 @@ export function doctorPorts(member: Member): DoctorPorts {
         board,
         sample: metrics.value,
         nowMs: clock.now(),
-        host: host.host,
+        host: host.rootClient(machineActions),
         hasRootHelper: host.hasRoot(),
         isCopied: machines !== undefined,
         isRunning: true,

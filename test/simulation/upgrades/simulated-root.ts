@@ -1,6 +1,6 @@
-import type { Host, InstalledPeer, PeerUpgrade } from "@pi-controller/hosts";
 import { type Clock, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import type { InstalledPeer, PeerUpgrade, UpgradeClient } from "@pi-controller/upgrades/root";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 
 /** What a version does that does not work: its peer does not start, or starts and never joins the others. */
@@ -16,7 +16,7 @@ const LOOK_MS = 1_000;
  * peer runs, and begins again where it was after a power cut.
  */
 export class SimulatedRoot
-  implements Pick<Host, "installedPeer" | "upgradePeer" | "keepPeer" | "returnPeer">
+  implements Pick<UpgradeClient, "installedPeer" | "upgradePeer" | "keepPeer" | "returnPeer">
 {
   version = "1.0.0";
   readonly #machine: SimulatedMachine;

@@ -1,10 +1,11 @@
 import type { Feature } from "@pi-controller/feature";
-import type { HostFacts } from "@pi-controller/hosts";
+import type { Host, HostFacts, RootClientFactory } from "@pi-controller/hosts";
 import type { OperationView } from "@pi-controller/operations";
 import { contextOf } from "@pi-controller/pins/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { silentLogger } from "@pi-controller/runtime";
 import { startUpgrade, upgradesFeature } from "@pi-controller/upgrades";
+import type { UpgradeClient } from "@pi-controller/upgrades/root";
 import { beDeterministic, type Determinism } from "../world/determinism.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import { World } from "../world/world.ts";
@@ -43,7 +44,8 @@ export class UpgradeWorld {
         const upgrades = upgradesFeature({
           clock,
           logger: silentLogger,
-          host: hostOf(root),
+          host: hostOf(root) as Host,
+          rootClient: (() => hostOf(root)) as RootClientFactory,
           hasRoot: () => true,
           boardOf: () => undefined,
           isSimulated: false,
@@ -166,5 +168,5 @@ function hostOf(root: SimulatedRoot) {
       heldPackages: [] as string[],
       upgrade: null,
     }),
-  } as Parameters<typeof upgradesFeature>[0]["host"];
+  } as Partial<Host & UpgradeClient>;
 }

@@ -1,12 +1,12 @@
-/** Where the card's first partition is: when the second system runs, on current systems, and on older ones. */
+/** Mount points of the card's first partition: while the second system runs, on current systems, and on older ones. */
 export const CARD_PLACES = ["/boot/card", "/boot/firmware", "/boot"] as const;
-/** Windows hides endings: what is shown as setup-code.txt may be called setup-code.txt.txt. */
+/** Windows hides extensions, so what it shows as setup-code.txt may be called setup-code.txt.txt. */
 export const CARD_ENDINGS = ["", ".txt", ".txt.txt"] as const;
-/** The file for people there, by all its names; the first that is there counts. */
+/** The accepted names of the settings file. The first one that exists is used. */
 export const CARD_SETTINGS_FILES: readonly string[] = ["pi-controller.yaml", "pi-controller.yml"].flatMap(
   (name) => CARD_ENDINGS.map((ending) => name + ending),
 );
-/** Has in it what was wrong with that file. */
+/** Lists the errors in the settings file. */
 export const CARD_PROBLEMS_FILE = "pi-controller-errors.txt";
 
 const BLANKS = "[^\\S\\r\\n]*";
@@ -18,14 +18,15 @@ export function cardKeyPattern(name: string): string {
 }
 
 /**
- * Pure: that file with a setting in it: in the place of the line that has it, or has it as an example, or else at the end.
+ * Returns the settings file's text with a setting in it. It replaces the line that has the setting or its example, or
+ * else is appended.
  *
- * @param name as the manual has it; people write it with capitals, blanks and quotes, too
+ * @param name as spelled in the manual; variants with capitals, spaces and quotes match too
  */
 export function withCardSetting(text: string, name: string, value: string): string {
   const begin = text.startsWith("\uFEFF") ? 1 : 0;
   const typed = text.slice(begin);
-  // What was pasted may be indented as a whole.
+  // Pasted text may be indented as a whole.
   const indentation = /^([^\S\r\n]*)["'\w]/m.exec(typed)?.[1] ?? "";
   const key = `${cardKeyPattern(name)}${BLANKS}:`;
   const lines = new RegExp(`^(?:${indentation}|${BLANKS}#${BLANKS})${key}.*$`, "gim");

@@ -1,22 +1,13 @@
 import { readFacts, setClock } from "./actions/facts.ts";
-import { adapterNameSchema, readHotspotLeases } from "./actions/hotspot-leases.ts";
 import { enableMemoryCgroup } from "./actions/memory-cgroup.ts";
 import { findListeners } from "./actions/network-facts.ts";
 import { runChecked } from "./actions/run-checked.ts";
 import { readServiceLog } from "./actions/service-log.ts";
-import { addressActions } from "./address-actions.ts";
 import { clockTimeSchema, portListSchema, serviceLogQuerySchema } from "./host-types.ts";
-import { k3sActions } from "./k3s-actions.ts";
-import { machineActions } from "./machine-actions.ts";
 import { defineRootActions, type RootClient, rootAction } from "./root-action.ts";
-import { upgradeActions } from "./upgrade-actions.ts";
 
 /** The general actions, which belong to no feature. */
 export const hostActions = defineRootActions({
-  ...addressActions.actions,
-  ...k3sActions.actions,
-  ...machineActions.actions,
-  ...upgradeActions.actions,
   /**
    * Describes the machine, and says which of the given ports are in use. Without ports it also skips the disk's speed
    * test, which writes.
@@ -39,13 +30,6 @@ export const hostActions = defineRootActions({
     input: serviceLogQuerySchema,
     inputName: "request for a log",
     run: readServiceLog,
-  }),
-  /** Reads the DHCP lease file of NetworkManager's hotspot on an adapter such as wlan0; null if there is none. */
-  readHotspotLeases: rootAction({
-    effect: "read",
-    input: adapterNameSchema,
-    inputName: "adapter",
-    run: readHotspotLeases,
   }),
   /** Enables the kernel's memory cgroup, which Raspberry Pi OS leaves off, and says whether that needs a reboot. */
   enableMemoryCgroup: rootAction({ effect: "write", run: enableMemoryCgroup }),

@@ -1,19 +1,18 @@
 export { explainAptFailure, runApt } from "./actions/apt-failure.ts";
-export { isUnderWay } from "./actions/begun-upgrade.ts";
+export * from "./actions/folders.ts";
 export { memoryCgroupState } from "./actions/memory-cgroup.ts";
 export { findBusyPorts } from "./actions/network-facts.ts";
-export { DEVICE_DRIVER, DEVICE_KIND, deviceSpecification, podDevicesIn } from "./actions/pod-devices.ts";
 export { runChecked } from "./actions/run-checked.ts";
 export * from "./actions/systemd.ts";
+export * from "./argument-types.ts";
 export * from "./card-file.ts";
 export { type Host, hostActions } from "./host.ts";
 export * from "./host-types.ts";
-export * from "./interfaces/interface-types.ts";
-export { configureInterface } from "./interfaces/interfaces.ts";
+export * from "./k3s/k3s-types.ts";
 export * from "./kernel-command-line.ts";
-export { localAccess } from "./local/local-access.ts";
+export { type LocalFiles, localAccess, localFiles } from "./local/local-access.ts";
 export { runProgram } from "./local/run-program.ts";
-export * from "./peer-types.ts";
+export * from "./package/package-types.ts";
 export * from "./protected-root.ts";
 export {
   NOT_FOUND_EXIT_CODE,
@@ -21,6 +20,7 @@ export {
   type RootAccess,
   type SourceFile,
   type UnprivilegedAccess,
+  unfinished,
 } from "./root-access.ts";
 export {
   defineRootActions,
@@ -33,5 +33,4 @@ export {
   type UnprivilegedAction,
   unprivilegedAction,
 } from "./root-action.ts";
-export * from "./shared-address-types.ts";
 export { type MachineView, type Simulation, succeeded } from "./simulated/simulation.ts";

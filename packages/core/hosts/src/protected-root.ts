@@ -1,18 +1,20 @@
 import type { RootAccess } from "./root-access.ts";
 
-// What read-only-root.sh has on a machine whose system partition is only read, or should be.
+// The files of read-only-root.sh, which mounts the system partition read-only.
 
 export const PROTECTION_SCRIPT = "/usr/lib/pi-controller/read-only-root.sh";
-/** Its copy, which the kernel starts as `init=`. Outside the package: the machine has to start whatever becomes of that. */
+/**
+ * The copy that the kernel starts as `init=`. It is outside the package, so that the machine boots even without that.
+ */
 export const FIRST_PROGRAM = "/usr/lib/pi-controller-read-only-root/init";
-/** Why it has started the system without protection. */
+/** Explains why the system was started without protection. */
 export const PROTECTION_PROBLEM = "/run/pi-controller-read-only-root";
-/** Where the system partition is while it is only read. */
+/** The mount point of the system partition while it is read-only. */
 export const PROTECTED_SYSTEM = "/.pi-controller/system";
-/** On the data partition: the system partition can be written all the same. */
+/** A marker on the data partition that keeps the system partition writable. */
 export const CHOSEN_WRITABLE = "/.pi-controller/data/writable";
 
-/** Whether the machine has started with a data partition. Where it has none, only the kernel's command line says what was chosen. */
+/** Whether the machine booted with a data partition. Without one, only the kernel's command line records the setting. */
 export function usesDataPartition(access: Pick<RootAccess, "exists">): Promise<boolean> {
   return access.exists("/.pi-controller/data/whole");
 }

@@ -1,4 +1,3 @@
-/** What a program has answered. */
 export interface ProgramResult {
   readonly exitCode: number;
   readonly stdout: string;
@@ -6,13 +5,13 @@ export interface ProgramResult {
 }
 
 export interface RunOptions {
-  /** What the program reads from its standard input; nothing when left out. */
+  /** The program's standard input; empty by default. */
   readonly input?: string;
-  /** It is ended after this time; 30 s when left out. */
+  /** The program is killed after this time; 30 s by default. */
   readonly timeoutMs?: number;
 }
 
-/** A file that is brought to the machine. */
+/** A file to copy to the machine. */
 export interface SourceFile {
   /** On the caller's machine. */
   readonly path: string;
@@ -21,39 +20,37 @@ export interface SourceFile {
 }
 
 /**
- * Port: a machine's root, reduced to what the acts of a host need. The acts are written once, over this; adapters
- * differ in nothing else. Paths are absolute and come from the acts, never from their callers.
+ * Port: the programs and files of a machine, as root. Actions are written once against this port, and run unchanged
+ * over every adapter. Paths are absolute, and come from the actions, never from their callers.
  *
- * All throw MeshError: RESOURCE_EXHAUSTED when the disk is full, UNAVAILABLE when the machine cannot be reached,
- * DEADLINE_EXCEEDED for a program that took too long.
+ * All methods throw MeshError: RESOURCE_EXHAUSTED if the disk is full, UNAVAILABLE if the machine is unreachable,
+ * DEADLINE_EXCEEDED if a program times out.
  */
 export interface RootAccess {
-  /** True when nothing of the machine is real. */
   readonly simulated: boolean;
-  /** Where the machine's peer keeps what is its own; left out: where the package has it. */
+  /** The data directory of the machine's peer; defaults to that of the Debian package. */
   readonly peerDirectory?: string;
   /**
-   * Runs a program by its arguments, without a shell, in the C locale. A program that fails is an answer, too; one that
-   * is not there has the exit code 127, as in a shell. It is ended when it writes more than `MAX_OUTPUT_BYTES`, which is
-   * an INTERNAL error.
+   * Runs a program without a shell, in the C locale. A non-zero exit code is a result, not an error; a missing program
+   * gives 127, as in a shell. More than `MAX_OUTPUT_BYTES` of output kills the program and is an INTERNAL error.
    */
   run(program: string, args: readonly string[], options?: RunOptions): Promise<ProgramResult>;
-  /** @returns the text of a file, of which 1 MiB at most; undefined when there is none */
+  /** @returns the first MiB of a file as text; undefined if it does not exist */
   read(path: string): Promise<string | undefined>;
-  /** Whether there is a file or a folder of this name. */
+  /** Whether a file or folder exists. */
   exists(path: string): Promise<boolean>;
-  /** @returns at most `bytes` of a file, from `offset` on; none behind its end */
+  /** @returns at most `bytes` of a file, starting at `offset`; empty past its end */
   readPart(path: string, offset: number, bytes: number): Promise<Uint8Array>;
-  /** Copies a SQLite database as it is at one moment, while others write to it. Left out where root has no Node. */
+  /** Takes a consistent copy of an SQLite database that is in use. Absent where root has no Node. */
   copyDatabase?(path: string, target: string): Promise<void>;
-  /** Puts a text in the place of a file, whole or not at all, and makes the folders above it. */
+  /** Replaces a file atomically, and creates its parent folders. */
   write(path: string, text: string, mode: number): Promise<void>;
-  /** Removes a file, or a folder with all in it, if it is there. */
+  /** Removes a file or folder recursively, if it exists. */
   remove(path: string): Promise<void>;
   /**
-   * Puts a file in its place, whole or not at all, and makes the folders above it.
+   * Copies a file to the machine atomically, and creates its parent folders.
    *
-   * @throws MeshError INVALID_ARGUMENT when its content has another hash
+   * @throws MeshError INVALID_ARGUMENT if its content has a different hash
    */
   copyIn(source: SourceFile, target: string, mode: number): Promise<void>;
 }
@@ -62,12 +59,15 @@ export interface RootAccess {
 export type UnprivilegedAccess = Pick<RootAccess, "run" | "read" | "exists">;
 
 export const NOT_FOUND_EXIT_CODE = 127;
-/** Of a file that is read as text. */
+/** The limit of `RootAccess.read`. */
 export const MAX_TEXT_BYTES = 1_048_576;
-/** Of each of a program's two outputs. */
+/** The limit for each of standard output and standard error. */
 export const MAX_OUTPUT_BYTES = 8 * 1_048_576;
 
-/** Name of a file while it is being written, and of the mark beside a folder that is; one that was interrupted leaves it behind, until it is tried again. */
+/**
+ * The name of a file while it is being written, or of the marker beside such a folder. After an interruption it stays
+ * until the next attempt.
+ */
 export function unfinished(path: string): string {
   return `${path}.unfinished`;
 }

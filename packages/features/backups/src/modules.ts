@@ -17,7 +17,7 @@ import { MakeBackups } from "./make-backups.ts";
 import type { manifest } from "./manifest.ts";
 import { MeshSource } from "./mesh-source.ts";
 import { RestoreFinisher } from "./pending-restore.ts";
-import type { ClusterSource, PinRestores, RestoreTrial } from "./ports.ts";
+import type { ClusterSource, K3sSnapshots, PinRestores, RestoreTrial } from "./ports.ts";
 import { MESH, restorationCollection } from "./records.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import type { Vault } from "./sealed-map.ts";
@@ -35,6 +35,7 @@ export interface BackupsPorts extends KitAuthorityComponents, Pick<ScheduleCompo
   readonly auditedCalls: PartRestoreRequest["calls"];
   readonly pins: PinRestores;
   readonly clusterToBackUp: ClusterSource["inTurn"];
+  readonly k3s: K3sSnapshots;
   readonly trial: RestoreTrial;
   readonly signer: NodeSigner;
   readonly vault: Vault;
@@ -70,7 +71,7 @@ export function createModules(
   ports: BackupsPorts,
   options: BackupsOptions,
 ): BackupModules {
-  const { boardOf, documents, host, nodes, signatures } = context;
+  const { boardOf, documents, nodes, signatures } = context;
   const { signer, trust } = ports;
   const shared = {
     ...context,
@@ -112,7 +113,7 @@ export function createModules(
       deleted,
       directory,
       kit,
-      clusters: clusterSource(ports.clusterToBackUp, host),
+      clusters: clusterSource(ports.clusterToBackUp, ports.k3s),
       isGenuine: (node, bytes, signature) => wasMember(node) && verify(node, bytes, signature),
     },
     options,

@@ -54,3 +54,16 @@ export interface ClusterSource {
   /** Takes a snapshot, lets `use` read it once, and deletes it. @throws MeshError if a root action fails */
   read<T>(use: (data: ClusterData) => Promise<T>): Promise<T>;
 }
+
+/** Port: snapshots of the datastore of this node's K3s server. */
+export interface K3sSnapshots {
+  saveK3sSnapshot(name: string): Promise<unknown>;
+  /** @returns the size of the whole snapshot, and its next chunk in base64 */
+  readK3sSnapshot(query: {
+    name: string;
+    offset: number;
+  }): Promise<Pick<ClusterData, "bytes" | "datastore"> & { readonly content: string }>;
+  removeK3sSnapshot(name: string): Promise<void>;
+  /** The secret that decrypts the datastore. */
+  serverToken(): Promise<string>;
+}

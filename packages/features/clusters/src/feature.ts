@@ -1,4 +1,4 @@
-import type { Feature } from "@pi-controller/feature";
+import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { backgroundService, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { askServer } from "./ask-server.ts";
@@ -9,6 +9,7 @@ import { ownKubeNode } from "./own-kube-node.ts";
 import type { ClustersComponents, ClustersOptions, ClustersPorts } from "./ports.ts";
 import { clusterProcedures } from "./procedures.ts";
 import type { ClusterKey, ClusterRecord, KubeNodeRecord } from "./records.ts";
+import { k3sActions } from "./root/index.ts";
 import { runningOperation } from "./running-operation.ts";
 import { healthTeller, tellHealthOnJoining } from "./status/kube-node-watch.ts";
 import { answerQuestions } from "./steps/answer-questions.ts";
@@ -46,10 +47,12 @@ export interface Clusters
 
 /** Creates and manages K3s clusters on the mesh's nodes. */
 export function clustersFeature(
-  peer: Omit<ClustersComponents, keyof ClustersPorts>,
+  context: Omit<ClustersComponents, keyof ClustersPorts | "host"> &
+    Pick<FeatureContext, "host" | "rootClient">,
   ports: ClustersPorts,
   options: ClustersOptions,
 ): Clusters {
+  const peer = { ...context, host: { ...context.host, ...context.rootClient(k3sActions) } };
   const { self } = peer.nodes;
   const directory = new Directory(peer);
   const own = ownKubeNode(peer);

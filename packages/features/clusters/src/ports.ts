@@ -1,8 +1,10 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { TransferOptions } from "@pi-controller/files";
-import type { HostFacts, K3sFiles, K3sRestore } from "@pi-controller/hosts";
+import type { Host, HostFacts, K3sRestore } from "@pi-controller/hosts";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
+import type { K3sFiles } from "./contract/k3s-schemas.ts";
+import type { K3sClient } from "./root/index.ts";
 
 /** What clusters need from other features. */
 export interface ClustersPorts {
@@ -14,7 +16,8 @@ export interface ClustersPorts {
 export interface ClustersComponents
   extends ClustersPorts,
     Pick<FeatureContext, "clock" | "random" | "logger" | "newId" | "calls" | "operations">,
-    Pick<FeatureContext, "nodes" | "boardOf" | "hostNames" | "host" | "network" | "signatures"> {
+    Pick<FeatureContext, "nodes" | "boardOf" | "hostNames" | "network" | "signatures"> {
+  readonly host: Host & K3sClient;
   readonly documents: Omit<FeatureContext["documents"], "status">;
 }
 

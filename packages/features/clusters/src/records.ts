@@ -1,8 +1,9 @@
 import { defineCollection } from "@pi-controller/document";
-import { k3sComponents, k3sVersionSchema } from "@pi-controller/hosts/contract";
+import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { nodeIdSchema, nodeNameSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterIdSchema, clusterNetworkSchema, clusterRoleSchema } from "./contract/index.ts";
+import { k3sComponents } from "./contract/k3s-schemas.ts";
 
 /** Identifies a cluster permanently. A later cluster with the same id has another `uid`. */
 export const clusterKeySchema = z.object({ id: clusterIdSchema, uid: ulidSchema });

@@ -10,16 +10,16 @@ import {
   removeFirewall,
   tryFirewall,
 } from "./contract/index.ts";
-import { demandNewConnection, NotYet } from "./new-connection.ts";
+import { requireNewConnection, TrialStillOpen } from "./new-connection.ts";
 import { firewallsCollection, OwnFirewall } from "./own-firewall.ts";
 import { keepHere, removeHere, tryHere } from "./parts.ts";
 import { firewallActions } from "./root/index.ts";
 import type { ClusterPlace, UsedNetwork } from "./rules.ts";
 
-/** What the peer and its other features use of the network. */
+/** The network use of the peer and its other features. */
 export interface FirewallPorts {
   readonly ownPorts: () => Pick<UsedNetwork, "mdns" | "meshPort" | "page">;
-  /** The Kubernetes cluster that this node is in or joins, with all its nodes. */
+  /** The Kubernetes cluster that this node is in or is joining, with all its nodes. */
   readonly clusterPlace: () =>
     | {
         readonly cluster: { readonly network: Pick<ClusterPlace, "flannelBackend" | "podCidr"> };
@@ -33,9 +33,9 @@ export interface FirewallPorts {
   readonly addressPeers: () => UsedNetwork["addressPeers"];
 }
 
-const AWAY = "This node is off or out of reach: change its firewall when it is back";
+const OFFLINE = "This node is off or out of reach: change its firewall when it is back";
 
-/** The firewalls of the nodes: each node has the say over its own. */
+/** Manages the firewalls of all nodes. Each node decides its own rules. */
 export function firewallFeature(components: FeatureContext, ports: FirewallPorts): Feature {
   const { boardOf, calls, documents, isSimulated, nodes } = components;
   const network = () => ({
@@ -58,20 +58,20 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
         nodes.nameOf(one).localeCompare(nodes.nameOf(other), "en", { numeric: true }),
       );
 
-  /** Has nodes do something, each for itself. @param wanted all that are on when left out */
-  const atEach = async (
+  /** Runs a change on several nodes in parallel. @param wanted defaults to all nodes that are online */
+  const onEachNode = async (
     wanted: readonly NodeId[] | undefined,
-    act: (id: NodeId) => Promise<FirewallResult["state"]>,
+    change: (id: NodeId) => Promise<FirewallResult["state"]>,
   ) => {
     const items = (wanted ?? sorted().filter((id) => nodes.isAlive(id))).map(
       async (id): Promise<FirewallResult> => {
         const node = describe(id);
-        if (!nodes.isAlive(id)) return { ...node, state: "unknown", problem: AWAY };
+        if (!nodes.isAlive(id)) return { ...node, state: "unknown", problem: OFFLINE };
         try {
-          return { ...node, state: await act(id), problem: null };
+          return { ...node, state: await change(id), problem: null };
         } catch (error) {
           if (!(error instanceof MeshError)) throw error;
-          const state = error instanceof NotYet ? "trying" : "unknown";
+          const state = error instanceof TrialStillOpen ? "trying" : "unknown";
           return { ...node, state, problem: error.message };
         }
       },
@@ -81,7 +81,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
 
   const confirm = async (id: NodeId, context: CallContext) => {
     if (id !== nodes.self) await connectTo(components, id);
-    else if (!isSimulated && (await own.isTrying())) demandNewConnection(context.arrival, own.triedMs);
+    else if (!isSimulated && (await own.isTrying())) requireNewConnection(context.arrival, own.triedMs);
     return calls.call(keepHere, { id }, context);
   };
 
@@ -90,17 +90,17 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
       implement(listFirewalls, () => ({ items: sorted().map(viewOf) })),
       implement(previewFirewall, ({ id: _id, ...settings }) => own.preview(settings)),
       implement(tryFirewall, async ({ nodes: wanted, withinSeconds, ...settings }, context) => {
-        // A browser would go on with it, and not notice that it is locked out.
+        // A browser would otherwise reuse this connection, and not notice that it is locked out.
         context.tell?.({ endsConnection: true });
         const withinMs = withinSeconds * 1_000;
-        return atEach(wanted, (id) => calls.call(tryHere, { id, settings, withinMs }, context));
+        return onEachNode(wanted, (id) => calls.call(tryHere, { id, settings, withinMs }, context));
       }),
       implement(confirmFirewall, async ({ nodes: wanted }, context) => {
         context.tell?.({ endsConnection: true });
-        return atEach(wanted, (id) => confirm(id, context));
+        return onEachNode(wanted, (id) => confirm(id, context));
       }),
       implement(removeFirewall, ({ nodes: wanted }, context) =>
-        atEach(wanted, (id) => calls.call(removeHere, { id }, context)),
+        onEachNode(wanted, (id) => calls.call(removeHere, { id }, context)),
       ),
       implement(tryHere, ({ settings, withinMs }) => own.try(settings, withinMs)),
       implement(keepHere, () => own.keep()),
@@ -116,7 +116,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
       ...describe(id),
       state: record === undefined ? "unknown" : settings === null ? "off" : "on",
       settings,
-      obstacle: nodes.isAlive(id) ? (record?.obstacle ?? null) : AWAY,
+      obstacle: nodes.isAlive(id) ? (record?.obstacle ?? null) : OFFLINE,
     };
   }
 }

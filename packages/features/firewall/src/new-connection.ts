@@ -5,17 +5,17 @@ const SAME_CONNECTION = "This came over a connection that was there before: ask 
 const INDIRECT =
   "This came through a proxy or from the machine itself, which does not show that others get in: ask from another machine, at the node's own address";
 
-/** The rules are still being tried, and can be confirmed in another way. */
-export class NotYet extends MeshError {}
+/** The trial is still running, and can be confirmed over another connection. */
+export class TrialStillOpen extends MeshError {}
 
 /**
- * A firewall lets connections go on that were there before it: only a new one shows that people still get in.
+ * A firewall keeps existing connections open, so only a new one proves that users can still connect.
  *
- * @param arrival of the request that confirms rules
- * @param triedMs when these came into force, by the monotonic clock
- * @throws NotYet
+ * @param arrival how the confirmation arrived
+ * @param triedMs when the rules were applied, by the monotonic clock
+ * @throws TrialStillOpen
  */
-export function demandNewConnection(arrival: Arrival | undefined, triedMs: number): void {
-  if (arrival === undefined || arrival.isIndirect) throw new NotYet("FAILED_PRECONDITION", INDIRECT);
-  if (arrival.connectedMs <= triedMs) throw new NotYet("ABORTED", SAME_CONNECTION);
+export function requireNewConnection(arrival: Arrival | undefined, triedMs: number): void {
+  if (arrival === undefined || arrival.isIndirect) throw new TrialStillOpen("FAILED_PRECONDITION", INDIRECT);
+  if (arrival.connectedMs <= triedMs) throw new TrialStillOpen("ABORTED", SAME_CONNECTION);
 }

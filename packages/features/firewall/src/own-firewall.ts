@@ -10,7 +10,7 @@ import { firewallText } from "./root/nft-rules.ts";
 import { closedBy, rulesFor, type UsedNetwork } from "./rules.ts";
 import { RulesFollower } from "./rules-follower.ts";
 
-/** What a node says of its firewall, in its own document: others know it when it is off, too. */
+/** Each node's firewall state, kept in its own document so that it is known while the node is offline. */
 export const firewallsCollection = defineCollection({
   name: "firewall",
   schema: z.object({
@@ -24,7 +24,7 @@ export const firewallsCollection = defineCollection({
 export interface OwnFirewallComponents {
   readonly host: Pick<Host, "listeners">;
   readonly root: FirewallClient;
-  /** Whether this peer can have its machine changed at all. */
+  /** Whether the root helper is available. */
   readonly hasRoot: () => boolean;
   readonly documents: Pick<Documents, "own">;
   /** What this node uses now. */
@@ -37,14 +37,14 @@ export interface OwnFirewallComponents {
 const NO_HELPER =
   "The firewall needs the root helper: install the Debian package of Pi-Controller there, or start pi-controller-helper.socket";
 
-/** The firewall of this node. It follows what the node uses of the network. */
+/** This node's firewall, whose rules follow the ports that the node uses. */
 export class OwnFirewall implements Service {
   readonly name = "firewall";
   readonly #components: OwnFirewallComponents;
   readonly #self: NodeId;
   readonly #follower: RulesFollower;
   #keeping: Promise<FirewallResult["state"]> | undefined;
-  /** When rules were tried last, by the monotonic clock. */
+  /** When the last trial started, by the monotonic clock. */
   triedMs = 0;
 
   constructor(components: OwnFirewallComponents, self: NodeId) {
@@ -53,7 +53,7 @@ export class OwnFirewall implements Service {
     this.#follower = new RulesFollower({
       ...components,
       rules: ({ settings }) => this.#rules(settings),
-      onLooked: () => this.#tell(),
+      onChecked: () => this.#publish(),
     });
   }
 
@@ -79,7 +79,7 @@ export class OwnFirewall implements Service {
     return "trying";
   }
 
-  /** A caller that asks again, since it took too long, waits for the same result. */
+  /** Confirms the trial. A caller that retries after a timeout waits for the same result. */
   keep(): Promise<FirewallResult["state"]> {
     this.#keeping ??= this.#keep().finally(() => {
       this.#keeping = undefined;
@@ -95,18 +95,17 @@ export class OwnFirewall implements Service {
       throw new MeshError("FAILED_PRECONDITION", "This node is trying no firewall, or has taken it back");
     }
     await root.keepFirewall(trying);
-    await this.#tell();
+    await this.#publish();
     return "on";
   }
 
   async remove(): Promise<FirewallResult["state"]> {
     await this.#components.root.removeFirewall();
     this.#follower.forget();
-    await this.#tell();
+    await this.#publish();
     return "off";
   }
 
-  /** Whether rules are being tried. */
   async isTrying(): Promise<boolean> {
     return (await this.#components.root.firewall()).trying !== null;
   }
@@ -115,8 +114,8 @@ export class OwnFirewall implements Service {
     return rulesFor(settings, this.#components.network(), this.#follower.sshPorts);
   }
 
-  /** Tells the others how it is, if that has changed. */
-  async #tell(): Promise<void> {
+  /** Publishes the firewall's state to the mesh, if it has changed. */
+  async #publish(): Promise<void> {
     const { documents, hasRoot, root } = this.#components;
     const { kept } = await root.firewall();
     const record = {

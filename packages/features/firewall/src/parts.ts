@@ -1,4 +1,4 @@
-// What nodes ask of each other on a user's behalf.
+// Procedures that nodes call on each other, on a user's behalf.
 
 import { procedure } from "@pi-controller/procedures";
 import { nodeIdSchema } from "@pi-controller/schema";

@@ -6,31 +6,30 @@ import type { FirewallClient } from "./root/index.ts";
 export interface RulesFollowerComponents {
   readonly host: Pick<Host, "listeners">;
   readonly root: Pick<FirewallClient, "changeFirewall" | "firewall">;
-  /** What the rules should be now. */
+  /** Derives the rules that should apply now. */
   readonly rules: (kept: FirewallRules, sshPorts: readonly number[]) => FirewallRules;
-  /** Called each time that the rules are as they should be. */
-  readonly onLooked: () => Promise<void>;
+  /** Called after every successful check. */
+  readonly onChecked: () => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** How often it is looked whether the node uses something else. That takes no root, and hardly any time. */
+/** How often to check whether the node's ports have changed. The check is cheap and needs no root. */
 const FOLLOW_MS = 3_000;
-/** Others can have emptied all tables of the kernel: that is seen to so often. */
-const LOOK_AGAIN_MS = 3_600_000;
-/** After what did not work. */
+/** How often to reapply unchanged rules, in case something has flushed the kernel's tables. */
+const REAPPLY_MS = 3_600_000;
 const RETRY_MS = 60_000;
 
-/** Changes the rules of this machine, if it has any, when it begins or ceases to use a port. */
+/** Updates this machine's rules, while its firewall is on, when it starts or stops using a port. */
 export class RulesFollower implements Service {
   readonly name = "firewall";
   readonly #components: RulesFollowerComponents;
-  /** Of sshd, which need not be the usual one. */
+  /** sshd may listen on other ports than 22. */
   #sshPorts: readonly number[] | undefined;
-  /** Rules that stand, as text; undefined until that was seen to. */
+  /** The rules that were last applied, as JSON. */
   #applied: string | undefined;
   #appliedMs = 0;
-  /** Said once, as on a disk that is full. */
+  /** Keeps a lasting failure, such as a full disk, from being logged repeatedly. */
   #isFailing = false;
   #timer: Timer | undefined;
   #isStopped = false;
@@ -41,7 +40,7 @@ export class RulesFollower implements Service {
 
   async start(): Promise<void> {
     this.#isStopped = false;
-    this.#later(0);
+    this.#schedule(0);
   }
 
   async stop(): Promise<void> {
@@ -53,7 +52,7 @@ export class RulesFollower implements Service {
     return this.#sshPorts ?? [];
   }
 
-  /** Programs that listen for others; sshd is remembered. */
+  /** Lists the reachable programs, and remembers sshd's ports. */
   async listeners(): Promise<readonly Listener[]> {
     const listeners = await this.#components.host.listeners();
     this.#sshPorts = listeners
@@ -62,31 +61,31 @@ export class RulesFollower implements Service {
     return listeners;
   }
 
-  /** Somebody has removed the rules. */
+  /** Call this after the rules have been removed. */
   forget(): void {
     this.#applied = undefined;
   }
 
-  #later(delayMs: number): void {
+  #schedule(delayMs: number): void {
     if (this.#isStopped) return;
     this.#timer = this.#components.clock.setTimer(() => void this.#follow(), delayMs);
   }
 
   /** Never rejects. */
   async #follow(): Promise<void> {
-    const { root, logger, onLooked } = this.#components;
+    const { root, logger, onChecked } = this.#components;
     let nextMs = FOLLOW_MS;
     try {
       const { kept, trying } = await root.firewall();
       if (kept !== null && trying === null) await this.#apply(kept);
-      await onLooked();
+      await onChecked();
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing) logger.warn({ error }, "The firewall does not follow what this node uses");
       this.#isFailing = true;
       nextMs = RETRY_MS;
     }
-    this.#later(nextMs);
+    this.#schedule(nextMs);
   }
 
   async #apply(kept: FirewallRules): Promise<void> {
@@ -95,7 +94,7 @@ export class RulesFollower implements Service {
     const rules = this.#components.rules(kept, this.sshPorts);
     const text = JSON.stringify(rules);
     const nowMs = clock.monotonic();
-    if (text === this.#applied && nowMs - this.#appliedMs < LOOK_AGAIN_MS) return;
+    if (text === this.#applied && nowMs - this.#appliedMs < REAPPLY_MS) return;
     await root.changeFirewall(rules);
     this.#applied = text;
     this.#appliedMs = nowMs;

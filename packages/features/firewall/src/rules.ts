@@ -1,16 +1,15 @@
 import type { Listener } from "@pi-controller/hosts";
 import { type FirewallRules, type FirewallSettings, type Opening, portsOf } from "./contract/rules.ts";
 
-/** What a node uses of the network. */
+/** The ports and protocols that a node uses. */
 export interface UsedNetwork {
-  /** Null when people reach the page from the machine itself alone. */
+  /** Null if the page is served only to the machine itself. */
   readonly page: { readonly port: number; readonly from: readonly string[] | null } | null;
   readonly meshPort: number;
-  /** Whether it finds others by multicast DNS. */
   readonly mdns: boolean;
-  /** Its place in a Kubernetes cluster. */
+  /** Null unless the node is in a Kubernetes cluster. */
   readonly cluster: ClusterPlace | null;
-  /** Addresses of nodes with which it shares a virtual one (VRRP). */
+  /** Addresses of the nodes with which it shares a virtual address (VRRP). */
   readonly addressPeers: readonly string[];
 }
 
@@ -24,7 +23,7 @@ export interface ClusterPlace {
 
 const SSH = 22;
 
-/** Pure: what the firewall of a node has to let in. @param sshPorts where sshd listens */
+/** Derives a node's rules from its settings and its network use. @param sshPorts the ports on which sshd listens */
 export function rulesFor(
   settings: FirewallSettings,
   network: UsedNetwork,
@@ -58,7 +57,7 @@ export function rulesFor(
   };
 }
 
-/** As K3s documents them ("Inbound Rules for K3s Nodes"). */
+/** From K3s' documentation, "Inbound Rules for K3s Nodes". */
 function clusterOpenings(
   { flannelBackend, isServer, others }: ClusterPlace,
   { nodePorts }: FirewallSettings,
@@ -67,7 +66,7 @@ function clusterOpenings(
   const servers = sorted(others.filter((other) => other.isServer).flatMap((other) => other.addresses));
   const among = (from: readonly string[], openings: (from: readonly string[]) => readonly Opening[]) =>
     from.length === 0 ? [] : openings(from);
-  const ofNodePorts = (from: readonly string[] | null) =>
+  const nodePortOpenings = (from: readonly string[] | null) =>
     (["tcp", "udp"] as const).map((protocol) =>
       open("NodePorts of Kubernetes", protocol, [30_000, 32_767], from),
     );
@@ -82,9 +81,9 @@ function clusterOpenings(
       ...(flannelBackend === "wireguard-native"
         ? [open("Pods of other nodes (WireGuard)", "udp", [51_820, 51_821], from)]
         : []),
-      ...(nodePorts ? [] : ofNodePorts(from)),
+      ...(nodePorts ? [] : nodePortOpenings(from)),
     ]),
-    ...(nodePorts ? ofNodePorts(null) : []),
+    ...(nodePorts ? nodePortOpenings(null) : []),
   ];
 }
 
@@ -98,12 +97,12 @@ function open(
   return { what, protocol, ports, from: from === null ? null : [...from] };
 }
 
-/** In one order, so that the same rules are the same text. */
+/** Sorted, so that equal rules give equal text. */
 function sorted(addresses: readonly string[]): string[] {
   return [...new Set(addresses)].sort();
 }
 
-/** Pure: what listens and would be out of reach. DHCP is always let in. */
+/** The listeners that the rules would block. DHCP is always allowed. */
 export function closedBy({ openings }: FirewallRules, listeners: readonly Listener[]): readonly Listener[] {
   return listeners.filter(
     ({ port, protocol }) =>

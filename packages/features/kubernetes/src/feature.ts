@@ -15,6 +15,8 @@ export interface KubernetesPorts extends Pick<PinDriverComponents, "openSocket">
     /** Marks this node's cluster as degraded; undefined clears that. */
     readonly reportProblem: (problem: string | undefined) => void;
   };
+  /** K3s on this machine, or the cluster in which this peer is a pod. */
+  readonly k3s: Omit<NodeHostPort, "places"> & Pick<OverviewComponents, "kubeconfig">;
   readonly meshPins: MeshPinsPort;
   readonly ownPins: PinDriverComponents["pins"];
 }
@@ -30,17 +32,17 @@ export interface KubernetesOptions {
 /** Offers pins to cluster workloads: as custom resources, and as devices that pods claim. */
 export function kubernetesFeature(
   context: FeatureContext,
-  { clusters, meshPins, openSocket, ownPins }: KubernetesPorts,
+  { clusters, k3s, meshPins, openSocket, ownPins }: KubernetesPorts,
   { places, ...given }: KubernetesOptions,
 ): Feature {
-  const { host, nodes } = context;
+  const { nodes } = context;
   const options = { ...given, self: nodes.self };
   const machine = {
     ...context,
     members: () => nodes.all(),
     isAlive: (node: NodeId) => nodes.isAlive(node),
-    kubeconfig: () => host.kubeconfig(),
-    nodeKubeconfig: () => host.nodeKubeconfig(),
+    kubeconfig: () => k3s.kubeconfig(),
+    nodeKubeconfig: () => k3s.nodeKubeconfig(),
   };
   const pod = ownPod(options.env);
   const guest = new GuestNode(machine, { ...options, pod });
@@ -55,7 +57,7 @@ export function kubernetesFeature(
   };
   const nodeHost: NodeHostPort = {
     nodeKubeconfig: machine.nodeKubeconfig,
-    offerDevices: (names) => host.offerDevices(names),
+    offerDevices: (names) => k3s.offerDevices(names),
     places,
   };
   const evidence = new ClusterEvidence(components, options);

@@ -1,3 +1,4 @@
+import type { RootClientFactory } from "@pi-controller/hosts";
 import type { CallContext } from "@pi-controller/procedures";
 import { expect, it } from "vitest";
 import { showProtection } from "./contract/index.ts";
@@ -9,7 +10,11 @@ it.each([true, false])(
     const protection = { available: true, protected: false, afterRestart: false, problem: null };
     const refuse = () => Promise.reject(new Error("nobody asked for that"));
     const { procedures = [] } = machineFeature({
-      host: { systemProtection: async () => protection, protectSystem: refuse, reboot: refuse },
+      host: { reboot: refuse },
+      rootClient: (() => ({
+        systemProtection: async () => protection,
+        protectSystem: refuse,
+      })) as RootClientFactory,
       hasRoot: () => has,
       calls: { call: refuse },
       confirm: refuse,

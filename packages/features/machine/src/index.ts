@@ -1,15 +1,17 @@
 // A node's machine itself: restarted, and its system partition protected from power cuts.
+
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { Host } from "@pi-controller/hosts";
 import { NO_HELPER } from "@pi-controller/hosts/helper";
 import { implement } from "@pi-controller/procedures";
 import { changeMachine, protectNode, restartNode, showProtection } from "./contract/index.ts";
+import { machineActions } from "./root/index.ts";
 
 export { type DoctorPorts, doctorFeature } from "./doctor/feature.ts";
 export { type InterfacesPorts, interfacesFeature } from "./interfaces.ts";
 
-export interface MachineContext extends Pick<FeatureContext, "calls" | "confirm" | "hasRoot"> {
-  readonly host: Pick<Host, "protectSystem" | "reboot" | "systemProtection">;
+export interface MachineContext extends Pick<FeatureContext, "calls" | "confirm" | "hasRoot" | "rootClient"> {
+  readonly host: Pick<Host, "reboot">;
 }
 
 export interface MachinePorts {
@@ -18,12 +20,13 @@ export interface MachinePorts {
 }
 
 export function machineFeature(
-  { calls, confirm, hasRoot, host }: MachineContext,
+  { calls, confirm, hasRoot, host, rootClient }: MachineContext,
   { restart = () => host.reboot() }: MachinePorts = {},
 ): Feature {
+  const root = rootClient(machineActions);
   const procedures = [
     implement(showProtection, async () => ({
-      ...(await host.systemProtection()),
+      ...(await root.systemProtection()),
       ...(hasRoot()
         ? {}
         : { obstacle: `Protecting or restarting this machine from here needs ${NO_HELPER}` }),
@@ -39,7 +42,7 @@ export function machineFeature(
     }),
     implement(changeMachine, async ({ change }) => {
       if (change === "restart") await restart();
-      else await host.protectSystem(change === "protect");
+      else await root.protectSystem(change === "protect");
       return null;
     }),
   ];

@@ -1,15 +1,17 @@
 // Turns the interfaces of a node's GPIO header on and off.
+
 import type { Feature, FeatureContext } from "@pi-controller/feature";
-import { type Host, headerInterfaces, type InterfaceName } from "@pi-controller/hosts";
 import { NO_HELPER } from "@pi-controller/hosts/helper";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import { changeInterface, type NodeInterfaces, setInterface, showInterfaces } from "./contract/index.ts";
+import { headerInterfaces, type InterfaceName } from "./contract/interface-types.ts";
+import { machineActions } from "./root/index.ts";
 
-export interface InterfacesContext
-  extends Pick<FeatureContext, "calls" | "confirm" | "hasRoot" | "isSimulated"> {
-  readonly host: Pick<Host, "interfaces" | "setInterface">;
-}
+export type InterfacesContext = Pick<
+  FeatureContext,
+  "calls" | "confirm" | "hasRoot" | "isSimulated" | "rootClient"
+>;
 
 export interface InterfacesPorts {
   /** BCM numbers of this node's pins that are reserved as pins, not as part of a bus. */
@@ -17,11 +19,13 @@ export interface InterfacesPorts {
 }
 
 export function interfacesFeature(
-  { calls, confirm, hasRoot, host, isSimulated }: InterfacesContext,
+  { calls, confirm, hasRoot, isSimulated, rootClient }: InterfacesContext,
   { reservedPins }: InterfacesPorts,
 ): Feature {
+  const root = rootClient(machineActions);
+
   async function show(): Promise<NodeInterfaces> {
-    const items = await host.interfaces();
+    const items = await root.interfaces();
     return {
       items,
       restartNeeded: items.some(({ active, afterRestart }) => active !== afterRestart),
@@ -32,7 +36,7 @@ export function interfacesFeature(
 
   /** After the restart, the interface would drive whatever is connected to such a pin. */
   async function requireFreePins(name: InterfaceName, context: CallContext): Promise<void> {
-    if ((await host.interfaces()).some((state) => state.name === name && state.active)) return;
+    if ((await root.interfaces()).some((state) => state.name === name && state.active)) return;
     const { label, pins } = headerInterfaces[name];
     const reserved = (await reservedPins(context)).find((pin) => pins.includes(pin));
     if (reserved === undefined) return;
@@ -50,7 +54,7 @@ export function interfacesFeature(
     }),
     implement(changeInterface, async ({ name, enabled }, context) => {
       if (enabled) await requireFreePins(name, context);
-      await host.setInterface({ name, enabled });
+      await root.setInterface({ name, enabled });
       return show();
     }),
   ];

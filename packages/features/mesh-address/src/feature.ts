@@ -7,6 +7,7 @@ import { getMeshAddress, type MeshAddress, removeMeshAddress, setMeshAddress } f
 import { demandNetwork, invalidAddress, ownNetworks } from "./networks.ts";
 import { OwnAddress } from "./own-address.ts";
 import { addressDigest, addressNodesCollection, MESH, meshAddressesCollection } from "./records.ts";
+import { addressActions } from "./root/index.ts";
 
 export interface MeshAddressFeature extends Feature {
   /** The addresses of the other machines that share the mesh address. */
@@ -28,6 +29,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
       .filter((address) => !address.startsWith("["));
   const own = new OwnAddress({
     ...context,
+    host: context.rootClient(addressActions),
     self: nodes.self,
     interfaces: networkInterfaces,
     isSigned: signatures.accepted({ verb: "update", resource: "mesh" }),

@@ -1,6 +1,6 @@
 import type { NetworkInterfaceInfo } from "node:os";
-import type { SharedAddress } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
+import type { SharedAddress } from "./root/schemas.ts";
 
 /** An IPv4 network that this machine is attached to. */
 export interface OwnNetwork {

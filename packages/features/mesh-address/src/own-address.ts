@@ -1,14 +1,15 @@
 import { createHash } from "node:crypto";
 import type { NetworkInterfaceInfo } from "node:os";
 import type { Documents } from "@pi-controller/document";
-import type { Host, SharedAddress } from "@pi-controller/hosts";
 import type { Clock, Logger, Service, Timer } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { networkWith, ownNetworks, routerIdOf } from "./networks.ts";
 import { addressDigest, addressNodesCollection, MESH, meshAddressesCollection } from "./records.ts";
+import type { AddressClient } from "./root/index.ts";
+import type { SharedAddress } from "./root/schemas.ts";
 
 export interface OwnAddressComponents {
-  readonly host: Pick<Host, "shareAddress" | "sharesAddress">;
+  readonly host: AddressClient;
   readonly documents: Pick<Documents, "mesh" | "own">;
   readonly self: NodeId;
   /** The addresses of the other members, including offline ones. */

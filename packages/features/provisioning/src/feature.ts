@@ -6,6 +6,7 @@ import { Logins, withRootBySsh } from "./logins.ts";
 import { machineFinder } from "./machine-finder.ts";
 import type { ProvisioningPorts } from "./ports.ts";
 import { deprovision, provision } from "./provisioning.ts";
+import { provisioningActions } from "./root/index.ts";
 import { SelfInstallation } from "./self-installation.ts";
 import { provisioningSteps } from "./steps.ts";
 
@@ -15,7 +16,7 @@ export function provisioningFeature(
   ports: ProvisioningPorts,
 ): Feature & { readonly installation: SelfInstallation } {
   const parts = { ...context, ...ports, logins: new Logins(context), fetchHostKey, withRoot: withRootBySsh };
-  const find = machineFinder(parts);
+  const find = machineFinder({ ...parts, host: context.rootClient(provisioningActions) });
   return {
     procedures: [
       implement(provisionNode, (input, call) => provision(parts, input, call)),

@@ -1,13 +1,13 @@
 import { readdir, readFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { networkInterfaces } from "node:os";
-import type { Host } from "@pi-controller/hosts";
 import { type Clock, RateLimiter } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { FoundMachine, FoundMachines } from "./contract/index.ts";
 import { type Lease, type LeaseFiles, readLeases } from "./leases.ts";
 import type { MachinesPort } from "./ports.ts";
 import { addressesIn, privateRanges } from "./ranges.ts";
+import type { ProvisioningClient } from "./root/index.ts";
 
 /** The MAC address prefixes of Raspberry Pi Ltd and its predecessors, from IEEE's MA-L registry. */
 const RASPBERRY_PI = /^(?:28:cd:c1|2c:cf:67|88:a2:9e|b8:27:eb|d8:3a:dd|dc:a6:32|e4:5f:01):/;
@@ -25,7 +25,7 @@ type Found = Lease & { readonly foundBy: FoundMachine["foundBy"][number] };
 export interface MachineFinderParts {
   readonly machines: Pick<MachinesPort, "isKnown">;
   readonly clock: Clock;
-  readonly host: Pick<Host, "readHotspotLeases">;
+  readonly host: ProvisioningClient;
   /** Only tests override these. */
   readonly interfaces?: typeof networkInterfaces;
   readonly read?: LeaseFiles["read"];

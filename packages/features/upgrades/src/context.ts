@@ -19,6 +19,7 @@ export interface UpgradesContext
       | "logger"
       | "nodes"
       | "operations"
+      | "rootClient"
     >,
     Pick<HoldWatchComponents, "watchPackages"> {
   /** The version of this process. */

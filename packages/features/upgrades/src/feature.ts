@@ -19,11 +19,13 @@ import { AddPackages } from "./packages/add-packages.ts";
 import { PackageCatalogue } from "./packages/package-catalogue.ts";
 import { planOfUpgrade } from "./plan-upgrade.ts";
 import type { PeerHealthPort } from "./ports.ts";
+import { upgradeActions } from "./root/index.ts";
 import { upgradeSteps } from "./steps.ts";
 import { createSystemUpgrades } from "./systems/create-system-upgrades.ts";
 
 /** Upgrades Pi-Controller and the operating system on the nodes of the mesh. */
-export function upgradesFeature(context: UpgradesContext): Feature {
+export function upgradesFeature(peer: UpgradesContext): Feature {
+  const context = { ...peer, host: { ...peer.host, ...peer.rootClient(upgradeActions) } };
   const { apiUrl, clock, confirm, documents, files, host, isReady, logger, nodes, operations } = context;
   const isSigned = context.signatures.current({ verb: "create", resource: "upgrades" });
   const health: PeerHealthPort = {

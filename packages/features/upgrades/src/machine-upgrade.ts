@@ -1,7 +1,7 @@
-import type { LastUpgrade } from "@pi-controller/hosts";
 import { type StepContext, StepFailure } from "@pi-controller/operations";
 import { type Clock, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import type { LastUpgrade } from "./contract/machine-state.ts";
 
 /** An upgrade that a machine performs by itself, while a step monitors it. */
 export interface MachineUpgrade {

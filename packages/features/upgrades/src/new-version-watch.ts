@@ -1,8 +1,9 @@
 import type { KnownNodes } from "@pi-controller/feature";
-import { isUnderWay, type LastUpgrade } from "@pi-controller/hosts";
 import { type Clock, type Logger, type Service, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { type LastUpgrade } from "./contract/machine-state.ts";
 import { hasCompany, type PeerHealthPort } from "./ports.ts";
+import { isUnderWay } from "./root/begun-upgrade.ts";
 
 export interface NewVersionWatchComponents {
   /** The upgrade that may be on trial on this machine: the peer's, or the whole system's. */

@@ -1,5 +1,5 @@
-import { PEER_ON_HOLD } from "@pi-controller/hosts";
 import { expect, it } from "vitest";
+import { PEER_ON_HOLD } from "./contract/machine-state.ts";
 import { NodeVersions, type NodeVersionsComponents } from "./node-versions.ts";
 
 function node(isSimulated: boolean) {

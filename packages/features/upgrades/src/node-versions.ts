@@ -1,8 +1,9 @@
 import { type Documents, defineCollection } from "@pi-controller/document";
 import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
-import { type Host, type InstalledPeer, PEER_ON_HOLD } from "@pi-controller/hosts";
 import { nodeIdSchema } from "@pi-controller/schema";
 import { type NodeVersionView, nodeVersionViewSchema } from "./contract/index.ts";
+import { type InstalledPeer, PEER_ON_HOLD } from "./contract/machine-state.ts";
+import type { UpgradeClient } from "./root/index.ts";
 
 /** Each node's installed version, in its own document, so that it is known while the node is offline. */
 const nodeVersionsCollection = defineCollection({
@@ -21,7 +22,7 @@ const UNKNOWN = "Its version cannot be upgraded from here yet: install the newer
 export interface NodeVersionsComponents extends Pick<FeatureContext, "boardOf" | "isSimulated"> {
   readonly documents: Pick<Documents, "own" | "node">;
   readonly nodes: KnownNodes;
-  readonly host: Pick<Host, "installedPeer">;
+  readonly host: Pick<UpgradeClient, "installedPeer">;
   /** Whether this peer can run root actions. */
   readonly hasRoot: () => boolean;
   /** The version of this process. */

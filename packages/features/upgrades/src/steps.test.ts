@@ -1,6 +1,6 @@
-import type { InstalledPeer } from "@pi-controller/hosts";
 import type { StepContext } from "@pi-controller/operations";
 import { expect, it } from "vitest";
+import type { InstalledPeer } from "./contract/machine-state.ts";
 import { type StepParts, upgradeSteps } from "./steps.ts";
 
 const INPUT = { version: "0.2.0", sha256: "0".repeat(64), bytes: 80, healthyWithinMs: 10_000 };

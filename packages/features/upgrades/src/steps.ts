@@ -1,19 +1,21 @@
 import type { KnownNodes } from "@pi-controller/feature";
 import type { FileStore } from "@pi-controller/files";
-import { type Host, type InstalledPeer, PEER_ON_HOLD } from "@pi-controller/hosts";
+import type { Host } from "@pi-controller/hosts";
 import { packageVersionSchema } from "@pi-controller/hosts/contract";
 import type { PackageFacts } from "@pi-controller/hosts/package";
 import { type StepAction, StepFailure, stepAction } from "@pi-controller/operations";
 import type { Clock } from "@pi-controller/runtime";
 import { sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
+import { type InstalledPeer, PEER_ON_HOLD } from "./contract/machine-state.ts";
 import { carryOut, explained, type MachineUpgrade, takeBack, upgradeOf } from "./machine-upgrade.ts";
 import type { NewVersionWatch } from "./new-version-watch.ts";
 import { hasCompany, type OwnPackages } from "./ports.ts";
+import type { UpgradeClient } from "./root/index.ts";
 
 export interface StepParts {
   readonly files: Pick<FileStore, "fetch">;
-  readonly host: Pick<Host, "facts" | "installedPeer" | "upgradePeer" | "returnPeer">;
+  readonly host: Pick<Host, "facts"> & Pick<UpgradeClient, "installedPeer" | "upgradePeer" | "returnPeer">;
   readonly packages: OwnPackages;
   readonly nodes: KnownNodes;
   readonly watch: Pick<NewVersionWatch, "follow">;

@@ -1,7 +1,7 @@
 import { MeshError } from "@pi-controller/schema";
 import type { HostFacts } from "../host-types.ts";
+import { DATA_FOLDER, k3sState, RANCHER_FOLDER, SYNC_TEST_FILE } from "../k3s/k3s-state.ts";
 import type { RootAccess } from "../root-access.ts";
-import { DATA_FOLDER, k3sState, RANCHER_FOLDER, SYNC_TEST_FILE } from "./k3s-state.ts";
 import { memoryCgroupState } from "./memory-cgroup.ts";
 import { findAddresses, findBusyPorts, findDefaultRoute, findIptables } from "./network-facts.ts";
 import { runChecked } from "./run-checked.ts";
@@ -11,9 +11,9 @@ const architectures: Readonly<Record<string, HostFacts["architecture"]>> = {
   x86_64: "x64",
 };
 
-/** Looks at all that decides whether a machine can run K3s. */
+/** Collects everything that determines whether a machine can run K3s. */
 export async function readFacts(access: RootAccess, ports: readonly number[]): Promise<HostFacts> {
-  // One after the other: a Pi that is reached by SSH takes few sessions at a time.
+  // // Sequential, because an SSH server allows only a few sessions at a time.
   const [machine = "", kernel = ""] = (await runChecked(access, "uname", ["-m", "-r"]))
     .trim()
     .split(" ")
@@ -30,12 +30,12 @@ export async function readFacts(access: RootAccess, ports: readonly number[]): P
     simulated: access.simulated,
     hostname: ((await access.read("/proc/sys/kernel/hostname")) ?? "").trim(),
     architecture,
-    operatingSystem: nameOfSystem((await access.read("/etc/os-release")) ?? ""),
+    operatingSystem: systemName((await access.read("/etc/os-release")) ?? ""),
     kernel,
     pageSizeBytes: Number(await runChecked(access, "getconf", ["PAGESIZE"])),
     nowMs: await readClock(access),
-    memoryBytes: kibibytes(memory, "MemTotal"),
-    memoryAvailableBytes: kibibytes(memory, "MemAvailable"),
+    memoryBytes: meminfoBytes(memory, "MemTotal"),
+    memoryAvailableBytes: meminfoBytes(memory, "MemAvailable"),
     ...(await memoryCgroupState(access)),
     addresses: await findAddresses(access),
     defaultRoute: await findDefaultRoute(access),
@@ -51,17 +51,17 @@ export async function readClock(access: RootAccess): Promise<number> {
   return Number(await runChecked(access, "date", ["+%s%3N"]));
 }
 
-/** Of os-release(5), as `Debian GNU/Linux 13 (trixie)`. */
-function nameOfSystem(text: string): string {
+/** Parses os-release(5) for a name such as `Debian GNU/Linux 13 (trixie)`. */
+function systemName(text: string): string {
   return /^PRETTY_NAME="?(.+?)"?$/m.exec(text)?.[1] ?? "Linux";
 }
 
-/** Of proc_meminfo(5), in bytes. */
-function kibibytes(text: string, name: string): number {
+/** Parses a field of proc_meminfo(5). @returns bytes */
+function meminfoBytes(text: string, name: string): number {
   return Number(new RegExp(`^${name}:\\s+(\\d+) kB`, "m").exec(text)?.[1] ?? 0) * 1024;
 }
 
-/** As etcd's documentation measures a disk: writes of 2,300 bytes, each of them synced. */
+/** etcd's documentation measures disks with synced writes of this size. */
 const WRITE_BYTES = 2_300;
 const WRITES = 8;
 
@@ -73,9 +73,9 @@ interface BlockDevice {
 }
 
 /**
- * The disk with K3s' data.
+ * Describes the disk that holds K3s' data.
  *
- * @param options.measure whether to find out how fast it is, by a few synced writes: cards wear out, so not every minute
+ * @param options.measure whether to time a few synced writes, which wear out an SD card if done often
  */
 async function findDisk(
   access: RootAccess,
@@ -120,7 +120,7 @@ async function diskType(access: RootAccess, source: string): Promise<HostFacts["
   return disk.rota === true ? "hdd" : "ssd";
 }
 
-/** @returns how long one small synced write takes, in ms; null when the disk takes none */
+/** @returns the duration of one small synced write in ms; null if writing fails */
 async function measureSync(access: RootAccess, testFile: string): Promise<number | null> {
   const { exitCode, stderr } = await access.run("dd", [
     "if=/dev/zero",

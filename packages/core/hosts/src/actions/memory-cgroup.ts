@@ -3,12 +3,12 @@ import type { HostFacts } from "../host-types.ts";
 import { kernelParameters, withKernelParameter } from "../kernel-command-line.ts";
 import type { RootAccess } from "../root-access.ts";
 
-/** Where Raspberry Pi OS has it, the newer place first. */
+/** The locations on Raspberry Pi OS, newest first. */
 const COMMAND_LINES = ["/boot/firmware/cmdline.txt", "/boot/cmdline.txt"];
 const ENABLE = "cgroup_enable=memory";
 const FILE_MODE = 0o755;
 
-/** Whether the kernel can limit the memory of containers, as the running kernel has it. */
+/** Whether the running kernel can limit the memory of containers. */
 export async function memoryCgroupState(
   access: RootAccess,
 ): Promise<Pick<HostFacts, "memoryCgroup" | "cgroupVersion">> {

@@ -2,7 +2,7 @@ import type { HostFacts, Listener } from "../host-types.ts";
 import { NOT_FOUND_EXIT_CODE, type RootAccess } from "../root-access.ts";
 import { runChecked } from "./run-checked.ts";
 
-/** Of ip-address(8) with `-json`: what was not asked for is there as an empty object. */
+/** Output of ip-address(8) with `-json`. Links that do not match the filter appear as empty objects. */
 interface Link {
   readonly ifname?: string;
   readonly addr_info?: readonly {
@@ -12,7 +12,7 @@ interface Link {
   }[];
 }
 
-/** Addresses by which other machines may reach this one; not those of containers' bridges. */
+/** Addresses at which other machines may reach this one, without those of container bridges. */
 export async function findAddresses(access: RootAccess): Promise<HostFacts["addresses"]> {
   const links = parseList(
     await runChecked(access, "ip", ["-json", "address", "show", "up"]),
@@ -38,14 +38,14 @@ export async function findDefaultRoute(access: RootAccess): Promise<string | nul
   return null;
 }
 
-/** K3s brings a copy of its own where there is none. */
+/** Without iptables, K3s uses its bundled copy. */
 export async function findIptables(access: RootAccess): Promise<HostFacts["iptables"]> {
   const { exitCode, stdout } = await access.run("iptables", ["--version"]);
   if (exitCode === NOT_FOUND_EXIT_CODE) return "missing";
   return stdout.includes("nf_tables") ? "nft" : "legacy";
 }
 
-/** Who listens on these ports, over TCP or UDP, at whatever address. */
+/** Finds the programs that listen on these ports, over TCP or UDP, at any address. */
 export async function findBusyPorts(
   access: RootAccess,
   ports: readonly number[],
@@ -72,10 +72,10 @@ interface ListeningLine extends Listener {
   readonly address: string;
 }
 
-/** Ports from here on are given to programs that do not ask for one (`ip_local_port_range`). */
+/** The start of the default `ip_local_port_range`. */
 const FIRST_EPHEMERAL_PORT = 32_768;
 
-/** What other machines can ask, and not programs that wait for an answer on an ephemeral port. */
+/** Excludes loopback sockets, and UDP clients that wait for a reply on an ephemeral port. */
 function isForOthers({ address, port, protocol }: ListeningLine): boolean {
   return (
     !/^(127\.|\[::1\]|\[::ffff:127\.)/.test(address) && (protocol === "tcp" || port < FIRST_EPHEMERAL_PORT)
@@ -89,7 +89,7 @@ async function listeningLines(access: RootAccess, filter: readonly string[] = []
     const [protocol, , , , local = "", , users = ""] = line.trim().split(/\s+/);
     const [, address = "", port] = /^(.*):(\d+)$/.exec(local) ?? [];
     if (port === undefined) return [];
-    // The kernel knows Node's programs by the name of their thread.
+    // Node's processes appear under the name of their main thread.
     const program = /"([^"]+)"/.exec(users)?.[1]?.replace(/^MainThread$/, "node") ?? null;
     return [{ protocol: protocol === "udp" ? "udp" : "tcp", address, port: Number(port), program }];
   });

@@ -2,10 +2,10 @@ import { MeshError } from "@pi-controller/schema";
 import type { RootAccess, RunOptions } from "../root-access.ts";
 
 /**
- * Runs a program that has to succeed.
+ * Runs a program that must succeed.
  *
- * @returns what it wrote to its standard output
- * @throws MeshError INTERNAL with the last line of what it complained of
+ * @returns its standard output
+ * @throws MeshError INTERNAL with the last line of its standard error
  */
 export async function runChecked(
   access: RootAccess,
@@ -23,13 +23,13 @@ export async function runChecked(
   );
 }
 
-/** Of K3s: `K10<CA hash>::<user>:<password>`, and the short ones of agents, `abcdef.0123456789abcdef`. */
+/** K3s' tokens: `K10<CA hash>::<user>:<password>`, and the short form for agents, `abcdef.0123456789abcdef`. */
 const TOKENS = /K10[0-9a-f]{64}::\S+|\b[a-z0-9]{6}\.[a-z0-9]{16}\b/g;
 
 /**
- * Takes out what would let somebody join a cluster, for texts that people and logs get to see.
+ * Redacts cluster tokens from text that is shown or logged.
  *
- * @param known further secrets that the text may contain
+ * @param known other secrets that the text may contain
  */
 export function withoutSecrets(text: string, known: readonly string[] = []): string {
   const rest = text.replace(TOKENS, "(secret)");

@@ -1,14 +1,14 @@
 import type { ServiceLog, ServiceLogLine, ServiceLogQuery } from "../host-types.ts";
+import { configuredToken, configuredUnit } from "../k3s/k3s-state.ts";
 import type { RootAccess } from "../root-access.ts";
-import { configuredToken, configuredUnit } from "./k3s-state.ts";
 import { runChecked, withoutSecrets } from "./run-checked.ts";
 
 const PEER_UNIT = "pi-controller.service";
 const MAX_LINE_CHARACTERS = 4_000;
-/** Of all lines as JSON: what the helper answers with has a limit. */
+/** The limit for all lines as JSON, which keeps the helper's answer within its size limit. */
 const MAX_CHARACTERS = 1_000_000;
 
-/** What systemd's journal has of a service, without what would let somebody join a cluster. */
+/** Reads a service's journal, with cluster tokens redacted. */
 export async function readServiceLog(
   access: RootAccess,
   { after, lines, service }: ServiceLogQuery,
@@ -36,12 +36,12 @@ export async function readServiceLog(
   return { lines: newest(found), cursor: records.at(-1)?.__CURSOR ?? after };
 }
 
-/** As `journalctl --output=json` writes it. */
+/** A line of `journalctl --output=json`. */
 interface JournalRecord {
   readonly __CURSOR: string;
   /** In µs since 1970. */
   readonly __REALTIME_TIMESTAMP: string;
-  /** Bytes, where it is no text. */
+  /** Bytes, if the message is not valid text. */
   readonly MESSAGE: string | readonly number[] | null;
 }
 

@@ -4,10 +4,10 @@ import { runChecked } from "./run-checked.ts";
 export const UNIT_FOLDER = "/etc/systemd/system";
 export const UNIT_MARK = "# Written by Pi-Controller, which also removes it.";
 
-/** systemd kills what does not stop after 90 s. */
+/** Longer than the 90 s after which systemd kills a unit that does not stop. */
 export const STOP_WITHIN_MS = 120_000;
 
-/** Stops a unit, has it start no more, and removes it. */
+/** Stops, disables and removes a unit. */
 export async function removeUnit(access: RootAccess, unit: string): Promise<void> {
   const path = `${UNIT_FOLDER}/${unit}`;
   if (!(await access.exists(path))) return;
@@ -15,7 +15,7 @@ export async function removeUnit(access: RootAccess, unit: string): Promise<void
   await access.remove(path);
 }
 
-/** Has systemd read the units again, and one of them start with the machine. */
+/** Reloads systemd's units, and enables one to start at boot. */
 export async function enableUnit(access: RootAccess, unit: string): Promise<void> {
   await runChecked(access, "systemctl", ["daemon-reload"]);
   await runChecked(access, "systemctl", ["enable", unit]);

@@ -12,7 +12,7 @@ import { runProgram } from "./run-program.ts";
 
 export type OpenSource = (source: SourceFile) => AsyncIterable<Uint8Array>;
 
-/** Nothing of the caller's environment gets to programs that run as root. */
+/** Programs that run as root inherit nothing from the caller's environment. */
 const ENVIRONMENT = {
   PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
   LC_ALL: "C",
@@ -20,9 +20,9 @@ const ENVIRONMENT = {
 } as const;
 
 /**
- * This machine, for a process that is root.
+ * Creates the access to this machine, for a process that runs as root.
  *
- * @param openSource where the content of files comes from that are copied in; from the disk when left out
+ * @param openSource provides the files that are copied in; by default they are read from the disk
  */
 export function localAccess(openSource?: OpenSource): RootAccess {
   return {
@@ -36,18 +36,18 @@ export function localAccess(openSource?: OpenSource): RootAccess {
 const SQLITE_FULL = 13;
 
 export interface LocalFilesOptions {
-  /** Folder that is taken for `/`. */
+  /** The folder to use as `/`. */
   readonly root: string;
-  /** Opens a file that is to be copied in; from the disk when left out. */
+  /** Provides the files that are copied in; by default they are read from the disk. */
   readonly openSource?: OpenSource | undefined;
 }
 
 export type LocalFiles = Omit<Required<RootAccess>, "simulated" | "peerDirectory" | "run">;
 
-/** All pages at once: a copy in parts begins anew whenever somebody writes in between. */
+/** Copies all pages in one step, because an incremental backup restarts whenever the database is written. */
 const ALL_PAGES = 2 ** 30;
 
-/** Files of this machine, or of a folder that plays one. */
+/** The file operations of `RootAccess`, below a folder of this machine. */
 export function localFiles({
   root,
   openSource = ({ path }) => createReadStream(path),
@@ -55,7 +55,7 @@ export function localFiles({
   return {
     async read(path) {
       try {
-        // Files in /proc say that they are empty: a stream reads until nothing comes.
+        // Files in /proc report a size of zero, so read until the stream ends.
         const content = await buffer(createReadStream(join(root, path), { end: MAX_TEXT_BYTES - 1 }));
         return content.toString("utf8");
       } catch (error) {
@@ -84,7 +84,7 @@ export function localFiles({
       const copy = join(root, target);
       try {
         await mkdir(dirname(copy), { recursive: true, mode: 0o700 });
-        // SQLite would make it readable for everybody.
+        // SQLite would create it readable by everybody.
         await (await open(copy, "wx", 0o600)).close();
         const source = new DatabaseSync(join(root, path), { readOnly: true, timeout: 10_000 });
         try {
@@ -122,7 +122,7 @@ async function replace(
   const partial = unfinished(target);
   try {
     await mkdir(dirname(target), { recursive: true, mode: 0o755 });
-    // What an interrupted act has left. Made anew and never opened, so no link is followed.
+    // An interrupted action may have left this file. It is recreated, not opened, so that no link is followed.
     await rm(partial, { force: true });
     {
       await using file = await open(partial, "wx", mode);
@@ -143,7 +143,7 @@ async function replace(
   }
 }
 
-/** What went wrong with a file, in words for people. */
+/** Translates a file system error into a message for users. */
 function fileErrorOf(error: unknown, path: string): MeshError {
   if (error instanceof MeshError) return error;
   const code = errorCode(error) ?? "unknown error";
@@ -161,7 +161,7 @@ function diskFull(path: string): MeshError {
   return new MeshError("RESOURCE_EXHAUSTED", `The disk of this machine is full: cannot write ${path}`);
 }
 
-/** A file of this machine with its hash. */
+/** Computes the SHA-256 of a local file. */
 export async function hashed(path: string): Promise<SourceFile> {
   const hash = createHash("sha256");
   await pipeline(createReadStream(path), hash);

@@ -10,9 +10,9 @@ import {
 const DEFAULT_TIMEOUT_MS = 30_000;
 
 /**
- * Runs a program of this machine, as `RootAccess.run` describes it.
+ * Implements `RootAccess.run` on this machine.
  *
- * @param env all of its environment
+ * @param env the program's entire environment
  */
 export function runProgram(
   program: string,
@@ -24,7 +24,7 @@ export function runProgram(
   const child = spawn(program, args, { env, cwd: "/", stdio: "pipe" });
   const fail = (error: MeshError) => {
     child.kill("SIGKILL");
-    // Its own children may hold the pipes open for ever.
+    // Its children may keep the pipes open indefinitely.
     for (const stream of [child.stdin, child.stdout, child.stderr]) stream.destroy();
     reject(error);
   };
@@ -52,7 +52,7 @@ export function runProgram(
   return promise;
 }
 
-/** Keeps what a program writes, up to `MAX_OUTPUT_BYTES`. @returns what gives all of it so far, as text */
+/** Collects a program's output, up to `MAX_OUTPUT_BYTES`. @returns a function that returns the text so far */
 export function collectOutput(stream: NodeJS.ReadableStream, onTooMuch: () => void): () => string {
   const chunks: Buffer[] = [];
   let length = 0;

@@ -1,4 +1,4 @@
-/** Compares versions of Debian packages as dpkg does (deb-version(7)). @returns less than 0 when `a` is the older one */
+/** Compares Debian package versions as dpkg does (deb-version(7)). @returns a negative number if `a` is older */
 export function comparePackageVersions(a: string, b: string): number {
   const [one, other] = [partsOf(a), partsOf(b)];
   return (
@@ -23,7 +23,7 @@ function compareParts(a: string, b: string): number {
   return 0;
 }
 
-/** Text and numbers in turns, beginning with a text, if an empty one. */
+/** Splits a version into alternating text and numbers, starting with a text that may be empty. */
 function wordsOf(text: string): readonly string[] {
   const words = text.match(/\d+|\D+/g) ?? [];
   return /^\d/.test(text) ? ["", ...words] : words;
@@ -37,7 +37,7 @@ function compareTexts(a: string, b: string): number {
   return 0;
 }
 
-/** A tilde comes before the end, letters before all else. */
+/** A tilde sorts before the end of the text, and letters before all other characters. */
 function rank(text: string, index: number): number {
   const character = text[index];
   if (character === undefined) return 0;

@@ -1,4 +1,4 @@
-// Our own Debian package: what a file is, and where one comes from.
+// Reads and provides Pi-Controller's own Debian package.
 export { comparePackageVersions } from "./compare-versions.ts";
 export { PackageSource, type PackageSourceOptions } from "./package-source.ts";
 export { type PackageFacts, readPackage } from "./read-package.ts";

@@ -15,21 +15,21 @@ import type { Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { hashed } from "../local/local-access.ts";
 import { runProgram } from "../local/run-program.ts";
-import type { PackageArchitecture } from "../peer-types.ts";
 import type { SourceFile } from "../root-access.ts";
 import { comparePackageVersions } from "./compare-versions.ts";
+import type { PackageArchitecture } from "./package-types.ts";
 import { type PackageFacts, readPackage } from "./read-package.ts";
 
 export interface PackageSourceOptions {
-  /** Where people put packages by hand. */
+  /** Where users put packages by hand. */
   readonly importDirectory: string;
-  /** Of this service alone: for the package that is made of what is installed here. */
+  /** A private folder for the package that is rebuilt from the installed files. */
   readonly directory: string;
 }
 
 const OWN: PackageArchitecture = process.arch === "arm64" ? "arm64" : "amd64";
 
-/** Our Debian package for other machines: one that somebody put here, or what this node itself was installed from. */
+/** Provides our Debian package for other machines: an imported one, or the one that this node was installed from. */
 export class PackageSource implements Service {
   readonly name = "packages of the peer";
   readonly #options: PackageSourceOptions;
@@ -39,12 +39,12 @@ export class PackageSource implements Service {
     this.#options = options;
   }
 
-  /** A process that was killed has left a file as large as the program. */
+  /** Deletes the large file that a killed process may have left. */
   async start(): Promise<void> {
     await rm(this.#options.directory, { recursive: true, force: true });
   }
 
-  /** The file is quickly made again. */
+  /** Deletes the package, which is quick to rebuild. */
   async stop(): Promise<void> {
     await this.#packed?.catch(() => undefined);
     this.#packed = undefined;
@@ -72,12 +72,12 @@ export class PackageSource implements Service {
     );
   }
 
-  /** As `readPackage`. */
+  /** See `readPackage`. */
   read(path: string): Promise<PackageFacts> {
     return readPackage(path);
   }
 
-  /** What this node itself was installed from. @throws MeshError FAILED_PRECONDITION when that was no package */
+  /** The package that this node was installed from. @throws MeshError FAILED_PRECONDITION if there was none */
   installed(): Promise<SourceFile> {
     if (this.#packed === undefined) {
       const packed = packInstalled(this.#options.directory);
@@ -95,21 +95,21 @@ function versionIn(fileName: string): string {
 }
 
 const PACKAGE = "pi-controller";
-/** What dpkg keeps of an installed package beside its files. */
+/** The control files that dpkg keeps for an installed package. */
 const DPKG_FOLDER = "/var/lib/dpkg/info";
 const CONTROL_FILES = ["conffiles", "preinst", "postinst", "prerm", "postrm"];
-/** dpkg's own remarks in the record of an installed package. */
+/** Fields that dpkg adds to the record of an installed package. */
 const STATUS_FIELDS = /^(Status|Conffiles):.*(\n .*)*\n/gm;
-/** Instead of settings that somebody made for this node. */
+/** Replaces the settings that were made for this node. */
 const UNTOUCHED_SETTINGS = "# Settings of this node's peer; `pi-controller --help` lists them all.\n";
 const PACK_WITHIN_MS = 600_000;
 
 /**
- * Packs the Debian package again that this peer was installed from, for other machines of its architecture: so none of
- * them needs the internet.
+ * Rebuilds the Debian package that this peer was installed from, so that other machines of its architecture need no
+ * internet.
  *
- * @param folder made anew for the package; the caller removes it
- * @throws MeshError FAILED_PRECONDITION when this peer does not come from a package
+ * @param folder recreated for the package; the caller removes it
+ * @throws MeshError FAILED_PRECONDITION if this peer was not installed from a package
  */
 async function packInstalled(folder: string): Promise<SourceFile> {
   await rm(folder, { recursive: true, force: true });
@@ -121,7 +121,7 @@ async function packInstalled(folder: string): Promise<SourceFile> {
   const root = await mkdtemp(join(folder, "package-"));
   try {
     const control = join(root, "DEBIAN");
-    // This process' umask may keep others out; the package is for all.
+    // This process' umask may be stricter than the package needs.
     await chmod(root, 0o755);
     await mkdir(control);
     await chmod(control, 0o755);

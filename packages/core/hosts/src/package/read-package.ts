@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import { gunzip, zstdDecompress } from "node:zlib";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
-import { packageArchitectureSchema, packageVersionSchema } from "../peer-types.ts";
+import { packageArchitectureSchema, packageVersionSchema } from "./package-types.ts";
 
 const factsSchema = z.object({
   package: z.literal("pi-controller"),
@@ -15,7 +15,7 @@ export type PackageFacts = Omit<z.infer<typeof factsSchema>, "package">;
 const MAGIC = "!<arch>\n";
 const HEADER_BYTES = 60;
 const BLOCK_BYTES = 512;
-/** Maintainer scripts and a list of files: some kilobytes. */
+/** The control archive holds only maintainer scripts and a list of files. */
 const MAX_CONTROL_BYTES = 1_048_576;
 const unpackers: Readonly<Record<string, (packed: Buffer) => Promise<Buffer>>> = {
   "control.tar": async (packed) => packed,
@@ -24,9 +24,9 @@ const unpackers: Readonly<Record<string, (packed: Buffer) => Promise<Buffer>>> =
 };
 
 /**
- * Reads what a Debian package (deb(5)) says of itself, without dpkg, which a peer's machine need not have.
+ * Reads the control fields of a Debian package (deb(5)) without dpkg, which this machine may lack.
  *
- * @throws MeshError INVALID_ARGUMENT that says what it is instead, when it is no package of Pi-Controller
+ * @throws MeshError INVALID_ARGUMENT if it is not a package of Pi-Controller
  */
 export async function readPackage(path: string): Promise<PackageFacts> {
   await using file = await open(path, "r");
@@ -43,7 +43,7 @@ export async function readPackage(path: string): Promise<PackageFacts> {
   throw new MeshError("INVALID_ARGUMENT", `This package cannot be used: ${problems.join("; ")}`);
 }
 
-/** Of the archive's second member, which is packed, too. */
+/** Reads the control file from the archive's second member, which is compressed. */
 async function controlText(file: FileHandle): Promise<string> {
   const magic = await read(file, 0, MAGIC.length);
   if (magic.toString("latin1") !== MAGIC) throw damaged("This is not a Debian package");

@@ -1,11 +1,11 @@
 import { spawn } from "node:child_process";
 
-/** A program that still runs after its SIGTERM for so long is killed. */
+/** The time between SIGTERM and SIGKILL. */
 const STOP_WITHIN_S = 10;
 
 /**
- * Runs "$@" and ends it when standard input is closed: by us, or by the system when this process was killed. So no
- * simulated machine outlives its peer.
+ * Runs "$@" and stops it when standard input closes, which also happens when this process is killed. So no simulated
+ * machine outlives its peer.
  */
 const KEEPER = `exec 3<&0
 "$@" </dev/null 3<&- &
@@ -28,11 +28,11 @@ exit "$status"
 export interface KeptProcess {
   /** Resolves with the exit code when the program has ended, for whatever reason. */
   readonly ended: Promise<number>;
-  /** Has it end; resolves when it has. */
+  /** Stops the program, and resolves when it has exited. */
   stop(): Promise<void>;
 }
 
-/** Starts a program that ends at the latest with this process. @param onLine gets each line that it writes */
+/** Starts a program that does not outlive this process. @param onLine receives each line of its output */
 export function startKept(
   command: readonly string[],
   env: Readonly<Record<string, string>>,

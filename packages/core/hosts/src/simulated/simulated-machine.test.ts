@@ -1,16 +1,11 @@
-import { existsSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
-import { connect, createServer } from "node:net";
-import { basename, dirname, join } from "node:path";
-import { text } from "node:stream/consumers";
 import { afterEach, describe, expect, it } from "vitest";
-import { podDevicesIn } from "../actions/pod-devices.ts";
-import { writeK3sFiles } from "../testing/k3s-program.ts";
+import { defineRootActions, unprivilegedAction } from "../root-action.ts";
 import { startSimulatedMachine, type TestMachine } from "../testing/test-machine.ts";
 
 describe("a simulated machine", () => {
   const machines: TestMachine[] = [];
-  const start = async (directory?: string) => {
-    const machine = await startSimulatedMachine([], directory);
+  const start = async () => {
+    const machine = await startSimulatedMachine();
     machines.push(machine);
     return machine;
   };
@@ -18,99 +13,24 @@ describe("a simulated machine", () => {
     await Promise.all(machines.splice(0).map((machine) => machine.stop()));
   });
 
-  const runK3s = async ({ host, address, directory }: TestMachine) => {
-    await host.installK3s(writeK3sFiles(directory, "v1.37.1+k3s1"));
-    await host.configureK3s({
-      role: "server",
-      nodeName: "pi-a",
-      nodeIp: address,
-      nodeLabels: {},
-      joinUrl: null,
-      token: null,
-      clusterInit: true,
-      tlsNames: [],
-      clusterCidr: "10.42.0.0/16",
-      serviceCidr: "10.43.0.0/16",
-      flannelBackend: "vxlan",
-      disable: [],
-    });
-    await host.startK3s();
-    await isRunning(host);
-  };
-  const isRunning = (host: { k3s(): Promise<{ state: string }> }) =>
-    expect.poll(async () => (await host.k3s()).state, { timeout: 15_000 }).toBe("running");
-
-  it("has the port of K3s for itself, beside others", async () => {
-    const [one, other] = await Promise.all([start(), start()]);
-    expect(one.address).not.toBe(other.address);
-    await Promise.all([runK3s(one), runK3s(other)]);
-  });
-
-  it("ends K3s when it is switched off, and starts it when it is switched on", async () => {
-    const before = await start();
-    await runK3s(before);
-    await before.switchOff();
-    const after = await start(before.directory);
-    await isRunning(after.host);
-    await after.host.stopK3s();
-    expect((await after.host.facts([6443])).busyPorts).toEqual([]);
-  });
-
-  it("brings the kubelet to the peer, and containers to its devices", async () => {
-    const machine = await start();
-    await runK3s(machine);
-    const { ofDevice, registration } = podDevicesIn(machine.peerDirectory);
-    mkdirSync(dirname(registration), { recursive: true });
-    const peer = createServer((socket) => socket.end("here")).listen(registration);
-    const kubelet = join(machine.root, "var/lib/kubelet/plugins_registry/pins.pi-controller.io-reg.sock");
-    const isThere = () => existsSync(kubelet);
-    await machine.host.offerDevices(["gpio17"]);
-    await machine.host.offerDevices(["gpio17"]);
-    // Its path may be longer than what a socket can be called.
-    const link = join(machine.directory, "link");
-    symlinkSync(dirname(kubelet), link);
-    expect(await text(connect(join(link, basename(kubelet))))).toBe("here");
-    const devices = JSON.parse(readFileSync(join(machine.root, "etc/cdi/pi-controller.json"), "utf8"));
-    expect(devices.devices[0].containerEdits).toMatchObject({
-      env: ["GPIO17_SOCKET=/run/pins/gpio17/socket"],
-      mounts: [{ hostPath: ofDevice("gpio17"), containerPath: "/run/pins/gpio17" }],
-    });
-    await machine.host.reboot();
-    await isRunning(machine.host);
-    expect(isThere()).toBe(true);
-    await machine.host.removeK3s();
-    expect(isThere()).toBe(false);
-    peer.close();
-  });
-
-  it("starts K3s again after a reboot", async () => {
-    const machine = await start();
-    await runK3s(machine);
-    await machine.host.reboot();
-    await isRunning(machine.host);
-  });
-
-  it("leaves a disabled K3s off when it is switched on", async () => {
-    const before = await start();
-    await runK3s(before);
-    await before.host.disableK3s();
-    await before.switchOff();
-    const after = await start(before.directory);
-    expect(await after.host.k3s()).toMatchObject({ state: "stopped", role: "server" });
-  });
-
   it("suffers from what its fault file says, as long as it says so", async () => {
-    const { host, fault, directory } = await start();
+    const { access, host, fault } = await start();
     fault("Port 6443 taken, disk full\nno default route; disk slow");
     const facts = await host.facts([6443, 10250]);
     expect(facts.busyPorts).toEqual([{ port: 6443, program: "another-program" }]);
     expect(facts.disk).toMatchObject({ freeBytes: 0, syncMs: null });
     expect(facts.defaultRoute).toBeNull();
-    await expect(host.installK3s(writeK3sFiles(directory, "v1.37.1+k3s1"))).rejects.toMatchObject({
+    await expect(access.write("/etc/motd", "", 0o644)).rejects.toMatchObject({
       code: "RESOURCE_EXHAUSTED",
     });
     fault("");
     expect(await host.facts([6443])).toMatchObject({ busyPorts: [], defaultRoute: "eth0" });
+  });
+
+  it("refuses actions that are not on its allow-list, as the root helper would", async () => {
+    const { rootClient } = await start();
+    const unlisted = defineRootActions({ other: unprivilegedAction(async () => null) });
+    expect(() => rootClient(unlisted)).toThrow("not on the allow-list: other");
   });
 
   it("has a memory cgroup once it was turned on and the machine has rebooted", async () => {
@@ -124,20 +44,6 @@ describe("a simulated machine", () => {
     await expect.poll(async () => (await host.facts()).memoryCgroup).toBe("on");
     fault("memory cgroup missing");
     await expect(host.enableMemoryCgroup()).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
-  });
-
-  it("protects its system partition, and ends that, from the next start on", async () => {
-    const { host } = await start();
-    const on = { available: true, protected: true, afterRestart: true, problem: null };
-    expect(await host.systemProtection()).toEqual(on);
-    for (const isWanted of [false, true]) {
-      await host.protectSystem(isWanted);
-      expect(await host.systemProtection()).toEqual({ ...on, protected: !isWanted, afterRestart: isWanted });
-      await host.reboot();
-      const after = { ...on, protected: isWanted, afterRestart: isWanted };
-      await expect.poll(() => host.systemProtection()).toEqual(after);
-    }
-    expect((await host.installedSystem()).hasSecond).toBe(true);
   });
 
   it("sets a clock that is behind, and never one that is ahead", async () => {

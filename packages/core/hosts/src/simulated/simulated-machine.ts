@@ -8,9 +8,7 @@ import { runProgram } from "../local/run-program.ts";
 import type { ProgramResult, RootAccess, RunOptions } from "../root-access.ts";
 import { directClient, type RootActionSet, type RootClientFactory } from "../root-action.ts";
 import { startKept } from "./kept-process.ts";
-import { cardSimulation } from "./simulated-card.ts";
 import { SimulatedKernel } from "./simulated-kernel.ts";
-import { packageSimulation } from "./simulated-package.ts";
 import {
   type HostFaults,
   hostFaults,
@@ -67,7 +65,6 @@ export class SimulatedMachine implements Service {
     this.#components = components;
     this.#options = options;
     this.#simulations = options.allowList.flatMap(({ simulation }) => simulation ?? []);
-    this.#simulations = [...this.#simulations, packageSimulation, cardSimulation];
     this.place = simulatedPlace(options.dataDirectory);
     const { address, root } = this.place;
     this.#files = localFiles({ root });

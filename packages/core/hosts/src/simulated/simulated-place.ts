@@ -1,40 +1,35 @@
 import { createHash } from "node:crypto";
 import { join, resolve } from "node:path";
 
-/** What plays the machine of a peer with a simulated board. */
+/** The folders and address of a simulated machine. */
 export interface SimulatedPlace {
-  /** The peer's own, which is not below the root. */
+  /** The peer's data directory, which is not below `root`. */
   readonly peerDirectory: string;
-  /** Folder that the machine takes for `/`. */
+  /** The folder that the machine uses as `/`. */
   readonly root: string;
-  /**
-   * An address of its own in 127.0.0.0/8, so that each machine has all its ports. It stays the same for a data
-   * directory.
-   */
+  /** A loopback address of its own, so that machines do not compete for ports. It is stable for a data directory. */
   readonly address: string;
-  /**
-   * Variables of all programs that the machine runs, as `NAME=value` on lines of their own: units and commands alike.
-   */
+  /** Environment variables for all of the machine's programs, one `NAME=value` per line. */
   readonly environmentFile: string;
-  /** What is wrong with the machine; see `hostFaults`. May change while it runs. */
+  /** Lists the faults to simulate; see `hostFaults`. It may change while the machine runs. */
   readonly faultFile: string;
 }
 
-/** @param dataDirectory of the peer */
+/** @param dataDirectory the peer's data directory */
 export function simulatedPlace(dataDirectory: string): SimulatedPlace {
   const root = join(resolve(dataDirectory), "simulated-machine");
   const [a = 0, b = 0, c = 0] = createHash("sha256").update(root).digest();
   return {
     peerDirectory: resolve(dataDirectory),
     root,
-    // 127.64.0.1 to 127.127.255.254: away from where people and programs put things by hand.
+    // 127.64.0.1 to 127.127.255.254, away from the loopback addresses in common use.
     address: `127.${64 + (a % 64)}.${b}.${1 + (c % 254)}`,
     environmentFile: join(root, "etc", "environment"),
     faultFile: join(resolve(dataDirectory), "host-faults"),
   };
 }
 
-/** What a simulated machine can lack, as it is written into its fault file: one a line, or with commas. */
+/** The faults that a fault file can list, one per line or separated by commas. */
 export const hostFaults = [
   "memory cgroup off",
   "memory cgroup missing",
@@ -47,14 +42,14 @@ export const hostFaults = [
 ] as const;
 
 export interface HostFaults {
-  /** Texts as in `hostFaults`, but for ports. */
+  /** Entries of `hostFaults`, except those about ports. */
   readonly faults: ReadonlySet<string>;
   readonly takenPorts: ReadonlySet<number>;
-  /** What was asked for and is no fault that there is. */
+  /** Entries that name no known fault. */
   readonly unknown: readonly string[];
 }
 
-/** Reads a fault file. Upper case and the number of spaces do not matter. */
+/** Parses a fault file, ignoring case and extra spaces. */
 export function parseHostFaults(text: string): HostFaults {
   const faults = new Set<string>();
   const takenPorts = new Set<number>();

@@ -10,7 +10,7 @@ const NETWORK_INTERFACE = "eth0";
 /** All simulated machines are in 127.64.0.0/10. */
 const PREFIX_LENGTH = 10;
 const USED_DISK_SHARE = 0.21;
-/** How long a synced write takes, in ms. Figures are ours, near published measurements. */
+/** The duration of a synced write in ms: our own estimates, close to published measurements. */
 const SYNC_MS: Readonly<Record<Board["storage"][number]["type"], number>> = {
   "sd-card": 18,
   emmc: 6,
@@ -21,7 +21,7 @@ const SYNC_MS: Readonly<Record<Board["storage"][number]["type"], number>> = {
   unknown: 10,
 };
 const SLOW_SYNC_MS = 90;
-/** Of a Pi 5; the kernel of other boards has the usual 4 KiB. */
+/** Other boards have the usual 4 KiB. */
 const PAGE_BYTES: Readonly<Record<string, number>> = { "pi-5": 16_384 };
 
 type Programs = Readonly<Record<string, SimulatedProgram>>;
@@ -53,8 +53,6 @@ const builtInPrograms: Programs = {
     return succeeded(JSON.stringify([{ ifname: NETWORK_INTERFACE, addr_info: addresses }]));
   },
   iptables: () => succeeded("iptables v1.8.11 (nf_tables)\n"),
-  "iptables-save": () => succeeded(),
-  "ip6tables-save": () => succeeded(),
   ss: async (args, machine) => {
     const { takenPorts } = await machine.faults();
     const lines: string[] = [];
@@ -113,7 +111,6 @@ const builtInPrograms: Programs = {
       return { exitCode: 1, stdout: "", stderr: `mv: cannot stat '${from}': No such file or directory\n` };
     }
   },
-  keepalived: () => succeeded(),
   du: async (args, { root }) => {
     const lines = args
       .filter((arg) => !arg.startsWith("--"))
@@ -142,8 +139,6 @@ const builtInPrograms: Programs = {
     for (const folder of folders) await rmdir(join(root, folder)).catch(() => undefined);
     return succeeded();
   },
-  // Nothing of K3s is left once its unit has stopped.
-  pkill: () => ({ exitCode: 1, stdout: "", stderr: "" }),
 };
 
 /**

@@ -16,13 +16,12 @@ const WANTED = `${UNITS}/multi-user.target.wants`;
 
 export interface SystemdComponents extends Pick<UnitComponents, "clock" | "logger" | "start" | "isReady"> {
   readonly files: Pick<RootAccess, "read">;
-  /** Folder that the machine takes for `/`. */
+  /** The folder that the machine uses as `/`. */
   readonly root: string;
-  /** Has the machine start again. */
   reboot(): void;
 }
 
-/** systemd's part on a simulated machine, as far as the acts of a host use `systemctl` and `journalctl`. */
+/** Simulates as much of `systemctl` and `journalctl` as root actions use. */
 export class SimulatedSystemd {
   readonly #components: SystemdComponents;
   readonly #units = new Map<string, SimulatedUnit>();
@@ -32,23 +31,23 @@ export class SimulatedSystemd {
     this.#components = components;
   }
 
-  /** Starts what is to start with the machine. */
+  /** Starts the enabled units. */
   async boot(): Promise<void> {
     const names = await readdir(join(this.#components.root, WANTED)).catch(() => []);
     for (const name of names) {
       if (name.endsWith(".socket")) await this.#openSocket(name);
-      // Beside them is a file ".keep" where an earlier version has made the folder.
+      // Earlier versions also left a file ".keep" here.
       else if (name.endsWith(".service")) this.#unit(name).start();
     }
   }
 
-  /** Ends all programs. */
+  /** Stops all units. */
   async shutDown(): Promise<void> {
     await Promise.all([...this.#units.values()].map((unit) => unit.stop()));
     for (const name of this.#sockets.keys()) await this.#closeSocket(name);
   }
 
-  /** Whether a unit runs, of whatever name. */
+  /** Whether any unit is running. */
   async runsSomething(): Promise<boolean> {
     const states = await Promise.all([...this.#units.values()].map((unit) => unit.state()));
     return states.some((state) => state !== "inactive" && state !== "failed");
@@ -100,7 +99,7 @@ export class SimulatedSystemd {
       case "show":
         return show(unit);
       case "kill":
-        // Pods of a simulated machine are none of its processes.
+        // A simulated machine runs no pods as processes.
         return { exitCode: 1, stdout: "", stderr: `Unit ${name} not loaded.` };
       default:
         throw new MeshError("UNIMPLEMENTED", `A simulated machine has no systemctl ${verb}`);
@@ -126,7 +125,7 @@ export class SimulatedSystemd {
     return succeeded(texts.map((text) => `${text}\n`).join(""));
   }
 
-  /** One that was opened already is opened anew: its units may have been changed. */
+  /** Reopens a socket that is already open, because its units may have changed. */
   async #openSocket(name: string): Promise<void> {
     const { logger, root } = this.#components;
     await this.#closeSocket(name);

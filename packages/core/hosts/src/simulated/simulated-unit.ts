@@ -6,14 +6,14 @@ import type { KeptProcess } from "./kept-process.ts";
 
 const LOG_LINES = 500;
 
-/** What a unit has written, and when. */
+/** A line of a unit's journal. */
 export interface LoggedLine {
   readonly number: number;
   readonly atMs: number;
   readonly text: string;
 }
 
-/** Of the text of a unit that this product writes (systemd.service(5)). */
+/** Reads a setting from one of our own unit files (systemd.service(5)). */
 function settingOf(unit: string, name: string): string | undefined {
   return new RegExp(`^${name}=(.*)$`, "m").exec(unit)?.[1]?.trim();
 }
@@ -21,11 +21,11 @@ function settingOf(unit: string, name: string): string | undefined {
 export interface UnitComponents {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Starts what the unit's file says, as it is now. */
+  /** Starts the unit's command. */
   start(command: readonly string[], onLine: (line: string) => void): Promise<KeptProcess>;
-  /** The text of its file. */
+  /** Reads the unit file. */
   readUnit(): Promise<string>;
-  /** Whether a program that says when it is ready has done so. */
+  /** Whether a `Type=notify` program is ready. */
   isReady(command: readonly string[]): Promise<boolean>;
 }
 
@@ -45,7 +45,7 @@ export class SimulatedUnit {
     this.#components = components;
   }
 
-  /** Does nothing when it runs. */
+  /** Does nothing if it is running. */
   start(): void {
     if (this.#life !== undefined) return;
     const stopping = new AbortController();
@@ -67,7 +67,7 @@ export class SimulatedUnit {
     this.#failed = false;
   }
 
-  /** In systemd's words: `ActiveState`, but for `auto-restart`, which is a `SubState` of `activating`. */
+  /** systemd's `ActiveState`, except for `auto-restart`, which is a `SubState` of `activating`. */
   async state(): Promise<"inactive" | "activating" | "auto-restart" | "active" | "failed"> {
     if (this.#life === undefined) return this.#failed ? "failed" : "inactive";
     if (this.#process === undefined) return this.#waitsForRestart ? "auto-restart" : "activating";
@@ -130,7 +130,7 @@ export interface SimulatedSocket {
   close(): Promise<void>;
 }
 
-/** A socket unit whose service is `systemd-socket-proxyd`. @param root folder that the machine takes for `/` */
+/** Simulates a socket unit whose service is `systemd-socket-proxyd`. @param root the machine's root folder */
 export function simulatedSocket(root: string, socketUnit: string, serviceUnit: string): SimulatedSocket {
   const path = join(root, settingOf(socketUnit, "ListenStream") ?? "");
   const target = settingOf(serviceUnit, "ExecStart")?.split(/\s+/).at(-1) ?? "";
@@ -144,7 +144,7 @@ export function simulatedSocket(root: string, socketUnit: string, serviceUnit: s
     async open() {
       await mkdir(dirname(path), { recursive: true });
       await rm(path, { force: true });
-      // A socket's path has 107 bytes at most, which is soon too few below a machine's root.
+      // A socket's path is limited to 107 bytes, which a path below the machine's root easily exceeds.
       await using short = await open(dirname(path));
       await new Promise<void>((resolve, reject) => {
         server.once("error", reject).listen(`/proc/self/fd/${short.fd}/${basename(path)}`, resolve);

@@ -6,7 +6,6 @@ export {
   WITHIN_MS,
 } from "./contract-suite.ts";
 export { hostContractSuite } from "./host-contract.ts";
-export { writeK3sFiles } from "./k3s-program.ts";
 export { writePeerPackage } from "./peer-package.ts";
 export {
   describeOnSimulatedMachines,

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { zstdCompressSync } from "node:zlib";
 import type { SourceFile } from "../root-access.ts";
 
-/** Writes a Debian package of Pi-Controller without a program in it: enough for whatever only reads what it says. */
+/** Writes a Debian package of Pi-Controller that has control fields but no files. */
 export function writePeerPackage(
   folder: string,
   { version, processor, name = "pi-controller" }: PackageOptions,
@@ -24,7 +24,7 @@ export function writePeerPackage(
 
 export interface PackageOptions {
   readonly version: string;
-  /** As Node calls it. */
+  /** As in `process.arch`. */
   readonly processor: string;
   readonly name?: string;
 }

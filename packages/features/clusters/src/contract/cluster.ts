@@ -1,13 +1,9 @@
-import {
-  flannelBackends,
-  k3sComponents,
-  k3sVersionSchema,
-  k3sVolumeSchema,
-} from "@pi-controller/hosts/contract";
+import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { operationIdSchema, operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, nodeNameSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { flannelBackends, k3sComponents, k3sVolumeSchema } from "./k3s-schemas.ts";
 
 /** Identifies a cluster in URLs and in its kubeconfig. */
 export const clusterIdSchema = z

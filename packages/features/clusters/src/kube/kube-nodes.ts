@@ -1,6 +1,6 @@
-import type { Host } from "@pi-controller/hosts";
 import { type KubeClient, KubeError, withKube } from "@pi-controller/kube";
 import { MeshError } from "@pi-controller/schema";
+import type { K3sClient } from "../root/index.ts";
 
 export interface KubeNode {
   readonly metadata: {
@@ -131,7 +131,7 @@ export interface ExpectedServer {
 
 /** Checks this machine's API server, database and node. @returns the problem; undefined if all is well */
 export function serverProblem(
-  host: Pick<Host, "kubeconfig">,
+  host: Pick<K3sClient, "kubeconfig">,
   { kubeName, network, version }: ExpectedServer,
 ): Promise<string | undefined> {
   return withKube(host, async (kube) => {

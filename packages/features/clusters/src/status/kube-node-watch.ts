@@ -1,9 +1,10 @@
 import { X509Certificate } from "node:crypto";
 import { connect } from "node:tls";
-import type { Host, HostFacts, K3sState } from "@pi-controller/hosts";
+import type { HostFacts, K3sState } from "@pi-controller/hosts";
 import { parseKubeconfig } from "@pi-controller/kube";
 import { SerialQueue, type Unsubscribe } from "@pi-controller/runtime";
 import { clustersCollection, type KubeNodeRecord, kubeHealthCollection } from "../records.ts";
+import type { K3sClient } from "../root/index.ts";
 import type { NodeComponents } from "../steps/run-k3s.ts";
 import { addressOf } from "../survey/find-obstacles.ts";
 import { ingressFindings } from "../survey/ingress-ports.ts";
@@ -117,7 +118,7 @@ function k3sDrift({ state, role, reason }: K3sState, record: KubeNodeRecord): st
  *
  * @returns ms since 1970; undefined if there is no kubeconfig
  */
-function adminCertificateEnd(host: Pick<Host, "kubeconfig">): Promise<number | undefined> {
+function adminCertificateEnd(host: Pick<K3sClient, "kubeconfig">): Promise<number | undefined> {
   return host.kubeconfig().then(
     (text) =>
       Date.parse(new X509Certificate(Buffer.from(parseKubeconfig(text).certificate, "base64")).validTo),

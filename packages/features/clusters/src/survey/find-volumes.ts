@@ -1,9 +1,10 @@
-import { K3S_VOLUMES_FOLDER, k3sVolumeSchema } from "@pi-controller/hosts/contract";
+import { K3S_VOLUMES_FOLDER } from "@pi-controller/hosts/contract";
 import type { CallContext } from "@pi-controller/procedures";
 import { procedure } from "@pi-controller/procedures/contract";
 import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterIdSchema, type PlannedVolume } from "../contract/index.ts";
+import { k3sVolumeSchema } from "../contract/k3s-schemas.ts";
 import type { ClustersComponents } from "../ports.ts";
 
 /** Queries one node on behalf of the user who plans a change of cluster `id`. No edge offers it. */

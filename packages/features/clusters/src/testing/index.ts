@@ -4,4 +4,5 @@ export { planCreation } from "../plans/create-cluster.ts";
 export { kubeHealthCollection } from "../records.ts";
 export { removalNoticesCollection } from "../removal-notices.ts";
 export { admittedAgentsCollection } from "../upkeep/admitted-agents.ts";
+export { writeK3sFiles } from "./k3s-program.ts";
 export { clusterRecord } from "./members.fixture.ts";

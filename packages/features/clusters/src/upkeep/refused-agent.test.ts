@@ -1,10 +1,10 @@
 import { hash } from "node:crypto";
-import type { K3sConfiguration } from "@pi-controller/hosts";
 import { formatKubeconfig } from "@pi-controller/kube";
 import { encodeJson } from "@pi-controller/mesh";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
+import type { K3sConfiguration } from "../contract/k3s-schemas.ts";
 import type { KubeNodeRecord } from "../records.ts";
 import { pi } from "../testing/facts.fixture.ts";
 import { clusterRecord } from "../testing/members.fixture.ts";

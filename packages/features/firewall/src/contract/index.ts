@@ -19,11 +19,11 @@ const nodes = z
 /** Whether the node's machine is simulated: its firewall filters nothing. */
 const simulated = z.boolean().default(false);
 
-/** How the firewall of a node is. */
+/** The state of a node's firewall. */
 export const nodeFirewallSchema = z.object({
   id: nodeIdSchema,
   name: z.string(),
-  /** `unknown` for a node that has never said it. */
+  /** `unknown` if the node has never reported it. */
   state: z.enum(["off", "on", "unknown"]),
   settings: firewallSettingsSchema.nullable(),
   /** Why it cannot be changed now; null when it can. */
@@ -32,12 +32,12 @@ export const nodeFirewallSchema = z.object({
 });
 export type NodeFirewall = z.infer<typeof nodeFirewallSchema>;
 
-/** What became of a request at one node. */
+/** The outcome of a request on one node. */
 export const firewallResultSchema = z.object({
   id: nodeIdSchema,
   name: z.string(),
   state: z.enum(["off", "trying", "on", "unknown"]),
-  /** Why it was not done there; null when it was. */
+  /** Why it failed there; null on success. */
   problem: z.string().nullable(),
   simulated,
 });
@@ -48,11 +48,11 @@ const resultsSchema = z.object({ items: z.array(firewallResultSchema) });
 export const firewallPreviewSchema = z.object({
   /** What stays open, and to which addresses. */
   openings: z.array(openingSchema),
-  /** Programs that others reach now, and would not reach any more. */
+  /** Programs that are reachable now, and would be blocked. */
   closes: z.array(
     z.object({ protocol: z.enum(["tcp", "udp"]), port: z.int(), program: z.string().nullable() }),
   ),
-  /** The rules, as nft(8) takes them. */
+  /** The rules in the syntax of nft(8). */
   rules: z.string(),
 });
 export type FirewallPreview = z.infer<typeof firewallPreviewSchema>;

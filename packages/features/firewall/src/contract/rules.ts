@@ -3,12 +3,12 @@ import * as z from "zod";
 
 const networkSchema = z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()]);
 
-/** Something of this machine that others may reach. */
+/** Ports or a protocol that the firewall lets in. */
 export const openingSchema = z.strictObject({
-  /** For people, in the rules as well. */
+  /** A label, which also becomes the rule's comment. */
   what: z.string().regex(/^[A-Za-z0-9 .,()-]{1,80}$/, "must be a few plain words"),
   protocol: z.enum(["tcp", "udp", "vrrp"]),
-  /** First and last; null where the protocol has none. */
+  /** The first and last port; null if the protocol has none. */
   ports: z.tuple([z.int().min(1).max(65_535), z.int().min(1).max(65_535)]).nullable(),
   /** Addresses and networks; null for everybody. */
   from: z.array(networkSchema).max(1_024).nullable(),
@@ -23,21 +23,21 @@ export const addedPortSchema = z
     return first >= 1 && first <= last && last <= 65_535;
   }, "must be ports from 1 to 65535, the lower one first");
 
-/** What people choose. */
+/** The settings that an admin chooses. */
 export const firewallSettingsSchema = z.strictObject({
-  /** Further ports that stay open. */
+  /** Additional ports to keep open. */
   ports: z.array(addedPortSchema).max(64).default([]),
   /** Whether everybody reaches the NodePorts of Kubernetes; otherwise only nodes of the same cluster do. */
   nodePorts: z.boolean().default(false),
 });
 export type FirewallSettings = z.infer<typeof firewallSettingsSchema>;
 
-/** All that a machine lets in. What it has begun itself, its loopback, DHCP and ICMP are always let in. */
+/** Everything that a machine lets in, besides replies, loopback traffic, DHCP and ICMP, which are always allowed. */
 export const firewallRulesSchema = z.strictObject({
-  /** What the openings were made of. */
+  /** The settings from which the openings were derived. */
   settings: firewallSettingsSchema,
   openings: z.array(openingSchema).max(200),
-  /** Networks of pods, which may reach everything. */
+  /** Pod networks, which may reach every port. */
   pods: z.array(z.cidrv4()).max(8),
 });
 export type FirewallRules = z.infer<typeof firewallRulesSchema>;
@@ -45,19 +45,19 @@ export type FirewallRules = z.infer<typeof firewallRulesSchema>;
 export const firewallTrialSchema = z.strictObject({
   id: trialIdSchema,
   rules: firewallRulesSchema,
-  /** Unless they are kept by then, the machine takes them back by itself. */
+  /** The machine rolls the rules back unless they are confirmed within this time. */
   withinMs: z.number().min(5_000, "must be at least 5 seconds").max(600_000, "must be at most 10 minutes"),
 });
 export type FirewallTrial = z.infer<typeof firewallTrialSchema>;
 
 export interface FirewallState {
-  /** That stand after each boot as well; null while the firewall is off. */
+  /** The confirmed rules, which survive reboots; null while the firewall is off. */
   readonly kept: FirewallRules | null;
-  /** Id of the rules that are being tried. */
+  /** The id of the running trial. */
   readonly trying: string | null;
 }
 
-/** Reads a port as people add it. @returns the first and the last one */
+/** Parses a port or range such as `6000-6010/udp`. */
 export function portsOf(added: string): [first: number, last: number] {
   const [first = "", last = first] = (added.split("/")[0] ?? "").split("-");
   return [Number(first), Number(last)];

@@ -34,7 +34,7 @@ export const contractSuite: ContractSuite = (machine) => {
     });
     expect((await refusal(host.changeFirewall(rulesWith("443/tcp")))).code).toBe("FAILED_PRECONDITION");
     await host.tryFirewall({ id: "1", rules: rulesWith("443/tcp"), withinMs: 60_000 });
-    // As after an answer that got lost.
+    // A retry after a lost answer.
     await host.tryFirewall({ id: "1", rules: rulesWith("443/tcp"), withinMs: 60_000 });
     const other = { id: "2", rules: rulesWith("80/tcp"), withinMs: 5_000 };
     expect((await refusal(host.tryFirewall(other))).code).toBe("ABORTED");

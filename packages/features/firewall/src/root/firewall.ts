@@ -16,12 +16,12 @@ import {
 } from "../contract/rules.ts";
 import { firewallText, TABLE, WITHOUT_TABLE } from "./nft-rules.ts";
 
-/** What stands after each boot. Readable by everybody. */
+/** The confirmed rules, which are applied at boot. Readable by everybody. */
 const KEPT_FOLDER = "/var/lib/pi-controller-firewall";
 const KEPT = `${KEPT_FOLDER}/rules.json`;
 const KEPT_TEXT = `${KEPT_FOLDER}/rules.nft`;
 const UNIT = "pi-controller-firewall.service";
-/** What is being tried. A reboot forgets it. */
+/** The running trial, which a reboot discards. */
 const TRIAL_FOLDER = "/run/pi-controller-firewall";
 const TRIAL = `${TRIAL_FOLDER}/trial`;
 const CONFIRMED = `${TRIAL_FOLDER}/confirmed`;
@@ -29,18 +29,17 @@ const RULES = `${TRIAL_FOLDER}/rules.json`;
 const TRIAL_UNIT = "pi-controller-firewall-trial.service";
 
 /**
- * Takes rules back that nobody has confirmed. Nothing of it depends on the peer or the root helper. This script and
- * `keepFirewall` both rename the trial: the first to do so decides.
+ * Rolls back unconfirmed rules, independently of the peer and the root helper. This script and `keepFirewall` both
+ * rename the trial file, and the first to do so wins.
  */
-const RETURN_SCRIPT = `cd "$(dirname "$0")" || exit 1
+const ROLLBACK_SCRIPT = `cd "$(dirname "$0")" || exit 1
 sleep "$(cat seconds)"
 mv trial returned && nft --file before.nft
 `;
 
-/** Which rules stand. Reads what everybody may, and changes nothing. */
 export async function firewallState(access: Pick<RootAccess, "read">): Promise<FirewallState> {
   const kept = await access.read(KEPT);
-  // A confirmation that something has interrupted is still to be finished.
+  // An interrupted confirmation still counts as a trial.
   const trying =
     (await access.read(TRIAL)) ?? (kept === undefined ? await access.read(CONFIRMED) : undefined);
   return {
@@ -62,10 +61,10 @@ export async function tryFirewall(access: RootAccess, { id, rules, withinMs }: F
   await checkRules(access, `${TRIAL_FOLDER}/rules.nft`);
   await access.write(`${TRIAL_FOLDER}/before.nft`, kept === null ? WITHOUT_TABLE : firewallText(kept), 0o644);
   await access.write(`${TRIAL_FOLDER}/seconds`, `${Math.ceil(withinMs / 1_000)}\n`, 0o644);
-  await access.write(`${TRIAL_FOLDER}/return.sh`, RETURN_SCRIPT, 0o755);
+  await access.write(`${TRIAL_FOLDER}/return.sh`, ROLLBACK_SCRIPT, 0o755);
   await access.write(`${UNIT_FOLDER}/${TRIAL_UNIT}`, TRIAL_UNIT_TEXT, 0o644);
   await runChecked(access, "systemctl", ["daemon-reload"]);
-  // The way back first: from here on they are taken back, whatever becomes of this program.
+  // The rollback starts before the rules apply, so that it happens even if this process dies.
   await access.write(TRIAL, `${id}\n`, 0o644);
   try {
     await runChecked(access, "systemctl", ["start", TRIAL_UNIT]);
@@ -99,9 +98,9 @@ export async function changeFirewall(access: RootAccess, rules: FirewallRules): 
   if (kept === null) throw new MeshError("FAILED_PRECONDITION", "The firewall of this machine is off");
   if (trying !== null) throw new MeshError("ABORTED", "Other rules are being tried on this machine");
   const isSame = JSON.stringify(kept) === JSON.stringify(rules);
-  // Others can have emptied all tables, as a restart of nftables.service does.
-  const stands = (await access.run("nft", ["list", "table", ...TABLE.split(" ")])).exitCode === 0;
-  if (isSame && stands) return;
+  // Something else may have flushed all tables, as a restart of nftables.service does.
+  const isLoaded = (await access.run("nft", ["list", "table", ...TABLE.split(" ")])).exitCode === 0;
+  if (isSame && isLoaded) return;
   await keep(access, rules);
   await runChecked(access, "nft", ["--file", KEPT_TEXT]);
 }
@@ -118,7 +117,7 @@ export async function removeFirewall(access: RootAccess): Promise<void> {
   await access.remove(TRIAL_FOLDER);
 }
 
-/** Has them stand after each boot, before the network is up. */
+/** Stores the rules, to be applied at every boot before the network is up. */
 async function keep(access: RootAccess, rules: FirewallRules): Promise<void> {
   await access.write(KEPT_TEXT, firewallText(rules), 0o644);
   await access.write(`${KEPT_FOLDER}/start.sh`, `exec nft --file ${KEPT_TEXT}\n`, 0o755);
@@ -126,11 +125,11 @@ async function keep(access: RootAccess, rules: FirewallRules): Promise<void> {
   if ((await access.read(`${UNIT_FOLDER}/${UNIT}`)) === UNIT_TEXT) return;
   await access.write(`${UNIT_FOLDER}/${UNIT}`, UNIT_TEXT, 0o644);
   await enableUnit(access, UNIT);
-  // What runs is started again with `nftables.service`.
+  // Only an active unit is restarted along with `nftables.service`.
   await runChecked(access, "systemctl", ["start", UNIT]);
 }
 
-/** @throws MeshError FAILED_PRECONDITION without nftables, or with a kernel that lacks a part of it */
+/** @throws MeshError FAILED_PRECONDITION without nftables, or if the kernel lacks a feature that the rules need */
 async function checkRules(access: RootAccess, path: string): Promise<void> {
   const { exitCode, stderr } = await access.run("nft", ["--check", "--file", path]);
   if (exitCode === 0) return;
@@ -153,7 +152,7 @@ ExecStart=/bin/sh ${TRIAL_FOLDER}/return.sh
 TimeoutStopSec=1
 `;
 
-/** `nftables.service` empties all tables when it starts. */
+/** `nftables.service` flushes all tables when it starts. */
 const UNIT_TEXT = `${UNIT_MARK}
 [Unit]
 Description=Firewall of Pi-Controller

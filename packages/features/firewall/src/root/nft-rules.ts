@@ -1,16 +1,16 @@
 import type { FirewallRules, Opening } from "../contract/rules.ts";
 
-/** Ours alone: those of K3s, Docker and people are other tables. */
+/** Our own table. K3s, Docker and admins use others. */
 export const TABLE = "inet pi_controller";
-/** Empties the table, whether or not there was one, as part of the same change. */
+/** Deletes the table within the same transaction, whether or not it exists. */
 export const WITHOUT_TABLE = `table ${TABLE}\ndelete table ${TABLE}\n`;
-/** Of Kubernetes, unless a cluster is told otherwise. */
+/** Kubernetes' default range. */
 const NODE_PORTS = "30000-32767";
 
 /**
- * The rules as nft(8) takes them, in one change. A packet has to pass all tables, so that what others close stays closed.
+ * Renders the rules as one nft(8) transaction. A packet must pass all tables, so what other tables block stays blocked.
  *
- * NodePorts lead on to pods and never reach `input`: they are looked at before Kubernetes gets to see them.
+ * NodePort traffic is forwarded to pods and never reaches `input`, so it is filtered before Kubernetes sees it.
  */
 export function firewallText({ openings, pods, settings }: FirewallRules): string {
   const allowed = [
@@ -53,7 +53,7 @@ const NODE_PORT_CHAIN = `
   }
 `;
 
-/** One rule for each family of addresses that it is about. */
+/** One rule for each address family in the opening. */
 function rulesOf({ from, ports, protocol, what }: Opening): readonly string[] {
   const range = ports?.[0] === ports?.[1] ? `${ports?.[0]}` : ports?.join("-");
   const match = protocol === "vrrp" ? "meta l4proto 112" : `${protocol} dport ${range}`;

@@ -1,7 +1,7 @@
-import { systemProtectionSchema } from "@pi-controller/hosts/contract";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { systemProtectionSchema } from "./system-protection.ts";
 
 export * from "./doctor.ts";
 export * from "./doctor-report.ts";

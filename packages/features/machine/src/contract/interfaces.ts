@@ -1,9 +1,9 @@
-import { interfaceChangeSchema, interfaceStateSchema } from "@pi-controller/hosts/contract";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { interfaceChangeSchema, interfaceStateSchema } from "./interface-types.ts";
 
-export { headerInterfaces, type InterfaceState } from "@pi-controller/hosts/contract";
+export { headerInterfaces, type InterfaceState } from "./interface-types.ts";
 
 export const nodeInterfacesSchema = z.object({
   /** Empty on a machine without a config.txt. */

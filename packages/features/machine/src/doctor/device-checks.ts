@@ -1,4 +1,4 @@
-import { headerInterfaces, type InterfaceState } from "@pi-controller/hosts";
+import { headerInterfaces, type InterfaceState } from "../contract/interface-types.ts";
 import type { ExaminedMachine } from "./examined-machine.ts";
 import { type Finding, failed, ok, skipped, warning } from "./finding.ts";
 import { outputOf } from "./programs.ts";

@@ -1,5 +1,6 @@
-import type { InterfaceState, RootAccess } from "@pi-controller/hosts";
+import type { RootAccess } from "@pi-controller/hosts";
 import type { Board, MetricsSample } from "@pi-controller/schema";
+import type { InterfaceState } from "../contract/interface-types.ts";
 
 /** Port: the machine that the doctor checks. Nothing here needs root, or changes anything. */
 export interface ExaminedMachine {

@@ -1,8 +1,8 @@
-import { debianReleaseSchema } from "@pi-controller/hosts/contract";
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { debianReleaseSchema } from "./machine-state.ts";
 
 /** A node's operating system, as it last reported it. */
 export const nodeSystemViewSchema = z.object({

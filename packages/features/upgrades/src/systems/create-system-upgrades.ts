@@ -5,13 +5,14 @@ import type { UpgradesContext } from "../context.ts";
 import { listSystems, planSystemUpgrade, startSystemUpgrade } from "../contract/index.ts";
 import { NewVersionWatch } from "../new-version-watch.ts";
 import type { PeerHealthPort } from "../ports.ts";
+import type { UpgradeClient } from "../root/index.ts";
 import { NodeSystems } from "./node-systems.ts";
 import { planOfSystemUpgrade, type SystemPlanOptions } from "./plan-system-upgrade.ts";
 import { systemSteps } from "./system-steps.ts";
 
 /** Upgrades Debian and the kernel on nodes whose card has two system partitions. */
 export function createSystemUpgrades(
-  components: UpgradesContext & { readonly health: PeerHealthPort },
+  components: UpgradesContext & { readonly health: PeerHealthPort; readonly host: UpgradeClient },
 ): Required<Pick<Feature, "actions" | "procedures" | "services">> & Pick<NodeSystems, "tell"> {
   const { confirm, host, logger, nodes, operations } = components;
   const systems = new NodeSystems(components);

@@ -1,8 +1,8 @@
 import { type Documents, defineCollection } from "@pi-controller/document";
 import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
-import type { Host } from "@pi-controller/hosts";
 import { nodeIdSchema } from "@pi-controller/schema";
 import { type NodeSystemView, nodeSystemViewSchema } from "../contract/index.ts";
+import type { UpgradeClient } from "../root/index.ts";
 
 /** Each node's operating system, in its own document, so that it is known while the node is offline. */
 const nodeSystemsCollection = defineCollection({
@@ -20,7 +20,7 @@ const UNKNOWN = "Its version of Pi-Controller cannot do that yet: upgrade that f
 export interface NodeSystemsComponents extends Pick<FeatureContext, "boardOf"> {
   readonly documents: Pick<Documents, "own" | "node">;
   readonly nodes: KnownNodes;
-  readonly host: Pick<Host, "installedSystem">;
+  readonly host: Pick<UpgradeClient, "installedSystem">;
   /** Whether this peer can run root actions. */
   readonly hasRoot: () => boolean;
 }

@@ -1,15 +1,15 @@
 import type { KnownNodes } from "@pi-controller/feature";
-import type { Host } from "@pi-controller/hosts";
-import { debianReleaseSchema } from "@pi-controller/hosts/contract";
 import { type StepAction, stepAction } from "@pi-controller/operations";
 import type { Clock } from "@pi-controller/runtime";
 import * as z from "zod";
+import { debianReleaseSchema } from "../contract/machine-state.ts";
 import { carryOut, type MachineUpgrade, takeBack, upgradeOf } from "../machine-upgrade.ts";
 import type { NewVersionWatch } from "../new-version-watch.ts";
 import { hasCompany } from "../ports.ts";
+import type { UpgradeClient } from "../root/index.ts";
 
 export interface SystemStepParts {
-  readonly host: Pick<Host, "installedSystem" | "upgradeSystem" | "trySystem" | "returnSystem">;
+  readonly host: Pick<UpgradeClient, "installedSystem" | "upgradeSystem" | "trySystem" | "returnSystem">;
   readonly nodes: KnownNodes;
   readonly watch: Pick<NewVersionWatch, "follow">;
   readonly clock: Clock;

@@ -1,0 +1,109 @@
+// Arguments and results of the root actions for K3s.
+import { type K3sDatastore, k3sVersionSchema, sourceFileSchema } from "@pi-controller/hosts/contract";
+import { labelsSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+export const k3sVolumeSchema = z.object({
+  /** K3s names the folder `VOLUME_NAMESPACE_CLAIM`. */
+  path: z.string(),
+  /** Disk usage; null if measuring it took too long. */
+  bytes: z.int().nullable(),
+});
+export type K3sVolume = z.infer<typeof k3sVolumeSchema>;
+
+/** Files on the caller's machine. */
+export const k3sFilesSchema = z.strictObject({
+  version: k3sVersionSchema,
+  program: sourceFileSchema,
+  /** The images that K3s starts with; without them it needs the internet. */
+  images: sourceFileSchema
+    .extend({
+      fileName: z
+        .string()
+        .regex(
+          /^[A-Za-z0-9][A-Za-z0-9._-]{0,99}\.tar(\.(gz|zst))?$/,
+          "must be a name such as k3s-airgap-images-arm64.tar.zst",
+        ),
+    })
+    .nullable(),
+});
+export type K3sFiles = z.infer<typeof k3sFilesSchema>;
+
+export const snapshotNameSchema = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, "must be a name of at most 63 of a-z, 0-9 and -");
+
+export const snapshotQuerySchema = z.strictObject({ name: snapshotNameSchema, offset: z.int().min(0) });
+export type K3sSnapshotQuery = z.infer<typeof snapshotQuerySchema>;
+
+export interface K3sSnapshotPart {
+  readonly datastore: K3sDatastore;
+  /** The size of the whole snapshot. */
+  readonly bytes: number;
+  /** In base64; empty past the end. */
+  readonly content: string;
+}
+
+export const flannelBackends = ["vxlan", "host-gw", "wireguard-native", "none"] as const;
+/** K3s' bundled components, which `--disable` can leave out. */
+export const k3sComponents = ["coredns", "servicelb", "traefik", "local-storage", "metrics-server"] as const;
+
+/** The settings for K3s' `config.yaml`. */
+export const k3sConfigurationSchema = z
+  .strictObject({
+    role: z.enum(["server", "agent"]),
+    nodeName: z.string().regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, "must be a host name"),
+    nodeIp: z.union([z.ipv4(), z.ipv6()]),
+    nodeLabels: labelsSchema,
+    /** The server to join, such as `https://192.168.1.20:6443`; null for the first server. */
+    joinUrl: z.url().nullable(),
+    /** The secret to join with. */
+    token: z.string().max(512).nullable(),
+    /** Makes the first server keep its data in etcd, so that other servers can join. */
+    clusterInit: z.boolean(),
+    /** Names and addresses for the API's certificate. */
+    tlsNames: z.array(z.string().max(253)).max(64),
+    clusterCidr: z.cidrv4(),
+    serviceCidr: z.cidrv4(),
+    flannelBackend: z.enum(flannelBackends),
+    disable: z.array(z.enum(k3sComponents)),
+  })
+  .refine(({ joinUrl, token }) => joinUrl === null || token !== null, {
+    path: ["token"],
+    error: "must be the token of the cluster to join",
+  })
+  .refine(({ role, joinUrl }) => role === "server" || joinUrl !== null, {
+    path: ["joinUrl"],
+    error: "must be the URL of a server: an agent cannot be the first of a cluster",
+  })
+  .refine(({ clusterInit, joinUrl }) => !clusterInit || joinUrl === null, {
+    path: ["clusterInit"],
+    error: "must be false for a machine that joins others",
+  });
+export type K3sConfiguration = z.infer<typeof k3sConfigurationSchema>;
+
+/** A device that containers can get: a pin, or a bus. */
+export const deviceNameSchema = z
+  .string()
+  .regex(
+    /^(gpio\d{1,2}|i2c-\d{1,2}(-share\d{1,2})?|spi-\d{1,2}-\d)$/,
+    "must be the name of a device, such as gpio17, i2c-1 or spi-0-0",
+  );
+export const deviceNamesSchema = z.array(deviceNameSchema).max(200).readonly();
+
+/** The peer's sockets for Kubernetes. */
+export interface PodDevices {
+  /** Where the kubelet discovers the driver. */
+  readonly registration: string;
+  /** Where the kubelet asks the driver to prepare devices. */
+  readonly driver: string;
+  /** The directory that a container with this device sees as `/run/pins/NAME`. */
+  readonly ofDevice: (name: string) => string;
+}
+
+const DAY_MS = 24 * 3_600_000;
+/** In ms. */
+export const tokenLifetimeSchema = z
+  .number()
+  .min(1_000, "must be at least a second")
+  .max(7 * DAY_MS, "must be at most a week");

@@ -1,0 +1,134 @@
+import { defineRootActions, k3sRestoreSchema, type RootClient, rootAction } from "@pi-controller/hosts";
+import { k3sState } from "@pi-controller/hosts/k3s";
+import * as z from "zod";
+import {
+  deviceNamesSchema,
+  k3sConfigurationSchema,
+  k3sFilesSchema,
+  snapshotNameSchema,
+  snapshotQuerySchema,
+  tokenLifetimeSchema,
+} from "../contract/k3s-schemas.ts";
+import { createAgentToken, readNodeKubeconfig, readSecret } from "./k3s-secrets.ts";
+import { readSnapshot, removeSnapshot, restoreK3s, saveSnapshot } from "./k3s-snapshots.ts";
+import { deleteVolumes, listVolumes } from "./k3s-volumes.ts";
+import { offerDevices } from "./pod-devices.ts";
+import { removeK3s } from "./remove-k3s.ts";
+import {
+  configureK3s,
+  disableK3s,
+  installK3s,
+  restartK3s,
+  setK3sAutoStart,
+  startK3s,
+  stopK3s,
+} from "./set-up-k3s.ts";
+import { simulation } from "./simulation.ts";
+
+const snapshotName = { input: snapshotNameSchema, inputName: "name of a snapshot" };
+
+export const k3sActions = defineRootActions(
+  {
+    k3s: rootAction({ effect: "read", run: k3sState }),
+    /** Installs K3s' program and images, each checked against its SHA-256, and commands such as `kubectl`. Starts nothing. */
+    installK3s: rootAction({
+      effect: "write",
+      input: k3sFilesSchema,
+      inputName: "files of K3s",
+      uploads: { program: "program", images: "images" },
+      summarize: ({ program, version }) => `${version}, SHA-256 ${program.sha256}`,
+      run: installK3s,
+    }),
+    /** Writes K3s' configuration, readable only by root, and its systemd unit. Starts nothing. */
+    configureK3s: rootAction({
+      effect: "write",
+      input: k3sConfigurationSchema,
+      inputName: "configuration of K3s",
+      summarize: ({ joinUrl, role }) => `as ${role}${joinUrl === null ? "" : ` of ${joinUrl}`}`,
+      run: configureK3s,
+    }),
+    /** Starts K3s now and at every boot. Does not wait until it is ready. */
+    startK3s: rootAction({ effect: "write", run: startK3s }),
+    /** Stops the service; its pods keep running. */
+    stopK3s: rootAction({ effect: "write", run: stopK3s }),
+    /** Asks systemd to restart the service, which then happens even if the caller dies. Does not wait. */
+    restartK3s: rootAction({ effect: "write", run: restartK3s }),
+    /** Sets whether systemd starts K3s at boot and restarts it when it exits. Neither starts nor stops it now. */
+    setK3sAutoStart: rootAction({
+      effect: "write",
+      input: z.boolean(),
+      inputName: "automatic start of K3s",
+      run: setK3sAutoStart,
+    }),
+    /** Stops the service and its pods, and keeps it from starting at boot until `startK3s`. Its files and data stay. */
+    disableK3s: rootAction({ effect: "write", run: disableK3s }),
+    /** Stops K3s and its pods, and removes everything except volumes. A disk mounted at K3s' data folder stays mounted. */
+    removeK3s: rootAction({ effect: "write", run: removeK3s }),
+
+    /** The volumes of K3s' default storage class on this machine, including those that `removeK3s` has kept. */
+    k3sVolumes: rootAction({ effect: "read", run: listVolumes }),
+    /** Deletes all of `k3sVolumes`. @throws MeshError FAILED_PRECONDITION while any K3s is installed */
+    deleteK3sVolumes: rootAction({ effect: "write", run: deleteVolumes }),
+
+    /** A server's admin kubeconfig, which is a secret. @throws MeshError FAILED_PRECONDITION if there is none yet */
+    kubeconfig: rootAction({ effect: "read", run: (access) => readSecret(access, "kubeconfig") }),
+    /**
+     * The kubeconfig of this machine's kubelet, which is a secret. It has the permissions of a Kubernetes node.
+     *
+     * @throws MeshError FAILED_PRECONDITION until the machine has joined a cluster
+     */
+    nodeKubeconfig: rootAction({ effect: "read", run: readNodeKubeconfig }),
+    /** The secret that lets another server join, and that decrypts the datastore. Throws like `kubeconfig`. */
+    serverToken: rootAction({
+      // Every disclosure is journalled.
+      effect: "write",
+      concurrent: true,
+      run: (access) => readSecret(access, "server token"),
+    }),
+    /** Creates a secret that lets an agent join for the given time in ms. Throws like `kubeconfig`. */
+    createAgentToken: rootAction({
+      effect: "write",
+      concurrent: true,
+      input: tokenLifetimeSchema,
+      inputName: "lifetime of a token",
+      run: createAgentToken,
+    }),
+    /**
+     * Connects the kubelet to the peer's driver, and lets containers mount the peer's device directories (`podDevicesIn`),
+     * until K3s is removed. Takes the names of all devices, offered or not, such as `gpio17`, `i2c-1` and `spi-0-0`.
+     *
+     * @throws MeshError FAILED_PRECONDITION unless Pi-Controller has installed K3s
+     */
+    offerDevices: rootAction({
+      effect: "write",
+      input: deviceNamesSchema,
+      inputName: "names of devices",
+      run: offerDevices,
+    }),
+
+    /** Saves the datastore and the token that opens it, and returns the snapshot's name. */
+    saveK3sSnapshot: rootAction({ effect: "write", ...snapshotName, run: saveSnapshot }),
+    /** Reads one chunk of a snapshot, which contains secrets. @throws MeshError NOT_FOUND */
+    readK3sSnapshot: rootAction({
+      effect: "read",
+      input: snapshotQuerySchema,
+      inputName: "part of a snapshot",
+      run: readSnapshot,
+    }),
+    /** Succeeds even if there is no such snapshot. */
+    removeK3sSnapshot: rootAction({ effect: "write", ...snapshotName, run: removeSnapshot }),
+    /** Replaces this server's data, and leaves K3s stopped. K3s must be configured with the token that the data was saved with. */
+    restoreK3s: rootAction({
+      effect: "write",
+      input: k3sRestoreSchema,
+      inputName: "data to restore",
+      uploads: { file: "data" },
+      run: restoreK3s,
+    }),
+  },
+  { simulation },
+);
+
+export type K3sClient = RootClient<typeof k3sActions>;
+export type { K3sFiles, PodDevices } from "../contract/k3s-schemas.ts";
+export { DEVICE_DRIVER, deviceSpecification, podDevicesIn } from "./pod-devices.ts";

@@ -1,0 +1,175 @@
+import type { RootAccess, SourceFile } from "@pi-controller/hosts";
+import {
+  removeUnit,
+  runChecked,
+  STOP_WITHIN_MS,
+  startUnit,
+  UNIT_FOLDER,
+  UNIT_MARK,
+} from "@pi-controller/hosts";
+import {
+  configuredUnit,
+  DATA_FOLDER,
+  IMAGES_FOLDER,
+  installedRecord,
+  ownRecord,
+  PROGRAM,
+  roles,
+  SETTINGS,
+  unitOf,
+  writeRecord,
+} from "@pi-controller/hosts/k3s";
+import type { K3sConfiguration, K3sFiles } from "../contract/k3s-schemas.ts";
+import { installCommands } from "./k3s-commands.ts";
+import { clearLeftovers } from "./k3s-leftovers.ts";
+
+/** If this file exists, K3s records in it which archives it has imported. Otherwise it imports them at every start. */
+const IMPORT_CACHE = `${IMAGES_FOLDER}/.cache.json`;
+
+/** Copies only the missing files, and deletes the previous version's images, which K3s would load at every start. */
+export async function installK3s(access: RootAccess, files: K3sFiles): Promise<void> {
+  const previous = await ownRecord(access);
+  const { version, program, images } = files;
+  const record = {
+    version,
+    sha256: program.sha256,
+    imagesFileName: images?.fileName ?? null,
+    imagesSha256: images?.sha256 ?? null,
+  };
+  await writeRecord(access, { ...record, complete: false });
+  await copyUnlessThere(access, program, PROGRAM, 0o755);
+  await installCommands(access);
+  if (images !== null) {
+    await copyUnlessThere(access, images, `${IMAGES_FOLDER}/${images.fileName}`, 0o644);
+    await access.write(IMPORT_CACHE, "", 0o644);
+  }
+  const old = previous?.imagesFileName ?? null;
+  if (old !== null && old !== images?.fileName) await access.remove(`${IMAGES_FOLDER}/${old}`);
+  await writeRecord(access, { ...record, complete: true });
+}
+
+async function copyUnlessThere(
+  access: RootAccess,
+  { path, sha256 }: SourceFile,
+  target: string,
+  mode: number,
+) {
+  const { stdout } = await access.run("sha256sum", [target], { timeoutMs: 120_000 });
+  if (!stdout.startsWith(`${sha256} `)) await access.copyIn({ path, sha256 }, target, mode);
+}
+
+/** Writes the configuration and the unit, and removes the unit of the other role if there is one. */
+export async function configureK3s(access: RootAccess, configuration: K3sConfiguration): Promise<void> {
+  await installedRecord(access);
+  await access.write(SETTINGS, settingsText(configuration), 0o600);
+  const { clusterInit, role } = configuration;
+  if (clusterInit) await removeHalfMadeEtcd(access);
+  for (const other of roles.filter((one) => one !== role)) await removeUnit(access, unitOf(other));
+  await access.write(`${UNIT_FOLDER}/${unitOf(role)}`, unitText(role), 0o644);
+}
+
+/**
+ * At its start, a server migrates its data from SQLite to etcd and then renames the old database. After an interrupted
+ * migration it would silently start with an empty etcd (k3s-io/k3s issue 3231).
+ */
+async function removeHalfMadeEtcd(access: RootAccess): Promise<void> {
+  const folder = `${DATA_FOLDER}/server/db`;
+  if (await access.exists(`${folder}/state.db`)) await access.remove(`${folder}/etcd`);
+}
+
+/** Renders `config.yaml`, whose keys are K3s' flags. JSON values are valid YAML, so they need no other quoting. */
+export function settingsText(configuration: K3sConfiguration): string {
+  const { role, nodeName, nodeIp, nodeLabels, joinUrl, token } = configuration;
+  const settings: Readonly<Record<string, unknown>> = {
+    "node-name": nodeName,
+    "node-ip": nodeIp,
+    "node-label": Object.entries(nodeLabels).map(([key, value]) => `${key}=${value}`),
+    server: joinUrl,
+    token,
+    ...(role === "server" ? serverSettings(configuration) : {}),
+  };
+  return Object.entries(settings)
+    .filter(([, value]) => value !== null && value !== false && !(Array.isArray(value) && value.length === 0))
+    .map(([key, value]) => `${key}: ${JSON.stringify(value)}\n`)
+    .join("");
+}
+
+function serverSettings(configuration: K3sConfiguration): Readonly<Record<string, unknown>> {
+  return {
+    "cluster-init": configuration.clusterInit,
+    "tls-san": configuration.tlsNames,
+    "cluster-cidr": configuration.clusterCidr,
+    "service-cidr": configuration.serviceCidr,
+    "flannel-backend": configuration.flannelBackend,
+    disable: configuration.disable,
+  };
+}
+
+/**
+ * Renders the systemd unit. K3s manages the cgroups of its containers (`Delegate`), which outlive it (`KillMode`). Both
+ * roles report when they are ready (`Type`).
+ */
+export function unitText(role: K3sConfiguration["role"], restart: "always" | "no" = "always"): string {
+  return `${UNIT_MARK}
+[Unit]
+Description=Kubernetes (K3s ${role})
+Documentation=https://docs.k3s.io
+Wants=network-online.target
+After=network-online.target
+
+[Service]
+Type=notify
+ExecStartPre=-/sbin/modprobe --all br_netfilter overlay
+ExecStart=${PROGRAM} ${role}
+KillMode=process
+Delegate=yes
+LimitNOFILE=1048576
+LimitNPROC=infinity
+LimitCORE=infinity
+TasksMax=infinity
+TimeoutStartSec=0
+Restart=${restart}
+RestartSec=5s
+
+[Install]
+WantedBy=multi-user.target
+`;
+}
+
+export async function startK3s(access: RootAccess): Promise<void> {
+  const unit = await configuredUnit(access);
+  // This also reloads the unit, which may have been rewritten.
+  await runChecked(access, "systemctl", ["enable", unit]);
+  // Clears earlier failures, which would be mistaken for those of this start.
+  await access.run("systemctl", ["reset-failed", unit]);
+  // Does not wait: K3s may take minutes to report that it is ready.
+  await startUnit(access, unit);
+}
+
+export async function stopK3s(access: RootAccess): Promise<void> {
+  await runChecked(access, "systemctl", ["stop", await configuredUnit(access)], {
+    timeoutMs: STOP_WITHIN_MS,
+  });
+}
+
+export async function restartK3s(access: RootAccess): Promise<void> {
+  const unit = await configuredUnit(access);
+  await runChecked(access, "systemctl", ["daemon-reload"]);
+  await runChecked(access, "systemctl", ["restart", "--no-block", unit]);
+}
+
+export async function setK3sAutoStart(access: RootAccess, isOn: boolean): Promise<void> {
+  const unit = await configuredUnit(access);
+  const role = unit === unitOf("server") ? "server" : "agent";
+  await access.write(`${UNIT_FOLDER}/${unit}`, unitText(role, isOn ? "always" : "no"), 0o644);
+  await runChecked(access, "systemctl", ["daemon-reload"]);
+  await runChecked(access, "systemctl", [isOn ? "enable" : "disable", unit]);
+}
+
+export async function disableK3s(access: RootAccess): Promise<void> {
+  const unit = await configuredUnit(access);
+  await runChecked(access, "systemctl", ["disable", "--now", unit], { timeoutMs: STOP_WITHIN_MS });
+  // A unit that had already exited would otherwise stay "failed".
+  await access.run("systemctl", ["reset-failed", unit]);
+  await clearLeftovers(access);
+}

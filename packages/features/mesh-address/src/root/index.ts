@@ -1,0 +1,26 @@
+import { defineRootActions, type RootClient, rootAction, unprivilegedAction } from "@pi-controller/hosts";
+import { sharedAddressSchema } from "./schemas.ts";
+import { shareAddress, sharesAddress } from "./shared-address.ts";
+import { simulation } from "./simulation.ts";
+
+export const addressActions = defineRootActions(
+  {
+    /** Whether this machine takes part in a shared address. */
+    sharesAddress: unprivilegedAction(sharesAddress),
+    /**
+     * Makes this machine take part in a shared address, now and after every boot; null ends that.
+     *
+     * @throws MeshError FAILED_PRECONDITION without keepalived
+     */
+    shareAddress: rootAction({
+      effect: "write",
+      input: sharedAddressSchema.nullable(),
+      inputName: "shared address",
+      run: shareAddress,
+    }),
+  },
+  { simulation },
+);
+
+export type AddressClient = RootClient<typeof addressActions>;
+export type { SharedAddress } from "./schemas.ts";

@@ -1,4 +1,4 @@
-import { fieldProblems, MeshError, parseJson, plainWords, problemText } from "@pi-controller/schema";
+import { fieldProblems, issueMessage, MeshError, parseJson, problemText } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CallOptions } from "./call-options.ts";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
@@ -75,7 +75,7 @@ export class HttpConnection {
     const { response, text } = await this.#exchange(request, call, readAll);
     const body = response.ok && request.accept !== undefined ? text : parseJson(text || "null");
     if (!response.ok && !request.alsoAccept?.includes(response.status)) throw errorOf(response, body);
-    const parsed = schema.safeParse(body, { error: plainWords });
+    const parsed = schema.safeParse(body, { error: issueMessage });
     if (!parsed.success) {
       if (!response.ok) throw errorOf(response, body);
       const problem = problemText(fieldProblems(parsed.error).slice(0, 1));

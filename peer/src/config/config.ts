@@ -4,9 +4,9 @@ import { withoutQuotes } from "@pi-controller/runtime";
 import {
   type FieldProblem,
   fieldProblems,
+  issueMessage,
   type Manifest,
   MeshError,
-  plainWords,
   type SettingDefinition,
   type SettingsOf,
 } from "@pi-controller/schema";
@@ -104,7 +104,7 @@ function check(definition: SettingDefinition, setting: Setting, problems: FieldP
     problems.push({ field: origin, message });
     return undefined;
   }
-  const result = definition.schema.safeParse(normalised(definition, value), { error: plainWords });
+  const result = definition.schema.safeParse(normalised(definition, value), { error: issueMessage });
   if (result.success) return result.data;
   // A number or boolean in the file may be meant as a string, such as a client id that has only digits.
   const asText = source === undefined ? result : definition.schema.safeParse(normalised(definition, source));

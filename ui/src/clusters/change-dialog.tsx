@@ -6,7 +6,7 @@ import {
   clusterUpgradeSchema,
   upgradeCluster,
 } from "@pi-controller/clusters/contract";
-import { fieldProblems, plainWords } from "@pi-controller/schema";
+import { fieldProblems, issueMessage } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { useClient } from "../context.ts";
@@ -97,7 +97,7 @@ export function AddNodesDialog({ cluster, ...dialog }: ClusterDialogProperties) 
 export function UpgradeDialog({ cluster, ...dialog }: ClusterDialogProperties) {
   const [version, setVersion] = useState("");
   const wanted = { id: cluster.id, version: version.trim() };
-  const parsed = clusterUpgradeSchema.safeParse(wanted, { error: plainWords });
+  const parsed = clusterUpgradeSchema.safeParse(wanted, { error: issueMessage });
   return (
     <ChangeDialog
       title={`Upgrade ${cluster.id}`}

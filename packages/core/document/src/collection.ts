@@ -1,5 +1,5 @@
 import type { Unsubscribe } from "@pi-controller/runtime";
-import { fieldProblems, MeshError, parseInput, plainWords, problemText } from "@pi-controller/schema";
+import { fieldProblems, issueMessage, MeshError, parseInput, problemText } from "@pi-controller/schema";
 import type * as z from "zod";
 import { MAX_KEY_LENGTH, MAX_RECORD_LENGTH } from "./content/inspect-update.ts";
 import type { SharedDocument } from "./content/shared-document.ts";
@@ -121,7 +121,7 @@ export class RecordReader {
       this.#onInvalid(definition.name, id, (error as Error).message);
       return undefined;
     }
-    const result = definition.schema.safeParse(json, { error: plainWords });
+    const result = definition.schema.safeParse(json, { error: issueMessage });
     if (result.success) return deepFreeze(result.data);
     this.#onInvalid(definition.name, id, problemText(fieldProblems(result.error)));
     return undefined;

@@ -15,49 +15,52 @@ import {
 } from "./primitives.ts";
 
 /**
- * A value that lives on another node. When its owner is out of reach, or the value is too old to stand for
- * now, `status` is `unknown` and `value` null; `lastValue` keeps what was heard last.
+ * A value that another node owns. When that node is unreachable or the value is stale, `status` is `unknown` and
+ * `value` is null. `lastValue` always holds the last value received.
  */
 export const remoteValueSchema = <Value extends z.ZodType>(value: Value) =>
   z.object({
     status: z.enum(["current", "unknown"]),
-    /** When the owner had this value, by its own clock; null when nothing was ever heard. */
+    /** When the owner measured the value, by its own clock. Null if no value was ever received. */
     asOf: timestampSchema.nullable(),
-    /** How long ago this peer heard it, in ms, by this peer's own clock. */
+    /** The time since this peer received the value, by this peer's clock. */
     ageMs: z.number().nonnegative().nullable(),
     membership: membershipStateSchema,
     value: value.nullable(),
     lastValue: value.nullable(),
   });
 
-/** A node as any peer shows it. */
+/** A node as the API shows it. */
 export const nodeViewSchema = z.object({
   ...nodeRecordSchema.shape,
   kind: nodeKindSchema,
-  /** What people call it, as `Küche oben`; left out where that is `name`. */
+  /** A free-form name such as `Küche oben`. Omitted if it equals `name`. */
   displayName: z.string().optional(),
-  /** Values of `labels` as people wrote them, as `Küche oben`, where they differ. */
+  /** Label values as they were entered, such as `Küche oben`, where they differ from `labels`. */
   labelTexts: z.record(z.string(), z.string()).optional(),
-  /** True for the node that answers. */
+  /** True for the node that served the request. */
   self: z.boolean(),
   membership: membershipSchema,
-  /** When this peer last had a sign of life; for itself, now. Null when it never had one. */
+  /** When this peer last heard from the node, or null if it never did. For the peer itself, the current time. */
   lastSeen: timestampSchema.nullable(),
   addresses: z.array(multiaddrTextSchema),
   apiUrls: z.array(z.string()),
   version: z.string().nullable(),
-  /** Whether a TPM protects its private keys, so that its card starts on no other machine. Left out where none does. */
+  /**
+   * Whether a TPM protects the node's private keys, so that its card works in no other machine. Omitted without a
+   * TPM.
+   */
   keysInTpm: z.boolean().optional(),
   /** Explains a planned absence, such as `restarting`; `pictl` and the web UI show it instead of the membership state. */
   activity: z.string().optional(),
   board: boardSchema.nullable(),
   metrics: remoteValueSchema(metricsSampleSchema),
-  /**
-   * By how many ms the machine's own clock is behind the time that the answering peer goes by; negative when ahead. Left
-   * out while it is right, or not known.
-   */
+  /** How far the node's clock is behind the mesh time; negative if it is ahead. Omitted if it is correct or unknown. */
   clockBehindByMs: z.number().optional(),
-  /** Machines that all run as this node, as after its card was copied. Left out while there is one, as there should be. */
+  /**
+   * The machines that share this node's identity, for example after its card was copied. Omitted if there is only
+   * one.
+   */
   machines: z.array(nodeMachineSchema).optional(),
 });
 export type NodeView = z.infer<typeof nodeViewSchema>;
@@ -65,9 +68,9 @@ export type NodeView = z.infer<typeof nodeViewSchema>;
 export const pageSchema = <Item extends z.ZodType>(item: Item) =>
   z.object({
     items: z.array(item),
-    /** How many match in all. */
+    /** The number of matches across all pages. */
     total: z.int().nonnegative(),
-    /** Give as `cursor` to get the next page; null on the last one. */
+    /** Pass this as `cursor` to get the next page. Null on the last page. */
     nextCursor: z.string().nullable(),
   });
 export const nodePageSchema = pageSchema(nodeViewSchema);
@@ -116,7 +119,7 @@ export const nodeQuerySchema = z.strictObject({
 });
 export type NodeQuery = z.infer<typeof nodeQuerySchema>;
 
-/** Body of `POST /api/v1/nodes`. A peer that answers at the address joins; otherwise the machine is recorded. */
+/** Body of `POST /api/v1/nodes`. If a peer answers at the address, it joins. Otherwise the machine is only recorded. */
 export const nodeRegistrationSchema = z.strictObject({
   address: z
     .string()
@@ -130,7 +133,7 @@ export const nodeRegistrationSchema = z.strictObject({
 });
 export type NodeRegistration = z.infer<typeof nodeRegistrationSchema>;
 
-/** Body of `PUT /api/v1/nodes/{id}`: what is left out stays as it is. */
+/** Body of `PUT /api/v1/nodes/{id}`. Omitted fields are unchanged. */
 export const nodeUpdateSchema = z
   .strictObject({
     name: nodeNameSchema.optional().describe("Name of the node"),
@@ -144,11 +147,11 @@ export const nodeUpdateSchema = z
   .refine((update) => Object.keys(update).length > 0, "must contain name, displayName or labels");
 export type NodeUpdate = z.infer<typeof nodeUpdateSchema>;
 
-/** Answer of `GET /api/v1/nodes/{id}/metrics`. */
+/** Response of `GET /api/v1/nodes/{id}/metrics`. */
 export const nodeMetricsSchema = z.object({
   node: nodeIdSchema,
   last: remoteValueSchema(metricsSampleSchema),
-  /** Oldest first, as far back as this peer remembers and was asked. */
+  /** Oldest first. Limited by the query and by the samples that this peer still has. */
   history: z.array(metricsSampleSchema),
 });
 export type NodeMetrics = z.infer<typeof nodeMetricsSchema>;
@@ -163,7 +166,7 @@ const eventFilter = {
     .string()
     .max(1024)
     .optional()
-    .describe("Event types, separated by commas; cluster.node.* matches all that start so"),
+    .describe("Event types, separated by commas; cluster.node.* matches by prefix"),
   node: nodeIdSchema.optional().describe("Only the events of this node"),
   correlationId: z
     .string()
@@ -184,9 +187,9 @@ export type EventQuery = z.infer<typeof eventQuerySchema>;
 /** Query of the WebSocket on `/api/v1/events`. */
 export const eventStreamQuerySchema = z.strictObject({
   ...eventFilter,
-  /** Sequence number of the last message that the client has: what came after it is sent first. */
+  /** The last sequence number that the client received. Later events are replayed first. */
   after: z.coerce.number().int().nonnegative().optional(),
-  /** The log that `after` counts in, as `hello` named it: in another log `after` means nothing. */
+  /** The log that `after` refers to, from the `hello` message. */
   log: z.string().max(64).optional(),
 });
 export type EventStreamQuery = z.infer<typeof eventStreamQuerySchema>;
@@ -198,34 +201,34 @@ export const eventPageSchema = z.object({
 export type EventPage = z.infer<typeof eventPageSchema>;
 
 /**
- * What the server sends over the WebSocket. `sequence` counts this peer's log in the order of arrival, so
- * that an event that comes late from a far node is not skipped on resume.
+ * A message of the event stream. `sequence` numbers this peer's log in order of arrival, so that a client that
+ * resumes does not miss an event that arrived late.
  */
 export const eventStreamMessageSchema = z.discriminatedUnion("kind", [
   z.object({
     kind: z.literal("hello"),
     node: nodeIdSchema,
-    /** Names this log: a sequence number means nothing in another one. */
+    /** Identifies the log. Sequence numbers are only valid within one log. */
     log: z.string(),
     /** The newest sequence number in the log. */
     sequence: z.int(),
-    /** True when events after `after` are gone from the log, or `after` is not of this log. */
+    /** True if events after `after` have been deleted, or if `after` refers to another log. */
     gap: z.boolean(),
   }),
   z.object({ kind: z.literal("event"), sequence: z.int(), event: eventSchema }),
-  /** The client reads too slowly: this many events were left out. */
+  /** The client is too slow, and this many events were skipped. */
   z.object({ kind: z.literal("dropped"), count: z.int() }),
   /**
-   * Sent when there was nothing else to send for a while: browsers do not see the protocol's own pings. All
-   * that matches up to `sequence` has been sent, so that a rare filter resumes from there too.
+   * Sent on an idle stream, because browsers cannot see WebSocket pings. All matching events up to `sequence` have
+   * been sent, so a client can resume from there.
    */
   z.object({ kind: z.literal("heartbeat"), sequence: z.int() }),
 ]);
 export type EventStreamMessage = z.infer<typeof eventStreamMessageSchema>;
 
-/** Answer of `GET /healthz` (with status 503 when not `live`) and of `GET /readyz` (when not `ready`). */
+/** Response of `GET /healthz` (with status 503 when not `live`) and of `GET /readyz` (when not `ready`). */
 export const healthSchema = z.object({
-  /** False when only a restart helps. */
+  /** False if the peer needs a restart. */
   live: z.boolean(),
   /** False while the peer starts or stops, or cannot do its work. */
   ready: z.boolean(),
@@ -233,14 +236,14 @@ export const healthSchema = z.object({
     z.object({
       name: z.string(),
       ok: z.boolean(),
-      /** What was looked at and found, for people. */
+      /** The result of the check, for people. */
       detail: z.string(),
     }),
   ),
 });
 export type Health = z.infer<typeof healthSchema>;
 
-/** Answer of `GET /api/v1/mesh`: how the mesh looks from this peer. */
+/** Response of `GET /api/v1/mesh`: how the mesh looks from this peer. */
 export const meshViewSchema = z.object({
   node: nodeIdSchema,
   name: nodeNameSchema,
@@ -250,11 +253,10 @@ export const meshViewSchema = z.object({
   asOf: timestampSchema,
   addresses: z.array(multiaddrTextSchema),
   counts: z.record(membershipStateSchema, z.int()),
-  /** Set while this peer cannot reach members that it knew, several at once. */
+  /** Set while several known members are unreachable at once. */
   partition: z.object({ since: timestampSchema, unreachable: z.array(nodeIdSchema) }).nullable(),
   /**
-   * Members that do not know this node, though it takes itself for one of them: it has to leave and be added again. Left out
-   * when there are none.
+   * Members that do not recognize this node as a member. It must leave the mesh and be added again. Omitted if empty.
    */
   unknownTo: z.array(z.string()).optional(),
   connections: z.array(
@@ -275,14 +277,14 @@ export const meshViewSchema = z.object({
     }),
   ),
   document: z.object({
-    /** Of the mesh document, on this peer's disk. */
+    /** The size of the mesh document on this peer's disk. */
     meshBytes: z.int(),
-    /** Of all node documents. */
+    /** The total size of the node documents. */
     nodeBytes: z.int(),
     documents: z.int(),
-    /** Whether there was an exchange with another peer since this one started. */
+    /** Whether this peer has synchronized with another one since it started. */
     synced: z.boolean(),
-    /** Why writes are refused at the moment, as when the disk is full; null while they are taken. */
+    /** Why writes currently fail, such as a full disk. Null if they succeed. */
     refusal: z.string().nullable(),
     /** Whether writes are refused because the disk is full. Older peers leave it out. */
     isFull: z.boolean().optional(),

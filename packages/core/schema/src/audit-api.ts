@@ -2,26 +2,26 @@ import * as z from "zod";
 import { nodeIdSchema, timestampSchema } from "./primitives.ts";
 
 export const auditRecordSchema = z.object({
-  /** Counts this node's audit log from 1, without holes. */
+  /** The position in this node's audit log. Starts at 1 and has no gaps. */
   sequence: z.int(),
   at: timestampSchema,
   node: nodeIdSchema,
-  /** Who: a user's name, `anonymous`, or the id of a node that asked by itself. */
+  /** A user name, `anonymous`, or the id of a node that acted on its own. */
   actor: z.string(),
   /** The user id, when there is one. */
   userId: z.string().nullable(),
   via: z.string(),
-  /** From which address. */
+  /** The client's address. */
   address: z.string(),
-  /** As `create join-tokens`, `login`, or method and route. */
+  /** For example `create join-tokens`, `login`, or a method and route. */
   action: z.string(),
-  /** What it was done to. */
+  /** The object of the action. */
   target: z.string(),
   outcome: z.enum(["allowed", "denied", "failed"]),
   /** Status or reason, for people. */
   detail: z.string(),
   correlationId: z.string(),
-  /** SHA-256 over the hash of the record before and this one, in hexadecimal digits. */
+  /** The SHA-256 of the previous record's hash and this record, in hexadecimal. */
   hash: z.string(),
 });
 export type AuditRecord = z.infer<typeof auditRecordSchema>;
@@ -29,7 +29,7 @@ export const auditPageSchema = z.object({
   node: nodeIdSchema,
   items: z.array(auditRecordSchema),
   nextCursor: z.string().nullable(),
-  /** Whether the chain of hashes was found whole when it was last checked, and since where it is kept. */
+  /** The result of the last check of the hash chain, and the oldest record that is retained. */
   chain: z.object({ intact: z.boolean(), firstSequence: z.int(), detail: z.string() }),
 });
 export type AuditPage = z.infer<typeof auditPageSchema>;

@@ -12,19 +12,21 @@ export const certificateViewSchema = z.object({
   fingerprint: z.string(),
   notBefore: timestampSchema,
   notAfter: timestampSchema,
-  /** When it is renewed by itself; null for what is not. */
+  /** When the certificate will be renewed automatically. Null if it will not be. */
   renewsAt: timestampSchema.nullable(),
 });
 export type CertificateView = z.infer<typeof certificateViewSchema>;
 export const certificateListSchema = z.object({
   items: z.array(certificateViewSchema),
-  /** Members whose request for a certificate authority waits for an admin's password. */
+  /** Members whose request for a CA certificate is waiting for an admin's password. */
   waiting: z.array(nodeIdSchema),
   hsts: z.boolean(),
 });
 export type CertificateList = z.infer<typeof certificateListSchema>;
 
-/** Body of `POST /api/v1/client-certificates`: signs a certificate that a program of the user logs in with. */
+/**
+ * Body of `POST /api/v1/client-certificates`, which issues a certificate that a program can log in with as the user.
+ */
 export const clientCertificateRequestSchema = z.strictObject({
   userId: z.string(),
   name: z

@@ -22,10 +22,10 @@ export interface Years {
 const CARD = { least: 50, most: 1_000 };
 const DISK = { least: 150, most: 1_000 };
 /**
- * How many times its size can be written to a disk. These are our estimates: makers of cards seldom tell, and small writes,
- * each synced, cost a card many times their size. Cards that are sold for endurance last longer. Hard disks do not wear by this.
+ * Endurance in full-drive writes. These are our estimates: card makers rarely publish figures, and small synced
+ * writes cause high write amplification. High-endurance cards last longer. Writes do not wear out hard disks.
  */
-const TIMES_ITS_SIZE: Readonly<Record<DiskType, Years | null>> = {
+const ENDURANCE: Readonly<Record<DiskType, Years | null>> = {
   "sd-card": CARD,
   usb: CARD,
   emmc: { least: 150, most: 3_000 },
@@ -36,26 +36,26 @@ const TIMES_ITS_SIZE: Readonly<Record<DiskType, Years | null>> = {
 };
 
 /**
- * How long a disk bears to be written to.
+ * Estimates a disk's remaining life at a given write rate.
  *
- * @param used share of its life that is over, 0 to 1
- * @returns null where nothing is known of disks of this kind
+ * @param used the share of its life that is used up, from 0 to 1
+ * @returns null if nothing is written, or if the endurance of this type of disk is unknown
  */
 export function diskLife(
   disk: { readonly type: DiskType; readonly bytes: number },
   dailyBytes: number,
   used = 0,
 ): Years | null {
-  const times = TIMES_ITS_SIZE[disk.type];
+  const times = ENDURANCE[disk.type];
   if (times === null || dailyBytes <= 0) return null;
   const years = (count: number) => (count * disk.bytes * (1 - Math.min(used, 1))) / dailyBytes / 365;
   return { least: years(times.least), most: years(times.most) };
 }
 
-/** Nobody keeps one for longer, and no estimate goes that far. */
+/** Estimates beyond this are meaningless. */
 const MANY_YEARS = 20;
 
-/** As `5 months to 9 years`, or `more than 20 years`. */
+/** Formats a range such as `5 months to 9 years` or `more than 20 years`. */
 export function formatYears({ least, most }: Years): string {
   if (least >= MANY_YEARS) return `more than ${MANY_YEARS} years`;
   if (most >= MANY_YEARS) return `${yearsOf(least)} to more than ${MANY_YEARS} years`;
@@ -71,7 +71,7 @@ function yearsOf(years: number): string {
 
 const UNITS = ["kB", "MB", "GB", "TB"] as const;
 
-/** As on a card's label, where 1 GB is a thousand million bytes: `64 GB`, `1.2 GB`, `3 MB`. */
+/** Formats a size in decimal units, as on a card's label: `64 GB`, `1.2 GB`, `3 MB`. */
 export function formatDiskBytes(bytes: number): string {
   let value = bytes / 1_000;
   let unit = 0;

@@ -4,33 +4,37 @@ import { nodeIdSchema } from "./primitives.ts";
 
 const bytes = z.number().nonnegative();
 
-/** How the disk that a node's system is on wears out. What cannot be known is null. */
+/** The wear of a node's system disk. Unknown values are null. */
 export const nodeWearSchema = z.object({
   node: nodeIdSchema,
   /**
-   * `wears-fast`: what is written could use it up within a year. `near-end`: it says so of itself. `unknown`: it was not
-   * watched for a day yet, or nothing is known of disks of its kind.
+   * `wears-fast`: the current write rate could wear the disk out within a year. `near-end`: the disk reports that it
+   * is nearly worn out. `unknown`: it has been monitored for less than a day, or the endurance of its type is
+   * unknown.
    */
   state: z.enum(["unknown", "good", "wears-fast", "near-end"]),
-  /** The same for people, with its figures. */
+  /** The state as a sentence, with figures. */
   summary: z.string(),
   disk: storageDeviceSchema.nullable(),
-  /** What is written a day: an average of the last day, or since the node started, if that is less than a day ago. */
+  /** Bytes written per day, averaged over the last day, or since the node started if that is shorter. */
   dailyBytes: z
     .object({
       total: bytes,
       peer: bytes.nullable(),
-      /** By K3s and its pods. */
+      /** Written by K3s and its pods. */
       k3s: bytes.nullable(),
-      /** All that is not known to be one of them. */
+      /** Written by other programs. */
       others: bytes,
     })
     .nullable(),
-  /** Written since its file systems were made. */
+  /** Bytes written since the file systems were created. */
   writtenBytes: bytes.nullable(),
-  /** How much of its life is used, as it says itself, rounded up to 10; 110: more than it was made for. */
+  /** The used life that the disk reports, rounded up to a multiple of 10. 110 means that its rated life is exceeded. */
   usedPercent: z.number().nullable(),
-  /** How long it may last at that rate: from now on if it says how much of its life is used, else from new. */
+  /**
+   * The estimated life at the current rate. It is the remaining life if the disk reports `usedPercent`, and the total
+   * otherwise.
+   */
   years: z.object({ least: z.number(), most: z.number() }).nullable(),
 });
 export type NodeWear = z.infer<typeof nodeWearSchema>;

@@ -14,15 +14,15 @@ const labelSchema = z.string().max(100, "must have at most 100 characters");
 export const pendingNodeSchema = z.object({
   id: nodeIdSchema,
   name: z.string(),
-  /** As the node itself shows it, for people to compare. */
+  /** The node's own page shows the same fingerprint, so that people can compare them. */
   fingerprint: z.string(),
   addresses: z.array(multiaddrTextSchema),
-  /** Of its network adapters, as far as it has said so. */
+  /** The MAC addresses that the node has announced. */
   macAddresses: z.array(z.string()).exactOptional(),
-  /** The join token that it says to carry. */
+  /** The id of the join token that the node claims to have. */
   joinToken: z.string().nullable(),
   foundAt: timestampSchema,
-  /** What came of the last attempt to admit it, such as a token that has expired. */
+  /** Why the last attempt to admit the node failed, such as an expired token. */
   problem: z.string().nullable(),
 });
 export type PendingNode = z.infer<typeof pendingNodeSchema>;
@@ -82,8 +82,8 @@ export const revocationRequestSchema = z.strictObject({
 export type RevocationRequest = z.infer<typeof revocationRequestSchema>;
 
 /**
- * Body of `POST /api/v1/enrolment/knock`, which anybody may send to a member: a node that carries a join token waits
- * where multicast does not reach. Nothing in it is secret; a member that believes it dials the node.
+ * Body of `POST /api/v1/enrolment/knock`: a join request from a node that has a join token but is out of multicast
+ * range. It needs no login and contains no secret. If the signature is valid, the member dials the node.
  */
 export const enrolmentKnockSchema = z.strictObject({
   node: nodeIdSchema,
@@ -94,25 +94,25 @@ export const enrolmentKnockSchema = z.strictObject({
     .array(multiaddrTextSchema)
     .min(1, "enter an address")
     .max(16, "must have at most 16 addresses"),
-  /** By the clock of the node, which may be wrong: of two knocks of one node the later one counts. */
+  /** By the node's clock, which may be wrong. Only a node's latest request counts. */
   at: timestampSchema,
-  /** Ed25519, by the join token, over all else; base64url. */
+  /** The join token's Ed25519 signature over the other fields, in base64url. */
   signature: z.string().max(128),
 });
 export type EnrolmentKnock = z.infer<typeof enrolmentKnockSchema>;
 
 /**
- * Query of `GET /api/v1/enrolment/revocation`, which anybody may send to a member: a node that nobody lets in any more
- * asks whether it was revoked.
+ * Query of `GET /api/v1/enrolment/revocation`, with which a node that all members refuse asks whether it was revoked.
+ * It needs no login.
  */
 export const revocationQuestionSchema = z.strictObject({
   node: nodeIdSchema,
-  /** Ed25519, by the node; base64url. It shows that the node itself asks, and is good for nothing else. */
+  /** The node's Ed25519 signature in base64url. It only proves that the node itself is asking. */
   signature: z.string().regex(/^[A-Za-z0-9_-]{86}$/, "must be 64 bytes in base64url"),
 });
 export type RevocationQuestion = z.infer<typeof revocationQuestionSchema>;
 
-/** What proves that the node was revoked, or that it left; nothing when neither is known of the node that asks. */
+/** The signed statements that prove that the node was revoked or has left. Empty if neither is known. */
 export const revocationAnswerSchema = z.object({
   /** The node that asked verifies them itself: see docs/protocol/statements.md. */
   envelopes: z
@@ -123,7 +123,7 @@ export const revocationAnswerSchema = z.object({
       }),
     )
     .max(2),
-  /** True when the mesh has no such node, though it has signed the question; left out otherwise. */
+  /** True if the signature is valid but the mesh has no such node. Omitted otherwise. */
   isUnknown: z.literal(true).optional(),
 });
 export type RevocationAnswer = z.infer<typeof revocationAnswerSchema>;

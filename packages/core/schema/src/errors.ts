@@ -1,27 +1,32 @@
 import * as z from "zod";
+import { issueMessage, NOT_VALID } from "./issue-messages.ts";
 import { type ErrorCode, errorCodes, type FieldProblem, MeshError } from "./mesh-error.ts";
-import { NOT_VALID, plainWords } from "./plain-words.ts";
 
 export const errorCodeSchema = z.enum(errorCodes);
 
-/** One thing that is wrong with one field of an input. */
+/** A validation error for one input field. */
 export const fieldProblemSchema = z.object({
   field: z.string(),
   message: z.string(),
 }) satisfies z.ZodType<FieldProblem>;
 
-/** @param waitMs until it is allowed again; 0 for now. @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs` */
+/**
+ * Enforces a rate limit.
+ *
+ * @param waitMs the time until the next attempt is allowed; 0 if it is allowed now
+ * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs`
+ */
 export function requireNoWait(waitMs: number, message: string): void {
   if (waitMs > 0) throw new MeshError("RESOURCE_EXHAUSTED", message, { retryAfterMs: Math.ceil(waitMs) });
 }
 
 interface Statuses {
   readonly http: number;
-  /** Close code of a WebSocket: RFC 6455 section 7.4, 4000 and up being ours. */
+  /** The WebSocket close code (RFC 6455 section 7.4). Codes from 4000 are our own. */
   readonly webSocket: number;
 }
 
-/** The one table from an error code to what each protocol calls it. */
+/** Maps each error code to its status in every protocol. */
 export const statusOfCode: Readonly<Record<ErrorCode, Statuses>> = {
   INVALID_ARGUMENT: { http: 400, webSocket: 1007 },
   NOT_FOUND: { http: 404, webSocket: 4404 },
@@ -48,30 +53,30 @@ export const problemSchema = z.object({
   /** The code that programs should look at. */
   code: errorCodeSchema,
   detail: z.string(),
-  /** Finds the request in the logs and events of every peer that it touched. */
+  /** Identifies the request in the logs and events of every peer that handled it. */
   correlationId: z.string(),
   fields: z.array(fieldProblemSchema).optional(),
 });
 export type Problem = z.infer<typeof problemSchema>;
 
 /**
- * Parses input from outside.
+ * Validates untrusted input.
  *
- * @param what names the input in the error, as "node" or "query"
- * @throws MeshError INVALID_ARGUMENT that names each wrong field and says what to write there
+ * @param what names the input in the error message, such as "node" or "query"
+ * @throws MeshError INVALID_ARGUMENT that names each invalid field and its expected value
  */
 export function parseInput<Schema extends z.ZodType>(
   schema: Schema,
   input: unknown,
   what: string,
 ): z.infer<Schema> {
-  const result = schema.safeParse(input, { error: plainWords });
+  const result = schema.safeParse(input, { error: issueMessage });
   if (result.success) return result.data;
   const fields = fieldProblems(result.error);
   throw new MeshError("INVALID_ARGUMENT", `Invalid ${what}: ${problemText(fields)}`, { fields });
 }
 
-/** @returns undefined for what is no JSON, which no schema takes */
+/** @returns undefined for invalid JSON, so that the schema check that follows fails */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -80,17 +85,21 @@ export function parseJson(text: string): unknown {
   }
 }
 
-/** For one field that is wrong otherwise than its schema can say. @param problem what is said before the message */
+/**
+ * Creates a validation error for a rule that the field's schema cannot express.
+ *
+ * @param problem the prefix of the message
+ */
 export function fieldError(problem: string, field: string, message: string): MeshError {
   return new MeshError("INVALID_ARGUMENT", `${problem}: ${message}`, { fields: [{ field, message }] });
 }
 
-/** As `name: must not be empty; ttlMs: must be at least 500`. */
+/** Formats problems as `name: must not be empty; ttlMs: must be at least 500`. */
 export function problemText(fields: readonly FieldProblem[]): string {
   return fields.map(({ field, message }) => (field === "" ? message : `${field}: ${message}`)).join("; ");
 }
 
-/** What is wrong with each field: one thing, which may be why others are. @param error of a parse with `plainWords` as its `error` */
+/** Returns the first problem of each field. The parse should have used `issueMessage` as its error map. */
 export function fieldProblems({ issues }: z.ZodError): FieldProblem[] {
   const problems = issues.flatMap((issue) => problemsOf(issue, issue.path));
   return problems.filter(
@@ -98,7 +107,7 @@ export function fieldProblems({ issues }: z.ZodError): FieldProblem[] {
   );
 }
 
-/** zod keeps aside which fields are unknown, what a key should be, and what alternatives there are. */
+/** Unpacks the issues that zod nests: unknown keys, invalid keys, and the alternatives of a union. */
 function problemsOf(issue: z.core.$ZodIssue, path: readonly PropertyKey[]): FieldProblem[] {
   if (issue.code === "unrecognized_keys")
     return issue.keys.map((key) => ({ field: fieldPath([...path, key]), message: "unknown field" }));
@@ -110,8 +119,8 @@ function problemsOf(issue: z.core.$ZodIssue, path: readonly PropertyKey[]): Fiel
 }
 
 /**
- * Of a value that fits none of several forms: what is wrong inside of it, where it has the shape of one of them, and
- * otherwise all that it may be, as `must be a number or null`.
+ * Explains a value that matches no alternative of a union. If it has the shape of one alternative, that one's
+ * problems are reported. Otherwise the alternatives are listed, as in `must be a number or null`.
  */
 function alternativeProblems(
   alternatives: readonly (readonly z.core.$ZodIssue[])[],

@@ -1,6 +1,6 @@
 /**
- * Domains in which home networks name their machines, by mDNS or by the router. All are reserved or in nobody's hands
- * on the internet (RFC 6762 section 3 and appendix G, RFC 8375), but the last, which belongs to the maker of its routers.
+ * Domains that mDNS or home routers use for local machines. They are reserved or unassigned (RFC 6762 section 3 and
+ * appendix G, RFC 8375), except for the last one, which belongs to a router manufacturer.
  */
 export const homeDomains: readonly string[] = [
   "local",
@@ -12,14 +12,14 @@ export const homeDomains: readonly string[] = [
   "fritz.box",
 ];
 
-/** Where a browser finds a node of the mesh, whichever are off: each node may speak for it. */
+/** A host name that reaches the mesh even if some nodes are off, because any node may answer for it. */
 export const MESH_HOST_NAME = "pi-controller.local";
 
 /**
- * The label of a machine in a home domain, as `pi-a` for `pi-a.fritz.box`.
+ * Returns the host part of a name in a home domain, such as `pi-a` for `pi-a.fritz.box`.
  *
  * @param name in lower case
- * @returns undefined when the name is no such one, or has more labels
+ * @returns undefined unless the name is one label followed by a home domain
  */
 export function homeLabelOf(name: string): string | undefined {
   const dot = name.indexOf(".");

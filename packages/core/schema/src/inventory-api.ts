@@ -1,13 +1,13 @@
 import * as z from "zod";
 
-/** Answer of `GET /api/v1/inventory`: everything on this peer that can be asked or told something, and who may. */
+/** Response of `GET /api/v1/inventory`: every endpoint of this peer, with the access that it requires. */
 export const inventorySchema = z.object({
   items: z.array(
     z.object({
       protocol: z.enum(["rest", "websocket", "request", "gossip"]),
-      /** As `GET /api/v1/nodes`, `documents.sync` or `events`. */
+      /** For example `GET /api/v1/nodes`, `documents.sync` or `events`. */
       name: z.string(),
-      /** `public`, `authenticated`, `member` (peers of the mesh alone), or verb and resource. */
+      /** `public`, `authenticated`, `member` (only peers of the mesh), or a verb and a resource. */
       access: z.string(),
     }),
   ),

@@ -1,20 +1,20 @@
 import * as z from "zod";
 
 /**
- * What a peer believes of another one now.
- * `unknown`: it is in the roster, and this peer has not heard of it since it started, or no peer runs there.
+ * A member's liveness as seen by this peer. `unknown` means that the node is in the roster, but runs no peer or has
+ * not been heard from since this peer started.
  */
 export const membershipStateSchema = z.enum(["alive", "suspect", "dead", "left", "unknown"]);
 export type MembershipState = z.infer<typeof membershipStateSchema>;
 
-/** What one peer believes of a member. */
+/** One peer's view of a member. */
 export const membershipSchema = z.object({
   state: membershipStateSchema,
-  /** When this peer came to believe so; null when it never heard of the member. */
+  /** When the state last changed. Null if this peer has never heard from the member. */
   since: z.iso.datetime().nullable(),
-  /** Grows when the member refutes a suspicion. */
+  /** Increases when the member refutes a suspicion. */
   incarnation: z.int().nonnegative(),
-  /** Grows with every start of the member's process. */
+  /** Increases with every start of the member's process. */
   bootEpoch: z.int().nonnegative(),
 });
 export type Membership = z.infer<typeof membershipSchema>;

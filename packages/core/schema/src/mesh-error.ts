@@ -4,7 +4,7 @@
 export type FieldProblem = {
   /** The field's path, such as `labels.role` or `addresses[0]`. */
   field: string;
-  /** What was expected there. */
+  /** The expected value. */
   message: string;
 };
 
@@ -30,11 +30,11 @@ export const errorCodes = [
 export type ErrorCode = (typeof errorCodes)[number];
 
 export interface ErrorDetails {
-  /** The fields of the input that are wrong, when that is what is wrong. */
+  /** The invalid fields, for a validation error. */
   readonly fields?: readonly FieldProblem[];
-  /** After how long trying again makes sense, in ms. */
+  /** How long to wait before retrying. */
   readonly retryAfterMs?: number;
-  /** Set on an error that came as the answer to a request: finds it in the logs of the peer that made it. */
+  /** Set on an error from a remote call. Identifies the request in the remote peer's logs. */
   readonly correlationId?: string;
 }
 

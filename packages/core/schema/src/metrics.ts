@@ -4,7 +4,7 @@ const ratio = z.number().min(0).max(1);
 const bytes = z.number().nonnegative();
 
 export const networkCountersSchema = z.object({
-  /** As `eth0`. */
+  /** For example `eth0`. */
   name: z.string().max(64),
   /** Since the interface came up. */
   receivedBytes: bytes,
@@ -22,7 +22,7 @@ export const throttlingSchema = z.object({
 });
 export type Throttling = z.infer<typeof throttlingSchema>;
 
-/** What a machine measured at one moment. A value that it cannot measure is null, never zero. */
+/** One sample of a machine's metrics. A value that cannot be measured is null, never zero. */
 export const metricsSampleSchema = z.object({
   /** By the clock of the node that measured. */
   time: z.iso.datetime(),
@@ -36,7 +36,7 @@ export const metricsSampleSchema = z.object({
   diskTotalBytes: bytes.nullable(),
   temperatureCelsius: z.number().nullable(),
   throttling: throttlingSchema.nullable(),
-  /** Where the voltage alone is known, and `throttling` is null: whether it is too low. */
+  /** Whether the voltage is too low, on machines that report only this and have no `throttling`. */
   underVoltage: z.boolean().optional(),
   network: z.array(networkCountersSchema).max(32),
   /** Resident memory of the peer's own process. */

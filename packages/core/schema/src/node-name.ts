@@ -2,9 +2,10 @@ const MAX_NAME_LENGTH = 63;
 const withoutAccents = (text: string) => text.normalize("NFKD").replace(/\p{M}/gu, "");
 
 /**
- * The nearest valid node name: lower case, letters without their accents, anything else than letters and digits a dash.
+ * Converts text such as a host name or address to a valid node name: it lowers the case, strips accents, and replaces
+ * other characters with hyphens.
  *
- * @param text as a host name or an address; `node` when nothing of it can be kept
+ * @returns `node` if nothing is left
  */
 export function toNodeName(text: string): string {
   const name = withoutAccents(text)
@@ -15,7 +16,7 @@ export function toNodeName(text: string): string {
   return name === "" ? "node" : name;
 }
 
-/** The nearest valid value of a label, as Kubernetes has them; empty when nothing of the text can be kept. */
+/** Converts text to a valid Kubernetes label value, which may be empty. */
 export function toLabelValue(text: string): string {
   return withoutAccents(text)
     .replace(/[^A-Za-z0-9._-]+/g, "-")

@@ -10,10 +10,10 @@ import {
   typedLabelsSchema,
 } from "./primitives.ts";
 
-/** `peer`: our process runs there. `manual`: an operator told us of the machine, no peer runs there yet. */
+/** `peer`: the node runs a peer. `manual`: an operator registered the machine, and it runs no peer yet. */
 export const nodeKindSchema = z.enum(["peer", "manual"]);
 
-/** Entry of the roster: key `nodes/<id>` of the mesh document. Anyone who is allowed writes it. */
+/** A roster entry, at `nodes/<id>` in the mesh document. Any peer can write it for an authorized user. */
 export const nodeRecordSchema = z.object({
   id: nodeIdSchema,
   kind: nodeKindSchema,
@@ -21,7 +21,7 @@ export const nodeRecordSchema = z.object({
   labels: labelsSchema,
   createdAt: timestampSchema,
   updatedAt: timestampSchema,
-  /** Where a manually registered machine is: host name or address. Peers tell theirs in `announcements`. */
+  /** The host name or address of a manually registered machine. Peers publish theirs in `announcements`. */
   address: z.string().max(253).optional(),
   macAddress: z
     .string()
@@ -31,27 +31,27 @@ export const nodeRecordSchema = z.object({
 export type NodeRecord = z.infer<typeof nodeRecordSchema>;
 
 /**
- * What people call a node: key `display-names/<id>` of the mesh document. Apart from the roster, as a peer that does not
- * know it writes the whole entry of a node anew.
+ * A node's display name, at `display-names/<id>` in the mesh document. It is separate from the roster, because older
+ * peers rewrite a whole roster entry and would drop it.
  */
 export const nodeDisplayNameSchema = z.object({
   id: nodeIdSchema,
   text: displayNameSchema.optional(),
-  /** Values of labels whose form in the roster lost something, by their keys. */
+  /** The original values of labels that had to be converted for the roster, by key. */
   labels: typedLabelsSchema.optional(),
 });
 
 /**
- * What a peer says of itself: key `announcements/<id>` of the mesh document, written by that peer alone and
- * only when something in it changes.
+ * A peer's addresses and version, at `announcements/<id>` in the mesh document. Only that peer writes it, and only
+ * when it changes.
  */
 export const announcementSchema = z.object({
   id: nodeIdSchema,
-  /** Where its mesh port answers, best first. */
+  /** The addresses of its mesh port, best first. */
   addresses: z.array(multiaddrTextSchema).max(32),
   version: z.string().max(64),
   apiUrls: z.array(z.url()).max(32),
-  /** Whether its private keys open with the TPM of its machine alone; left out where they do not. */
+  /** Whether the machine's TPM protects its private keys. Omitted without a TPM. */
   keysInTpm: z.boolean().optional(),
 });
 export type Announcement = z.infer<typeof announcementSchema>;

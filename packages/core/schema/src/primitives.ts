@@ -6,18 +6,18 @@ export const nodeIdSchema = z
   .regex(/^[A-Za-z0-9-]{8,128}$/, "must be a node id: 8 to 128 letters, digits and hyphens");
 export type NodeId = z.infer<typeof nodeIdSchema>;
 
-/** Point in time as people and programs read it: RFC 3339 in UTC. */
+/** An RFC 3339 timestamp in UTC. */
 export const timestampSchema = z.iso.datetime();
 
-/** Ties together everything that one request caused, on whatever peer. */
+/** Links everything that one request caused, on all peers. */
 export const correlationIdSchema = z
   .string()
   .regex(/^[A-Za-z0-9._-]{1,64}$/, "must be 1 to 64 letters, digits, dots, hyphens and underscores");
 
-/** A ULID: sorts by the time of its making. */
+/** A ULID, which sorts by creation time. */
 export const ulidSchema = z.string().regex(/^[0-7][0-9A-HJKMNP-TV-Z]{25}$/, "must be a ULID");
 
-/** A multiaddr as text; whether it can be dialled is the network's to say. */
+/** A multiaddr as text. Only the syntax is checked. */
 export const multiaddrTextSchema = z
   .string()
   .max(512)
@@ -31,7 +31,7 @@ const labelKeySchema = z
   .string()
   .regex(LABEL_KEY, "must be a Kubernetes label key such as role or example.com/role");
 
-/** Labels in Kubernetes' form, so that they can become labels of a kube node (its "Labels and Selectors"). */
+/** Labels in Kubernetes syntax, so that they can be copied to a Kubernetes node. */
 export const labelsSchema = z
   .record(
     labelKeySchema,
@@ -45,10 +45,10 @@ export const labelsSchema = z
   .refine((labels) => Object.keys(labels).length <= MAX_LABELS, `must have at most ${MAX_LABELS} labels`);
 export type Labels = z.infer<typeof labelsSchema>;
 
-/** Line ends, control characters, and what turns the direction of the text after it (UAX #9). */
+/** Line breaks, control characters, and bidirectional overrides (UAX #9). */
 const UNPRINTABLE = /[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/u;
 
-/** What people call a thing, beside the name that programs use: any script, capitals, spaces. */
+/** A free-form name for people. It can use any script, capitals and spaces. */
 export const displayNameSchema = z
   .string()
   .trim()
@@ -57,7 +57,7 @@ export const displayNameSchema = z
   .max(64, "must have at most 64 characters")
   .refine((text) => !UNPRINTABLE.test(text), "must be one line of text without control characters");
 
-/** Labels as people write them: values of any script, with spaces. A node's view has them in Kubernetes' form, too. */
+/** Labels as entered, with free-form values. A node's view also has them in Kubernetes syntax. */
 export const typedLabelsSchema = z
   .record(labelKeySchema, z.union([z.literal(""), displayNameSchema]))
   .refine((labels) => Object.keys(labels).length <= MAX_LABELS, `must have at most ${MAX_LABELS} labels`);
@@ -72,10 +72,13 @@ export const dnsLabelSchema = z
 
 export const nodeNameSchema = dnsLabelSchema;
 
-/** Of a file, a text or a certificate. */
 export const sha256Schema = z.string().regex(/^[0-9a-f]{64}$/, "must be a SHA-256: 64 hexadecimal digits");
 
-/** A whole number from 1 on, with one message for all that can be wrong with it. @param unit as ` of days` */
+/**
+ * A positive integer with a single error message.
+ *
+ * @param unit follows "whole number" in the message, such as ` of days`
+ */
 export function countSchema(most: number, unit = ""): z.ZodInt {
   const message = `must be a whole number${unit} from 1 to ${most}`;
   return z.int(message).min(1, message).max(most, message);

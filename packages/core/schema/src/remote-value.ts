@@ -1,15 +1,15 @@
 import type { MembershipState } from "./membership.ts";
 
-/** What this peer last heard of a value that lives on another node. */
-export interface Heard<T> {
+/** The last value that this peer received from another node. */
+export interface ReceivedValue<T> {
   readonly value: T;
-  /** When the owner had it, by the owner's clock (RFC 3339). */
+  /** When the owner measured it, by the owner's clock (RFC 3339). */
   readonly asOf: string;
-  /** How long ago it was heard, by this peer's clock. */
+  /** The time since it was received, by this peer's clock. */
   readonly ageMs: number;
 }
 
-/** A value of another node as it is shown: see `remoteValue`. */
+/** Another node's value as the API shows it. See `remoteValue`. */
 export interface RemoteValue<T> {
   status: "current" | "unknown";
   asOf: string | null;
@@ -20,18 +20,18 @@ export interface RemoteValue<T> {
 }
 
 /**
- * The honest form of a remote value: it stands for now only while its owner is within reach and it is
- * younger than `staleAfterMs`; otherwise it is `unknown`, with what was heard last beside it.
+ * Marks a value as `current` while its owner is reachable and it is no older than `staleAfterMs`. Otherwise it is
+ * `unknown`, and only `lastValue` is set.
  */
 export function remoteValue<T>(
-  heard: Heard<T> | undefined,
+  heard: ReceivedValue<T> | undefined,
   membership: MembershipState,
   staleAfterMs: number,
 ): RemoteValue<T> {
   if (heard === undefined) {
     return { status: "unknown", asOf: null, ageMs: null, membership, value: null, lastValue: null };
   }
-  // A suspect has not been silent for long: what it said stands until it is too old.
+  // A suspect has only been silent briefly, so its value counts until it is stale.
   const reachable = membership === "alive" || membership === "suspect";
   const current = reachable && heard.ageMs <= staleAfterMs;
   return {

@@ -10,13 +10,13 @@ import {
 } from "./primitives.ts";
 import { releasedRuleSchema, splitRulesShape } from "./released-rules.ts";
 
-// This node, before and after it belongs to a mesh.
+// Set-up, session status and login.
 
-/** Body of `POST /api/v1/setup`, on a node that belongs to no mesh: makes a mesh with this node in it. */
+/** Body of `POST /api/v1/setup`, which creates a mesh on an unclaimed node. */
 export const setupRequestSchema = z.strictObject({
   code: setupCodeSchema,
   meshName: nodeNameSchema,
-  /** What people call the mesh, as `Zu Hause`; `meshName` when left out. */
+  /** A free-form name such as `Zu Hause`. Defaults to `meshName`. */
   meshDisplayName: displayNameSchema.optional(),
   nodeName: nodeNameSchema.optional(),
   userName: userNameSchema,
@@ -24,32 +24,31 @@ export const setupRequestSchema = z.strictObject({
 });
 export type SetupRequest = z.infer<typeof setupRequestSchema>;
 
-/** Answer of `POST /api/v1/setup`: the mesh is made; this node serves it in a moment, at the same address. */
+/** Response of `POST /api/v1/setup`. The node serves the new mesh shortly afterwards, at the same address. */
 export const setupResultSchema = z.object({ meshId: z.string(), node: nodeIdSchema });
 export type SetupResult = z.infer<typeof setupResultSchema>;
 
-/**
- * Body of `POST /api/v1/setup/restore`, on a node that belongs to no mesh: makes a mesh with the users, quotas, clusters and
- * nodes that a backup has.
- */
+/** Body of `POST /api/v1/setup/restore`, which creates a mesh from a backup on an unclaimed node. */
 export const restoreRequestSchema = z
   .strictObject({
     code: setupCodeSchema,
-    backup: z.string("choose a backup").min(1, "choose a backup").describe("The file, as text"),
+    backup: z.string("choose a backup").min(1, "choose a backup").describe("Contents of the backup file"),
     key: z
       .string("enter the key of the emergency kit")
       .min(1, "enter the key of the emergency kit")
       .max(10_000, "must be the key of an emergency kit"),
     /** An admin of the mesh that was backed up. */
     userName: userNameSchema,
-    password: passwordSchema.optional().describe("The admin's, as it was when the backup was made"),
-    newPassword: newPasswordSchema.optional().describe("Instead, where the admin's is forgotten"),
+    password: passwordSchema.optional().describe("The admin's password at the time of the backup"),
+    newPassword: newPasswordSchema
+      .optional()
+      .describe("A new password for the admin, if the old one is lost"),
     replaces: nodeNameSchema
       .nullable()
       .optional()
       .describe(
-        "Name of the node whose place this one takes, with its name, labels and reservations; its outputs are then " +
-          "driven here. Left out or null: none, and you choose later",
+        "The node that this one replaces. It takes over that node's name, labels and reservations, and drives its " +
+          "outputs. Omit it to choose later",
       ),
   })
   .refine(({ newPassword, password }) => (newPassword === undefined) !== (password === undefined), {
@@ -59,16 +58,16 @@ export const restoreRequestSchema = z
 export type RestoreRequest = z.infer<typeof restoreRequestSchema>;
 
 export const principalViewSchema = z.object({
-  /** Null for somebody who is known by an OpenID provider alone. */
+  /** Null for a caller who has no account in the mesh. */
   userId: z.string().nullable(),
   userName: z.string(),
-  /** What people call the user; left out where that is `userName`. */
+  /** Omitted if it equals `userName`. */
   displayName: z.string().optional(),
   roles: z.array(z.string()),
-  /** What may be done, all roles and the scope of the credential taken together. */
+  /** The effective rules: those of all roles, narrowed by the credential's scope. */
   ...splitRulesShape,
   via: z.enum(["session", "api-token", "jwt", "client-certificate", "oidc"]),
-  /** Of a session: when it ends unless it is used, and in any case. */
+  /** When the session expires unless it is used. Null for other credentials. */
   idleExpiresAt: timestampSchema.nullable(),
   expiresAt: timestampSchema.nullable(),
   /** Whether this user can unseal the authority, and so approve, revoke and change users. */
@@ -76,10 +75,10 @@ export const principalViewSchema = z.object({
 });
 export type PrincipalView = z.infer<typeof principalViewSchema>;
 
-/** Why a peer stores nothing at the moment. */
+/** Why a peer currently cannot write to its disk. */
 export const storageProblemSchema = z.enum(["full", "read-only", "failing"]);
 export type StorageProblem = z.infer<typeof storageProblemSchema>;
-/** What each of them is, after "The disk of NODE", and what people can do. */
+/** For each problem, the text that follows "The disk of NODE", and the remedy. */
 export const storageAdvice: Readonly<
   Record<StorageProblem, { readonly is: string; readonly remedy: string }>
 > = {
@@ -98,26 +97,26 @@ export const storageAdvice: Readonly<
   },
 };
 
-/** Answer of `GET /api/v1/session`, which anybody may ask: what the UI has to show first. */
+/** Response of `GET /api/v1/session`, which needs no login. The web UI chooses its first page from it. */
 export const sessionStatusSchema = z.object({
-  /** `unclaimed`: belongs to no mesh yet, and shows its set-up page alone. */
+  /** An `unclaimed` node belongs to no mesh yet, and shows only its set-up page. */
   state: z.enum(["unclaimed", "member"]),
   node: nodeIdSchema,
   nodeName: nodeNameSchema,
-  /** For people to compare: groups of letters and digits. */
+  /** Groups of letters and digits, for people to compare. */
   fingerprint: z.string(),
   /** Null while unclaimed. */
   meshName: z.string().nullable(),
-  /** What people call the mesh; left out where that is `meshName`. */
+  /** Omitted if it equals `meshName`. */
   meshDisplayName: z.string().optional(),
   principal: principalViewSchema.nullable(),
-  /** Whether a login through an OpenID provider is set up here, and what it is called. */
+  /** The name of the OpenID provider, if one is configured. */
   oidc: z.object({ label: z.string() }).nullable(),
-  /** Set while this machine's own clock is wrong: what expires is judged by a better one. Negative when it is ahead. */
+  /** Set while this machine's clock is wrong; negative if it is ahead. Expiry then uses the mesh time. */
   clock: z.object({ behindByMs: z.number() }).nullable(),
-  /** Set while this node refuses whatever would have to last. */
+  /** Set while this node cannot write to its disk. */
   storage: storageProblemSchema.nullable().optional(),
-  /** Of an unclaimed node: when its set-up code may be tried again. */
+  /** When an unclaimed node accepts the next attempt at its set-up code. */
   lockedUntil: timestampSchema.nullable(),
 });
 export type SessionStatus = z.infer<typeof sessionStatusSchema>;
@@ -129,7 +128,7 @@ export const loginRequestSchema = z.strictObject({
 });
 export type LoginRequest = z.infer<typeof loginRequestSchema>;
 
-/** Body of whatever asks for the acting user's password again, and of nothing else. */
+/** Body of requests that only need the caller's password as confirmation. */
 export const confirmationSchema = z.strictObject({ password: passwordSchema });
 export type Confirmation = z.infer<typeof confirmationSchema>;
 
@@ -153,7 +152,7 @@ export type SessionView = z.infer<typeof sessionViewSchema>;
 export const sessionListSchema = z.object({ items: z.array(sessionViewSchema) });
 export type SessionList = z.infer<typeof sessionListSchema>;
 
-/** Answer of `POST /api/v1/session/jwt`: proves to any node of the mesh, for minutes, who asked for it. */
+/** Response of `POST /api/v1/session/jwt`: a token that every node of the mesh accepts for a few minutes. */
 export const jwtSchema = z.object({ token: z.string(), expiresAt: timestampSchema });
 export type Jwt = z.infer<typeof jwtSchema>;
 
@@ -185,7 +184,7 @@ export const apiTokenViewSchema = z.object({
 });
 export type ApiTokenView = z.infer<typeof apiTokenViewSchema>;
 export const apiTokenListSchema = z.object({ items: z.array(apiTokenViewSchema) });
-/** The one time that the token itself is shown. */
+/** The only response that contains the token itself. */
 export const newApiTokenSchema = apiTokenViewSchema.extend({ token: z.string() });
 export type NewApiToken = z.infer<typeof newApiTokenSchema>;
 

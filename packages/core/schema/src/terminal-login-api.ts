@@ -2,7 +2,7 @@ import * as z from "zod";
 import { passwordSchema } from "./credentials.ts";
 import { countSchema, timestampSchema } from "./primitives.ts";
 
-// A program on a terminal that somebody lets act as them, on the page of a node.
+// Logging in from a terminal: the user approves the request on a node's web page.
 
 /** Body of `POST /api/v1/terminal-logins`. The secret half of the key never leaves the terminal. */
 export const terminalLoginRequestSchema = z.strictObject({
@@ -15,15 +15,15 @@ export const terminalLoginRequestSchema = z.strictObject({
 export type TerminalLoginRequest = z.infer<typeof terminalLoginRequestSchema>;
 
 export const newTerminalLoginSchema = z.object({
-  /** To ask by how it stands: 128 bits of chance. */
+  /** 128 random bits, with which the terminal polls for the result. */
   id: z.string(),
-  /** What the terminal shows, and somebody types on the page. */
+  /** The code that the terminal shows and the user enters on the page. */
   code: z.string(),
   expiresInMs: z.number(),
 });
 export type NewTerminalLogin = z.infer<typeof newTerminalLoginSchema>;
 
-/** The API token that was made for the key, once somebody has approved. */
+/** The API token for the terminal's key, once a user has approved the login. */
 export const terminalLoginStateSchema = z.object({
   token: z.object({ id: z.string(), userName: z.string(), expiresAt: timestampSchema }).nullable(),
 });
@@ -39,11 +39,11 @@ export const terminalLoginCodeSchema = z.strictObject({
 export const terminalLoginApprovalSchema = terminalLoginCodeSchema.extend({ password: passwordSchema });
 export type TerminalLoginApproval = z.infer<typeof terminalLoginApprovalSchema>;
 
-/** Who asks, for the person who decides. */
+/** Describes the terminal to the user who approves the login. */
 export const terminalLoginViewSchema = z.object({
   name: z.string(),
   address: z.string(),
-  /** Whether the page is asked for from that address, too. */
+  /** Whether the browser has the same address as the terminal. */
   isSameAddress: z.boolean(),
   requestedAt: timestampSchema,
   expiresInDays: z.int(),

@@ -7,7 +7,7 @@ import { splitRulesShape } from "./released-rules.ts";
 export const userViewSchema = z.object({
   id: z.string(),
   name: userNameSchema,
-  /** What people call the user, as `Jürgen Groß`; left out where that is `name`. */
+  /** A free-form name such as `Jürgen Groß`. Omitted if it equals `name`. */
   displayName: z.string().optional(),
   roles: z.array(z.string()),
   disabled: z.boolean(),
@@ -21,7 +21,7 @@ export type UserView = z.infer<typeof userViewSchema>;
 export const userListSchema = z.object({ items: z.array(userViewSchema) });
 export type UserList = z.infer<typeof userListSchema>;
 
-/** Body of `POST /api/v1/users`. `password` is the acting admin's own, as everywhere. */
+/** Body of `POST /api/v1/users`. As in all requests, `password` is the caller's own. */
 export const userCreationSchema = z.strictObject({
   name: userNameSchema.describe("Login name"),
   displayName: displayNameSchema.optional().describe("Name to show to people; may have any characters"),
@@ -38,7 +38,10 @@ export const userCreationSchema = z.strictObject({
 });
 export type UserCreation = z.infer<typeof userCreationSchema>;
 
-/** Body of `PUT /api/v1/users/{id}`; what is left out stays. `newPassword` resets the user: their tokens and sessions end. */
+/**
+ * Body of `PUT /api/v1/users/{id}`. Omitted fields are unchanged. `newPassword` also ends the user's tokens and
+ * sessions.
+ */
 export const userChangeSchema = z.strictObject({
   /** Null removes it. */
   displayName: displayNameSchema
@@ -59,7 +62,7 @@ export const userChangeSchema = z.strictObject({
 });
 export type UserChange = z.infer<typeof userChangeSchema>;
 
-/** Body of `PUT /api/v1/session/password`: changes one's own. Ends one's other sessions on all nodes. */
+/** Body of `PUT /api/v1/session/password`. The change ends the caller's other sessions on all nodes. */
 export const passwordChangeSchema = z.strictObject({
   password: passwordSchema,
   newPassword: newPasswordSchema,
@@ -75,7 +78,7 @@ export const roleViewSchema = z.object({
 export type RoleView = z.infer<typeof roleViewSchema>;
 export const roleListSchema = z.object({ items: z.array(roleViewSchema) });
 export type RoleList = z.infer<typeof roleListSchema>;
-/** Body of `PUT /api/v1/roles/{name}`: makes the role or replaces it. */
+/** Body of `PUT /api/v1/roles/{name}`, which creates or replaces the role. */
 export const roleChangeSchema = z.strictObject({
   description: z.string().max(200).optional().describe("Free text about the role"),
   rules: z.array(ruleSchema).max(64).describe("What the role allows"),

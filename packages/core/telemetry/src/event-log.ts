@@ -169,7 +169,7 @@ export class EventLog implements Service {
   }
 
   /**
-   * What came after a place in this log.
+   * Reads the events after a sequence number.
    *
    * @returns oldest first, at most `limit`
    * @throws MeshError DATA_LOSS or UNAVAILABLE when the log cannot be read

@@ -10,9 +10,9 @@ export { NodeCertificates, type NodeNames } from "./certificates/node-certificat
 export { clientTemplate } from "./certificates/profiles.ts";
 export {
   type CertificateFacts,
+  formatFingerprint,
   readCertificate,
   readRequest,
-  shownFingerprint,
 } from "./certificates/read-certificate.ts";
 export * from "./crypto/index.ts";
 export { askUnverified } from "./enrolment/inquiry/ask-member.ts";

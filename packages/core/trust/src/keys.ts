@@ -8,7 +8,10 @@ import type { Box, SigningKey, StatementOf, UserId } from "./statements/statemen
 /** A user's key while it is unsealed: for one request, never kept. */
 export interface UserKey extends SigningKey {
   readonly user: StatementOf<"user">;
-  /** What their keys follow from: 32 bytes; to be sealed under another password, and shown to nobody. */
+  /**
+   * The 32-byte secret that the user's keys derive from. It is only exposed so that it can be sealed under a new
+   * password.
+   */
   readonly seed: Uint8Array;
   /** Opens what was sealed to the user's box key. @throws MeshError DATA_LOSS when it was not */
   open(box: Box, context: BoxContext): Promise<Uint8Array>;
@@ -18,7 +21,7 @@ export interface UserKey extends SigningKey {
 export interface AuthorityKey extends SigningKey {
   /** Who unsealed it. */
   readonly user: UserKey;
-  /** What it follows from: 32 bytes; to be sealed to another keeper. */
+  /** The 32-byte secret that the key derives from. It is exposed so that it can be sealed to another admin. */
   readonly seed: Uint8Array;
   /** Private key of the X.509 root: P-256, PKCS #8, DER. */
   readonly rootKey: Uint8Array;
@@ -29,7 +32,7 @@ export interface AuthorityKey extends SigningKey {
 /** A user by id, or by the name that they log in with. */
 export type UserReference = { readonly id: UserId } | { readonly userName: string };
 
-/** What a password opens. Passwords are checked one at a time, with a bounded number waiting. */
+/** Unlocks keys with a password. Passwords are checked one at a time, with a bounded queue. */
 export interface Keyring {
   /**
    * @throws MeshError UNAUTHENTICATED when the user is unknown, disabled, or the password is wrong (which of them is
@@ -65,7 +68,7 @@ export function unsealedAuthority(user: UserKey, seed: Uint8Array, rootKey: Uint
   };
 }
 
-/** What is sealed to each keeper: the seed of the authority, then the private key of the root. */
+/** Packs the secrets that are sealed to each admin: the authority's seed, followed by the root CA's private key. */
 export function packAuthority({ seed, rootKey }: Pick<AuthorityKey, "seed" | "rootKey">): Uint8Array {
   return Buffer.concat([seed, rootKey]);
 }

@@ -19,16 +19,16 @@ interface Options {
    * one alone, looked for are all. None, and nothing is said or asked.
    */
   readonly tags: () => readonly string[];
-  /** Finds another machine that has this peer's identity, too. */
-  readonly double?: DoubleOptions;
+  /** Detects another machine with this peer's identity. */
+  readonly double?: DuplicateIdentityOptions;
 }
 
-export interface DoubleOptions {
-  /** Names this run of the process. */
+export interface DuplicateIdentityOptions {
+  /** Identifies this run of the process. */
   readonly run: string;
   /** Where this peer's API answers. */
   readonly urls: () => readonly string[];
-  /** Told where the API of a machine nearby answers that says to be this peer in another run. Nothing of it is proven. */
+  /** Called with the API URLs of a machine that announces this peer's identity with another run id. They are unverified. */
   readonly heard: (urls: readonly string[]) => void;
 }
 

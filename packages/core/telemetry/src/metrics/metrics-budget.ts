@@ -38,12 +38,14 @@ const MIN_REFRESH_MS = 10_000;
 const MIN_EXCHANGE_MS = 2_000;
 
 /**
- * What a request and its answer take besides their payloads, at either end: Noise, Yamux, TCP and acknowledgements.
- * Measured over libp2p on the loopback interface: 710 to 750 with small payloads, 930 with 11 kB one way and 12 kB the
- * other.
+ * The overhead of one request and response at either end: Noise, Yamux, TCP and acknowledgements. Measured over
+ * libp2p on loopback: 710 to 750 bytes with small payloads, and 930 with 11 kB one way and 12 kB the other.
  */
 export const BYTES_PER_REQUEST = 900;
-/** What a byte of a large payload takes: on Ethernet 66 of 1,514 bytes are headers, and every second packet is acknowledged. */
+/**
+ * Wire bytes per byte of a large payload. On Ethernet, 66 of 1,514 bytes are headers, and every second packet is
+ * acknowledged.
+ */
 export const BYTES_PER_BYTE = 1.1;
 const BYTES_PER_VERSION = 11;
 const BYTES_PER_SAMPLE = 290;
@@ -71,7 +73,7 @@ export function exchangeIntervalMs(memberCount: number): number {
   return Math.max(MIN_EXCHANGE_MS, (1_000 * comparingBytes(memberCount)) / BUDGET_OF_COMPARING);
 }
 
-/** What metrics cost a peer, in bytes a second, sent and received, while nobody joins or fails. */
+/** A peer's metrics traffic in a stable mesh, sent plus received. */
 export function bytesPerSecond(memberCount: number): number {
   const publishing = publishIntervalMs(memberCount) / 1_000;
   if (!spreadsByExchange(memberCount)) return (memberCount * BYTES_PER_DIRECT_MESSAGE) / publishing;
@@ -79,7 +81,7 @@ export function bytesPerSecond(memberCount: number): number {
   return comparingBytes(memberCount) / (exchangeIntervalMs(memberCount) / 1_000) + samples / publishing;
 }
 
-/** What a peer carries for one exchange that it begins and one that it answers, without samples. */
+/** The bytes of one outgoing and one incoming exchange, excluding samples. */
 function comparingBytes(memberCount: number): number {
   return 2 * (REQUESTS_PER_EXCHANGE * BYTES_PER_REQUEST + memberCount * BYTES_PER_VERSION * BYTES_PER_BYTE);
 }

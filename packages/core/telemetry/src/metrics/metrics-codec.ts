@@ -9,10 +9,10 @@ export const MAX_SAMPLES = 8;
 const MAX_INTERFACES = 8;
 /** Generous: `MAX_SAMPLES` with long names take 8 kB. */
 const MAX_PAYLOAD_BYTES = 16 * 1024;
-/** Of one sample with a signature of its own: some 150 to 200 are usual. */
+/** The size limit of a signed sample. A typical one has 150 to 200 bytes. */
 export const MAX_SAMPLE_BYTES = 1_024;
 
-/** Of bytes or KiB: a thousand times this is a number as well, so that what unpacks a sample always makes a good one. */
+/** A count of bytes or KiB. It is bounded so that it is still a valid number after conversion to bytes. */
 const count = z
   .number()
   .min(0)

@@ -93,10 +93,10 @@ export class MetricsExchange implements Service {
   }
 
   /**
-   * What is remembered of a node, oldest first.
+   * A node's retained samples, oldest first.
    *
-   * @param query `sinceMs`: only what was heard after this moment, by this peer's wall clock in ms since
-   *   1970, whatever the node's own clock shows; `limit`: the newest so many
+   * @param query `sinceMs`: only samples received after this Unix time, by this peer's clock; `limit`: only the
+   *   newest samples
    */
   history(
     node: NodeId,
@@ -108,8 +108,8 @@ export class MetricsExchange implements Service {
   }
 
   /**
-   * What the clocks of other nodes showed when this peer's monotonic clock was at 0, in ms since 1970. As exact as metrics
-   * are quick: to a second or two.
+   * Each other node's clock as Unix time in ms, at the moment when this peer's monotonic clock was 0. Accurate to a
+   * second or two.
    */
   clocks(): ReadonlyMap<NodeId, number> {
     const clocks = this.#history.clocks(this.#components.clock.monotonic() - CLOCKS_KEPT_MS);

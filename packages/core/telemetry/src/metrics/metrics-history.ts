@@ -54,9 +54,10 @@ export class MetricsHistory {
   }
 
   /**
-   * What the nodes' clocks showed when this peer's monotonic clock was at 0, in ms since 1970, by what they told last.
+   * Each node's clock as Unix time in ms, at the moment when this peer's monotonic clock was 0, based on its last
+   * sample.
    *
-   * @param afterMs only of those heard after this moment of the monotonic clock
+   * @param afterMs only nodes heard from after this monotonic time
    */
   clocks(afterMs: number): Map<NodeId, number> {
     const clocks = new Map<NodeId, number>();

@@ -57,10 +57,10 @@ function signedBytes(node: NodeId, { bootEpoch, sequence }: SampleVersion, body:
   return Buffer.concat([Buffer.from(`${[DOMAIN, node, bootEpoch, sequence].join("\n")}\n`), body]);
 }
 
-/** What stands for a node where peers compare what they have: see `shortIdOf`. */
+/** A compact node id for comparisons between peers. See `shortIdOf`. */
 export type ShortId = number;
 
-/** Of one node: the newest sample that somebody has. */
+/** The version of the newest sample that a peer has from one node. */
 export interface HeldVersion {
   readonly short: ShortId;
   readonly version: SampleVersion;
@@ -73,9 +73,9 @@ export interface CarriedSample extends SignedSample {
 }
 
 export interface ComparisonAnswer {
-  /** Of which nodes the asking peer has newer ones, which it may give. */
+  /** The nodes for which the requester has newer samples, which it may then send. */
   readonly wanted: readonly ShortId[];
-  /** What the asking peer does not have. */
+  /** The samples that the requester lacks. */
   readonly samples: readonly CarriedSample[];
 }
 
@@ -180,7 +180,7 @@ function writeSamples(writer: ByteWriter, samples: readonly CarriedSample[]): vo
   writer.number(0);
 }
 
-/** Of each node one at most, so that no peer can make others verify thousands of its own. */
+/** Accepts at most one sample per node, so that a peer cannot make others verify thousands of its own. */
 function readSamples(reader: ByteReader): CarriedSample[] {
   const samples = new Map<NodeId, CarriedSample>();
   while (reader.number("more", 1) === 1) {

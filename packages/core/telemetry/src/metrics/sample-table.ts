@@ -17,9 +17,9 @@ export interface HeldSample extends SignedSample {
 }
 
 export interface Difference {
-  /** What is here and not there, what came last first. */
+  /** The samples that only this peer has, most recently received first. */
   readonly newer: readonly HeldSample[];
-  /** What is there and not here. */
+  /** The nodes for which the other peer has a newer sample. */
   readonly wanted: readonly ShortId[];
 }
 

@@ -1,6 +1,6 @@
 import type { MetricsSample } from "@pi-controller/schema";
 
-/** What a small Pi measures. */
+/** A typical sample from a small Pi. */
 export function sampleAt(timeMs: number, fields: Partial<MetricsSample> = {}): MetricsSample {
   return {
     time: new Date(timeMs).toISOString(),

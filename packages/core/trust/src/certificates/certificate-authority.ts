@@ -108,7 +108,7 @@ function certifiedNames(statement: StatementOf<"certificate"> | undefined): Cert
 }
 
 export interface FirstCertificateComponents {
-  /** Of the node while it belongs to no mesh. */
+  /** The node's certificates from before it joins a mesh. */
   readonly certificates: Pick<NodeCertificates, "certificateRequest">;
   readonly nodeKey: NodeKey;
   readonly nodeName: string;

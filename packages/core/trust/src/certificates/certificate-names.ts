@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import { normalIp } from "@pi-controller/runtime";
 import { MESH_HOST_NAME } from "@pi-controller/schema";
 
-/** What a certificate speaks for. */
+/** The names that a certificate is valid for. */
 export interface CertificateNames {
   /** Lower case. */
   readonly dnsNames: readonly string[];
@@ -10,7 +10,7 @@ export interface CertificateNames {
   readonly ipAddresses: readonly string[];
 }
 
-/** Of the statement `certificate-request`. */
+/** The limit in a `certificate-request` statement. */
 export const MAX_DNS_NAMES = 16;
 const MAX_IP_ADDRESSES = 32;
 

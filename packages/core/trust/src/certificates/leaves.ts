@@ -47,10 +47,10 @@ export function stateOf(
   return { nowMs, names, ...leaf, ...own };
 }
 
-/** What there is to serve now, and to make a new one of. Wall clock in ms since 1970. */
+/** The inputs for deciding whether to renew the leaf certificate. Times are Unix times in ms. */
 export interface LeafState {
   readonly nowMs: number;
-  /** What the node is called now, besides the loopback. */
+  /** The node's current names, excluding loopback. */
   readonly names: CertificateNames;
   readonly leaf?: Pick<CertificateFacts, "names" | "notBeforeMs" | "notAfterMs"> & {
     /** Fingerprint of the authority's certificate; null when self-signed. */

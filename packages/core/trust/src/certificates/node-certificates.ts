@@ -34,7 +34,7 @@ import {
 } from "./leaves.ts";
 import { type CertificateFacts, readCertificate } from "./read-certificate.ts";
 
-/** What this node is called, as of now. */
+/** This node's current names. */
 export interface NodeNames {
   /** In the roster. */
   nodeName(): string;
@@ -45,7 +45,7 @@ export interface NodeNames {
 
 export interface CertificateMembership {
   readonly node: NodeId;
-  /** Of the node itself. */
+  /** The node's identity key. */
   readonly key: SigningKey;
   readonly trust: Pick<Trust, "view" | "observe" | "sign" | "nextVersion" | "publish" | "now">;
 }
@@ -85,8 +85,8 @@ const NAMES_DELAY_MS = 2_000;
 const LOG_PERIOD_MS = 3_600_000;
 
 /**
- * What this node proves itself with over TLS: keeps its keys, asks the mesh to certify its own authority, and renews
- * the leaf by itself. A source for the API's TLS server.
+ * Supplies the API's TLS certificates. It stores the keys, asks the mesh to certify this node's CA, and renews the
+ * leaf certificate.
  */
 export class NodeCertificates implements Service {
   readonly name = "node-certificates";
@@ -179,10 +179,10 @@ export class NodeCertificates implements Service {
   }
 
   /**
-   * What this node asks of a mesh that it is about to join: to certify its authority for the names that it has now.
+   * Creates the request with which a joining node asks the mesh to certify its CA for its current names.
    *
-   * @param key of the node itself
-   * @param version of the statement; 1 for a node that the mesh does not know
+   * @param key the node's identity key
+   * @param version the statement's version; 1 for a node that is new to the mesh
    */
   async certificateRequest(node: NodeId, key: SigningKey, version = 1): Promise<Envelope> {
     const statement = await this.#requestStatement(node, version, this.#currentNames().value);
@@ -337,7 +337,7 @@ function ownAuthority(
   return certificate;
 }
 
-/** What a node asked for last with the key that it has; undefined when it did not. */
+/** The names in the node's last request for its current key, or undefined if there is none. */
 function requestedNames(
   request: StatementOf<"certificate-request"> | undefined,
   authorityKey: KeyObject,

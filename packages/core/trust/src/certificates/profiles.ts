@@ -49,7 +49,11 @@ export function nodeAuthorityTemplate(
   };
 }
 
-/** What a node serves, or a self-signed one in its place. @param names besides the loopback */
+/**
+ * The template of a node's server certificate, which may be self-signed.
+ *
+ * @param names excluding loopback
+ */
 export function leafTemplate(
   leaf: { readonly name: string; readonly key: KeyObject; readonly names: CertificateNames },
   nowMs: number,
@@ -64,7 +68,7 @@ export function leafTemplate(
   };
 }
 
-/** What a program of a user proves itself with. It ends with the root at the latest. */
+/** The template of a client certificate. It expires no later than the root. */
 export function clientTemplate(
   client: { readonly commonName: string; readonly key: KeyObject; readonly days: number },
   root: { readonly notAfterMs: number },

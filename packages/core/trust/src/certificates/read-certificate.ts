@@ -4,7 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 import type { CertificateNames } from "./certificate-names.ts";
 import type { RequestParts } from "./x509-builder.ts";
 
-/** What there is to know of a certificate without making one: read by OpenSSL, so that no library is loaded. */
+/** The fields of a certificate. They are read by OpenSSL, so no X.509 library has to be loaded. */
 export interface CertificateFacts {
   /** PEM, as it was given. */
   readonly pem: string;
@@ -39,7 +39,7 @@ export function readCertificate(pem: string): CertificateFacts {
 }
 
 /** As people compare it with what a browser shows. @param fingerprint in hexadecimal digits */
-export function shownFingerprint(fingerprint: string): string {
+export function formatFingerprint(fingerprint: string): string {
   return fingerprint.toUpperCase().match(/../g)?.join(":") ?? "";
 }
 

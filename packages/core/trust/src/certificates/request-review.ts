@@ -6,9 +6,9 @@ export interface Claim {
   readonly node: NodeId;
   /** In the roster. */
   readonly name: string | undefined;
-  /** What its newest request asks for. */
+  /** The names in the node's newest request. */
   readonly requested: CertificateNames;
-  /** What its certificate speaks for. */
+  /** The names in the node's current certificate. */
   readonly certified: CertificateNames;
 }
 
@@ -81,9 +81,9 @@ function reasonAgainstDns(name: string, claim: Claim, policy: ReviewPolicy): str
 }
 
 /**
- * What an authority may have comes with all that is below it: a node that is called `com`, by anyone who may write the
- * roster, would speak for every shop. Top-level domains are of letters alone, or begin with `xn--` (RFC 1123 section
- * 2.1, RFC 5890); a name with a digit or another dash in it is none.
+ * A name constraint also permits all subdomains, so a node named `com` could impersonate any website. A top-level
+ * domain has only letters, or begins with `xn--` (RFC 1123 section 2.1, RFC 5890), so other names with a digit or
+ * hyphen are safe.
  */
 function ownDomains(name: string): readonly string[] {
   const mayBeTopLevel = /^[a-z]+$/.test(name) || name.startsWith("xn--");

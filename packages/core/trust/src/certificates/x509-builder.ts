@@ -55,7 +55,7 @@ export interface CertificateTemplate {
   readonly subjectKey: KeyObject;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
-  /** Of an authority; a certificate without it issues none. `permitted` limits what those below may speak for. */
+  /** Makes this a CA certificate. `permitted` holds its name constraints. */
   readonly authority?: { readonly pathLength: number; readonly permitted?: CertificateNames };
   readonly usage?: "server" | "client";
   readonly names?: CertificateNames;
@@ -118,7 +118,7 @@ export function buildRequest(commonName: string, keys: Omit<Issuer, "commonName"
   return toPem("CERTIFICATE REQUEST", AsnConvert.serialize(request));
 }
 
-/** What a certificate request says, byte for byte where it was signed. */
+/** The parts of a certificate request, with the signed part byte for byte. */
 export interface RequestParts {
   readonly signed: Uint8Array;
   readonly signature: Uint8Array;

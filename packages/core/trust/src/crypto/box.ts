@@ -5,10 +5,10 @@ import { rawPublicKey } from "./ed25519.ts";
 import { fromBase64Url, toBase64Url, utf8 } from "./encoding.ts";
 
 const KEY_BYTES = 32;
-/** What precedes an X25519 private key in PKCS #8 (RFC 8410 section 7). */
+/** The PKCS #8 prefix of an X25519 private key (RFC 8410 section 7). */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
 
-/** What a box is for. It opens as that alone: it cannot be passed off as another one. */
+/** The purpose of a box. A box only opens for the purpose that it was sealed for. */
 export interface BoxContext {
   readonly purpose: "authority" | "mesh-secret" | "enrolment";
   /** Which of its purpose it is, as the key of its statement and whatever else tells it from others. */

@@ -33,7 +33,7 @@ export function grouped(text: string, size: number): string {
   return text.replaceAll(new RegExp(`.{${size}}(?=.)`, "g"), "$&-");
 }
 
-/** What people write for Crockford's digits: any case, I and L for 1, O for 0, spaces and dashes. */
+/** Normalises typed Crockford base32: it ignores case, spaces and dashes, and reads I and L as 1, and O as 0. */
 export function normaliseCrockford(text: string): string {
   return text
     .toUpperCase()
@@ -52,10 +52,7 @@ export function newTokenId(): string {
   return randomCrockford(ID_DIGITS).toLowerCase();
 }
 
-/**
- * What people compare to know that a node is the one they mean: 80 bits of SHA-256 of its id, as
- * `XXXX-XXXX-XXXX-XXXX`.
- */
+/** A node's fingerprint for people to compare: 80 bits of the SHA-256 of its id, as `XXXX-XXXX-XXXX-XXXX`. */
 export function fingerprintOf(node: NodeId): string {
   const hash = createHash("sha256").update(node).digest();
   return grouped(toCrockford(hash, FINGERPRINT_DIGITS), FINGERPRINT_GROUP);

@@ -3,9 +3,9 @@ import { fromBase64Url } from "./encoding.ts";
 
 export const SEED_BYTES = 32;
 export const SIGNATURE_BYTES = 64;
-/** What precedes the seed of an Ed25519 key in PKCS #8 (RFC 8410 section 7). */
+/** The PKCS #8 prefix of an Ed25519 seed (RFC 8410 section 7). */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
-/** What precedes an Ed25519 key in SubjectPublicKeyInfo (RFC 8410 section 4). */
+/** The SubjectPublicKeyInfo prefix of an Ed25519 key (RFC 8410 section 4). */
 const SPKI_PREFIX = Buffer.from("302a300506032b6570032100", "hex");
 
 /** The private key of a seed (RFC 8032: 32 bytes). */
@@ -61,9 +61,9 @@ export function verifyEncodedSignature(
 }
 
 /**
- * What is signed for one purpose: no signature for one purpose is good for another, whatever is signed there.
+ * Adds domain separation to the bytes to sign, so that a signature for one purpose is invalid for any other.
  *
- * @param domain as "statement"
+ * @param domain such as "statement"
  */
 export function inDomain(domain: string, bytes: Uint8Array | string): Uint8Array {
   return Buffer.concat([Buffer.from(`pi-controller ${domain} v1\0`), Buffer.from(bytes)]);

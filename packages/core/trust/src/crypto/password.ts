@@ -25,7 +25,7 @@ export interface PasswordKeys {
 
 /** Works passwords out, one at a time: each takes much memory and a core for a good part of a second. */
 export class PasswordHasher {
-  /** What it costs to check a password that is set here. */
+  /** The hashing cost of passwords that are set on this node. */
   readonly cost: PasswordCost;
   readonly #clock: Pick<Clock, "monotonic">;
   readonly #queue: SerialQueue;

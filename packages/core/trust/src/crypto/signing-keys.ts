@@ -29,7 +29,7 @@ export function joinTokenSigningKey(token: { readonly id: string; readonly seed:
 /** All that a node can do with the key that makes it who it is. */
 export interface NodeKey extends SigningKey {
   readonly node: NodeId;
-  /** What is sealed to this node. */
+  /** Opens the boxes that are sealed to this node. */
   readonly box: BoxKey;
   /** Seals what this node keeps on its own disk: 32 bytes. */
   readonly storageKey: Uint8Array;

@@ -13,7 +13,7 @@ export interface ActingUser {
   readonly correlationId: string;
 }
 
-/** What an unclaimed node can do. */
+/** The use cases of an unclaimed node. */
 export interface SetupUseCases {
   /** @param origin who asks: it is by address that attempts are locked out */
   status(origin?: Pick<RequestOrigin, "address">): SessionStatus;

@@ -18,7 +18,7 @@ export interface AttemptPolicy {
   readonly forgetAfterMs: number;
 }
 
-/** What is remembered of a sender, or of a user name. */
+/** The failed attempts of one address or user name. */
 export interface Attempts {
   readonly failures: number;
   /** When the last of them was; monotonic. */

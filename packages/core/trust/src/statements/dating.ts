@@ -4,7 +4,7 @@ import type { SignedStatement } from "./signed-statement.ts";
 import type { DatedBy, StatementOf } from "./statements.ts";
 
 export type Token = StatementOf<"join-token"> | StatementOf<"api-token">;
-/** What stands under a key. */
+/** Returns the current statement for a key. */
 export type Lookup = (key: string) => SignedStatement | undefined;
 
 /** Why a dating counts for nothing: only the node that dated a token may date it anew, and for no longer a life. */

@@ -10,14 +10,14 @@ const MAX_KEYS = 2_000;
 const MAX_ENTRIES = 25_000;
 /** An answer ends with the statement that takes it beyond this; requests carry 16 MiB. */
 const PAGE_CHARACTERS = 4 * 1024 * 1024;
-/** What one introduction takes in. */
+/** The size limit of one introduction. */
 const MAX_CHARACTERS = 32 * 1024 * 1024;
 
 const keySchema = z.string().min(1).max(256);
 const hashSchema = z.string().max(64);
 
 const requestSchema = z.discriminatedUnion("kind", [
-  /** What the asker holds, in one hash. */
+  /** Carries a hash of all statements that the requester has. */
   z.object({ kind: z.literal("hello"), meshId: meshIdSchema, hash: hashSchema }),
   z.object({ kind: z.literal("fetch"), keys: z.array(keySchema).min(1).max(MAX_KEYS) }),
 ]);
@@ -41,10 +41,7 @@ export interface TrustIntroductionComponents {
   readonly trust: Pick<Trust, "meshId" | "hash" | "statement" | "statements" | "envelopes" | "merge">;
 }
 
-/**
- * What two members tell each other before anything else: all statements that one of them lacks. Each side asks for
- * what it lacks itself.
- */
+/** Synchronizes the statements of two members before any other traffic. Each side requests the ones that it lacks. */
 export function trustIntroduction({ trust }: TrustIntroductionComponents): Introduction {
   return {
     /** @throws MeshError PERMISSION_DENIED when the peer is of another mesh; DATA_LOSS when it answers nonsense */

@@ -86,8 +86,8 @@ function orderOf(user: StatementOf<"user">): string {
 }
 
 /**
- * What it costs to check a password here: what most users have, and of those that as many have the cheapest. One user,
- * who may state what their own costs, must not make every login under a wrong name as dear.
+ * The most common password cost among the users; on a tie, the cheapest. Users choose their own cost, so one user
+ * must not be able to make every login with an unknown name expensive.
  */
 function usualCost(view: TrustView): PasswordCost {
   const counts = new Map<string, { readonly cost: PasswordCost; count: number }>();

@@ -9,7 +9,7 @@ const MAX_AHEAD_MS = 5 * 365 * 86_400_000;
  * clock catches up when it is set.
  */
 const RATE_WHILE_UNKNOWN = 0.5;
-/** What others' clocks say is worked out anew after this time. */
+/** How long the comparison with other clocks is cached. */
 const LOOK_AGAIN_MS = 5_000;
 
 export interface MajorityClockComponents {
@@ -35,7 +35,7 @@ const nobody: OtherClocks = () => new Map();
 
 interface Comparison {
   readonly others: ReadonlyMap<string, number>;
-  /** What most clocks agree on, in the same terms; undefined when there is no majority. */
+  /** The time that most clocks agree on, in the same terms. Undefined without a majority. */
   readonly agreedMs: number | undefined;
   /** On the monotonic clock. */
   readonly untilMs: number;
@@ -167,7 +167,7 @@ export class MajorityClock implements NodeClock {
     return agreedMs === undefined ? undefined : Math.floor(monotonicMs + agreedMs);
   }
 
-  /** What another node's own clock shows now. */
+  /** The current time on another node's own clock. */
   #shownAt(node: string): number | undefined {
     const clockMs = this.#comparison?.others.get(node);
     return clockMs === undefined ? undefined : Math.floor(this.#clock.monotonic() + clockMs);

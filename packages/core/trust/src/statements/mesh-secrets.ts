@@ -29,7 +29,7 @@ export interface MeshSecretsComponents {
 }
 
 export interface MeshSecretsOptions {
-  /** What the discovery of peers is marked with, from a secret: `discoveryTag` of the mesh package. */
+  /** Derives a discovery tag from a secret. The mesh package's `discoveryTag` implements this. */
   readonly tagOf: (secret: Uint8Array) => string;
 }
 
@@ -123,7 +123,7 @@ export class MeshSecrets implements Service, NetworkKeys {
     return order[attempt % Math.max(1, order.length)]?.secret;
   }
 
-  /** What discovery is marked with: announce the first, look for all. */
+  /** The discovery tags. Announce the first one, and look for all. */
   tags(): readonly string[] {
     return this.#secrets.map(({ secret }) => this.#options.tagOf(secret));
   }
@@ -144,7 +144,7 @@ export class MeshSecrets implements Service, NetworkKeys {
     }
   }
 
-  /** What a statement holds that is not known already, unless it is of an epoch that is over. */
+  /** Opens a statement's secret, unless it is already known or its epoch has ended. */
   async #openNew(statement: StatementOf<"mesh-secret"> | undefined): Promise<NamedSecret[]> {
     const { node } = this.#components;
     if (statement === undefined || statement.epoch < (this.newest?.epoch ?? 0)) return [];

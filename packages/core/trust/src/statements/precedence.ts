@@ -25,7 +25,7 @@ function compareTexts(text: string, other: string): number {
   return text === other ? 0 : text > other ? 1 : -1;
 }
 
-/** What is compared first, first; as many numbers for all statements of one kind. */
+/** The sort key, most significant number first. It has the same length for all statements of one kind. */
 function rank({ statement, envelope }: SignedStatement): number[] {
   const { kind, version } = statement;
   if (kind === "mesh-secret") return [statement.epoch, Number(isByAuthority(envelope)), version];
@@ -33,12 +33,12 @@ function rank({ statement, envelope }: SignedStatement): number[] {
   return [Number(hasEnded(statement)), version, Number(isDeletedRole(statement))];
 }
 
-/** Of a statement that was found good: it has no signature that was not verified. */
+/** The envelope must have been verified, because this does not check signatures. */
 export function isByAuthority(envelope: Envelope): boolean {
   return envelope.signatures.some(({ by }) => by.kind === "authority");
 }
 
-/** What is over for good. */
+/** Whether the statement ends its subject permanently. */
 export function hasEnded(statement: Statement): boolean {
   return statement.kind === "user" ? statement.deleted : "revoked" in statement && statement.revoked;
 }

@@ -16,7 +16,7 @@ export interface Rejection {
   readonly reason: string;
 }
 
-/** What stands of a set of statements. */
+/** The valid, current statements of a set. */
 export interface Resolution extends VerifiedStatements {
   /** By node: what the authority has revoked. */
   readonly revocations: ReadonlyMap<string, Signed<"revocation">>;

@@ -3,7 +3,7 @@ import type { SignedStatement } from "./signed-statement.ts";
 import type { Statement } from "./statements.ts";
 
 const DAY_MS = 86_400_000;
-/** What has expired is kept for people to see, and then for clocks that differ. */
+/** Expired statements are kept this long, so that users can see them and differing clocks do no harm. */
 const KEPT_DAYS = 30;
 /** Peers whose clocks differ by less than this do not quarrel about what is over. */
 const MARGIN_DAYS = 1;

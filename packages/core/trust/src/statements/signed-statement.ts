@@ -18,7 +18,7 @@ import {
   statementSchema,
 } from "./statements.ts";
 
-/** Of what is signed; see `inDomain`. */
+/** The signature domain of statements. See `inDomain`. */
 const DOMAIN = "statement";
 /** 96 bits of the hash of a statement's text: tells statements of one key apart. */
 const DIGEST_LENGTH = 16;

@@ -18,7 +18,7 @@ export interface VerifiedStatements {
   readonly genesis: Signed<"genesis">;
 }
 
-/** What was verified before, on which the rules for the rest stand. */
+/** The statements verified so far, against which the remaining ones are checked. */
 export interface Foundation {
   /** The authority's public key, in base64url. */
   readonly authority: string;

@@ -4,7 +4,7 @@ import { type Resolution, resolve } from "./resolve.ts";
 import { forgettable } from "./retention.ts";
 import type { SignedStatement } from "./signed-statement.ts";
 
-/** What stands, of all that this node has taken in. Immutable. */
+/** The current statements among all that this node has received. Immutable. */
 export interface StatementSet {
   readonly resolution: Resolution;
   /** Tells whether two peers hold the same. */
@@ -13,7 +13,7 @@ export interface StatementSet {
 
 export interface Addition {
   readonly set: StatementSet;
-  /** What stands now and did not before. */
+  /** The statements that have just become current. */
   readonly changed: readonly SignedStatement[];
   /** Keys of what stood before, under which nothing stands any more. */
   readonly dropped: readonly string[];
@@ -78,7 +78,7 @@ export interface SetLimits {
   readonly maxStatements: number;
   /** All of them taken together, as they are stored. */
   readonly maxBytes: number;
-  /** What one user can sign on their own. */
+  /** Limits the statements that one user can sign without the authority. */
   readonly maxTokensOfUser: number;
   readonly maxTokenBytesOfUser: number;
 }
@@ -90,10 +90,13 @@ export const defaultSetLimits: SetLimits = {
   maxTokenBytesOfUser: 1024 * 1024,
 };
 
-/** Of what all statements may take together: the rest is the authority's, who must be able to end what others do. */
+/**
+ * The share of the total size that signers other than the authority may use. The rest is reserved, so that it can
+ * always revoke.
+ */
 const SHARE_OF_OTHERS = 0.5;
 
-/** What some statements take together, and may. */
+/** The total size of a group of statements, and its limit. */
 interface Account {
   count: number;
   bytes: number;

@@ -26,7 +26,10 @@ export const meshIdSchema = z.string().regex(MESH_ID, "must be a mesh id of 32 h
 export const boxSchema = z.object({ encapsulated: bytes(32), sealed: blob });
 export type Box = z.infer<typeof boxSchema>;
 
-/** What all but the first have in common: the highest version of a key wins; times are the signer's. */
+/**
+ * The fields of every statement except the genesis. For each key, the highest version wins. Times are by the signer's
+ * clock.
+ */
 const statement = <const Kind extends string, Shape extends z.ZodRawShape>(kind: Kind, shape: Shape) =>
   z.object({
     kind: z.literal(kind),
@@ -43,10 +46,10 @@ export const genesisSchema = z.object({
   version: z.literal(1),
   issuedAt: timestampSchema,
   meshName: nodeNameSchema,
-  /** What people call the mesh. The first release passes it over. */
+  /** A free-form name. The first release ignores it. */
   displayName: displayNameSchema.optional(),
   authority: bytes(32),
-  /** Of the X.509 root, PEM. */
+  /** In PEM format. */
   rootCertificate: pem,
 });
 
@@ -122,7 +125,7 @@ export const joinTokenSchema = statement("join-token", {
 export const userSchema = statement("user", {
   id: userIdSchema,
   name: userNameSchema,
-  /** What people call the user. The first release passes it over. */
+  /** A free-form name. The first release ignores it. */
   displayName: displayNameSchema.optional(),
   signingKey: bytes(32),
   boxKey: bytes(32),
@@ -229,7 +232,7 @@ export const signerSchema = z.discriminatedUnion("kind", [
 ]);
 export type Signer = z.infer<typeof signerSchema>;
 
-/** What travels and is stored: the text that was signed, byte for byte, and who signed it. */
+/** The wire and storage format of a statement: the exact text that was signed, and its signatures. */
 export const envelopeSchema = z.object({
   /** JSON of a `Statement`. */
   statement: z.string().max(60_000),
@@ -277,13 +280,13 @@ type Draft<S> = S extends Statement
 /** A statement of any kind before it is signed: version and time may be left to the signer. */
 export type StatementDraft = Draft<Statement>;
 
-/** What signs: the authority while it is unsealed, a node, a user while their key is unsealed, a join token. */
+/** A key that signs statements. It belongs to the unsealed authority, a node, a user, or a join token. */
 export interface SigningKey {
   readonly signer: Signer;
   sign(bytes: Uint8Array): Uint8Array;
 }
 
-/** What makes envelopes: the trust of a mesh; of one that is being founded, something simpler. */
+/** Signs statements. `Trust` implements this; a simpler signer is used while a mesh is being founded. */
 export interface StatementSigner {
   sign(draft: StatementDraft, keys: readonly SigningKey[]): Envelope;
 }

@@ -125,7 +125,7 @@ export class TrustCarrier implements Service {
     return this.#components.document.collection(trustCollection);
   }
 
-  /** What a record says; nothing when it is no statement. Records stay the same objects until they change. */
+  /** Parses a record, with a cache by object identity. Returns undefined if it is not a statement. */
   #read(envelope: Envelope): SignedStatement | undefined {
     let read = this.#readRecords.get(envelope);
     if (read === undefined) {
@@ -139,7 +139,7 @@ export class TrustCarrier implements Service {
     this.#toReread = this.#records().all().length;
   }
 
-  /** What comes in a bunch is verified in a bunch: each time costs some milliseconds in a large mesh. */
+  /** Batches verification, because each run takes several milliseconds in a large mesh. */
   #scheduleTake(withinMs = TAKE_WITHIN_MS): void {
     if (!this.#stopped) this.#takeTimer.ensure(withinMs);
   }
@@ -156,7 +156,7 @@ export class TrustCarrier implements Service {
     await this.#takeIn(unknown);
   }
 
-  /** What is to be looked at in one pass: of what has changed, and of what is read again. */
+  /** The records for the next pass: changed ones, and those that are due to be read again. */
   #nextUnknown(): Envelope[] {
     const records = this.#records();
     const unknown: Envelope[] = [];
@@ -223,7 +223,7 @@ export class TrustCarrier implements Service {
     this.#schedulePutBack();
   }
 
-  /** What the document lacks, or has otherwise. */
+  /** The statements that are missing from the document, or differ there. */
   #missing(statements: Iterable<SignedStatement>): Missing[] {
     const { trust } = this.#components;
     const records = this.#records();
@@ -239,7 +239,7 @@ export class TrustCarrier implements Service {
     return this.#missing(keys.flatMap((key) => this.#components.trust.statement(key) ?? []));
   }
 
-  /** What was made here goes out at once. It is on this disk: when it cannot be written there now, it will be later. */
+  /** Writes local statements to the document at once. They are already on disk, so a failed write is retried later. */
   async #carry(keys: readonly string[]): Promise<void> {
     const writing = this.#writeAll(this.#missingOf(keys));
     await Promise.race([writing, sleep(this.#components.clock, PUBLISH_WITHIN_MS)]);

@@ -92,12 +92,12 @@ export function createTrustNews({ network, trust }: TrustNewsComponents) {
   }
 }
 
-/** Of what the authority has signed: nobody else can make others pass anything on. */
+/** Only the authority signs these, so nobody else can make peers forward a statement. */
 function isRevocation(key: string): boolean {
   return key.startsWith("revocation/");
 }
 
-/** What is told first, first. */
+/** Lower ranks are sent first. */
 function rankOf(key: string): number {
   return isRevocation(key) ? 0 : key.startsWith("member/") ? 1 : 2;
 }

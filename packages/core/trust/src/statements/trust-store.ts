@@ -15,7 +15,7 @@ import * as z from "zod";
 import { readEnvelope, type SignedStatement } from "./signed-statement.ts";
 import { type Envelope, meshIdSchema } from "./statements.ts";
 
-/** What was revoked stays so after a power cut; there are few commits. */
+/** Commits are durable, so that a revocation survives a power cut. There are few of them. */
 const trustTables: Tables = {
   version: 1,
   sync: "commit",
@@ -50,8 +50,8 @@ export interface StoredStatements {
 }
 
 /**
- * What this node holds of the trust of its mesh: in `trust.db` of its data directory. The file appears under its
- * name only with a whole mesh in it: a node belongs to a mesh when it is there, whatever state it is in.
+ * Stores this node's statements in `trust.db`. The file only appears once it holds a complete mesh, so its presence
+ * means that the node is a member, even if it is damaged.
  */
 export class TrustStore {
   readonly meshId: string;
@@ -180,7 +180,7 @@ export class TrustStore {
   }
 }
 
-/** What a node holds of the trust of its mesh, as it is called before the person who runs the peer. */
+/** The trust database, with the name that error messages use for it. */
 function trustFile(path: string): DatabaseFile {
   return {
     path,

@@ -53,8 +53,8 @@ export interface TrustOptions extends MajorityClockOptions {
 }
 
 /**
- * What this peer has verified of the mesh that it belongs to. Usable at once, without network and documents: those
- * carry statements to it and from it (`TrustCarrier`, `trustIntroduction`).
+ * The statements that this peer has verified about its mesh. It works without the network or documents, which only
+ * transport statements (see `TrustCarrier` and `trustIntroduction`).
  */
 export class Trust {
   readonly #components: TrustComponents;
@@ -64,7 +64,7 @@ export class Trust {
   /** Refused lately, by the JSON of their envelope: sending one again and again does not have it checked each time. */
   readonly #refused = new RecentMap<string, SignedStatement>(MAX_REFUSED);
   readonly #limitedLogger: Logger;
-  /** What time it is, for all that is dated or judged by date. */
+  /** The clock for all timestamps and expiry checks. */
   readonly clock: MajorityClock;
   /** Keys of what the disk has not taken: it counts nevertheless, and is written with the next change. */
   #unsaved: ReadonlySet<string> = new Set();
@@ -143,7 +143,7 @@ export class Trust {
     return (this.statement(key)?.statement.version ?? 0) + 1;
   }
 
-  /** What stands under a key, as it was signed, void members and tombstones included. */
+  /** The current statement for a key as it was signed, including revoked members and tombstones. */
   statement(key: string): SignedStatement | undefined {
     return this.#set.resolution.standing.get(key);
   }
@@ -205,7 +205,7 @@ export class Trust {
     return found.filter((signed) => signed !== undefined).map(({ envelope }) => envelope);
   }
 
-  /** Of `clock`. */
+  /** The current time by `clock`. */
   now(): number {
     return this.clock.now();
   }

@@ -13,8 +13,8 @@ export interface RejectedStatement {
 }
 
 /**
- * What this peer has verified, as of one moment; immutable. Only what is valid now is in it: a revoked member, an
- * expired or revoked token, a deleted user, a token of a revoked node are not, except where a list says so.
+ * An immutable snapshot of the verified statements. Unless a field says otherwise, it leaves out revoked members,
+ * expired or revoked tokens, deleted users, and tokens of revoked nodes.
  */
 export interface TrustView {
   readonly meshId: string;
@@ -33,7 +33,7 @@ export interface TrustView {
   readonly meshSecrets: ReadonlyMap<NodeId, StatementOf<"mesh-secret">>;
   /** All that are not deleted, disabled ones included. */
   readonly users: ReadonlyMap<UserId, StatementOf<"user">>;
-  /** Of the users, those who count as admins though their statements say otherwise: see `lastKeepers`. */
+  /** Users who count as admins although their statements say otherwise. See `lastKeepers`. */
   readonly lastKeepers?: ReadonlySet<UserId>;
   readonly credentials: ReadonlyMap<UserId, StatementOf<"credential">>;
   /** The resources and built-in roles of this peer's features. These are not signed, and can differ between versions. */
@@ -48,7 +48,7 @@ export interface TrustView {
   usesOf(joinToken: string): number;
 }
 
-/** What a program sees of what stands: see `TrustView` for what is left out. */
+/** Builds the view of the current statements. See `TrustView` for what it leaves out. */
 export function viewOf(
   resolution: Resolution,
   meshId: string,
@@ -161,7 +161,7 @@ export function lastKeepers(
 
 export interface VerifiedMesh {
   readonly view: TrustView;
-  /** What stands: to be kept. */
+  /** The valid statements, which the caller should store. */
   readonly envelopes: readonly Envelope[];
   readonly rejected: readonly RejectedStatement[];
 }

@@ -32,7 +32,7 @@ export function temporaryDirectory(): string {
   return directory;
 }
 
-/** What a node is called, and can be called otherwise. */
+/** Node names that a test can change. */
 export class TestNames implements NodeNames {
   readonly #changes = new Emitter<void>(() => undefined);
   #name: string;
@@ -186,10 +186,10 @@ export async function unverifiableServer(
 }
 
 /**
- * What OpenSSL thinks of a chain.
+ * Verifies a chain with OpenSSL.
  *
  * @param cert leaf first
- * @returns `OK`, or its reasons
+ * @returns `OK`, or OpenSSL's error
  */
 export function opensslVerify(
   cert: string,

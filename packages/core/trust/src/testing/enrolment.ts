@@ -33,7 +33,7 @@ import { type TestNode, testNode } from "./nodes.ts";
 
 export const ORIGIN = { address: "192.0.2.1", userAgent: "test", correlationId: "test" };
 
-/** What members find on a local network that all of them share. */
+/** Discovery on a local network that all members share. */
 export class TestDiscovery implements PendingDiscovery {
   readonly #peers = new Map<NodeId, PendingPeer>();
   readonly #changes = new Emitter<PendingChange>((error) => {
@@ -66,7 +66,7 @@ export interface TestPending {
   readonly unclaimed: UnclaimedNode;
   readonly directory: string;
   readonly address: string;
-  /** What it verified of the mesh that it belongs to; undefined while it belongs to none. */
+  /** Undefined while the node belongs to no mesh. */
   trust(): Trust | undefined;
 }
 
@@ -92,7 +92,7 @@ type MemberOverrides = Partial<
   >
 >;
 
-/** What enrolment asks of the rest of a peer, where nothing comes of it. */
+/** No-op implementations of the ports that enrolment needs. */
 export const withoutEffect = {
   events: { emit() {} },
   nameOf: (id) => id,

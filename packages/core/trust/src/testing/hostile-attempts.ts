@@ -18,7 +18,7 @@ import { testSeed } from "./nodes.ts";
 /** Sends one request to the pending node. */
 export type Ask = (method: string, payload: Uint8Array) => Promise<Uint8Array>;
 
-/** What an attacker may have got hold of; none of it is the set-up code or the seed of the token. */
+/** The data that an attacker may have obtained. It excludes the set-up code and the token's seed. */
 export interface Loot {
   readonly pending: NodeId;
   /** The mesh that the node's owner has, with a genuine entry for the node in its statements. */

@@ -3,16 +3,16 @@ import { readEnvelope, type SignedStatement } from "../statements/signed-stateme
 import type { Envelope } from "../statements/statements.ts";
 import type { StoredSecret, StoredStatements, TrustStore } from "../statements/trust-store.ts";
 
-/** What of a `TrustStore` a peer uses. */
+/** The members of `TrustStore` that a peer uses. */
 type Stored = Pick<
   TrustStore,
   "meshId" | "statements" | "change" | "lastSeenMs" | "rememberTime" | "secrets" | "keepSecrets" | "close"
 >;
 
-/** What envelopes say: all machines of a simulation have the same ones, and read each of them once. */
+/** Parsed envelopes, shared by all machines of a simulation so that each is parsed once. */
 const read = new WeakMap<Envelope, SignedStatement>();
 
-/** What is on a simulated disk of the trust of one mesh. */
+/** One mesh's trust data on a simulated disk. */
 export interface TrustContent {
   readonly meshId: string;
   readonly envelopes: ReadonlyMap<string, Envelope>;
@@ -42,7 +42,7 @@ export class SimulatedTrustDisk {
     this.#onChange = components.onChange;
   }
 
-  /** What is on it; undefined when the machine belongs to no mesh. Never changes: it is as good as a copy. */
+  /** Undefined if the machine belongs to no mesh. The value is immutable, so it can serve as a snapshot. */
   get content(): TrustContent | undefined {
     return this.#content;
   }
@@ -125,7 +125,7 @@ interface SimulatedTrustStoreComponents {
 class SimulatedTrustStore implements Stored {
   readonly meshId: string;
   readonly #components: SimulatedTrustStoreComponents;
-  /** What a process last saw that is gone. */
+  /** The last content that the process saw before it was deleted. */
   #last: TrustContent | undefined;
 
   constructor(components: SimulatedTrustStoreComponents) {

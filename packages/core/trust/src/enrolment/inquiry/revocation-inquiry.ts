@@ -37,7 +37,7 @@ export interface RevocationInquiryComponents {
 }
 
 const LOOK_INTERVAL_MS = 1_000;
-/** Of one witness, in one go. */
+/** The number of addresses to try per witness in one round. */
 const MAX_ORIGINS = 3;
 
 /** A node that has just joined is not known everywhere at once. */

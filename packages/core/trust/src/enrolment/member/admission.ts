@@ -19,7 +19,7 @@ import { admit } from "./exchange.ts";
 import type { PendingList } from "./pending-list.ts";
 import type { EnrolmentComponents } from "./types.ts";
 
-/** What approval and joining by token both work with. */
+/** The components that approval and joining by token share. */
 export interface AdmitterComponents extends EnrolmentComponents {
   readonly contacts: Contacts;
   readonly pending: PendingList;
@@ -124,8 +124,8 @@ export function createAdmission({ logger, nodeKey, secrets, spread, trust }: Enr
 const MAX_LENGTH = 8 * 1024 * 1024;
 
 /**
- * What a new member is given: everything, unless that is too much for one message. Then what its own entry stands
- * on, and what is its own; the rest comes with the introduction to the first member that it meets.
+ * The statements for a new member: all of them, if they fit in one message. Otherwise it gets its own and those
+ * needed to verify its entry, and receives the rest from the first member that it connects to.
  */
 export function bundleFor(
   node: NodeId,

@@ -96,10 +96,10 @@ export async function proveCode(
 }
 
 /**
- * What a node that carries a join token applies with.
+ * Verifies and returns the application of a node that has a join token.
  *
- * @param publicKey of the token, as the authority signed it
- * @throws MeshError PERMISSION_DENIED when the node has not proven that it carries the token
+ * @param publicKey the token's key, as signed by the authority
+ * @throws MeshError PERMISSION_DENIED when the node has not proven that it has the token
  */
 export function presentedBy({ conversation, answer }: Greeted, publicKey: string) {
   if (answer.token === null) throw notCarried();
@@ -143,7 +143,7 @@ async function ask<Schema extends z.ZodType>(
   }
 }
 
-/** What a stranger's error says is not repeated to people as it is: only what it means. */
+/** Replaces an untrusted node's error message with our own, so that users never see its text. */
 function ownError({ code, details }: MeshError): MeshError {
   if (code === "UNAUTHENTICATED") return new MeshError(code, "The node refused the proof");
   if (code === "RESOURCE_EXHAUSTED") {

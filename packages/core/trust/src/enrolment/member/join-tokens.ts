@@ -100,9 +100,9 @@ function viewOf(token: StatementOf<"join-token">, view: TrustView, nowMs: number
 }
 
 /**
- * What a join token is good for.
+ * The state of a join token.
  *
- * @param used how many valid members it has admitted
+ * @param used the number of valid members that it has admitted
  * @param nowMs wall clock
  */
 export function joinTokenState(

@@ -19,7 +19,7 @@ import type { EnrolmentComponents } from "./types.ts";
 const MAX_LOOKED_UP = 64;
 const LOOKED_UP_FOR_MS = 10 * 60_000;
 
-/** What a pending node says of itself, and where it can be dialled. */
+/** A pending node's own description, and its addresses. */
 export type PendingNodeReport = Pick<PendingNode, "id" | "name" | "addresses" | "joinToken" | "macAddresses">;
 
 interface Note {

@@ -18,7 +18,7 @@ export interface EnrolmentSecretsOptions {
   readonly joinToken?: string | undefined;
 }
 
-/** What an unclaimed node is admitted with. */
+/** The secrets with which an unclaimed node can be admitted. */
 export interface EnrolmentSecrets {
   readonly setupCode: string;
   readonly joinToken: JoinTokenSecret | undefined;
@@ -91,7 +91,7 @@ async function loadJoinToken(
   return readFirst(paths, parseJoinToken, { expected, logger });
 }
 
-/** What the first file holds that holds anything of use. */
+/** Reads the secret from the first file that has a usable one. */
 async function readFirst<Secret>(
   paths: readonly (string | undefined)[],
   parse: (text: string) => Secret | undefined,

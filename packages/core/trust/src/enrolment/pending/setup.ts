@@ -26,7 +26,7 @@ export interface SetupComponents {
   readonly createRoot: (
     meshName: string,
   ) => Promise<{ readonly certificatePem: string; readonly privateKeyPkcs8: Uint8Array }>;
-  /** What else the first member should have while the authority is unsealed, such as its own certificate. */
+  /** Signs more statements for the first member while the authority is unsealed, such as its certificate. */
   readonly signFirst?: ((mesh: FoundedMesh) => Promise<readonly Envelope[]>) | undefined;
   /** Puts a mesh on this node's disk, all or nothing. */
   readonly store: (meshId: string, envelopes: readonly Envelope[]) => Promise<void>;
@@ -37,7 +37,7 @@ export interface SetupComponents {
 export interface SetupOptions {
   /** In its canonical form. */
   readonly setupCode: string;
-  /** What this node calls itself: a host name. */
+  /** This node's default name, in the form of a host name. */
   readonly name: string;
   /** When this program was made, in ms since 1970: it is not earlier. */
   readonly buildDateMs: number;
@@ -46,7 +46,7 @@ export interface SetupOptions {
 /** Somebody's wish to make a mesh of this node. */
 export interface Founding {
   readonly code: string;
-  /** What the node shall be called. */
+  /** The name that the user chose for the node. */
   readonly nodeName?: string | undefined;
   readonly create: () => Promise<string>;
 }

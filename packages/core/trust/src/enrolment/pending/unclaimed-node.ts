@@ -25,7 +25,7 @@ import { createSetup, type Setup, type SetupComponents, type SetupOptions } from
 
 export interface UnclaimedNodeComponents
   extends Pick<SetupComponents, "nodeKey" | "logger" | "hasher" | "createRoot" | "signFirst" | "store"> {
-  /** Of the unclaimed, under this node's own id; started before and stopped after this. */
+  /** The network of unclaimed nodes, with this node's identity. It starts before this service and stops after it. */
   readonly network: Pick<Network, "self" | "handle" | "observe" | "status">;
   readonly clock: Clock;
   /** Draws when to knock again; the system's when left out. */
@@ -71,7 +71,7 @@ export class UnclaimedNode implements Service {
   readonly #enrolled = Promise.withResolvers<Enrolled>();
   /** Never rejects. */
   readonly enrolled: Promise<Enrolled> = this.#enrolled.promise;
-  /** What its set-up page can do. */
+  /** The actions of the set-up page. */
   readonly setup: Setup;
   readonly #components: UnclaimedNodeComponents;
   readonly #options: UnclaimedNodeOptions;
@@ -129,9 +129,9 @@ export class UnclaimedNode implements Service {
   }
 
   /**
-   * What a QR code on the console says. The code is in the fragment, which a browser sends to nobody.
+   * The URL for the QR code on the console. The set-up code is in the fragment, which browsers do not send.
    *
-   * @param origin where this node's page is, as `https://192.168.1.20:8080`
+   * @param origin the origin of this node's page, such as `https://192.168.1.20:8080`
    */
   setupUrl(origin: string): string {
     return `${origin}/#setup=${this.setupCode}`;
@@ -180,7 +180,7 @@ export class UnclaimedNode implements Service {
     this.#timer = clock.setTimer(() => this.#finish(), ANSWER_MS);
   }
 
-  /** What was good for enrolment alone is gone before anybody hears that it is over. */
+  /** Discards the enrolment secrets before it reports that enrolment is over. */
   #finish(): void {
     const enrolled = this.#done;
     if (enrolled === undefined) return;

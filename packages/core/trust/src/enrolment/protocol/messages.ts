@@ -1,10 +1,10 @@
 import { decodeJson, encodeJson } from "@pi-controller/mesh";
 import {
   fieldProblems,
+  issueMessage,
   MeshError,
   nodeIdSchema,
   nodeNameSchema,
-  plainWords,
   problemText,
 } from "@pi-controller/schema";
 import * as z from "zod";
@@ -53,7 +53,7 @@ export const helloSchema = z.strictObject({
       id: tokenIdSchema,
       /** The member that will co-sign, by its own id: the one that dialled is made for this contact. */
       sponsor: nodeIdSchema,
-      /** What the pending node's member entry has to say, which it signs with its token. */
+      /** The version for the pending node's member statement, which it signs with its token. */
       memberVersion: z.int().min(1).max(MAX_MEMBER_VERSION),
       issuedAt: z.iso.datetime(),
     })
@@ -61,7 +61,7 @@ export const helloSchema = z.strictObject({
 });
 export type Hello = z.infer<typeof helloSchema>;
 
-/** What a pending node says of itself. Nothing of it is secret, and none of it is believed for more than showing. */
+/** A pending node's own description. It is public and unverified, and only used for display. */
 const self = {
   name: nodeNameSchema,
   /** Model of the board; empty when it is not known. */
@@ -69,7 +69,7 @@ const self = {
   joinToken: tokenIdSchema.nullable(),
 };
 
-/** What makes a node a member, from the node itself. */
+/** The node's application for membership. */
 const application = {
   /** X25519, to seal to this node. */
   boxKey: bytes(32),
@@ -83,7 +83,7 @@ export function applicationBytes({ boxKey, certificateRequest }: Application): U
   return utf8(JSON.stringify([boxKey, certificateRequest?.statement ?? null]));
 }
 
-/** What proofs of a join token are signed as. */
+/** The signature domain of join token proofs. */
 export const TOKEN_PROOF_DOMAIN = "enrolment token proof";
 
 /** The pending node's answer. Its nonce names the attempt in what follows. */
@@ -136,7 +136,7 @@ export function decodeMessage<Schema extends z.ZodType>(
   if (payload.byteLength > maxBytes) throw malformed(what, `it is larger than ${maxBytes} bytes`);
   const message = decodeJson(payload);
   if (message === undefined) throw malformed(what, "it is not JSON");
-  const result = schema.safeParse(message, { error: plainWords });
+  const result = schema.safeParse(message, { error: issueMessage });
   if (result.success) return result.data;
   const why = problemText(fieldProblems(result.error).slice(0, 1));
   throw malformed(what, why.slice(0, MAX_REASON_LENGTH));
@@ -148,7 +148,11 @@ function malformed(what: string, why: string): MeshError {
 
 export const SETUP_CODE_FORM = "must be 20 letters and digits, as in XXXXX-XXXXX-XXXXX-XXXXX";
 
-/** What people are told who have entered a set-up code. @param message what is shown at the field */
+/**
+ * Creates the error for a set-up code that a user entered.
+ *
+ * @param message shown next to the field
+ */
 export function codeError(summary: string, message: string): MeshError {
   return new MeshError("INVALID_ARGUMENT", summary, { fields: [{ field: "code", message }] });
 }

@@ -9,7 +9,7 @@ export const STEP_TIMEOUT_MS = 30_000;
 const MAX_ATTEMPTS_PER_SOURCE = 4;
 const MAX_ATTEMPTS = 64;
 
-/** What one hello began. Only its sender finds it, with the nonce that it was answered with. */
+/** An attempt that a hello message started. Only its sender can continue it, with the nonce from the response. */
 export interface OpenAttempt<State> {
   readonly conversation: Conversation;
   /** Where it comes from, of which only so many are open. */

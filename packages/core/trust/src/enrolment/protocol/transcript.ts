@@ -2,7 +2,7 @@ import { createHmac } from "node:crypto";
 import type { EnrolmentKnock, NodeId } from "@pi-controller/schema";
 import { deriveKey, inDomain, utf8 } from "../../crypto/index.ts";
 
-/** Of everything that is spoken here; a side that speaks another one is refused. */
+/** The version of the enrolment protocol. A peer with another version is refused. */
 export const ENROLMENT_VERSION = 1;
 export const NONCE_BYTES = 32;
 export const PROOF_BYTES = 32;
@@ -39,7 +39,11 @@ export function transcriptOf(
   return Buffer.concat([...texts, memberNonce, pendingNonce, said].flatMap((part) => [lengthOf(part), part]));
 }
 
-/** What two sides that know a set-up code share. @param code in its one canonical form */
+/**
+ * Derives the shared key from a set-up code.
+ *
+ * @param code in canonical form
+ */
 export function codeKey(code: string): Uint8Array {
   return deriveKey(utf8(code), "enrolment set-up code", PROOF_BYTES);
 }
@@ -55,13 +59,13 @@ function lengthOf(part: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** What the join token signs when a node knocks: everything but the signature. */
+/** The bytes of a join request that the join token signs: all fields except the signature. */
 export function knockBytes(knock: Omit<EnrolmentKnock, "signature">): Uint8Array {
   const { node, name, joinToken, addresses, at } = knock;
   return inDomain("enrolment knock", JSON.stringify([node, name, joinToken, addresses, at]));
 }
 
-/** What a node signs to show that it is itself who asks whether it was revoked. */
+/** The bytes that a node signs when it asks whether it was revoked. */
 export function revocationQuestionBytes(meshId: string, node: NodeId): Uint8Array {
   return inDomain("revocation question", JSON.stringify([meshId, node]));
 }

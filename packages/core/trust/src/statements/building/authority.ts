@@ -10,7 +10,7 @@ import { type MeshSecret, meshSecretStatements, newestEpoch, nextMeshSecret } fr
 const ADMIN = "admin";
 const KEY_BYTES = 32;
 
-/** What the authority is sealed to a keeper as. */
+/** The context of the box that holds the authority for one admin. */
 export function authorityContext(user: UserId): BoxContext {
   return { purpose: "authority", subject: `authority ${user}` };
 }
@@ -60,7 +60,7 @@ function lacksKeepers(view: Pick<TrustView, "users" | "authorityBoxes">): boolea
   return keepersOf(view).some(({ id }) => view.authorityBoxes?.boxes[id] === undefined);
 }
 
-/** What this node knows of the mesh secrets: `MeshSecrets`. */
+/** The mesh secrets that this node has. `MeshSecrets` implements this. */
 export interface KnownSecrets {
   readonly newest: MeshSecret | undefined;
   /** Whether others have another one of the same epoch. */
@@ -78,13 +78,12 @@ export async function publishOverdue(
 }
 
 /**
- * What the authority has to sign as soon as it is unsealed for anything: after a partition, members that were
- * admitted on one side while the mesh secret changed on the other have the old one, both sides may have changed it,
- * admins made on one side may have no share in the authority, and a user who counts as the last admin gets that in writing
- * again. Nothing, most of the time.
+ * Builds the repairs that the authority signs whenever it is unsealed. Usually there are none. After a partition, a
+ * member may have an old mesh secret, both sides may have changed the secret, a new admin may lack the authority's
+ * key, or a user may need to be confirmed as the last admin.
  *
  * @param newest the newest mesh secret that this node has
- * @param contested whether others have another one of the same epoch: see `MeshSecrets`
+ * @param contested whether other nodes have a different secret of the same epoch; see `MeshSecrets`
  */
 export async function overdueStatements(
   signer: StatementSigner,

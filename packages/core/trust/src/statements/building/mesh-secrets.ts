@@ -13,7 +13,7 @@ export interface MeshSecret {
   readonly secret: Uint8Array;
 }
 
-/** What a mesh secret is sealed to a member as. */
+/** The context of the box that holds a mesh secret for one member. */
 export function meshSecretContext(node: NodeId, epoch: number): BoxContext {
   return { purpose: "mesh-secret", subject: `mesh-secret/${node} ${epoch}` };
 }

@@ -16,7 +16,7 @@ import { newUser } from "./users.ts";
 export interface NewFoundation {
   readonly meshName: string;
   readonly meshDisplayName?: string | undefined;
-  /** Of the X.509 root, PEM. */
+  /** In PEM format. */
   readonly rootCertificate: string;
   /** Its private key: PKCS #8, DER. Copied. */
   readonly rootKey: Uint8Array;

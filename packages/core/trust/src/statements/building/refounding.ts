@@ -10,7 +10,7 @@ import { keepersOf } from "./authority.ts";
 import { type FoundedMesh, type NewFoundation, newFoundation } from "./mesh.ts";
 import { resetUser } from "./users.ts";
 
-/** What is needed to found a mesh anew; members are there for who sponsored or made what. */
+/** The statements needed to found the mesh again. Members are included because other statements refer to them. */
 const SAVED: readonly Statement["kind"][] = [
   "genesis",
   "user",
@@ -34,8 +34,8 @@ export interface RefoundedMesh extends FoundedMesh {
 }
 
 /**
- * What a backup has to have of the trust of a mesh. The authority is not among it, sealed or not: a restored mesh gets
- * one of its own.
+ * The statements that go into a backup. The authority is left out, even in sealed form, because a restored mesh gets
+ * a new one.
  */
 export function savedStatements(trust: Pick<Trust, "envelopes">): readonly Envelope[] {
   return trust
@@ -101,7 +101,7 @@ export async function refoundMesh(
   return { ...founded, admin };
 }
 
-/** Of a user, as the first statement of a new mesh has it: nobody has logged in there. */
+/** A user's first statement in a new mesh, where nobody has logged in yet. */
 function fresh(user: StatementOf<"user">): StatementOf<"user"> {
   const { sessionsSince: _, ...rest } = user;
   return { ...rest, version: 1 };

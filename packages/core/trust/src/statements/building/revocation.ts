@@ -34,9 +34,9 @@ export async function revocationStatements(
 }
 
 /**
- * What a node says when it leaves. The nodes that it sponsored stay members.
+ * The statement with which a node leaves. The nodes that it sponsored stay members.
  *
- * @throws MeshError NOT_FOUND when it is no member
+ * @throws MeshError NOT_FOUND when it is not a member
  */
 export function departureStatement(
   signer: StatementSigner,

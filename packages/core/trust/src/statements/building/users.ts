@@ -85,7 +85,7 @@ export interface CredentialComponents {
   readonly hasher: Hasher;
 }
 
-/** What a user's seed is sealed as. */
+/** The subject that a user's sealed seed is bound to. */
 export function seedSubject(user: UserId): string {
   return `credential ${user}`;
 }

@@ -2,7 +2,7 @@ import type * as z from "zod";
 
 type RawIssue = z.core.$ZodRawIssue;
 
-/** What types are called after `must be`. */
+/** Names of types, to follow `must be`. */
 const typeNames: Readonly<Record<string, string>> = {
   string: "text",
   number: "a number",
@@ -18,7 +18,7 @@ const typeNames: Readonly<Record<string, string>> = {
   date: "a date",
 };
 
-/** What formats are called after `must be`. */
+/** Names of formats, to follow `must be`. */
 const formatNames: Readonly<Record<string, string>> = {
   cidrv4: "a network such as 192.168.1.0/24",
   cidrv6: "a network such as fd00::/8",
@@ -36,7 +36,7 @@ const formatNames: Readonly<Record<string, string>> = {
   uuid: "a UUID",
 };
 
-/** What sizes are counted in: one, and several. */
+/** Units of sizes, in singular and plural. */
 const units: Readonly<Record<string, readonly [string, string]>> = {
   string: ["character", "characters"],
   array: ["entry", "entries"],
@@ -46,16 +46,17 @@ const units: Readonly<Record<string, readonly [string, string]>> = {
   file: ["byte", "bytes"],
 };
 
-/** Said where nothing better is known. */
+/** The fallback message. */
 export const NOT_VALID = "is not valid";
 
 /**
- * Says what to type instead, for each kind of issue that zod finds. Give it to every parse of what people write, as
- * `error`; a message in the schema comes first.
+ * A zod error map that tells people what to enter. Pass it as `error` when parsing user input. A message in the
+ * schema takes precedence.
  *
- * @returns what follows the name of the field, as `must be at least 500`; never the value, which may be a secret
+ * @returns the text that follows the field name, such as `must be at least 500`. It never contains the value, which
+ *   may be secret
  */
-export function plainWords(issue: RawIssue): string {
+export function issueMessage(issue: RawIssue): string {
   switch (issue.code) {
     case "invalid_type":
       return typeProblem(issue.expected, issue.input);
@@ -115,7 +116,7 @@ function formatProblem(issue: Extract<RawIssue, { code: "invalid_format" }>): st
   return format === "regex" ? `must match ${String(pattern)}` : `must be ${String(format)}`;
 }
 
-/** As `low, high or hold`. */
+/** Formats values as `low, high or hold`. */
 function oneOf(values: readonly unknown[]): string {
   const texts = values.map((value) => (value === "" ? "empty" : String(value)));
   return texts.length < 2 ? texts.join("") : `${texts.slice(0, -1).join(", ")} or ${texts.at(-1)}`;

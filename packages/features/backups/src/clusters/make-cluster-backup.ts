@@ -1,12 +1,14 @@
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { WritableDocument } from "@pi-controller/document";
+import type { FeatureContext } from "@pi-controller/feature";
 import type { FileStore, StoredFile } from "@pi-controller/files";
 import type { Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { KitView, Trial } from "../contract/index.ts";
 import { fileKeyOf, newAgeKey } from "../format/age.ts";
-import type { BackupEvents, BackupNodes, ClusterSource, SavedCluster } from "../ports.ts";
+import type { manifest } from "../manifest.ts";
+import type { BackupNodes, ClusterSource, SavedCluster } from "../ports.ts";
 import { checkDatastore } from "./check-datastore.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
 import { openClusterFile, sealClusterFile } from "./cluster-file.ts";
@@ -29,7 +31,7 @@ export interface MakeClusterBackupComponents {
   readonly nodes: Pick<BackupNodes, "self">;
   readonly clusters: ClusterSource;
   readonly clusterDirectory: Pick<ClusterDirectory, "all">;
-  readonly events: BackupEvents;
+  readonly events: Pick<FeatureContext<typeof manifest>["events"], "emit">;
   /** Signs with this node's key. */
   readonly sign: (bytes: Uint8Array) => Uint8Array;
   readonly newId: () => string;
@@ -77,7 +79,7 @@ export class MakeClusterBackup {
     }: { readonly backup: string; readonly id: string | undefined; readonly kit: KitView },
     signal: AbortSignal,
   ): Promise<void> {
-    const { events, logger, now, own } = this.#components;
+    const { events, logger, nodes, now, own } = this.#components;
     const madeAt = new Date(now()).toISOString();
     const empty = { datastore: null, file: null, objects: null };
     let made: Pick<ClusterBackupRecord, "datastore" | "file" | "objects"> = empty;
@@ -96,7 +98,8 @@ export class MakeClusterBackup {
     };
     await own.collection(clusterBackupsCollection).put(id, record);
     if (trial.problem === null) return;
-    events.emit("backup.failed", { backup, problem: `Cluster ${cluster.id}: ${trial.problem}` });
+    const problem = `Cluster ${cluster.id}: ${trial.problem}`;
+    events.emit("backup.failed", { node: nodes.self, data: { backup, problem } });
   }
 
   async #save(

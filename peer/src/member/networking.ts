@@ -73,7 +73,7 @@ export function createNetworking(config: Config, components: NetworkingComponent
       {
         self,
         tags: () => secrets.tags(),
-        double: { run: identity.run, urls: apiUrls, heard: (urls) => identity.meet(urls) },
+        duplicates: { run: identity.run, urls: apiUrls, onFound: (urls) => identity.meet(urls) },
       },
     );
   const pending = multicast && pendingDiscovery({ ...component("discovery"), mdns: multicast }, { self });

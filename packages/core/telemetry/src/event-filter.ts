@@ -2,7 +2,7 @@ import type { MeshEvent, NodeId } from "@pi-controller/schema";
 
 /** Which events somebody wants; what is left out does not restrict. */
 export interface EventFilter {
-  /** Types, and `cluster.node.*` for all that start so; an event matches when one of them does. */
+  /** Types, and `cluster.node.*` for a prefix; an event matches when one of them does. */
   readonly types?: readonly string[] | undefined;
   readonly node?: NodeId | undefined;
   readonly correlationId?: string | undefined;

@@ -43,15 +43,15 @@ describe("mdnsDiscovery", () => {
     const heard: string[] = [];
     const machines = ["a", "b"].map(async (run, index) => {
       const url = `http://127.0.0.1:808${index}`;
-      const double = {
+      const duplicates = {
         run,
         urls: () => [url, "https://192.168.1.7:8080"],
-        heard: (urls: readonly string[]) => void heard.push(`${run} heard ${urls.join()}`),
+        onFound: (urls: readonly string[]) => void heard.push(`${run} heard ${urls.join()}`),
       };
       const discovery = mdnsDiscovery(await startMachine(port, {}), {
         self: "peer-one",
         tags: () => [TAG],
-        double,
+        duplicates,
       });
       await start(discovery);
       discovery.announce([`/ip4/127.0.0.1/tcp/410${index}`]);

@@ -20,7 +20,7 @@ interface Options {
    */
   readonly tags: () => readonly string[];
   /** Detects another machine with this peer's identity. */
-  readonly double?: DuplicateIdentityOptions;
+  readonly duplicates?: DuplicateIdentityOptions;
 }
 
 export interface DuplicateIdentityOptions {
@@ -29,7 +29,7 @@ export interface DuplicateIdentityOptions {
   /** Where this peer's API answers. */
   readonly urls: () => readonly string[];
   /** Called with the API URLs of a machine that announces this peer's identity with another run id. They are unverified. */
-  readonly heard: (urls: readonly string[]) => void;
+  readonly onFound: (urls: readonly string[]) => void;
 }
 
 export interface MdnsDiscovery extends Discovery {
@@ -48,7 +48,7 @@ const LOG_RATE = { perSecond: 1, burst: 100, maxSenders: 1 } as const;
 /** Finds the peers of one mesh on the local network, by multicast DNS. */
 export function mdnsDiscovery(
   { clock, logger, mdns }: TopicComponents & { readonly mdns: Mdns },
-  { self, tags, double }: Options,
+  { self, tags, duplicates }: Options,
 ): MdnsDiscovery {
   const events = new Emitter<DiscoveredPeer>((error) =>
     logger.error({ error }, "A listener of discovery failed"),
@@ -85,7 +85,7 @@ export function mdnsDiscovery(
     if (newest === undefined || addresses.length === 0) return undefined;
     const texts = [
       ...peerTexts(self, addresses),
-      ...(double === undefined ? [] : runTexts(double.run, urlsAt(addresses, double.urls()))),
+      ...(duplicates === undefined ? [] : runTexts(duplicates.run, urlsAt(addresses, duplicates.urls()))),
     ];
     return { service: serviceOf(newest), instance: self, texts };
   }
@@ -95,8 +95,8 @@ export function mdnsDiscovery(
     if (telling.ttlSeconds === 0 || peer === undefined) return;
     if (peer.peer === self) {
       const { run, urls } = runOf(telling);
-      if (double !== undefined && run !== undefined && run !== double.run) {
-        double.heard(originsOn(local, urls));
+      if (duplicates !== undefined && run !== undefined && run !== duplicates.run) {
+        duplicates.onFound(originsOn(local, urls));
       }
       return;
     }

@@ -290,6 +290,12 @@ async function putQuotaBack(peer: PeerProcess, id: string): Promise<void> {
   // Nobody's password is asked for what stays as it is.
   expect(await restore({ part: "users" })).toMatchObject({ status: 200, body: { changes: [] } });
   expect(await restore({ part: "nodes" })).toMatchObject({ status: 200, body: { changes: [] } });
+  expect(await restore({ part: "lamps" })).toMatchObject({
+    status: 400,
+    body: { fields: [{ field: "part" }] },
+  });
+  const partNames = (await listOf(peer)).parts?.map(({ name }) => name);
+  expect(partNames).toEqual(expect.arrayContaining(["users", "settings", "nodes"]));
 }
 
 /** Bob gets the role back that somebody has taken away, and is there again after being deleted. */

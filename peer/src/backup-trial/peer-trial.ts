@@ -6,9 +6,9 @@ import { MeshError } from "@pi-controller/schema";
 import { newSetupCode } from "@pi-controller/trust";
 import { isTrial, ThrowAwayPeer } from "./throw-away-peer.ts";
 
-/** A second peer, and a password that is worked out. */
+/** The memory for a second peer, and for hashing one password. */
 const NEEDED_BYTES = 220 * 1024 ** 2;
-/** A Pi Zero 2 W takes its time. */
+/** Long enough for a Pi Zero 2 W. */
 const WITHIN_MS = 5 * 60_000;
 
 export interface PeerTrialComponents {
@@ -18,12 +18,12 @@ export interface PeerTrialComponents {
 
 type Named = { readonly items: readonly { readonly name: string }[] };
 
-/** Restores backups into a throw-away peer as people do: at its set-up page, with a new password, then by a login. */
+/** Restores backups into a throw-away peer as a user would: through its set-up API with a new password, and then logs in. */
 export class PeerTrial implements RestoreTrial {
   readonly #components: PeerTrialComponents;
   readonly #directory: string;
 
-  /** @param options.directory for the peer's data, which nothing else uses */
+  /** @param options.directory the peer's data directory, which nothing else may use */
   constructor(components: PeerTrialComponents, options: { readonly directory: string }) {
     this.#components = components;
     this.#directory = options.directory;
@@ -46,7 +46,7 @@ export class PeerTrial implements RestoreTrial {
       return await restoreAt(peer, setupCode, request);
     } catch (error) {
       stopped.throwIfAborted();
-      logger.warn({ log: peer.log }, "The throw-away peer of a trial said this last");
+      logger.warn({ log: peer.log }, "The end of the log of the trial's peer");
       if (!signal.aborted) throw error;
       throw new MeshError("DEADLINE_EXCEEDED", `The restore took more than ${WITHIN_MS / 60_000} minutes`);
     } finally {

@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { type Clock, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 
-/** Its command. */
+/** The subcommand that starts a trial peer. */
 const TRIAL = "trial";
 const POLL_MS = 250;
 const END_WITHIN_MS = 15_000;
-/** Of its log, for when it fails. */
+/** How much of the end of its log is kept, to explain a failure. */
 const LOG_CHARACTERS = 8_000;
-/** What the service manager says to this process alone, and settings of this peer. */
+/** systemd's variables for this process, and this peer's own settings. */
 const NOT_INHERITED = /^(NOTIFY_SOCKET|WATCHDOG_\w+|\w+_DIRECTORY|LISTEN_\w+|PI_CONTROLLER_\w+)$/;
 
 export function isTrial(): boolean {
@@ -23,8 +23,8 @@ export interface Answer {
 }
 
 /**
- * A second peer on this machine, for a moment: the same program with a data directory of its own. It listens on the loopback
- * alone, looks for nobody, and has a simulated board. When this process is gone, so is that one.
+ * A temporary second peer on this machine: the same program with its own data directory. It listens only on loopback, has
+ * discovery turned off, and uses a simulated board. It exits when this process does.
  */
 export class ThrowAwayPeer {
   readonly #clock: Clock;
@@ -45,14 +45,14 @@ export class ThrowAwayPeer {
     };
     child.stdout?.on("data", collect);
     child.stderr?.on("data", collect);
-    // Else one that cannot be started would end this peer; `until` finds out.
+    // An unhandled spawn error would crash this peer. `until` reports it instead.
     child.on("error", () => {});
   }
 
   /**
-   * @param directory for its data, which nothing else uses
-   * @param setupCode that it will have
-   * @param signal ends what is waited for
+   * @param directory its data directory, which nothing else may use
+   * @param setupCode the set-up code that it will accept
+   * @param signal cancels requests and waits
    */
   static async start(
     clock: Clock,
@@ -95,9 +95,9 @@ export class ThrowAwayPeer {
   }
 
   /**
-   * Asks its API.
+   * Calls its API.
    *
-   * @throws MeshError with what it says, UNAVAILABLE where it does not answer
+   * @throws MeshError with its error message; UNAVAILABLE if it does not answer
    */
   async ask(
     method: "GET" | "POST",
@@ -133,9 +133,9 @@ export class ThrowAwayPeer {
   }
 
   /**
-   * Asks until there is an answer.
+   * Polls until there is a result.
    *
-   * @param ask returns undefined, or throws UNAVAILABLE, as long as there is none
+   * @param ask returns undefined, or throws UNAVAILABLE, while there is none
    * @throws MeshError when the peer has ended; the signal's reason
    */
   async until<T>(ask: () => Promise<T | undefined>): Promise<T> {
@@ -157,7 +157,7 @@ export class ThrowAwayPeer {
     }
   }
 
-  /** Ends it, and removes all that it has written. */
+  /** Stops the peer, and deletes its data directory. */
   async remove(): Promise<void> {
     const child = this.#process;
     if (child.pid !== undefined && child.exitCode === null && child.signalCode === null) {

@@ -38,132 +38,152 @@ export interface MdnsOptions {
   readonly port?: number;
 }
 
-interface Spoken {
+interface LinkState {
   readonly link: MdnsLink;
   failure: string | undefined;
 }
 
 const MDNS_PORT = 5353;
-/** Interfaces come and go without a word. */
+/** Node reports no changes of interfaces, so they are polled. */
 const RESCAN_INTERVAL_MS = 5_000;
 
-/** Multicast DNS on every interface of this machine, for all that is to be spoken of: one socket an interface and family. */
+/** Multicast DNS on every interface of this machine. All topics share one socket per interface and IP family. */
 export interface Mdns extends Service {
-  /** Speaks of a topic from now on, on all interfaces that there are and will be. May be called before `start`. */
+  /** Serves a topic on all present and future interfaces. May be called before `start`. */
   speak(topic: MdnsTopic): MdnsTalk;
   status(): readonly DiscoveryStatus[];
 }
 
-/** Multicast DNS. Nothing is opened before `start`. */
+/** Creates multicast DNS. Opens no sockets before `start`. */
 export function mdns(components: MdnsComponents, { port = MDNS_PORT }: MdnsOptions = {}): Mdns {
-  const { clock, interfaces = lastingInterfaces, logger } = components;
-  const topics = new Set<MdnsTopic>();
-  const links = new Map<string, Spoken>();
-  let rescanning: Timer | undefined;
-  let saidNoInterface = false;
-  let running = false;
-  return {
-    name: "mdns",
-    async start() {
-      running = true;
-      await rescan();
-      const onError = (error: unknown) => logger.error({ error }, "Looking for network interfaces failed");
-      rescanning = repeat(clock, RESCAN_INTERVAL_MS, rescan, onError);
-    },
-    async stop() {
-      running = false;
-      rescanning?.cancel();
-      const open = [...links.values()];
-      links.clear();
-      await Promise.all(open.map(({ link }) => link.close()));
-    },
-    speak,
-    status: () =>
-      [...links.values()].map(({ link, failure }) => ({
-        ...about(link.local),
-        status: failure === undefined ? "active" : "failed",
-        reason: failure ?? "",
-      })),
-  };
+  return new MdnsLinks(components, port);
+}
 
-  function speak(topic: MdnsTopic): MdnsTalk {
-    topics.add(topic);
+/** Keeps one link open for each usable interface. */
+class MdnsLinks implements Mdns {
+  readonly name = "mdns";
+  readonly #components: MdnsComponents;
+  readonly #port: number;
+  readonly #topics = new Set<MdnsTopic>();
+  readonly #links = new Map<string, LinkState>();
+  #rescanning: Timer | undefined;
+  #wasLoopbackOnly = false;
+  #isRunning = false;
+
+  constructor(components: MdnsComponents, port: number) {
+    this.#components = components;
+    this.#port = port;
+  }
+
+  async start(): Promise<void> {
+    const { clock, logger } = this.#components;
+    this.#isRunning = true;
+    await this.#rescan();
+    const onError = (error: unknown) => logger.error({ error }, "Looking for network interfaces failed");
+    this.#rescanning = repeat(clock, RESCAN_INTERVAL_MS, () => this.#rescan(), onError);
+  }
+
+  async stop(): Promise<void> {
+    this.#isRunning = false;
+    this.#rescanning?.cancel();
+    const open = [...this.#links.values()];
+    this.#links.clear();
+    await Promise.all(open.map(({ link }) => link.close()));
+  }
+
+  status(): readonly DiscoveryStatus[] {
+    return [...this.#links.values()].map(({ link, failure }) => ({
+      ...about(link.local),
+      status: failure === undefined ? "active" : "failed",
+      reason: failure ?? "",
+    }));
+  }
+
+  speak(topic: MdnsTopic): MdnsTalk {
+    this.#topics.add(topic);
     const refresh = () => {
-      if (topics.has(topic)) for (const { link } of links.values()) link.speak(topic);
+      if (this.#topics.has(topic)) for (const { link } of this.#links.values()) link.speak(topic);
     };
     refresh();
     return {
       refresh,
       end: async () => {
-        topics.delete(topic);
-        await Promise.all([...links.values()].map(({ link }) => link.silence(topic)));
+        this.#topics.delete(topic);
+        await Promise.all([...this.#links.values()].map(({ link }) => link.silence(topic)));
       },
     };
   }
 
-  async function rescan(): Promise<void> {
+  async #rescan(): Promise<void> {
     const wanted = new Map(
-      usableInterfaces(interfaces()).map((local) => [`${local.name} ${local.networks.join()}`, local]),
+      usableInterfaces((this.#components.interfaces ?? lastingInterfaces)()).map((local) => [
+        `${local.name} ${local.networks.join()}`,
+        local,
+      ]),
     );
-    for (const [key, { link, failure }] of links) {
-      // One that failed is opened anew: what was wrong may be over.
+    for (const [key, { link, failure }] of this.#links) {
+      // A failed link is reopened, because the cause may be gone.
       if (wanted.has(key) && failure === undefined) continue;
-      if (!wanted.has(key)) logger.info(about(link.local), "A network interface was removed");
+      if (!wanted.has(key))
+        this.#components.logger.info(about(link.local), "A network interface was removed");
       await link.close();
-      if (!wanted.has(key)) links.delete(key);
+      if (!wanted.has(key)) this.#links.delete(key);
     }
     for (const [key, local] of wanted) {
-      if (!running) return;
-      if (links.get(key)?.failure === undefined && links.has(key)) continue;
-      await speakOn(key, local);
+      if (!this.#isRunning) return;
+      if (this.#links.get(key)?.failure === undefined && this.#links.has(key)) continue;
+      await this.#open(key, local);
     }
-    sayWhetherCutOff();
+    this.#warnIfLoopbackOnly();
   }
 
-  async function speakOn(key: string, local: LocalInterface): Promise<void> {
-    const link = new MdnsLink(components, local, port, {
-      onFailure: (error) => onFailure(key, error),
-      onWorking: () => onWorking(key),
+  async #open(key: string, local: LocalInterface): Promise<void> {
+    const link = new MdnsLink(this.#components, local, this.#port, {
+      onFailure: (error) => this.#onFailure(key, error),
+      onWorking: () => this.#onWorking(key),
     });
-    const known = links.get(key)?.failure;
-    links.set(key, { link, failure: known });
+    const known = this.#links.get(key)?.failure;
+    this.#links.set(key, { link, failure: known });
     try {
       await link.open();
-      if (!running) {
+      if (!this.#isRunning) {
         await link.close();
         return;
       }
-      for (const topic of topics) link.speak(topic);
-      if (known === undefined) logger.info(about(local), "Speaking mDNS");
-      // One that failed before works again when a packet has left.
+      for (const topic of this.#topics) link.speak(topic);
+      if (known === undefined) this.#components.logger.info(about(local), "Speaking mDNS");
+      // A link that failed before counts as working once it has sent a packet.
     } catch (error) {
-      onFailure(key, error);
+      this.#onFailure(key, error);
     }
   }
 
-  function onFailure(key: string, error: unknown): void {
-    const spoken = links.get(key);
-    if (spoken === undefined) return;
-    const reason = explainMulticastError(error, port);
-    if (spoken.failure !== reason) {
-      logger.warn({ ...about(spoken.link.local), reason }, "mDNS does not work on a network interface");
+  #onFailure(key: string, error: unknown): void {
+    const state = this.#links.get(key);
+    if (state === undefined) return;
+    const reason = explainMulticastError(error, this.#port);
+    if (state.failure !== reason) {
+      this.#components.logger.warn(
+        { ...about(state.link.local), reason },
+        "mDNS does not work on a network interface",
+      );
     }
-    spoken.failure = reason;
+    state.failure = reason;
   }
 
-  function onWorking(key: string): void {
-    const spoken = links.get(key);
-    if (spoken?.failure === undefined) return;
-    spoken.failure = undefined;
-    logger.info(about(spoken.link.local), "mDNS works again on a network interface");
+  #onWorking(key: string): void {
+    const state = this.#links.get(key);
+    if (state?.failure === undefined) return;
+    state.failure = undefined;
+    this.#components.logger.info(about(state.link.local), "mDNS works again on a network interface");
   }
 
-  function sayWhetherCutOff(): void {
-    const cutOff = [...links.values()].every(({ link }) => link.local.loopback);
-    if (cutOff && !saidNoInterface) {
-      logger.warn({}, "mDNS is limited to this machine: only peers on it can be found");
+  #warnIfLoopbackOnly(): void {
+    const isLoopbackOnly = [...this.#links.values()].every(({ link }) => link.local.loopback);
+    if (isLoopbackOnly && !this.#wasLoopbackOnly) {
+      this.#components.logger.warn({}, "mDNS is limited to this machine: only peers on it can be found");
     }
-    saidNoInterface = cutOff;
+    this.#wasLoopbackOnly = isLoopbackOnly;
   }
 }
 

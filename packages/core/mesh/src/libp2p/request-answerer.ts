@@ -12,7 +12,7 @@ interface Incoming {
   answering: boolean;
 }
 
-/** Most requests of one peer that are read or answered at a time. */
+/** Limit on concurrent requests from one peer. */
 const MAX_REQUESTS = 256;
 
 interface Components {
@@ -23,32 +23,49 @@ interface Components {
 }
 
 /**
- * Answers what arrives on one stream that another peer opened.
+ * Answers the requests on a stream that another peer opened.
  *
- * @param onMalformed told once, when the peer sends what is no frame; the stream is closed then
+ * @param onMalformed called once if the peer sends an invalid frame, which closes the stream
  */
 export function answerRequests(
-  { handle, budget, stream }: Components,
+  components: Components,
   from: NodeId,
   onMalformed: (error: MeshError) => void,
 ): void {
-  const outbox = new RequestOutbox(stream);
-  const requests = new Map<number, Incoming>();
-  readFrames(stream, { onFrame, onMalformed, onClose });
+  const answerer = new RequestAnswerer(components, from);
+  readFrames(components.stream, {
+    onFrame: (frame) => answerer.onFrame(frame),
+    onMalformed,
+    onClose: () => answerer.onClose(),
+  });
+}
 
-  function onFrame(frame: Frame): void {
+/** Tracks the requests that are in progress on one stream. */
+class RequestAnswerer {
+  readonly #components: Components;
+  readonly #from: NodeId;
+  readonly #outbox: RequestOutbox;
+  readonly #requests = new Map<number, Incoming>();
+
+  constructor(components: Components, from: NodeId) {
+    this.#components = components;
+    this.#from = from;
+    this.#outbox = new RequestOutbox(components.stream);
+  }
+
+  onFrame(frame: Frame): void {
     switch (frame.kind) {
       case "request":
-        begin(frame);
+        this.#begin(frame);
         break;
       case "more":
-        add(frame.id, frame.part);
+        this.#add(frame.id, frame.part);
         break;
       case "cancel":
-        onCancel(frame.id);
+        this.#onCancel(frame.id);
         break;
       case "ping":
-        if (outbox.accepts(0)) outbox.sendFrame({ kind: "pong", id: frame.id });
+        if (this.#outbox.accepts(0)) this.#outbox.sendFrame({ kind: "pong", id: frame.id });
         break;
       case "answer":
       case "error":
@@ -57,72 +74,72 @@ export function answerRequests(
     }
   }
 
-  function begin(request: Frame & { kind: "request" }): void {
-    if (requests.has(request.id)) {
+  #begin(request: Frame & { kind: "request" }): void {
+    if (this.#requests.has(request.id)) {
       throw new MeshError("INVALID_ARGUMENT", "The peer used the id of a request twice");
     }
-    if (requests.size >= MAX_REQUESTS) {
-      send(request.id, overloaded("too many requests at a time"));
+    if (this.#requests.size >= MAX_REQUESTS) {
+      this.#send(request.id, overloaded("too many requests at a time"));
       return;
     }
-    const assembly = new RequestAssembly(budget, request.totalBytes);
-    requests.set(request.id, { request, assembly, cancel: new AbortController(), answering: false });
-    add(request.id, request.part);
+    const assembly = new RequestAssembly(this.#components.budget, request.totalBytes);
+    this.#requests.set(request.id, { request, assembly, cancel: new AbortController(), answering: false });
+    this.#add(request.id, request.part);
   }
 
-  /** What belongs to a request that was cancelled or refused is dropped. */
-  function add(id: number, part: Uint8Array): void {
-    const incoming = requests.get(id);
+  /** Parts of a cancelled or refused request are dropped. */
+  #add(id: number, part: Uint8Array): void {
+    const incoming = this.#requests.get(id);
     if (incoming === undefined || incoming.answering) return;
     if (!incoming.assembly.add(part)) {
-      forget(id);
-      send(id, overloaded("too many bytes at a time"));
+      this.#forget(id);
+      this.#send(id, overloaded("too many bytes at a time"));
       return;
     }
     if (!incoming.assembly.complete) return;
     incoming.answering = true;
-    void respond(id, incoming);
+    void this.#respond(id, incoming);
   }
 
-  async function respond(id: number, { request, assembly, cancel }: Incoming): Promise<void> {
-    const answer = await handle({
-      from,
+  async #respond(id: number, { request, assembly, cancel }: Incoming): Promise<void> {
+    const answer = await this.#components.handle({
+      from: this.#from,
       method: request.method,
       payload: assembly.payload(),
       timeoutMs: request.timeoutMs,
       signal: cancel.signal,
     });
     // Nobody waits when it was cancelled, or the stream is gone.
-    if (forget(id)) send(id, answer);
+    if (this.#forget(id)) this.#send(id, answer);
   }
 
-  function send(id: number, answer: Answer): void {
+  #send(id: number, answer: Answer): void {
     if (!answer.ok) {
-      if (outbox.accepts(0)) outbox.sendFrame({ kind: "error", id, error: answer });
-    } else if (outbox.accepts(answer.payload.byteLength)) {
+      if (this.#outbox.accepts(0)) this.#outbox.sendFrame({ kind: "error", id, error: answer });
+    } else if (this.#outbox.accepts(answer.payload.byteLength)) {
       const totalBytes = answer.payload.byteLength;
-      outbox.sendMessage(id, answer.payload, (part) => ({ kind: "answer", id, totalBytes, part }));
+      this.#outbox.sendMessage(id, answer.payload, (part) => ({ kind: "answer", id, totalBytes, part }));
     } else {
-      send(id, overloaded("too many answers are waiting to be sent"));
+      this.#send(id, overloaded("too many answers are waiting to be sent"));
     }
   }
 
-  function onCancel(id: number): void {
-    const incoming = requests.get(id);
-    outbox.drop(id);
-    if (forget(id)) incoming?.cancel.abort(new MeshError("CANCELLED", "The caller gave up"));
+  #onCancel(id: number): void {
+    const incoming = this.#requests.get(id);
+    this.#outbox.drop(id);
+    if (this.#forget(id)) incoming?.cancel.abort(new MeshError("CANCELLED", "The caller gave up"));
   }
 
-  function forget(id: number): boolean {
-    requests.get(id)?.assembly.release();
-    return requests.delete(id);
+  #forget(id: number): boolean {
+    this.#requests.get(id)?.assembly.release();
+    return this.#requests.delete(id);
   }
 
-  function onClose(): void {
-    outbox.clear();
+  onClose(): void {
+    this.#outbox.clear();
     const lost = new MeshError("UNAVAILABLE", "The connection to the caller was lost");
-    for (const [id, { cancel }] of requests) {
-      forget(id);
+    for (const [id, { cancel }] of this.#requests) {
+      this.#forget(id);
       cancel.abort(lost);
     }
   }

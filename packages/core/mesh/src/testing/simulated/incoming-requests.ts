@@ -1,8 +1,8 @@
 import type { GatedRequests } from "../../gating/readiness.ts";
 import { cancelled } from "../../request-calls.ts";
 import type { Answer } from "../../request-handlers.ts";
+import type { Connection, SimulatedCall } from "./model.ts";
 import { Parcel, REQUEST_OVERHEAD_BYTES } from "./parcel.ts";
-import type { SimulatedCall, SimulatedConnection } from "./simulated-connection.ts";
 import type { Wire } from "./wire.ts";
 
 interface Components {
@@ -21,7 +21,7 @@ export class IncomingRequests {
   }
 
   /** @param connection this side's end of the one that it came over */
-  async answer(connection: SimulatedConnection, call: SimulatedCall): Promise<void> {
+  async answer(connection: Connection, call: SimulatedCall): Promise<void> {
     const { method, payload, timeoutMs } = call;
     const cancel = new AbortController();
     connection.answering.set(cancel, call);
@@ -33,13 +33,13 @@ export class IncomingRequests {
   }
 
   /** The caller waits no more. */
-  cancel(connection: SimulatedConnection, call: SimulatedCall): void {
+  cancel(connection: Connection, call: SimulatedCall): void {
     for (const [cancel, answered] of connection.answering) {
       if (answered === call) cancel.abort(cancelled(call.method));
     }
   }
 
-  #send({ local, remote }: SimulatedConnection, call: SimulatedCall, answer: Answer): void {
+  #send({ local, remote }: Connection, call: SimulatedCall, answer: Answer): void {
     const bodyBytes = answer.ok ? answer.payload.byteLength : answer.message.length;
     const parcel = new Parcel({
       kind: "answer",

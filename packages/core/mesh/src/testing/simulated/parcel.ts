@@ -1,8 +1,6 @@
 import type { NodeId } from "@pi-controller/schema";
-import type { SimulatedHost } from "./simulated-host.ts";
-import type { SimulatedPeer } from "./simulated-peer.ts";
-
-export type ParcelKind = "request" | "answer" | "gossip" | "control";
+import type { Host, Peer } from "./model.ts";
+import type { ParcelKind } from "./traffic-counters.ts";
 
 interface ParcelFields {
   readonly kind: ParcelKind;
@@ -12,10 +10,10 @@ interface ParcelFields {
   readonly bytes: number;
   /** False for what TCP repeats until it arrives. */
   readonly lossy: boolean;
-  readonly from: SimulatedHost;
-  readonly to: SimulatedHost;
+  readonly from: Host;
+  readonly to: Host;
   /** The process that it goes to; undefined for what the kernel takes, whatever its processes do. */
-  readonly target: SimulatedPeer | undefined;
+  readonly target: Peer | undefined;
   readonly deliver: () => void;
   /** Who hears that there is no such process any more, when it is gone. */
   readonly refuse?: (() => void) | undefined;
@@ -27,9 +25,9 @@ export class Parcel {
   readonly name: string;
   readonly bytes: number;
   readonly lossy: boolean;
-  readonly from: SimulatedHost;
-  readonly to: SimulatedHost;
-  readonly target: SimulatedPeer | undefined;
+  readonly from: Host;
+  readonly to: Host;
+  readonly target: Peer | undefined;
   readonly deliver: () => void;
   readonly refuse: (() => void) | undefined;
 

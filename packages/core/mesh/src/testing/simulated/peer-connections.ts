@@ -3,9 +3,9 @@ import type { NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../../address-book.ts";
 import { Readiness } from "../../gating/readiness.ts";
 import type { ConnectionStatus } from "../../network.ts";
+import type { Connections, Peer, Trust } from "./model.ts";
 import { SimulatedConnection } from "./simulated-connection.ts";
 import type { SimulatedLinks } from "./simulated-links.ts";
-import type { SimulatedPeer, Trust } from "./simulated-peer.ts";
 
 interface Components extends Trust {
   readonly links: SimulatedLinks;
@@ -14,16 +14,16 @@ interface Components extends Trust {
 }
 
 /** The ends that one process has of its connections, one for each other peer. */
-export class PeerConnections {
+export class PeerConnections implements Connections {
   readonly #components: Components;
-  readonly #local: SimulatedPeer;
+  readonly #local: Peer;
   readonly #byPeer = new Map<NodeId, SimulatedConnection>();
   /** Of the dials that it is making, and of those that made the connections it has. */
   readonly #serials = new Set<number>();
   #ready: readonly SimulatedConnection[] | undefined;
   #status: readonly ConnectionStatus[] | undefined;
 
-  constructor(components: Components, local: SimulatedPeer) {
+  constructor(components: Components, local: Peer) {
     this.#components = components;
     this.#local = local;
   }
@@ -85,7 +85,7 @@ export class PeerConnections {
    *   that led to a process that is gone, or that has lost it
    */
   open(
-    remote: SimulatedPeer,
+    remote: Peer,
     dialler: NodeId,
     serial: number,
   ): { connection: SimulatedConnection; isNew: boolean; replaced: SimulatedConnection | undefined } {

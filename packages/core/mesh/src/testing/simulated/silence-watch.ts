@@ -1,7 +1,6 @@
 import type { Clock } from "@pi-controller/runtime";
-import type { SimulatedConnection } from "./simulated-connection.ts";
+import type { Connection, Peer } from "./model.ts";
 import type { SimulatedLinks } from "./simulated-links.ts";
-import type { SimulatedPeer } from "./simulated-peer.ts";
 
 /**
  * How long a connection outlives a cut link or a process that does not answer. The libp2p adapter's
@@ -27,7 +26,7 @@ export class SilenceWatch {
     this.#links = components.links;
   }
 
-  watch(connection: SimulatedConnection): void {
+  watch(connection: Connection): void {
     this.#clock.setTimer(() => {
       const { local, remote } = connection;
       if (local.connections.of(remote.self) !== connection) return;
@@ -40,12 +39,12 @@ export class SilenceWatch {
   }
 
   /** To be called when something may have happened to all connections of a process. */
-  watchAll(peer: SimulatedPeer): void {
+  watchAll(peer: Peer): void {
     for (const connection of peer.connections.all()) this.watch(connection);
   }
 
   /** A paused process gives up no connection: it counts unanswered pings, and sends none. */
-  #giveUp(connection: SimulatedConnection): void {
+  #giveUp(connection: Connection): void {
     const { local, remote, serials } = connection;
     if (!local.host.runs(local)) return;
     local.hangUp(connection);
@@ -53,7 +52,7 @@ export class SilenceWatch {
   }
 
   /** Monotonic ms since when nothing is heard over a connection, at the latest; undefined when something is. */
-  #silentSinceMs({ local, remote, serials }: SimulatedConnection): number | undefined {
+  #silentSinceMs({ local, remote, serials }: Connection): number | undefined {
     // It will not speak any more, or knows nothing of this connection.
     if (remote.host.peer !== remote || !remote.connections.counts(serials)) return -Infinity;
     const reasons: number[] = [];

@@ -3,25 +3,13 @@ import type { NodeId } from "@pi-controller/schema";
 import type { Readiness } from "../../gating/readiness.ts";
 import { notConnected, RequestCalls } from "../../request-calls.ts";
 import type { LinkDirection } from "./link-direction.ts";
-import type { SimulatedPeer } from "./simulated-peer.ts";
-
-/** A request on its way, as both sides know it. */
-export interface SimulatedCall {
-  /** The caller's end of the connection, to which the answer goes. */
-  readonly connection: SimulatedConnection;
-  readonly id: number;
-  readonly method: string;
-  readonly payload: Uint8Array;
-  readonly timeoutMs: number;
-  /** True for what TCP repeats until it arrives. */
-  readonly reliable: boolean;
-}
+import type { Connection, Peer, SimulatedCall } from "./model.ts";
 
 /** One connection as one of its two ends sees it. */
-export class SimulatedConnection {
+export class SimulatedConnection implements Connection {
   /** Whose end it is. */
-  readonly local: SimulatedPeer;
-  readonly remote: SimulatedPeer;
+  readonly local: Peer;
+  readonly remote: Peer;
   readonly readiness: Readiness;
   readonly calls: RequestCalls;
   /** The way from here to the other end. */
@@ -42,8 +30,8 @@ export class SimulatedConnection {
   constructor(
     components: { readonly clock: Clock },
     ends: {
-      local: SimulatedPeer;
-      remote: SimulatedPeer;
+      local: Peer;
+      remote: Peer;
       dialler: NodeId;
       serial: number;
       readiness: Readiness;

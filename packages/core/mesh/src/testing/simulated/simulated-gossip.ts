@@ -1,10 +1,10 @@
 import { type Clock, type Random, randomInteger, type Timer } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
 import type { GossipMessage } from "../../network.ts";
 import type { LinkDirection } from "./link-direction.ts";
+import type { Connection, Host, Peer } from "./model.ts";
 import { GOSSIP_OVERHEAD_BYTES, Parcel } from "./parcel.ts";
-import type { SimulatedConnection } from "./simulated-connection.ts";
-import type { SimulatedNetwork } from "./simulated-network.ts";
-import type { SimulatedPeer } from "./simulated-peer.ts";
+import type { Wire } from "./wire.ts";
 
 /**
  * To how many of its neighbours a process passes a message on. In the libp2p adapter's gossipsub the mesh of a peer has
@@ -19,7 +19,7 @@ const OFFERED_MS = 2 * HEARTBEAT_MS;
 /** What a message has to do with one machine. */
 interface Standing {
   /** The process that this is about: one that started there later has heard nothing. */
-  readonly peer: SimulatedPeer;
+  readonly peer: Peer;
   /** Since when it has the message, monotonic ms; undefined when it has not. */
   heardMs: number | undefined;
   /** When a copy arrives that it will take, monotonic ms. */
@@ -28,9 +28,17 @@ interface Standing {
   expected: Timer | undefined;
 }
 
+/** The part of `SimulatedNetwork` that a flood uses. */
+interface Hub {
+  readonly wire: Wire;
+  readonly hostCount: number;
+  hosts(): Iterable<Host>;
+  reach(one: NodeId, other: NodeId): boolean;
+}
+
 interface Components {
   readonly clock: Clock;
-  readonly hub: SimulatedNetwork;
+  readonly hub: Hub;
   readonly random: Random;
 }
 
@@ -41,7 +49,7 @@ interface Components {
  */
 export class GossipFlood {
   readonly #clock: Clock;
-  readonly #hub: SimulatedNetwork;
+  readonly #hub: Hub;
   readonly #random: Random;
   readonly #topic: string;
   readonly #message: GossipMessage;
@@ -63,7 +71,7 @@ export class GossipFlood {
     this.#bytes = GOSSIP_OVERHEAD_BYTES + topic.length + message.payload.byteLength;
   }
 
-  start(author: SimulatedPeer): void {
+  start(author: Peer): void {
     this.#note(author);
     for (const connection of author.connections.ready()) this.#copy(connection);
     if (!this.#isEverywhere()) this.#next = this.#clock.setTimer(this.#heartbeat, HEARTBEAT_MS);
@@ -74,7 +82,7 @@ export class GossipFlood {
     return this.#heard >= this.#hub.hostCount;
   }
 
-  #standingOf(peer: SimulatedPeer): Standing {
+  #standingOf(peer: Peer): Standing {
     const known = this.#standings[peer.host.index];
     if (known?.peer === peer) return known;
     const standing: Standing = { peer, heardMs: undefined, expectedMs: Infinity, expected: undefined };
@@ -85,7 +93,7 @@ export class GossipFlood {
     return standing;
   }
 
-  #note(peer: SimulatedPeer): void {
+  #note(peer: Peer): void {
     this.#lastHeardMs = this.#clock.monotonic();
     this.#standingOf(peer).heardMs = this.#lastHeardMs;
     this.#heard++;
@@ -93,7 +101,7 @@ export class GossipFlood {
     if (this.#isEverywhere()) this.#next?.cancel();
   }
 
-  #receive(connection: SimulatedConnection): void {
+  #receive(connection: Connection): void {
     const { local, remote } = connection;
     const isNew = this.#standingOf(remote).heardMs === undefined;
     if (!isNew || !remote.hears(local, this.#message.from)) return;
@@ -102,12 +110,12 @@ export class GossipFlood {
     this.#passOn(remote, local);
   }
 
-  #passOn(peer: SimulatedPeer, source: SimulatedPeer): void {
+  #passOn(peer: Peer, source: Peer): void {
     const neighbours = peer.connections.ready();
     const start = neighbours.length > FORWARD_TO ? randomInteger(this.#random, neighbours.length) : 0;
     let copies = 0;
     for (let index = 0; index < neighbours.length && copies < FORWARD_TO; index++) {
-      const connection = neighbours[(start + index) % neighbours.length] as SimulatedConnection;
+      const connection = neighbours[(start + index) % neighbours.length] as Connection;
       if (connection.remote === source || connection.remote.self === this.#message.from) continue;
       this.#copy(connection);
       copies++;
@@ -115,13 +123,13 @@ export class GossipFlood {
   }
 
   /** Sends a copy over a connection, of which the local end has the message. */
-  #copy(connection: SimulatedConnection): void {
+  #copy(connection: Connection): void {
     const way = this.#hub.wire.wayOf(connection);
     this.#copyOnce(connection, way);
     if (way.duplicates(this.#random)) this.#copyOnce(connection, way);
   }
 
-  #copyOnce(connection: SimulatedConnection, way: LinkDirection): void {
+  #copyOnce(connection: Connection, way: LinkDirection): void {
     const { local, remote } = connection;
     const { host: from } = local;
     const { host: to } = remote;
@@ -176,11 +184,11 @@ export class GossipFlood {
   };
 
   /** A connection over which a neighbour that has the message can send it. */
-  #offerTo(peer: SimulatedPeer, sinceMs: number): SimulatedConnection | undefined {
+  #offerTo(peer: Peer, sinceMs: number): Connection | undefined {
     const neighbours = peer.connections.ready();
     const start = randomInteger(this.#random, neighbours.length);
     for (let index = 0; index < neighbours.length; index++) {
-      const { remote } = neighbours[(start + index) % neighbours.length] as SimulatedConnection;
+      const { remote } = neighbours[(start + index) % neighbours.length] as Connection;
       if ((this.#standingOf(remote).heardMs ?? -Infinity) < sinceMs) continue;
       const back = remote.connections.of(peer.self);
       if (back?.remote === peer && back.ready && this.#hub.reach(remote.self, peer.self)) return back;

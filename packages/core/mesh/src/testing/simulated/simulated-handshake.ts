@@ -3,25 +3,24 @@ import type { NodeId } from "@pi-controller/schema";
 import type { NetworkKeys } from "../../gating/ports.ts";
 import { notAllowed } from "../../gating/readiness.ts";
 import type { DialResult } from "../../network.ts";
+import type { Host, Peer } from "./model.ts";
 import { HANDSHAKE_BYTES, Parcel } from "./parcel.ts";
-import type { SimulatedHost } from "./simulated-host.ts";
-import type { SimulatedNetwork } from "./simulated-network.ts";
-import type { SimulatedPeer } from "./simulated-peer.ts";
+import type { Wire } from "./wire.ts";
 
 /** All that a dialler finds out when the other side closes the connection without a word. */
 const TURNED_AWAY = "the program there is not a peer, or does not accept this one";
 
 interface Ends {
-  readonly from: SimulatedPeer;
+  readonly from: Peer;
   /** The machine that is dialled. */
-  readonly to: SimulatedHost;
+  readonly to: Host;
   /** Who should answer there, when the dialler knows. */
   readonly expected: NodeId | undefined;
 }
 
 /** Connects a process to the one on another machine, as far as both of them let that happen. */
 export function shakeHands(
-  { clock, hub }: { readonly clock: Clock; readonly hub: SimulatedNetwork },
+  { clock, hub }: { readonly clock: Clock; readonly hub: { readonly wire: Wire; nextSerial(): number } },
   { from, to, expected }: Ends,
   timeoutMs: number,
 ): Promise<DialResult> {
@@ -42,7 +41,7 @@ export function shakeHands(
       timeoutMs,
     );
     const back = { from: to, to: from.host, target: from };
-    const meet = (remote: SimulatedPeer) => {
+    const meet = (remote: Peer) => {
       const refusal = refusalOf(from, remote, expected);
       if (refusal !== undefined) {
         const result: DialResult = { outcome: "unreachable", reason: refusal };
@@ -61,7 +60,7 @@ export function shakeHands(
       // After what tells the dialler, so that it has the connection when the first request on it arrives.
       remote.openConnection(from, from.self, serial);
     };
-    const finish = (remote: SimulatedPeer) => {
+    const finish = (remote: Peer) => {
       if (settled || !from.listening) {
         hub.wire.hangUp(from, remote, [serial]);
         settle({ outcome: "unreachable", reason: "this peer has stopped" });
@@ -94,11 +93,7 @@ export function shakeHands(
 }
 
 /** Why no connection comes of a dial that reached a process, if so: in the order in which libp2p finds out. */
-function refusalOf(
-  from: SimulatedPeer,
-  remote: SimulatedPeer,
-  expected: NodeId | undefined,
-): string | undefined {
+function refusalOf(from: Peer, remote: Peer, expected: NodeId | undefined): string | undefined {
   if (!isKeyKnown(remote.trust.networkKeys, from.trust.networkKeys?.dialling(expected))) return TURNED_AWAY;
   if (expected !== undefined && remote.self !== expected) return "another peer answers there";
   if (!from.trust.gater.allows(remote.self)) return notAllowed(remote.self).message;

@@ -3,14 +3,14 @@ import type { NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../../address-book.ts";
 import type { Gossip, GossipMessage, Network, NetworkInventory } from "../../network.ts";
 import type { LinkConditions } from "./link-direction.ts";
+import type { Connection, Peer, Trust } from "./model.ts";
 import type { WireEvent } from "./parcel.ts";
 import { PausableClock } from "./pausable-clock.ts";
 import { SilenceWatch } from "./silence-watch.ts";
-import type { SimulatedConnection } from "./simulated-connection.ts";
 import { GossipFlood } from "./simulated-gossip.ts";
 import { SimulatedHost } from "./simulated-host.ts";
 import { SimulatedLinks } from "./simulated-links.ts";
-import { SimulatedPeer, type Trust } from "./simulated-peer.ts";
+import { SimulatedPeer } from "./simulated-peer.ts";
 import type { MachineCounters } from "./traffic-counters.ts";
 import { Wire } from "./wire.ts";
 
@@ -206,24 +206,24 @@ export class SimulatedNetwork {
   }
 
   /** Spreads a message over open connections, as gossip does. */
-  flood(author: SimulatedPeer, topic: string, message: GossipMessage): void {
+  flood(author: Peer, topic: string, message: GossipMessage): void {
     const components = { clock: this.#clock, hub: this, random: this.#random };
     author.clock.whenRunning(() => new GossipFlood(components, topic, message).start(author));
   }
 
-  opened(connection: SimulatedConnection): void {
+  opened(connection: Connection): void {
     const { local, remote } = connection;
     local.host.counters.connectionOpened();
     this.#silence.watch(connection);
     this.wire.tellOfConnection("connected", local.self, remote.self);
   }
 
-  closed({ local, remote }: SimulatedConnection): void {
+  closed({ local, remote }: Connection): void {
     local.host.counters.connectionClosed();
     this.wire.tellOfConnection("lost", local.self, remote.self);
   }
 
-  #watchBothEnds(peer: SimulatedPeer): void {
+  #watchBothEnds(peer: Peer): void {
     this.#silence.watchAll(peer);
     for (const { remote } of peer.connections.all()) {
       const back = remote.connections.of(peer.self);

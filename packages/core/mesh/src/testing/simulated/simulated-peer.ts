@@ -1,7 +1,7 @@
 import { Emitter, type Logger, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../../address-book.ts";
-import { type ConnectionGater, type Introduction, type NetworkKeys, openGater } from "../../gating/ports.ts";
+import { openGater } from "../../gating/ports.ts";
 import { gatedRequests, INTRODUCTION_METHOD, notAllowed } from "../../gating/readiness.ts";
 import {
   type DialResult,
@@ -19,39 +19,44 @@ import {
 import { checkRequest, notConnected, unlessCancelled } from "../../request-calls.ts";
 import { RequestHandlers } from "../../request-handlers.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
+import type { Connection, Host, Peer, SimulatedCall, Trust } from "./model.ts";
 import { Parcel, REQUEST_OVERHEAD_BYTES } from "./parcel.ts";
 import type { PausableClock } from "./pausable-clock.ts";
 import { PeerConnections } from "./peer-connections.ts";
-import type { SimulatedCall, SimulatedConnection } from "./simulated-connection.ts";
+import type { SimulatedConnection } from "./simulated-connection.ts";
 import { shakeHands } from "./simulated-handshake.ts";
-import type { SimulatedHost } from "./simulated-host.ts";
-import type { SimulatedNetwork } from "./simulated-network.ts";
+import type { SimulatedLinks } from "./simulated-links.ts";
+import type { Wire } from "./wire.ts";
 
 interface Components extends Partial<Trust> {
   readonly addressBook: AddressBook;
   readonly clock: PausableClock;
   readonly logger: Logger;
-  readonly hub: SimulatedNetwork;
+  readonly hub: Hub;
 }
 
-/** Who is let in, and how. */
-export interface Trust {
-  readonly gater: ConnectionGater;
-  readonly introduction: Introduction | undefined;
-  readonly networkKeys: NetworkKeys | undefined;
+/** The part of `SimulatedNetwork` that a process uses. */
+interface Hub {
+  readonly links: SimulatedLinks;
+  readonly wire: Wire;
+  machineAt(address: string): Host | undefined;
+  nextSerial(): number;
+  flood(author: Peer, topic: string, message: GossipMessage): void;
+  opened(connection: Connection): void;
+  closed(connection: Connection): void;
 }
 
 /** One process of a simulated network: the same ports as the real one, over the hub instead of sockets. */
-export class SimulatedPeer implements Network, Gossip {
+export class SimulatedPeer implements Network, Gossip, Peer {
   readonly name = "network";
   readonly self: NodeId;
   readonly address: string;
-  readonly host: SimulatedHost;
+  readonly host: Host;
   readonly clock: PausableClock;
   readonly trust: Trust;
   readonly connections: PeerConnections;
   readonly #addressBook: AddressBook;
-  readonly #hub: SimulatedNetwork;
+  readonly #hub: Hub;
   readonly #handlers: RequestHandlers;
   readonly #incoming: IncomingRequests;
   readonly #events: Emitter<NetworkEvent>;
@@ -60,7 +65,7 @@ export class SimulatedPeer implements Network, Gossip {
   #listening = false;
   #unsubscribe: Unsubscribe = () => {};
 
-  constructor(components: Components, host: SimulatedHost) {
+  constructor(components: Components, host: Host) {
     const { addressBook, clock, hub, gater = openGater, introduction, networkKeys } = components;
     this.self = host.id;
     this.address = host.address;
@@ -131,7 +136,7 @@ export class SimulatedPeer implements Network, Gossip {
   }
 
   /** Tells the other end of a connection that this one is closed. */
-  hangUp({ remote, serials }: SimulatedConnection): void {
+  hangUp({ remote, serials }: Connection): void {
     this.#hub.wire.hangUp(this, remote, serials);
   }
 
@@ -232,14 +237,14 @@ export class SimulatedPeer implements Network, Gossip {
   }
 
   /** Whether a message that a neighbour passes on is taken here, and passed on in turn. */
-  hears(neighbour: SimulatedPeer, author: NodeId): boolean {
+  hears(neighbour: Peer, author: NodeId): boolean {
     const connection = this.connections.of(neighbour.self);
     const introduced = connection?.remote === neighbour && connection.readiness.isReady;
     return introduced && this.trust.gater.allows(neighbour.self) && this.trust.gater.allows(author);
   }
 
   /** Takes a connection that a dial made, of which this is one end. */
-  openConnection(remote: SimulatedPeer, dialler: NodeId, serial: number): SimulatedConnection {
+  openConnection(remote: Peer, dialler: NodeId, serial: number): SimulatedConnection {
     const { connection, isNew, replaced } = this.connections.open(remote, dialler, serial);
     if (!isNew) return connection;
     if (replaced !== undefined) {

@@ -1,4 +1,4 @@
-import type { ParcelKind } from "./parcel.ts";
+export type ParcelKind = "request" | "answer" | "gossip" | "control";
 
 /** How much of one kind. */
 export interface Tally {

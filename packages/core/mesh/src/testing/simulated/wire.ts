@@ -1,12 +1,11 @@
 import { type Clock, Emitter, type Random, type Timer, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { LinkDirection } from "./link-direction.ts";
-import { Parcel, type ParcelKind, type WireEvent } from "./parcel.ts";
+import type { Connection, Host, Peer } from "./model.ts";
+import { Parcel, type WireEvent } from "./parcel.ts";
 import { SILENCE_LIMIT_MS } from "./silence-watch.ts";
-import type { SimulatedConnection } from "./simulated-connection.ts";
-import type { SimulatedHost } from "./simulated-host.ts";
 import type { SimulatedLinks } from "./simulated-links.ts";
-import type { SimulatedPeer } from "./simulated-peer.ts";
+import type { ParcelKind } from "./traffic-counters.ts";
 
 interface Components {
   readonly clock: Clock;
@@ -47,7 +46,7 @@ export class Wire {
   }
 
   /** Sends what a process says: once it goes on when it stands still, never when it is gone. */
-  carry(sender: SimulatedPeer, parcel: Parcel): void {
+  carry(sender: Peer, parcel: Parcel): void {
     if (sender.host.runs(sender)) this.carryFromKernel(parcel);
     else sender.clock.whenRunning(() => this.carryFromKernel(parcel));
   }
@@ -60,7 +59,7 @@ export class Wire {
   }
 
   /** The way of what goes over a connection. */
-  wayOf({ local, remote, outgoing }: SimulatedConnection): LinkDirection {
+  wayOf({ local, remote, outgoing }: Connection): LinkDirection {
     return this.#links.upToDate(outgoing, local.self, remote.self);
   }
 
@@ -75,8 +74,8 @@ export class Wire {
     name: string,
     bytes: number,
     lossy: boolean,
-    from: SimulatedHost,
-    to: SimulatedHost,
+    from: Host,
+    to: Host,
     direction: LinkDirection,
   ): number | undefined {
     from.counters.sent.add(kind, name, bytes);
@@ -96,19 +95,19 @@ export class Wire {
   }
 
   /** Does something in a process as soon as it runs. */
-  inProcess({ clock, host: { counters } }: SimulatedPeer, work: () => void): void {
+  inProcess({ clock, host: { counters } }: Peer, work: () => void): void {
     clock.whenRunning(work);
     if (clock.waiting > counters.backlogPeak) counters.backlogPeak = clock.waiting;
   }
 
   /** Tells a process that the other end of a connection is closed. */
-  hangUp(from: SimulatedPeer, to: SimulatedPeer, serials: readonly number[]): void {
+  hangUp(from: Peer, to: Peer, serials: readonly number[]): void {
     if (from.host.runs(from)) this.close(from, to, serials);
     else from.clock.whenRunning(() => this.close(from, to, serials));
   }
 
   /** What a kernel tells a process: the other end of a connection is closed. */
-  close(from: SimulatedPeer, to: SimulatedPeer, serials: readonly number[]): void {
+  close(from: Peer, to: Peer, serials: readonly number[]): void {
     const ends = { from: from.host, to: to.host, target: to };
     this.carryFromKernel(Parcel.control("close", ends, () => to.loseConnectionTo(from.self, serials)));
   }
@@ -160,8 +159,8 @@ export class Wire {
     kind: ParcelKind,
     name: string,
     bytes: number,
-    from: SimulatedHost,
-    to: SimulatedHost,
+    from: Host,
+    to: Host,
   ): void {
     this.#onlookers.emit({ event, kind, name, bytes, from: from.id, to: to.id });
   }

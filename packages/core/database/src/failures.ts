@@ -9,28 +9,28 @@ const CORRUPT = 11;
 const FULL = 13;
 const NOT_A_DATABASE = 26;
 
-/** Extended ones: the card does not give back what was written, or less of it, or what makes no sense. */
+/** Extended result codes for a card that returns too little or corrupt data. */
 const UNREADABLE: ReadonlySet<number> = new Set([266, 522, 8_458]);
 
 const sqliteErrorSchema = z.object({ code: z.literal("ERR_SQLITE_ERROR"), errcode: z.int() });
 
-/** True when SQLite says that the file is damaged, or no database at all. */
+/** Whether SQLite reports that the file is damaged or not a database. */
 export function isDamage(error: unknown): boolean {
   const code = resultCode(error);
   return code === CORRUPT || code === NOT_A_DATABASE;
 }
 
-/** True when the disk, or the size that the database may have, is used up. */
+/** Whether the disk is full, or the database has reached its size limit. */
 export function isFull(error: unknown): boolean {
   return resultCode(error) === FULL;
 }
 
 /**
- * What went wrong, in words for the person who runs the peer.
+ * Translates a failure into an error that the peer's operator can act on.
  *
- * @param error of SQLite or of the file system; a MeshError is returned as it is
- * @returns FAILED_PRECONDITION (another process has the file), RESOURCE_EXHAUSTED (full), DATA_LOSS (damaged), or
- *   UNAVAILABLE (anything else, such as a file that may not be written)
+ * @param error from SQLite or the file system; a MeshError is returned unchanged
+ * @returns FAILED_PRECONDITION (locked by another process), RESOURCE_EXHAUSTED (full), DATA_LOSS (damaged), or UNAVAILABLE
+ *   (anything else, such as a read-only file)
  */
 export function describeFailure(error: unknown, file: DatabaseFile): MeshError {
   if (error instanceof MeshError) return error;
@@ -38,7 +38,7 @@ export function describeFailure(error: unknown, file: DatabaseFile): MeshError {
   return new MeshError(code, message, { cause: error });
 }
 
-/** Runs `work`. @throws MeshError as `describeFailure` */
+/** Runs `work`, and translates its errors with `describeFailure`. */
 export function describingFailures<T>(file: DatabaseFile, work: () => T): T {
   try {
     return work();
@@ -70,7 +70,7 @@ function description(error: unknown, { path, name, remedy }: DatabaseFile): [Err
   }
 }
 
-/** @returns undefined for what is no error of SQLite */
+/** @returns undefined if the error is not from SQLite */
 function resultCode(error: unknown): number | undefined {
   const parsed = sqliteErrorSchema.safeParse(error);
   if (!parsed.success) return undefined;

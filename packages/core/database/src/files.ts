@@ -10,36 +10,36 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
-/** A database of this peer, and what it is called before the person who runs the peer. */
+/** A database file, and how error messages refer to it. */
 export interface DatabaseFile {
   /** Path in an existing folder, or `:memory:`. */
   readonly path: string;
   /** Such as `event log`. */
   readonly name: string;
-  /** What a person can do when it is damaged: a sentence without its full stop. */
+  /** What to do when it is damaged, as a sentence without a full stop. */
   readonly remedy?: string;
 }
 
 const OWNER_ONLY = 0o600;
-/** Of the files that SQLite keeps beside a database (sqlite.org/tempfiles.html). */
+/** Suffixes of the files that SQLite keeps beside a database (sqlite.org/tempfiles.html). */
 const COMPANIONS = ["-wal", "-shm", "-journal"];
 
-/** Makes the file where there is none, so that its owner alone can read it; SQLite gives its companions its mode. */
+/** Creates the file if necessary, readable only by its owner. SQLite gives the journal files the same mode. */
 export function makePrivate(path: string): void {
   closeSync(openSync(path, "a", OWNER_ONLY));
   chmodSync(path, OWNER_ONLY);
 }
 
-/** Removes a database that is not open, with its companions. */
+/** Removes a closed database and its journal files. */
 export function removeFiles(path: string): void {
   for (const suffix of ["", ...COMPANIONS]) rmSync(path + suffix, { force: true });
 }
 
 /**
- * Moves a database that is not open out of the way, with its companions. Only the last one that was moved is kept,
- * so that a failing SD card is not filled with them.
+ * Moves a closed database and its journal files aside. Only the latest such copy is kept, so that copies cannot fill a
+ * failing SD card.
  *
- * @returns where it is now
+ * @returns the new path
  */
 export function moveAside(path: string, nowMs: number): string {
   const marked = `${path}.damaged-`;
@@ -54,7 +54,7 @@ export function moveAside(path: string, nowMs: number): string {
   return target;
 }
 
-/** What was made or renamed in the directory of `path` is there after a power cut. */
+/** Syncs the directory of `path`, so that new and renamed files survive a power cut. */
 export function syncDirectory(path: string): void {
   const directory = openSync(dirname(path), "r");
   try {

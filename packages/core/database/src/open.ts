@@ -6,33 +6,33 @@ import { type DatabaseFile, makePrivate } from "./files.ts";
 /** SQLite's default. */
 const PAGE_BYTES = 4096;
 
-/** What is in a database, and how it is kept. */
+/** A database's schema and storage settings. */
 export interface Tables {
   /** From 1; a database with a higher one was written by a newer peer. */
   readonly version: number;
-  /** In a new database, within the transaction that notes the version. */
+  /** Creates the tables of a new database, in the transaction that records the version. */
   readonly create: (database: DatabaseSync) => void;
   /**
-   * `commit`: every commit is on disk when it returns, and outlives a power cut. `later`: without an fsync; kill -9
-   * loses nothing, a power cut the last moments, and an SD card is spared.
+   * `commit`: every commit is synced, and survives a power cut. `later`: no fsync, which spares an SD card; kill -9 loses
+   * nothing, but a power cut loses the last moments.
    */
   readonly sync: "commit" | "later";
-  /** Size beyond which SQLite writes nothing more, as on a full disk. */
+  /** Size limit. Beyond it, SQLite fails as on a full disk. */
   readonly maxBytes: number;
-  /** Of memory, and of the write-ahead log before it is written back. */
+  /** Size of the page cache, and of the write-ahead log before a checkpoint. */
   readonly cacheBytes: number;
-  /** What was deleted is overwritten with zeros: somebody who takes the card finds none of it. */
+  /** Overwrites deleted data with zeros, so that it cannot be recovered from a stolen card. */
   readonly overwriteDeleted?: boolean;
 }
 
 /**
- * Opens a database, makes its tables in a new one, and locks it against every other process until closed. Its owner
- * alone can read the file.
+ * Opens a database, creates its tables if it is new, and locks it against other processes until it is closed. Only the
+ * file's owner can read it.
  *
- * @param use makes of it what the caller works with; when that throws, the database is closed
- * @returns what `use` returns
- * @throws Error of SQLite or of the file system, see `describeFailure`; MeshError FAILED_PRECONDITION when a newer
- *   peer wrote it
+ * @param use wraps the database for the caller; if it throws, the database is closed
+ * @returns the result of `use`
+ * @throws Error from SQLite or the file system, see `describeFailure`; MeshError FAILED_PRECONDITION when a newer peer wrote
+ *   it
  */
 export function openDatabase<T>(file: DatabaseFile, tables: Tables, use: (database: DatabaseSync) => T): T {
   if (file.path !== ":memory:") makePrivate(file.path);
@@ -49,10 +49,10 @@ export function openDatabase<T>(file: DatabaseFile, tables: Tables, use: (databa
 }
 
 /**
- * Opens a database whose loss can be borne.
+ * Opens an expendable database, and starts a new one if it is damaged.
  *
- * @param replace told that it is damaged; takes it out of the way
- * @throws what `open` throws, but for damage at the first try
+ * @param replace called with the damage; must move or remove the file
+ * @throws the errors of `open`, except for damage at the first attempt
  */
 export function openOrReplace<T>(open: () => T, replace: (damage: unknown) => void): T {
   try {
@@ -64,7 +64,7 @@ export function openOrReplace<T>(open: () => T, replace: (damage: unknown) => vo
   return open();
 }
 
-/** Runs `work` in one transaction: all of it or nothing. @throws what `work` and SQLite throw */
+/** Runs `work` in one transaction. @throws the errors of `work` and SQLite */
 export function inTransaction<T>(database: DatabaseSync, work: () => T): T {
   database.exec("BEGIN IMMEDIATE");
   try {

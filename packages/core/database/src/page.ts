@@ -1,16 +1,16 @@
 import { fieldError } from "@pi-controller/schema";
 
-/** A row with its place in the order in which the rows of its table came. */
+/** A row with its insertion sequence number. */
 interface Counted {
   readonly sequence: number;
 }
 
 /**
- * Reads a page of rows, newest first. The cursor of the next one is the place of the last row that is shown.
+ * Reads a page of rows, newest first. The next page's cursor is the sequence number of the last row.
  *
- * @param page `cursor`: from a page before
- * @param read rows below `before`, that one left out, newest first
- * @throws MeshError INVALID_ARGUMENT for a cursor that no page gave; what `read` throws
+ * @param page `cursor` comes from the previous page
+ * @param read returns the rows with a sequence number below `before`, newest first
+ * @throws MeshError INVALID_ARGUMENT for an invalid cursor, or the error of `read`
  */
 export function readPage<Row extends Counted>(
   page: { readonly limit: number; readonly cursor?: string | undefined },

@@ -4,15 +4,17 @@ import type * as z from "zod";
 import { MAX_KEY_LENGTH, MAX_RECORD_LENGTH } from "./content/inspect-update.ts";
 import type { SharedDocument } from "./content/shared-document.ts";
 
-/** Names a collection and says what its records are. Defined once, as a constant, and shared. */
+/** A collection's name and record schema. Define it once, as a shared constant. */
 export interface CollectionDefinition<T extends object> {
   readonly name: string;
   readonly schema: z.ZodType<T>;
 }
 
 /**
- * @param definition `name` as `nodes`; `schema` of an object of plain JSON, which must accept what it has put
- *   out: what is read was parsed when it was written
+ * Defines a collection.
+ *
+ * @param definition a `name` such as `nodes`, and the `schema` of a plain JSON object. The schema must accept its own
+ *   output, because records are parsed both when written and when read
  */
 export function defineCollection<T extends object>(
   definition: CollectionDefinition<T>,
@@ -20,36 +22,36 @@ export function defineCollection<T extends object>(
   return Object.freeze({ ...definition });
 }
 
-/** One record that was put, or deleted or made unreadable when `value` is undefined. */
+/** A change of one record. `value` is undefined if the record was deleted or has become invalid. */
 export interface CollectionChange<T> {
   readonly id: string;
-  /** As it is when this is read: within the call of the listener, what the change has made of it. */
+  /** Evaluated when it is read, so read it within the listener. */
   readonly value: T | undefined;
 }
 
-/** Records by id. What it returns is frozen. Records that fail the schema are not there. */
+/** Records by id. Returned records are frozen, and those that fail the schema are skipped. */
 export interface ReadonlyCollection<T> {
   get(id: string): T | undefined;
   /** All records, ordered by id. */
   all(): readonly T[];
-  /** Calls back after each change, one call for all changes of one update, from any peer. */
+  /** Calls back once for each update from any peer, with all of its changes. */
   observe(listener: (changes: readonly CollectionChange<T>[]) => void): Unsubscribe;
 }
 
-/** Writes show, here and elsewhere, once they are on the disk: that is when their promises resolve. */
+/** A write becomes visible, here and on other peers, once it is on the disk. Its promise resolves then. */
 export interface Collection<T> extends ReadonlyCollection<T> {
   /**
-   * Writes a record. One that is there already, equal, costs nothing.
+   * Writes a record. Writing an unchanged record costs nothing.
    *
-   * @throws MeshError INVALID_ARGUMENT when it fails the schema or is too large; RESOURCE_EXHAUSTED when the
-   *   disk or the document is full; UNAVAILABLE when it cannot be stored otherwise, or the peer stops
+   * @throws MeshError INVALID_ARGUMENT when it fails the schema or is too large; RESOURCE_EXHAUSTED when the disk or the
+   *   document is full; UNAVAILABLE for other storage failures, or when the peer stops
    */
   put(id: string, value: T): Promise<void>;
-  /** Deletes a record; none there is no error. Throws as `put`. */
+  /** Deletes a record if it exists. Throws the same errors as `put`. */
   delete(id: string): Promise<void>;
 }
 
-/** A view of one document in the middle of a transaction, its own writes included. */
+/** A view of one document during a transaction, including the transaction's own writes. */
 export interface Transaction {
   get<T extends object>(collection: CollectionDefinition<T>, id: string): T | undefined;
   all<T extends object>(collection: CollectionDefinition<T>): readonly T[];
@@ -58,7 +60,7 @@ export interface Transaction {
   delete<T extends object>(collection: CollectionDefinition<T>, id: string): void;
 }
 
-/** Makes a value what the document stores: checked by its schema, as JSON. */
+/** Validates a value and converts it to the JSON that the document stores. */
 export function toRecord<T extends object>(
   definition: CollectionDefinition<T>,
   id: string,
@@ -81,7 +83,7 @@ export function toRecord<T extends object>(
   return text;
 }
 
-/** Parses records as they are read, each one once, and says once of each bad one that it is skipped. */
+/** Parses and caches records as they are read, and logs each invalid one once. */
 export class RecordReader {
   readonly #onInvalid: (collection: string, id: string, problem: string) => void;
   readonly #parsed = new Map<CollectionDefinition<object>, WeakMap<object, object | null>>();
@@ -90,7 +92,7 @@ export class RecordReader {
     this.#onInvalid = onInvalid;
   }
 
-  /** @returns undefined when there is no such record, or a bad one */
+  /** @returns undefined if the record is missing or invalid */
   read<T extends object>(
     definition: CollectionDefinition<T>,
     id: string,
@@ -112,7 +114,7 @@ export class RecordReader {
     return value === null ? undefined : (value as T);
   }
 
-  /** As `read`, without remembering. */
+  /** Like `read`, but without the cache. */
   parse<T extends object>(definition: CollectionDefinition<T>, id: string, text: string): T | undefined {
     let json: unknown;
     try {
@@ -128,7 +130,7 @@ export class RecordReader {
   }
 }
 
-/** Freezes a value of JSON and all that is in it, so that no reader can change what others read. */
+/** Freezes a JSON value recursively, so that no reader can change what others read. */
 function deepFreeze<T>(value: T): T {
   if (typeof value === "object" && value !== null && !Object.isFrozen(value)) {
     Object.freeze(value);

@@ -44,15 +44,15 @@ import { type SchedulerComponents, SyncScheduler } from "./sync/scheduler.ts";
 
 const MESH: Scope = { kind: "mesh" };
 
-/** A document's log does not grow beyond this by writes of this peer: one answer must be able to carry it. */
+/** Limit on a document's log for this peer's writes, because it must fit into one response. */
 const MAX_DOCUMENT_BYTES = 8 * 1024 * 1024;
-/** New connections come in bunches; the exchanges over them need not. */
+/** Spreads the exchanges over new connections, which often arrive in bursts. */
 const CONNECTED_WITHIN_MS = 250;
-/** For what a broadcast will probably still bring. */
+/** Delay for updates that a broadcast will probably still deliver. */
 const SOON_WITHIN_MS = 2000;
 /**
- * How long a peer that has met others before waits for the first exchange before it writes: others may know
- * more of its own writing than its disk does.
+ * How long a peer that has synced before waits for its first exchange before it writes. Others may hold writes that its disk
+ * has lost.
  */
 const FIRST_EXCHANGE_MS = 3000;
 
@@ -60,11 +60,11 @@ export interface DocumentsComponents extends Omit<SchedulerComponents, "exchange
   readonly network: Network;
   readonly gossip: Gossip;
   readonly store: Store;
-  /** Where this peer's own clocks survive what the store loses; for these documents alone. */
+  /** Keeps this peer's write counters even if the store loses data. Not shared with anything else. */
   readonly clockPage: UnsyncedPage;
   /**
-   * Whether somebody should be connected with this peer for long; everybody, when left out. With any other, such as a
-   * member of a large mesh that is only asked whether it lives, an exchange can wait for its turn.
+   * Whether the connection to a peer is long-lived; defaults to always. An exchange over a short-lived one, such as a
+   * liveness probe in a large mesh, can wait.
    */
   readonly isNeeded?: (peer: NodeId) => boolean;
 }
@@ -72,7 +72,7 @@ export interface DocumentsComponents extends Omit<SchedulerComponents, "exchange
 export interface DocumentsOptions extends ReplacementOptions {
   /** Set a damaged store aside and fetch everything again from other peers. */
   readonly recover: boolean;
-  /** As `FIRST_EXCHANGE_MS`, for a peer whose store was just set aside: its own document is to be had from others. */
+  /** Like `FIRST_EXCHANGE_MS`, for a peer whose store was just set aside and that must fetch its own document from others. */
   readonly recoveryMs: number;
 }
 
@@ -94,24 +94,24 @@ export interface DocumentsStatus {
   readonly synced: boolean;
   /** Why writes are refused at the moment, or null. */
   readonly refusal: string | null;
-  /** Whether that was for want of space. */
+  /** Whether the reason is a full disk. */
   readonly isFull: boolean;
 }
 
 /**
- * The documents of the mesh on this peer: the mesh document, this node's own and those of all others. What a
- * write acknowledges is on this disk; it reaches the others when they can be reached.
+ * This peer's replicas of the mesh document, its own document and those of all other nodes. An acknowledged write is on the
+ * local disk, and reaches other peers when they are reachable.
  *
- * `start` throws MeshError FAILED_PRECONDITION when another process has the store open or a newer version
- * wrote it, DATA_LOSS when it is damaged, RESOURCE_EXHAUSTED when the disk is full.
+ * `start` throws MeshError FAILED_PRECONDITION when another process has the store open or a newer version wrote it,
+ * DATA_LOSS when it is damaged, and RESOURCE_EXHAUSTED when the disk is full.
  */
 export class Documents implements Service {
   readonly name = "documents";
-  /** Written by many, rarely. */
+  /** The document that all members write, though rarely. */
   readonly mesh: WritableDocument;
-  /** This node's own: written here alone. */
+  /** This node's document, which only this node writes. */
   readonly own: WritableDocument;
-  /** Resolves after the first exchange with another peer; never, when there is none. */
+  /** Resolves after the first exchange with another peer, which may never happen. */
   readonly synced: Promise<void>;
   readonly #components: DocumentsComponents;
   readonly #options: DocumentsOptions;
@@ -193,16 +193,15 @@ export class Documents implements Service {
     );
   }
 
-  /** Any node's document, this one's too; empty as long as none is known. */
+  /** The document of any node, including this one. It is empty until it has been received. */
   node(id: NodeId): ReadonlyDocument {
     return readonlyDocument(this.#set, { kind: "node", node: id });
   }
 
   /**
-   * Drops the document of a node that was removed, here and on all peers. A node that turns out to be there
-   * brings its document back itself.
+   * Drops the document of a removed node on all peers. If the node is still running, it publishes its document again.
    *
-   * @throws MeshError INVALID_ARGUMENT for this node's own, and as `Collection.delete`
+   * @throws MeshError INVALID_ARGUMENT for this node, and the errors of `Collection.delete`
    */
   async forgetNode(id: NodeId): Promise<void> {
     if (id === this.#author.self) {
@@ -211,7 +210,9 @@ export class Documents implements Service {
     await this.mesh.collection(announcedDocuments).delete(id);
   }
 
-  /** Whether there was no store at the start, or one that is damaged or has lost writes: what this node had written only others may have. */
+  /**
+   * Whether the store was missing, damaged or incomplete at the start, so that only other peers may have this node's writes.
+   */
   get wasLost(): boolean {
     return this.#wasLost;
   }
@@ -390,7 +391,7 @@ export class Documents implements Service {
     });
   }
 
-  /** A clock beyond those that are held may be in use, for what was lost: so all that follow are of a new epoch. */
+  /** Lost writes may have used higher clocks than those that are stored, so later writes get a new epoch. */
   async #beginAnew(seen: OwnClocks, { unchecked }: LoadedDocuments): Promise<void> {
     const { logger, store } = this.#components;
     const next = { epoch: this.#newEpoch(), ordinal: Math.max(seen.ordinal, this.#author.ordinal) + 1 };

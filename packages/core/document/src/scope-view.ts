@@ -14,7 +14,7 @@ import type { DocumentSet, Scope } from "./document-set.ts";
 /** Runs a change and commits it. */
 export type Transact = <R>(change: (transaction: Transaction) => R) => Promise<R>;
 
-/** What can be read in one document; stays good when the document is replaced. */
+/** Read access to one document. It stays valid when the document is replaced. */
 export interface ReadonlyDocument {
   collection<T extends object>(definition: CollectionDefinition<T>): ReadonlyCollection<T>;
 }
@@ -23,12 +23,12 @@ export interface ReadonlyDocument {
 export interface WritableDocument {
   collection<T extends object>(definition: CollectionDefinition<T>): Collection<T>;
   /**
-   * Reads and writes several records in one step: all of them or none, and nobody else writes in between.
+   * Reads and writes several records atomically, with no other local write in between.
    *
-   * @param change runs once, synchronously, when its turn has come; what it throws cancels the transaction
-   *   and comes out here
-   * @returns what `change` returned, once everything is on the disk
-   * @throws MeshError as `Collection.put`
+   * @param change runs once, synchronously, after earlier transactions; if it throws, the transaction is cancelled and the
+   *   error is rethrown
+   * @returns the result of `change`, once everything is on the disk
+   * @throws MeshError like `Collection.put`
    */
   transact<R>(change: (transaction: Transaction) => R): Promise<R>;
 }

@@ -2,7 +2,7 @@ import type { Gossip, Network } from "@pi-controller/mesh";
 import type { Clock, Logger, Random, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 
-/** A file as everybody names it: by what is in it. */
+/** A file, identified by its contents. */
 export interface StoredFile {
   /** Hexadecimal. */
   readonly sha256: string;
@@ -15,19 +15,19 @@ export interface TransferOptions {
   readonly onProgress?: (doneBytes: number) => void;
 }
 
-/** What a file that is added has to be. */
+/** What an added file is checked against. */
 export interface ExpectedFile {
   readonly sha256?: string | undefined;
-  /** Of the whole file, where that is known: then room is checked before anything is written. */
+  /** The total size, if known. Free space is then checked before anything is written. */
   readonly bytes?: number | undefined;
   readonly maxBytes: number;
 }
 
-/** The disk that the files are on. */
+/** Space on the disk that holds the files. */
 export interface FileRoom {
-  /** How much more can be stored; some of the disk is always left to others. */
+  /** How much more can be stored. Some of the disk is always reserved for other uses. */
   readonly freeBytes: number;
-  /** What the files take now, those that are still coming included. */
+  /** The size of all files, including incomplete ones. */
   readonly usedBytes: number;
 }
 
@@ -41,23 +41,25 @@ export interface MeshFileStoreComponents {
   readonly isAlive: (node: NodeId) => boolean;
 }
 
-/** No file is larger. */
 export const MAX_FILE_BYTES = 8 * 1024 ** 3;
 
-/** Large files of this node, each under its SHA-256, and the way to those of other nodes. */
+/** This node's large files, addressed by SHA-256, and access to those of other nodes. */
 export interface FileStore {
   has(sha256: string): boolean;
-  /** Where a file lies, to be read only. It was whole when it was stored; `fetch` looks again. @throws MeshError NOT_FOUND */
+  /**
+   * The path of a file, for reading only. It was verified when stored; `fetch` verifies it again. @throws MeshError
+   * NOT_FOUND
+   */
   pathOf(sha256: string): string;
   /** Oldest first. */
   list(): readonly StoredFile[];
-  /** Nodes that say they have a file, this one included; alive ones first. */
+  /** The nodes that claim to have a file, including this one; live ones first. */
   holders(sha256: string): readonly NodeId[];
   /**
-   * Stores what comes, hashed on the way; nothing of it is kept when it fails or is not what was expected.
+   * Stores a stream while hashing it. Nothing is kept if it fails or does not match what was expected.
    *
-   * @throws MeshError INVALID_ARGUMENT (another hash or size, too long), RESOURCE_EXHAUSTED (disk full),
-   *   FAILED_PRECONDITION (disk cannot be written), CANCELLED; what `content` throws
+   * @throws MeshError INVALID_ARGUMENT (wrong hash or size, or too large), RESOURCE_EXHAUSTED (disk full),
+   *   FAILED_PRECONDITION (disk not writable), CANCELLED; or the error of `content`
    */
   add(
     content: AsyncIterable<Uint8Array>,
@@ -65,37 +67,37 @@ export interface FileStore {
     options: TransferOptions,
   ): Promise<StoredFile>;
   /**
-   * Has a file here, whole, from whichever nodes have it. Goes on where it broke off, with other nodes too. A copy that
-   * is here already is read again, and replaced when it is damaged.
+   * Downloads a file from the nodes that have it, resuming an interrupted download. An existing local copy is verified, and
+   * replaced if it is damaged.
    *
-   * @returns its path, as `pathOf`
-   * @throws MeshError NOT_FOUND when nobody within reach has it, UNAVAILABLE when all who have it fell silent,
-   *   DATA_LOSS when every copy is damaged, RESOURCE_EXHAUSTED, FAILED_PRECONDITION, CANCELLED
+   * @returns its path, like `pathOf`
+   * @throws MeshError NOT_FOUND when no reachable node has it, UNAVAILABLE when all its holders stopped answering, DATA_LOSS
+   *   when every copy is damaged, RESOURCE_EXHAUSTED, FAILED_PRECONDITION, CANCELLED
    */
   fetch(file: StoredFile, options: TransferOptions): Promise<string>;
   /**
-   * What is in a file, to be read once, from here or as it comes from other nodes: this one's disk takes none of it. Each piece was
-   * checked, and the last one comes only when the whole is right.
+   * Streams a file once, from this node or from others, without storing it. Each chunk is verified, and the last one is
+   * withheld until the whole file is.
    *
-   * @throws MeshError as `fetch`, but for what a full or broken disk does
+   * @throws MeshError like `fetch`, except for disk errors
    */
   read(file: StoredFile, options: Pick<TransferOptions, "signal">): AsyncIterable<Uint8Array>;
-  /** Takes a file off this node's disk; no error when it is not there. */
+  /** Removes a file from this node, if it exists. */
   remove(sha256: string): Promise<void>;
   room(): Promise<FileRoom>;
-  /** Has `trim` leave alone what a feature needs, no matter who calls it. */
+  /** Protects the files that a feature needs from `trim`, whoever calls that. */
   keep(isNeeded: (file: StoredFile) => boolean): Unsubscribe;
   /**
-   * Removes the oldest of the files that nobody needs, until these take at most `maxBytes`.
+   * Removes the oldest unprotected files until the rest of them take at most `maxBytes`.
    *
-   * @returns those that were removed
+   * @returns the removed files
    */
   trim(maxBytes: number, isNeeded: (file: StoredFile) => boolean): Promise<readonly StoredFile[]>;
 }
 
 const INTERVAL_MS = 250;
 
-/** Tells of progress a few times a second at most. */
+/** Reports progress, a few times a second at most. */
 export function progressOf(
   clock: Clock,
   onProgress: ((doneBytes: number) => void) | undefined,

@@ -19,15 +19,14 @@ export const noAlarms: AlarmState = { hot: false, lowVoltage: false, voltageGood
 const HIGH_CELSIUS = 80;
 /** Well below, so that a board that hovers at the limit gives one event and not one a second. */
 const NORMAL_CELSIUS = 75;
-/** A weak supply sags with every peak of load: it is good again when it was for this long. */
+/** A weak supply sags at every load peak, so the voltage must be good for this long before the alarm ends. */
 const VOLTAGE_SETTLES_MS = 10_000;
 
 /**
- * What a new sample changes.
+ * Updates the alarms with a new sample. A value that could not be measured changes nothing.
  *
  * @param nowMs monotonic time
- * @returns the alarms from now on, and the events that tell of what changed. A value that could not be
- *   measured changes nothing.
+ * @returns the new alarms, and an event for each change
  */
 export function nextAlarms(
   state: AlarmState,

@@ -21,11 +21,11 @@ export interface HardwareMonitorComponents {
 }
 
 export interface HardwareMonitorOptions {
-  /** Asked again for every sample, as the interval may depend on the size of the mesh. */
+  /** Called for every sample, because the interval may depend on the size of the mesh. */
   readonly intervalMs: () => number;
   /**
-   * Alarms that were on when this process, or the machine, was restarted: asked at the start, and over when a
-   * measurement says so. It may take its time, and counts from then on. Left out, or when it fails: none.
+   * The alarms that were active before the restart, so that a good measurement can end them. Called once at the start, which
+   * does not wait for it. None if it is omitted or fails.
    */
   readonly alarmsBefore?: () => Promise<readonly ("hot" | "lowVoltage")[]>;
 }
@@ -33,7 +33,7 @@ export interface HardwareMonitorOptions {
 /** So that peers that were started together do not measure, and then send, together. */
 const JITTER_FRACTION = 0.1;
 
-/** Measures this machine again and again, and tells when it gets too hot or its supply is too weak. */
+/** Samples this machine periodically, and raises alarms for high temperature and low voltage. */
 export function hardwareMonitor(
   { machine, clock, random, logger, publish, emit }: HardwareMonitorComponents,
   { intervalMs, alarmsBefore }: HardwareMonitorOptions,

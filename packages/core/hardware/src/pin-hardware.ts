@@ -5,21 +5,21 @@ import type { I2cDriver } from "./i2c/i2c-driver.ts";
 import type { PwmDriver } from "./pwm/pwm-driver.ts";
 import type { SpiDriver } from "./spi/spi-driver.ts";
 
-/** All that this machine's header can do, behind one set of ports. Which adapters they are is settled by `start`. */
+/** The drivers for this machine's header. `start` chooses the adapters. */
 export interface PinHardware {
   readonly kind: "gpiod" | "pigpio" | "simulated" | "none";
-  /** Why there is no GPIO and what would change that; null when there is. Known after `start`; of a daemon it may change. */
+  /** Why GPIO is unavailable and how to fix that, or null. Known after `start`; with pigpiod it can change later. */
   readonly problem: string | null;
   readonly header: Header;
-  /** UARTs that are on and led to the header, as `uart-0`: what they carry is not the drivers' business. */
+  /** The enabled UARTs on the header, such as `uart-0`. The drivers do not handle their data. */
   readonly uarts: readonly string[];
   readonly gpio: GpioDriver;
   readonly pwm: PwmDriver;
   readonly i2c: I2cDriver;
   readonly spi: SpiDriver;
   /**
-   * Opens what there is. Hardware that is missing or may not be used is no error: `problem` says it, and every call
-   * of the drivers throws MeshError FAILED_PRECONDITION with it. No native part is loaded before its first use.
+   * Opens the available hardware. Missing or inaccessible hardware is not an error: `problem` describes it, and every driver
+   * call throws it as MeshError FAILED_PRECONDITION. Native modules load on first use.
    */
   start(signal: AbortSignal): Promise<void>;
   stop(): Promise<void>;
@@ -32,12 +32,12 @@ export interface PinHardwareOptions {
   readonly chip: string;
   /** Where pigpiod listens, as `127.0.0.1:8888`. */
   readonly pigpiodAddress: string;
-  /** For a simulated board: the file that tells what happens at its pins; empty for none. */
+  /** The file that shows the pin levels of a simulated board; empty for none. */
   readonly simulationFile: string;
 }
 
 export type PinAdapters = Pick<PinHardware, "kind" | "gpio" | "pwm" | "i2c" | "spi"> & {
   readonly services: readonly Service[];
-  /** Why they can do nothing at the moment, though they have started; null when they can. Left out: always null. */
+  /** Why the started drivers are unusable at the moment, or null. Defaults to always null. */
   readonly problem?: () => string | null;
 };

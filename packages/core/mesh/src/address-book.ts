@@ -13,11 +13,11 @@ interface Entry {
   seenHosts: readonly string[];
 }
 
-/** Where peers are, as far as is known. Bounded: the peer heard of longest ago goes first. */
+/** The known addresses of peers. When it is full, the least recently updated peer is evicted. */
 export class AddressBook {
   readonly #entries = new RecentMap<NodeId, Entry>(MAX_PEERS);
 
-  /** @returns multiaddrs, the most recently learnt first; empty for a peer never heard of */
+  /** @returns multiaddrs, newest first; empty for an unknown peer */
   addressesOf(peer: NodeId): readonly string[] {
     return this.#entries.get(peer)?.addresses ?? [];
   }
@@ -27,12 +27,12 @@ export class AddressBook {
     entry.addresses = unique([...addresses, ...entry.addresses], MAX_ADDRESSES_PER_PEER);
   }
 
-  /** What the peer says of itself replaces what was heard before. */
+  /** Replaces a peer's addresses with those that it announced itself. */
   replace(peer: NodeId, addresses: readonly string[]): void {
     this.#touch(peer).addresses = unique(addresses, MAX_ADDRESSES_PER_PEER);
   }
 
-  /** A dial of this address, without the peer's id, has connected to the peer. */
+  /** Records that dialling this address, given without the peer id, reached the peer. */
   reached(peer: NodeId, address: string): void {
     this.#touch(peer).lastReached = address;
   }
@@ -41,7 +41,7 @@ export class AddressBook {
     return this.#entries.get(peer)?.lastReached;
   }
 
-  /** The peer has connected to us from this machine, as `ip4/192.168.1.7`. */
+  /** Records the host from which the peer connected, such as `ip4/192.168.1.7`. */
   seenAt(peer: NodeId, host: string): void {
     const entry = this.#touch(peer);
     entry.seenHosts = unique([host, ...entry.seenHosts], MAX_HOSTS_PER_PEER);
@@ -55,7 +55,7 @@ export class AddressBook {
     this.#entries.delete(peer);
   }
 
-  /** The peer's entry, moved to the end of the line. */
+  /** Returns the peer's entry, and marks it as the most recently used. */
   #touch(peer: NodeId): Entry {
     const entry = this.#entries.get(peer) ?? { addresses: [], lastReached: undefined, seenHosts: [] };
     this.#entries.set(peer, entry);

@@ -7,18 +7,18 @@ interface Components {
   readonly network: Network;
   readonly gossip: Gossip;
   readonly logger: Logger;
-  /** Ids of all members that are alive, this peer among them or not. */
+  /** The ids of all live members; may include this peer. */
   readonly alive: () => Iterable<NodeId>;
 }
 
-/** What is sent again and again is old by then. */
+/** A periodic message is stale after this time. */
 const TIMEOUT_MS = 5_000;
 const NOTHING = new Uint8Array();
 
 /**
- * Gossip for what every peer tells all others all the time. While this peer is connected to everybody, it
- * sends straight to each: that costs an eighth of gossip, where everyone passes everything on. When it is not,
- * and in a larger mesh, it gossips. A message goes one way or the other, so it still arrives at most once.
+ * Gossip for messages that every peer sends periodically. While this peer is connected to all others, it sends to each
+ * directly, which costs an eighth of gossip's traffic. Otherwise, and in a large mesh, it gossips. Each message takes only
+ * one of the two ways, so it still arrives at most once.
  */
 export function directGossip({ network, gossip, logger, alive }: Components): Gossip {
   return { publish, subscribe };
@@ -56,7 +56,7 @@ export function directGossip({ network, gossip, logger, alive }: Components): Go
     return () => subscriptions.end();
   }
 
-  /** All others, when this peer is connected to every one that is alive; undefined when it is not. */
+  /** All other live members, or undefined unless this peer is connected to every one of them. */
   function everybody(): ReadonlySet<NodeId> | undefined {
     const connected = new Set(network.status().connections.map(({ peer }) => peer));
     const others = new Set<NodeId>();

@@ -3,11 +3,11 @@ import { MeshError } from "@pi-controller/schema";
 interface InFlightOptions {
   readonly perSender: number;
   readonly inAll: number;
-  /** What `run` throws when there is no room; RESOURCE_EXHAUSTED with a time to try again when left out. */
+  /** Creates the error for a call over the limit. Defaults to RESOURCE_EXHAUSTED with a retry delay. */
   readonly refusal?: (sender: string) => MeshError;
 }
 
-/** Counts what is under way, for each sender and in all, and lets no more in than there is room for. */
+/** Limits concurrent work, per sender and in total. */
 export class InFlight {
   readonly #options: InFlightOptions;
   readonly #counts = new Map<string, number>();
@@ -17,7 +17,7 @@ export class InFlight {
     this.#options = options;
   }
 
-  /** @throws MeshError RESOURCE_EXHAUSTED when there is no room; what `work` throws */
+  /** @throws MeshError RESOURCE_EXHAUSTED when a limit is reached, or the error of `work` */
   async run<T>(sender: string, work: () => Promise<T>): Promise<T> {
     const count = this.#counts.get(sender) ?? 0;
     const { inAll, perSender, refusal = tooMany } = this.#options;

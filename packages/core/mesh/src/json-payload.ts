@@ -1,19 +1,19 @@
 import type * as z from "zod";
 
 const encoder = new TextEncoder();
-/** Fatal: what is no UTF-8 is refused rather than repaired. */
+/** Rejects invalid UTF-8 instead of repairing it. */
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-/** JSON as the bytes of a request, of an answer or of gossip. */
+/** Encodes a value as the JSON payload of a request, response or gossip message. */
 export function encodeJson(value: unknown): Uint8Array {
   return encoder.encode(JSON.stringify(value));
 }
 
 /**
- * Reads what another peer sent. Bounding its size comes before, judging it by a schema after.
+ * Decodes a JSON payload from another peer. The caller limits its size first, and validates the result.
  *
- * @returns undefined, which is no value of JSON, for what is no JSON in UTF-8. No error: that of `JSON.parse` quotes
- *   what it read, which may be a secret
+ * @returns undefined for invalid JSON or UTF-8. It does not throw, because errors of `JSON.parse` quote the input, which may
+ *   be a secret
  */
 export function decodeJson(payload: Uint8Array): unknown {
   try {
@@ -24,7 +24,7 @@ export function decodeJson(payload: Uint8Array): unknown {
   }
 }
 
-/** @returns undefined for what is longer than `maxBytes`, no JSON, or not of that form */
+/** Decodes and validates a JSON payload. @returns undefined if it is longer than `maxBytes` or invalid */
 export function readPayload<T>(
   schema: z.ZodType<T>,
   payload: Uint8Array,

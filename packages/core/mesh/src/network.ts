@@ -6,9 +6,9 @@ export type DialOutcome = "connected" | "refused" | "unreachable";
 
 export interface DialResult {
   readonly outcome: DialOutcome;
-  /** Who answered, when somebody did. */
+  /** The peer that answered, if any. */
   readonly peer?: NodeId;
-  /** Why it did not connect, for the log and the person who asked. */
+  /** Why the dial failed, for the log and the user. */
   readonly reason?: string;
 }
 
@@ -22,7 +22,7 @@ export type NetworkEvent =
   | { readonly kind: "addresses-changed"; readonly addresses: readonly string[] };
 
 export interface RequestOptions {
-  /** The whole exchange, the dial included, ends within this time. */
+  /** Deadline for the whole exchange, including the dial. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
 }
@@ -36,8 +36,8 @@ export interface IncomingRequest {
 }
 
 /**
- * Answers requests of one method. A MeshError that it throws reaches the caller as it is; any other error
- * becomes INTERNAL there and is logged here.
+ * Answers the requests of one method. A MeshError reaches the caller unchanged; any other error is logged here and becomes
+ * INTERNAL.
  */
 export type RequestHandler = (request: IncomingRequest) => Promise<Uint8Array>;
 
@@ -51,7 +51,7 @@ export interface ConnectionStatus {
 }
 
 export interface NetworkStatus {
-  /** Where this peer can be dialled, as multiaddrs with its id. */
+  /** The multiaddrs at which this peer can be dialled, including its id. */
   readonly addresses: readonly string[];
   readonly connections: readonly ConnectionStatus[];
 }
@@ -60,31 +60,31 @@ export interface NetworkStatus {
 export interface Network extends Service {
   /** This peer's own id. */
   readonly self: NodeId;
-  /** Connects; says `connected` at once when it is. Never throws for what the network does. */
+  /** Connects to a peer, and returns at once if it is already connected. Network failures are results, not exceptions. */
   dial(target: DialTarget, timeoutMs: number): Promise<DialResult>;
   /** Closes all connections to a peer. */
   disconnect(peer: NodeId): Promise<void>;
   /**
-   * Asks one peer, dialling it first when needed.
+   * Sends a request to one peer, dialling it first if necessary.
    *
-   * @param method as `membership.probe`
-   * @throws MeshError UNAVAILABLE (no connection), DEADLINE_EXCEEDED, UNIMPLEMENTED (no such method there),
-   *   RESOURCE_EXHAUSTED (too large, or the peer is overloaded), CANCELLED, or what the handler threw
+   * @param method such as `membership.probe`
+   * @throws MeshError UNAVAILABLE (no connection), DEADLINE_EXCEEDED, UNIMPLEMENTED (unknown method), RESOURCE_EXHAUSTED
+   *   (too large, or the peer is overloaded), CANCELLED, or the handler's error
    */
   request(peer: NodeId, method: string, payload: Uint8Array, options: RequestOptions): Promise<Uint8Array>;
-  /** Answers requests of a method; one handler a method. May be called before `start`. */
+  /** Registers the only handler of a method. May be called before `start`. */
   handle(method: string, handler: RequestHandler): Unsubscribe;
   observe(listener: (event: NetworkEvent) => void): Unsubscribe;
   status(): NetworkStatus;
 }
 
-/** All that other peers can reach on this one: what a proof that each of it refuses strangers has to cover. */
+/** Everything that other peers can reach on this one. Tests check that each entry refuses strangers. */
 export interface NetworkInventory {
   /** Request methods that have a handler. */
   readonly methods: readonly string[];
-  /** Topics of gossip that this peer has joined, as it names them. */
+  /** The gossip topics that this peer has subscribed to. */
   readonly topics: readonly string[];
-  /** Stream protocols that this peer takes part in; none while it is stopped. */
+  /** The stream protocols that this peer serves; empty while it is stopped. */
   readonly protocols: readonly string[];
 }
 
@@ -94,13 +94,13 @@ export interface GossipMessage {
   readonly payload: Uint8Array;
 }
 
-/** Port: messages to all peers; each arrives at most once, most of the time. Own ones do not come back. */
+/** Port: best-effort broadcast to all other peers. Each message arrives at most once. */
 export interface Gossip {
   /**
-   * Resolves once handed to the network; having nobody to send to is no error.
+   * Resolves once the message is handed to the network, even if no peer is connected.
    *
-   * @returns the peers it was sent to directly. A connected peer that is missing, as one with which gossip has not been taken
-   *   up yet, may never hear of it
+   * @returns the peers that it was sent to directly. A connected peer that is not listed, for example because it has only
+   *   just connected, may never receive it
    * @throws MeshError RESOURCE_EXHAUSTED when the payload is larger than `MAX_GOSSIP_BYTES`
    */
   publish(topic: string, payload: Uint8Array): Promise<readonly NodeId[]>;
@@ -108,9 +108,9 @@ export interface Gossip {
   subscribe(topic: string, listener: (message: GossipMessage) => void): Unsubscribe;
 }
 
-/** Larger payloads belong into requests. */
+/** Send larger payloads as requests. */
 export const MAX_GOSSIP_BYTES = 256 * 1024;
-/** Largest request or answer. */
+/** Size limit of a request or response. */
 export const MAX_REQUEST_BYTES = 16 * 1024 * 1024;
 
 export interface DiscoveredPeer {
@@ -127,7 +127,7 @@ export interface DiscoveryStatus {
 
 /** Port: peers that announce themselves on the local network. */
 export interface Discovery extends Service {
-  /** What to announce from now on; nothing is announced before. */
+  /** Sets the addresses to announce. Nothing is announced before the first call. */
   announce(addresses: readonly string[]): void;
   observe(listener: (peer: DiscoveredPeer) => void): Unsubscribe;
   status(): readonly DiscoveryStatus[];

@@ -46,7 +46,7 @@ export interface Revised<T> {
   readonly revision: string;
 }
 
-/** What any edge (REST, gRPC, CLI, ...) can do with nodes. All rules are behind this, none in the edges. */
+/** Reads and changes the list of nodes. All rules are here, and none in the edges. */
 export interface NodeUseCases extends Pick<NodeRegistry, "remove" | "admit" | "merge" | "forget"> {
   list(query: NodeQuery): NodePage;
   /** Every node, sorted by name. */

@@ -1,4 +1,4 @@
-// The logs of nodes, for people who are not at the machine. `read-log.ts` is where to begin.
+// Reads a node's logs remotely. Start with `read-log.ts`.
 import type { Feature } from "@pi-controller/feature";
 import { implement } from "@pi-controller/procedures";
 import { showLog } from "./contract/index.ts";

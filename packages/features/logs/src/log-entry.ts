@@ -1,10 +1,10 @@
 import type { LogEntry, LogLevel } from "./contract/index.ts";
 
 const MAX_MESSAGE_CHARACTERS = 4_000;
-/** Of the set-up code of a node that belongs to nobody yet: it stands in that node's log on purpose, and nowhere else. */
+/** An unclaimed node logs its set-up code on purpose, but the API must never return it. */
 const SECRET_FIELD = "setupCode";
 
-/** A line of the peer's own log. @returns undefined for what is not to be shown */
+/** Parses a line of the peer's own log. @returns undefined for a line that must not be shown */
 export function entryOfPeer(line: string, writtenMs: number): LogEntry | undefined {
   const values: Readonly<Record<string, unknown>> = parsed(line) ?? { msg: line.trim() };
   const { component, level, msg, name: _node, time, ...fields } = values;
@@ -36,7 +36,7 @@ const levels: Readonly<Record<string, LogLevel>> = {
   error: "error",
   fatal: "error",
   panic: "error",
-  // Kubernetes' own parts begin each line with a letter and the date.
+  // Kubernetes components begin each line with a severity letter and the date.
   I: "info",
   W: "warn",
   E: "error",
@@ -47,7 +47,7 @@ function levelOf(level: unknown): LogLevel {
   return levels[String(level)] ?? "info";
 }
 
-/** A line of K3s: `time="..." level=info msg="..."`, or as Kubernetes writes it, `I1224 10:00:00.000000 1 file.go:1] ...`. */
+/** Parses a K3s line: `time="..." level=info msg="..."`, or klog's `I1224 10:00:00.000000 1 file.go:1] ...`. */
 export function entryOfK3s(line: string, writtenMs: number): LogEntry {
   const [, level, rest] = /^time="[^"]*" level=(\w+) (?:msg=)?(.*)$/s.exec(line) ?? [];
   const [, letter, text] = /^([IWEF])\d{4} [\d:.]+\s+\d+ (.*)$/s.exec(line) ?? [];
@@ -60,7 +60,7 @@ export function entryOfK3s(line: string, writtenMs: number): LogEntry {
   };
 }
 
-/** Of a message that is all there is to say, the text itself. */
+/** Strips the quotes from a message that is one quoted string. */
 function unquoted(text: string): string {
   const value = /^"(?:[^"\\]|\\.)*"$/s.test(text) ? parsedText(text) : undefined;
   return value ?? text;

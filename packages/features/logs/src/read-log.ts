@@ -6,16 +6,16 @@ import type { RecentLines } from "./recent-lines.ts";
 
 export interface LogComponents {
   readonly clock: { now(): number };
-  /** What this peer has written since it was started. */
+  /** The lines that this peer has logged since it started. */
   readonly lines: RecentLines;
-  /** Names this run of the peer: its lines are counted anew in each. */
+  /** Identifies this run of the peer, because line numbers restart with each run. */
   readonly run: string;
   readonly host: Pick<Host, "readLog">;
 }
 
-/** Longest answer, by characters of its entries. */
+/** Limit on the total length of the entries in one response. */
 const MAX_CHARACTERS = 1_000_000;
-/** That the journal is asked for at once. */
+/** Limit on the lines in one read of the journal. */
 const MAX_LINES = 1_000;
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
@@ -51,7 +51,7 @@ async function peerLog(
   isWanted: Filter,
 ): Promise<LogPage> {
   const [knownRun, number] = after?.split(".") ?? [];
-  // Of an earlier run nothing is left in memory: all of this one came after it.
+  // A cursor from an earlier run precedes everything in memory.
   const from = knownRun === run ? Number(number) : 0;
   const kept = lines.after(from);
   const entries = kept.flatMap(({ text }) => entryOfPeer(text, clock.now()) ?? []);
@@ -69,7 +69,7 @@ async function peerLog(
   return { items: newest([...earlier, ...recent], limit), cursor, missed };
 }
 
-/** What was written before this run; nothing where no root helper can look it up. */
+/** Reads the lines of earlier runs from the journal; empty without the root helper. */
 async function journalOf(host: LogComponents["host"], lines: number): Promise<readonly ServiceLogLine[]> {
   try {
     return (await host.readLog({ service: "peer", lines, after: null })).lines;
@@ -90,7 +90,7 @@ async function k3sLog(
   return { items: newest(entries, limit), cursor, missed };
 }
 
-/** As many as are wanted and fit into an answer. */
+/** The newest entries, up to the requested number and the size limit. */
 function newest(entries: readonly LogEntry[], limit: number): LogEntry[] {
   const chosen: LogEntry[] = [];
   let characters = 0;

@@ -1,14 +1,14 @@
-/** Lines that a program has written, in their order. */
+/** A log line with its sequence number. */
 export interface NumberedLine {
   readonly number: number;
   readonly text: string;
 }
 
 const MAX_CHARACTERS = 500_000;
-/** Of one line. An error with its stack has 3,000. */
+/** An error with its stack trace takes about 3,000. */
 const MAX_LINE_CHARACTERS = 16_000;
 
-/** Keeps the last lines of a log in memory. Takes them as a stream does. */
+/** A writable sink that keeps the last lines of a log in memory. */
 export class RecentLines {
   readonly #maxCharacters: number;
   #lines: NumberedLine[] = [];
@@ -26,18 +26,18 @@ export class RecentLines {
     if (this.#characters > this.#maxCharacters) this.#forgetOldest();
   }
 
-  /** Of the newest line; 0 when there was none yet. */
+  /** The number of the newest line; 0 if there is none. */
   get last(): number {
     return this.#last;
   }
 
-  /** @returns what is left of the lines after this number */
+  /** @returns the retained lines after this number */
   after(number: number): readonly NumberedLine[] {
     const first = this.#lines[0]?.number ?? 0;
     return this.#lines.slice(Math.max(0, number + 1 - first));
   }
 
-  /** A tenth at once, so that it does not cost anything with every line. */
+  /** Drops a tenth at once, so that most writes need no trimming. */
   #forgetOldest(): void {
     let count = 0;
     while (this.#characters > this.#maxCharacters * 0.9) {

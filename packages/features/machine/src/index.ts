@@ -1,5 +1,4 @@
-// A node's machine itself: restarted, and its system partition protected from power cuts.
-
+// Restarts a node's machine, and protects its system partition from power cuts.
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { Host } from "@pi-controller/hosts";
 import { NO_HELPER } from "@pi-controller/hosts/helper";

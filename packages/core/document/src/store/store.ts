@@ -14,10 +14,10 @@ export interface StoredLog {
 }
 
 /**
- * Port: logs that survive the process. What a write acknowledged is on the disk, all of it or, before that,
- * nothing. Names of logs are 1 to 512 letters, digits and `/ . _ -`.
+ * Port: durable append-only logs. A write is atomic, and on the disk once it is acknowledged. A log's name has 1 to 512
+ * letters, digits and `/ . _ -`.
  *
- * One writer: no two calls run at the same time.
+ * Calls must not overlap.
  */
 export interface Store {
   /**
@@ -27,25 +27,23 @@ export interface Store {
    */
   open(): Promise<void>;
   /**
-   * All logs, in no particular order.
+   * Reads all logs, in no particular order.
    *
-   * @throws MeshError DATA_LOSS when a part is damaged or missing. What holds everything up to some write, and nothing
-   *   after it, is whole: it cannot be told from a store that was never written to again.
+   * @throws MeshError DATA_LOSS when a part is damaged or missing. The loss of only the latest writes cannot be detected
    */
   read(): AsyncIterable<StoredLog>;
   /**
-   * All changes or none. Resolves when they would survive a power cut. A refused write can be tried again; it
-   * has no effect as long as the process lives.
+   * Applies all changes or none, and resolves once they would survive a power cut. A failed write has no effect while the
+   * process lives, and can be retried.
    *
-   * @throws MeshError RESOURCE_EXHAUSTED when the disk is full, UNAVAILABLE for any other failure to write
+   * @throws MeshError RESOURCE_EXHAUSTED when the disk is full, UNAVAILABLE for any other failure
    */
   write(changes: readonly LogChange[]): Promise<void>;
   /**
-   * Moves everything out of the way, for a person to look at, and goes on open and empty. Also after a failed
-   * `open`.
+   * Moves all data aside for inspection, and continues with an open, empty store. Also works after a failed `open`.
    *
-   * @param suffix tells this copy from others, as a timestamp
-   * @returns where the old data is now
+   * @param suffix distinguishes this copy from others, for example a timestamp
+   * @returns the new path of the old data
    */
   setAside(suffix: string): Promise<string>;
   /** Safe to call when not open. */

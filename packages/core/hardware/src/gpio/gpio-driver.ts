@@ -3,8 +3,8 @@ import { MeshError } from "@pi-controller/schema";
 import type { Edges, Level, Pull } from "../schemas/pin.ts";
 
 /**
- * What pulls an input. `power-up`: what does before anybody has set the pin up, so that whatever hangs on it is as it is
- * while the machine starts; where the board's documents do not say, the pull is left as it is.
+ * An input's pull resistor. `power-up` is the board's default, so that attached hardware behaves as it does during boot; if
+ * that default is undocumented, the pull is left unchanged.
  */
 export type LinePull = Pull | "power-up";
 
@@ -21,7 +21,7 @@ export type LineConfig =
       readonly direction: "output";
       readonly activeLow: boolean;
       readonly drive: "push-pull" | "open-drain" | "open-source";
-      /** What it drives from the first moment. */
+      /** The initial output level. */
       readonly level: Level;
     };
 
@@ -40,15 +40,15 @@ export interface LineLevel {
   readonly level: Level;
 }
 
-/** A change of an input that was asked to report it. */
+/** An edge on an input that has edge detection enabled. */
 export interface Edge extends LineLevel {
   /** When the kernel (or the daemon, or the simulation) saw it: ns of the machine's monotonic clock. */
   readonly timestampNs: bigint;
-  /** Changes of this line that were lost just before this one, because nobody fetched them in time. */
+  /** The number of edges on this line that were lost just before this one, because they were not read in time. */
   readonly lostBefore: number;
 }
 
-/** What adapters can do differently; cases of the contract that one cannot do are left out by this. */
+/** Optional capabilities of an adapter. The contract suite skips the cases for those that it lacks. */
 export interface GpioFeatures {
   readonly pulls: boolean;
   readonly openDrain: boolean;
@@ -57,7 +57,6 @@ export interface GpioFeatures {
   readonly edges: boolean;
 }
 
-/** Of an adapter that can do all of it. */
 export const allFeatures: GpioFeatures = {
   pulls: true,
   openDrain: true,
@@ -67,30 +66,30 @@ export const allFeatures: GpioFeatures = {
 };
 
 /**
- * Port: the lines of the header, by BCM number. Calls take effect in the order in which they were made, so that of two
- * writes the one that was made later stands. `start` finds the chip, and throws MeshError FAILED_PRECONDITION that
- * says what to install or to change when there is none or it may not be opened; `stop` lets go of all lines.
+ * Port: the header's lines, by BCM number. Calls take effect in order, so the later of two writes wins. `start` finds the
+ * chip, and throws MeshError FAILED_PRECONDITION with a remedy if it is missing or cannot be opened. `stop` releases all
+ * lines.
  */
 export interface GpioDriver extends Service {
   readonly features: GpioFeatures;
   /**
-   * Takes lines for this process, or sets up anew those that it has; all of them or none: lines that were not taken
-   * before are let go of as inputs then. Lines that are taken in one call are set together by `write`.
+   * Requests lines for this process, or reconfigures those that it holds. It is atomic: on failure, newly requested lines
+   * are released as inputs. `write` sets lines that were requested together at the same instant.
    *
-   * @throws MeshError FAILED_PRECONDITION when another process has a line (it is named), UNIMPLEMENTED for what the
-   *   adapter cannot do, OUT_OF_RANGE when there is no such line, UNAVAILABLE when the hardware fails
+   * @throws MeshError FAILED_PRECONDITION naming the process that holds a line, UNIMPLEMENTED if the adapter lacks a
+   *   capability, OUT_OF_RANGE for an unknown line, UNAVAILABLE when the hardware fails
    */
   configure(lines: ReadonlyMap<number, LineConfig>): Promise<void>;
   /**
-   * Lets go of a line, as an input with its pull of power-up, or as it is as far as the kernel leaves it so. Not taken: no
-   * error.
+   * Releases a line, either as an input with its power-up pull, or unchanged as far as the kernel allows. Does nothing if it
+   * is not held.
    */
   release(line: number, leave: "input" | "as-is"): Promise<void>;
-  /** Lets go of outputs that the process before this one has left as they were, and that nobody has set up since. */
+  /** Releases the outputs that were inherited from the previous process and have not been configured since. */
   dropInherited?(): Promise<void>;
-  /** Levels in the order asked for. @throws MeshError FAILED_PRECONDITION for a line that is not taken, UNAVAILABLE */
+  /** Reads levels, in the order of `lines`. @throws MeshError FAILED_PRECONDITION for a line that is not held, UNAVAILABLE */
   read(lines: readonly number[]): Promise<readonly Level[]>;
-  /** Drives outputs. @throws MeshError FAILED_PRECONDITION for a line that is no output of ours, UNAVAILABLE */
+  /** Drives outputs. @throws MeshError FAILED_PRECONDITION for a line that is not held as an output, UNAVAILABLE */
   write(levels: readonly LineLevel[]): Promise<void>;
   /** Edges of all inputs that report them, in the kernel's order for one line. Listeners must not throw. */
   observe(listener: (edges: readonly Edge[]) => void): Unsubscribe;
@@ -105,12 +104,12 @@ export function isAskedFor(edges: Edges, level: Level): boolean {
   return edges === "both" || edges === (level === "high" ? "rising" : "falling");
 }
 
-/** From what a wire has to what it means, and back. */
+/** Converts between physical and logical levels. */
 export function swappedWhen(activeLow: boolean, level: Level): Level {
   return activeLow ? opposite(level) : level;
 }
 
-/** What the adapters of `GpioDriver` say in the same words. */
+/** Errors that all adapters of `GpioDriver` share. */
 
 export function noSuchLine(line: number, lines: number): MeshError {
   return new MeshError(

@@ -5,19 +5,19 @@ import type { I2cOperation } from "../schemas/bus.ts";
 export interface I2cDriver {
   buses(): readonly number[];
   /**
-   * Addresses from 0x03 to 0x77 that answer. Careful with devices that take a read or quick write amiss; source of the
-   * method: i2cdetect of i2c-tools.
+   * Lists the addresses from 0x03 to 0x77 that respond. It probes like i2cdetect of i2c-tools, which can confuse some
+   * devices.
    *
-   * @throws MeshError NOT_FOUND when there is no such bus, PERMISSION_DENIED when this process may not use it,
-   *   FAILED_PRECONDITION when a native part is missing (says what to install), UNAVAILABLE
+   * @throws MeshError NOT_FOUND for an unknown bus, PERMISSION_DENIED when this process may not use it, FAILED_PRECONDITION
+   *   naming a missing native module, UNAVAILABLE
    */
   scan(bus: number): Promise<readonly number[]>;
   /**
-   * Does all of them in order, with nobody else of this process on the bus in between; the first that fails ends it.
+   * Runs the operations in order, with no other use of the bus by this process in between. Stops at the first failure.
    *
-   * @returns the bytes of each read, null for each write
-   * @throws MeshError UNAVAILABLE when the device does not answer (says at which operation), UNIMPLEMENTED for `write`
-   *   and `read` where the bus knows SMBus alone, otherwise as `scan`
+   * @returns the bytes of each read, and null for each write
+   * @throws MeshError UNAVAILABLE naming the operation that the device did not answer, UNIMPLEMENTED for `write` and `read`
+   *   on an SMBus-only bus, and the errors of `scan`
    */
   transact(
     bus: number,

@@ -1,11 +1,11 @@
 import type { Service } from "@pi-controller/runtime";
 
-/** One way to make a PWM signal at one pin. */
+/** A PWM channel that is available on a pin. */
 export interface PwmOutput {
   /** BCM number. */
   readonly line: number;
   readonly method: "hardware" | "software";
-  /** Outputs with one channel share it: only one of them at a time. As `pwm0`, or `software-17`. */
+  /** Such as `pwm0` or `software-17`. Only one output of a channel can be active at a time. */
   readonly channel: string;
   readonly minFrequencyHz: number;
   readonly maxFrequencyHz: number;
@@ -25,21 +25,21 @@ export interface PwmSetting {
   readonly inverted: boolean;
 }
 
-/** What a pin was granted by an earlier release, which rounded without a word. It has to go on working. */
+/** A signal that an earlier release accepted by rounding it silently. It must keep working. */
 export type GrantedSignal = Pick<PwmSetting, "frequencyHz" | "dutyCycle">;
 
 /** Port: PWM. Calls take effect in the order in which they were made. */
 export interface PwmDriver extends Service {
-  /** What there is on this board; fixed from `start` on. */
+  /** The board's PWM outputs; constant after `start`. */
   outputs(): readonly PwmOutput[];
   /**
-   * Begins a signal or changes it, without a glitch where the hardware can.
+   * Starts or changes a signal, without a glitch if the hardware allows.
    *
-   * @param granted frequency and duty cycle that are not refused: they become the nearest that can be made
-   * @returns what it has become: hardware divides a clock, and does not reach every value. It is off by a hundredth of a turn
-   *   at most, and by a fiftieth of the frequency
-   * @throws MeshError OUT_OF_RANGE that says the range, or what comes closest to what cannot be made, FAILED_PRECONDITION
-   *   when the channel is in use by another pin or process: then the pin is as it was. UNAVAILABLE when the hardware fails
+   * @param granted a frequency and duty cycle that are rounded to the nearest possible values instead of being refused
+   * @returns the actual signal, because hardware divides a clock and cannot reach every value. The duty cycle is within
+   *   0.01, and the frequency within 2 %
+   * @throws MeshError OUT_OF_RANGE with the range or the closest possible value; FAILED_PRECONDITION when another pin or
+   *   process uses the channel, which leaves the pin unchanged; UNAVAILABLE when the hardware fails
    */
   set(
     line: number,
@@ -48,10 +48,10 @@ export interface PwmDriver extends Service {
     granted?: GrantedSignal,
   ): Promise<PwmSetting>;
   /**
-   * Ends the signal and lets go of the channel; the pin is low (inverted: high) until somebody sets it up otherwise.
+   * Ends the signal and releases the channel. The pin stays low, or high if inverted, until it is reconfigured.
    *
-   * @param leave `as-is`: lets go of the channel while its signal goes on, also when this process has ended. Only of
-   *   an output with `fixedFunction`: the signal of any other one ends
+   * @param leave `as-is` keeps the signal running, even after this process ends. That works only for an output with
+   *   `fixedFunction`
    */
   end(line: number, leave?: "off" | "as-is"): Promise<void>;
 }

@@ -1,8 +1,8 @@
 import { MeshError } from "@pi-controller/schema";
 
-/** How a device wants to be spoken to: its data sheet says. */
+/** A device's bus settings, from its data sheet. */
 export interface SpiSettings {
-  /** Polarity of the clock (2) and phase (1), added. */
+  /** Clock polarity (CPOL) times 2, plus clock phase (CPHA). */
   readonly mode: 0 | 1 | 2 | 3;
   readonly speedHz: number;
   readonly bitsPerWord: 8 | 16;
@@ -10,14 +10,14 @@ export interface SpiSettings {
 
 /** Port: SPI devices of the header. Transfers on one device never overlap. */
 export interface SpiDriver {
-  /** As `0.0`: bus and chip select. */
+  /** Bus and chip select, such as `0.0`. */
   devices(): readonly string[];
   /**
-   * Full duplex: for each transfer as many bytes come back as go out; the chip stays selected over all of them. Bytes
-   * are in the order on the wire, so that of a word of 16 bits the high one comes first.
+   * Runs full-duplex transfers, each of which returns as many bytes as it sends. The chip stays selected throughout. Bytes
+   * are in wire order, so the high byte of a 16-bit word comes first.
    *
-   * @throws MeshError NOT_FOUND when there is no such device, PERMISSION_DENIED, FAILED_PRECONDITION when a native part
-   *   is missing (says what to install), OUT_OF_RANGE for settings that the controller cannot do, UNAVAILABLE
+   * @throws MeshError NOT_FOUND for an unknown device, PERMISSION_DENIED, FAILED_PRECONDITION naming a missing native
+   *   module, OUT_OF_RANGE for settings that the controller does not support, UNAVAILABLE
    */
   transact(
     device: string,

@@ -4,13 +4,12 @@ import { describeNetworkError, fieldError, type MeshError, type NodeId } from "@
 import { withoutPeerId } from "../libp2p/dial-plan.ts";
 import type { DialResult, Network } from "../network.ts";
 
-/** Where the mesh port is when nobody says otherwise. */
 const DEFAULT_MESH_PORT = 4101;
 
 export type JoinTarget =
   /** A multiaddr that can be dialled as it is. */
   | { readonly kind: "address"; readonly address: string }
-  /** A host name to look up; `rest` follows the address, as `/tcp/4101`. */
+  /** A host name to resolve. `rest` is the remainder of the multiaddr, such as `/tcp/4101`. */
   | { readonly kind: "host"; readonly host: string; readonly rest: string };
 
 const HOST = "[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?";
@@ -22,7 +21,7 @@ const HOST_AND_PORT = new RegExp(`^(?<host>${HOST})${PORT_SUFFIX}$`);
 const DNS_MULTIADDR = new RegExp(`^/dns[46]?/(?<host>${HOST})(?<rest>/.+)$`);
 
 /**
- * Reads what an operator gives to `--join`: a multiaddr, or a host name or IP address with or without port.
+ * Parses a value of `--join`: a multiaddr, or a host name or IP address with an optional port.
  *
  * @throws MeshError INVALID_ARGUMENT for anything else
  */
@@ -40,7 +39,7 @@ export function parseJoinTarget(text: string): JoinTarget {
   return IPV4.test(host) ? at("ip4", host, port) : { kind: "host", host, rest: `/tcp/${port}` };
 }
 
-/** @param addresses what the name stands for, as IP addresses */
+/** Builds the multiaddrs of a join target. @param addresses the IP addresses that its host name resolves to */
 export function addressesOf(target: JoinTarget, addresses: readonly string[]): string[] {
   if (target.kind === "address") return [target.address];
   return addresses.map((address) => `/${address.includes(":") ? "ip6" : "ip4"}/${address}${target.rest}`);
@@ -61,7 +60,7 @@ function invalid(text: string): MeshError {
   return fieldError(`Cannot join through "${text}"`, "join", expected);
 }
 
-/** @returns IP addresses; throws when the name is not known */
+/** Resolves a host name to IP addresses. Throws if the name is unknown. */
 export type LookUpHost = (host: string) => Promise<readonly string[]>;
 
 export interface JoinComponents {
@@ -69,23 +68,23 @@ export interface JoinComponents {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** The system's resolver, when left out. */
+  /** Defaults to the system's resolver. */
   readonly lookUpHost?: LookUpHost;
 }
 
-/** For all addresses together; but each gets its least. */
+/** Shared by all addresses of a target, though each gets a minimum. */
 const DIAL_TIMEOUT_MS = 5_000;
 const LEAST_DIAL_TIMEOUT_MS = 2_000;
 const BACKOFF = { initialMs: 1_000, maximumMs: 15_000, jitterFraction: 0.2 } as const;
-/** How often to look whether the peer that answered is still with us. */
+/** How often to check that the peer that answered is still known. */
 const CHECK_INTERVAL_MS = 5_000;
 
 /**
- * Dials one place that an operator named, until the mesh knows who is there.
+ * Dials one `--join` target until the peer there is in the roster.
  *
- * @param isMember whether a peer is in the roster, from where the connector redials it
- * @returns the loop, which runs until its signal aborts, and may reject with its reason then
- * @throws MeshError INVALID_ARGUMENT for what is no place to dial
+ * @param isMember whether a peer is in the roster; the connector redials those itself
+ * @returns the loop, which runs until its signal aborts and may then reject with the signal's reason
+ * @throws MeshError INVALID_ARGUMENT for an invalid target
  */
 export function joinLoop(
   { clock, logger, lookUpHost: lookUp = lookUpHost, network, random }: JoinComponents,
@@ -103,9 +102,9 @@ export function joinLoop(
         logger.info({ target: text, peer }, "Joined the mesh through a peer");
         await whileKnown(peer, signal);
       } else {
-        // One that is no member is refused by the network, which says so.
+        // The network itself refuses and logs a peer that is not a member.
         failures++;
-        // Once a reason: it is tried for ever.
+        // Log each reason once, because the dial is retried forever.
         if (reason !== lastReason) {
           logger.warn({ target: text, reason }, `Cannot join the mesh through ${text} yet: ${reason}`);
         }
@@ -115,7 +114,7 @@ export function joinLoop(
     }
   };
 
-  /** A name may stand for several peers, this one among them: each address is dialled for itself until one connects. */
+  /** A name may resolve to several peers, including this one, so each address is dialled separately until one connects. */
   async function dial(): Promise<DialResult> {
     let hosts: readonly string[] = [];
     try {
@@ -133,7 +132,7 @@ export function joinLoop(
       if (result.outcome === "connected") return result;
       reasons.push(result.reason ?? result.outcome);
     }
-    // Resolvers change the order, which is no news.
+    // Resolvers rotate the order, which must not look like a new reason.
     return { outcome: "unreachable", reason: reasons.toSorted().join("; ") };
   }
 
@@ -145,7 +144,7 @@ export function joinLoop(
   }
 }
 
-/** As the system resolves names, `.local` ones included where it is set up for them. */
+/** Resolves a name with the system's resolver, including `.local` names if it supports them. */
 export async function lookUpHost(host: string): Promise<readonly string[]> {
   return (await lookup(host, { all: true })).map(({ address }) => address);
 }

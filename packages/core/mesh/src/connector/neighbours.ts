@@ -29,15 +29,15 @@ interface OpenConnection {
 }
 
 interface Limits {
-  /** No more connections than this are kept, neighbours aside. */
+  /** Limit on connections to peers that are not neighbours. */
   readonly maxConnections: number;
-  /** A connection that is not to a neighbour is kept this long: it was opened for a reason. */
+  /** How long a connection to a peer that is not a neighbour is kept, because it was opened for a reason. */
   readonly spareLifetimeMs: number;
 }
 
 /**
- * Which connections to close. Neighbours stay. So do others as long as they stand in for neighbours that are
- * not to be had: with most of a large roster switched off, the rest must still hang together.
+ * Chooses the connections to close. Neighbours stay, and so do peers that substitute for unreachable neighbours: when most
+ * of a large mesh is switched off, the rest must stay connected.
  */
 export function connectionsToTrim(
   connections: readonly OpenConnection[],

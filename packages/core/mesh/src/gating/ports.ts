@@ -1,39 +1,39 @@
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 
-/** Port: who may be connected to, ask, and be heard. */
+/** Port: decides which peers may connect, send requests and gossip. */
 export interface ConnectionGater {
   allows(peer: NodeId): boolean;
-  /** Calls back when a peer may no longer be allowed: its connections are cut then. */
+  /** Calls back when a peer may have lost its permission, so that its connections can be closed. */
   observe(listener: () => void): Unsubscribe;
 }
 
 /**
- * Port: what two peers tell each other before anything else. Each side of a new connection runs one of its own;
- * until it has ended, the connection carries nothing else to this side.
+ * Port: the handshake at the start of each connection. Each side runs its own, and accepts no other traffic until that has
+ * succeeded.
  */
 export interface Introduction {
   /**
-   * Asks the other side, over as many requests as it takes.
+   * Runs this side of the handshake, in as many requests as it needs.
    *
-   * @param ask sends one request and resolves to its answer
-   * @throws anything when the connection must not be used: it is closed then
+   * @param ask sends one request and resolves to its response
+   * @throws any error to reject the connection, which is then closed
    */
   introduce(peer: NodeId, ask: (payload: Uint8Array) => Promise<Uint8Array>): Promise<void>;
-  /** Answers one request of the other side's. @throws MeshError */
+  /** Answers one request of the other side's handshake. @throws MeshError */
   answer(peer: NodeId, payload: Uint8Array): Promise<Uint8Array>;
 }
 
 /**
- * Port: the keys of the network cipher, under which whatever goes over a connection is enciphered before the
- * handshake that proves who is there. It keeps strangers from talking to the handshake at all; it proves nothing.
+ * Port: the keys of the network cipher, which encrypts a connection before the authenticating handshake. It keeps strangers
+ * away from that handshake, but authenticates nobody.
  */
 export interface NetworkKeys {
-  /** Keys of 32 bytes that a dialler may use, newest first; none for no cipher. */
+  /** The 32-byte keys that a dialler may use, newest first; empty if there is no cipher. */
   accepted(): readonly Uint8Array[];
-  /** The key to dial a peer with: the newest that it is known to have; undefined for no cipher. */
+  /** The newest key that a peer is known to have; undefined if there is no cipher. */
   dialling(peer: NodeId | undefined): Uint8Array | undefined;
 }
 
-/** Lets everybody in: for programs that have no roster, such as tests of what is above the network. */
+/** Allows every peer. For programs without a roster, such as tests of higher layers. */
 export const openGater: ConnectionGater = { allows: () => true, observe: () => () => {} };

@@ -4,16 +4,16 @@ import * as z from "zod";
 
 export const keepMachineInputSchema = z.strictObject({
   id: nodeIdSchema,
-  run: runIdSchema.describe("Of the machine that stays this node, as `machines` of the node has it"),
+  run: runIdSchema.describe("The run id of the machine to keep, from the node's `machines`"),
   password: passwordSchema,
 });
 
 export const keepMachine = procedure({
   name: "nodes.keep-machine",
-  summary: "Decide which of several machines with one identity stays the node",
+  summary: "Choose which of several machines keeps a node's identity",
   description:
-    "After a memory card was copied, or a backup restored while the old machine still runs, `machines` of the node lists " +
-    "them. Neither drives its pins until this is decided. The others wipe what they know of the mesh, and wait to be set " +
+    "If a memory card was copied, or a backup was restored while the old machine still runs, the node's `machines` lists " +
+    "them. None of them drives its pins until one is chosen. The others erase their data about the mesh, and wait to be set " +
     "up with a new identity.",
   input: keepMachineInputSchema,
   output: z.null(),

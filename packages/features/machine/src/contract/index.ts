@@ -8,7 +8,7 @@ export * from "./doctor-report.ts";
 export * from "./interfaces.ts";
 
 export const nodeProtectionSchema = systemProtectionSchema.extend({
-  /** Why neither that nor a restart can be asked of this node; left out when both can. */
+  /** Why this node cannot be protected or restarted remotely; omitted if it can. */
   obstacle: z.string().optional(),
 });
 export type NodeProtection = z.infer<typeof nodeProtectionSchema>;
@@ -19,7 +19,7 @@ const right = { verb: "update", resource: "machines", name: "id" } as const;
 export const showProtection = procedure({
   name: "nodes.protection",
   summary: "Show whether power cuts can damage a node's system partition",
-  description: "`afterRestart` is what somebody has chosen; it counts from the machine's next start on.",
+  description: "`afterRestart` is the configured state, which takes effect at the next boot.",
   input: z.strictObject({ id: nodeIdSchema }),
   output: nodeProtectionSchema,
   right: { verb: "get", resource: "nodes", name: "id" },
@@ -30,13 +30,13 @@ export const showProtection = procedure({
 
 export const protectNode = procedure({
   name: "nodes.protect",
-  summary: "Protect a node's system partition from power cuts, or end that",
+  summary: "Turn the protection of a node's system partition from power cuts on or off",
   description:
-    "Writes `read-only-root` into `pi-controller.yaml` on the card's boot partition, which the machine reads at each start. It " +
-    "counts from the next start on.",
+    "Writes `read-only-root` into `pi-controller.yaml` on the card's boot partition, which the machine reads at each boot. It " +
+    "takes effect at the next boot.",
   input: z.strictObject({
     id: nodeIdSchema,
-    protected: z.boolean().describe("Whether the system partition is only read"),
+    protected: z.boolean().describe("Whether the system partition is read-only"),
     password: passwordSchema,
   }),
   output: nodeProtectionSchema,
@@ -50,7 +50,7 @@ export const restartNode = procedure({
   name: "nodes.restart",
   summary: "Restart a node's machine",
   description:
-    "All that runs there ends, in good order. Its pins are inputs until their holders set them again.",
+    "Everything on the machine shuts down cleanly. Its pins are inputs until their holders set them again.",
   input: z.strictObject({ id: nodeIdSchema, password: passwordSchema }),
   output: z.null(),
   right,
@@ -59,7 +59,7 @@ export const restartNode = procedure({
   http: { method: "POST", path: `${node}/restart` },
 });
 
-/** Asked by the node that has checked the user's password. */
+/** Called by the node that has checked the user's password. */
 export const changeMachine = procedure({
   name: "nodes.change-machine",
   summary: "Change this node's machine",

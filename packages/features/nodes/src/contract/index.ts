@@ -23,8 +23,8 @@ export const listNodes = procedure({
   name: "nodes.list",
   summary: "List the nodes that this peer knows, alive or not",
   description:
-    "`name` finds the node of that name alone. Where there is none it finds all whose names contain it, as it always " +
-    "did; for that, use `search`.",
+    "`name` selects the node with exactly that name. If there is none, it matches every name that contains it, for " +
+    "compatibility; use `search` for that instead.",
   input: nodeQuerySchema,
   output: nodePageSchema,
   returns: "One page of nodes",
@@ -51,7 +51,7 @@ export const registerNode = procedure({
     status: 201,
     otherwise: {
       status: 200,
-      returns: "The node was known already",
+      returns: "The node was already known",
       applies: (_node, { isNew }) => isNew === false,
     },
     isLocated: true,
@@ -62,8 +62,8 @@ export const getNode = procedure({
   name: "nodes.get",
   summary: "Show one node",
   description:
-    "The entity tag changes with everything that is shown. `If-Match` of a PUT takes it, too, and there only looks " +
-    "at what a PUT can change: a new temperature is no conflict.",
+    "The entity tag changes whenever any field does. In the `If-Match` header of a PUT, only the fields that a PUT can " +
+    "change are compared, so a new temperature is not a conflict.",
   input: nodeInputSchema,
   output: nodeViewSchema,
   returns: "The node",
@@ -76,7 +76,7 @@ export const getNode = procedure({
 export const updateNode = procedure({
   name: "nodes.update",
   summary: "Change the name or the labels of a node",
-  description: "Fields that are left out are not changed.",
+  description: "Omitted fields keep their values.",
   input: z.strictObject({ ...nodeInputSchema.shape, ...nodeUpdateSchema.shape }),
   output: nodeViewSchema,
   returns: "The changed node",
@@ -89,7 +89,7 @@ export const updateNode = procedure({
 
 export const removeNode = procedure({
   name: "nodes.remove",
-  summary: "Remove a node that is gone, reachable or not",
+  summary: "Remove a node from the list, whether it is reachable or not",
   input: nodeInputSchema,
   output: z.null(),
   returns: "The node is removed",
@@ -102,7 +102,7 @@ export const removeNode = procedure({
 
 export const getNodeMetrics = procedure({
   name: "nodes.metrics",
-  summary: "Show what a node measured: the last sample and a short history",
+  summary: "Show a node's latest metrics and a short history",
   input: z.strictObject({ ...nodeInputSchema.shape, ...metricsQuerySchema.shape }),
   output: nodeMetricsSchema,
   returns: "The metrics",
@@ -113,7 +113,7 @@ export const getNodeMetrics = procedure({
 
 export const getNodeTime = procedure({
   name: "nodes.time",
-  summary: "Ask a node what time its own clock says",
+  summary: "Show the time on a node's clock",
   input: nodeInputSchema,
   output: z.object({ node: nodeIdSchema, time: timestampSchema }),
   right: { verb: "get", resource: "nodes", name: "id" },
@@ -123,7 +123,7 @@ export const getNodeTime = procedure({
 
 export const getNodeWear = procedure({
   name: "nodes.wear",
-  summary: "Show what is written to a node's disk a day, and how long the disk may last",
+  summary: "Show the daily writes to a node's disk, and its estimated lifetime",
   input: nodeInputSchema,
   output: nodeWearSchema,
   right: { verb: "get", resource: "metrics", name: "id" },
@@ -133,7 +133,7 @@ export const getNodeWear = procedure({
 
 export const getMesh = procedure({
   name: "mesh.get",
-  summary: "Show how the mesh looks from this peer",
+  summary: "Show this peer's view of the mesh",
   input: z.strictObject({}),
   output: meshViewSchema,
   returns: "This peer's view",
@@ -144,7 +144,7 @@ export const getMesh = procedure({
 
 export const listEvents = procedure({
   name: "events.list",
-  summary: "List what happened, newest first; or, as a WebSocket, follow it",
+  summary: "List events, newest first, or follow them over a WebSocket",
   description:
     "With a WebSocket handshake, the server sends EventStreamMessage texts: `hello`, then the events after " +
     "`after` (a sequence number of the log that `log` names), then each new one. It takes the filters " +

@@ -18,7 +18,7 @@ export interface EventBus<Own> {
    *
    * @throws MeshError UNAVAILABLE when the log is not open
    */
-  emit<Type extends keyof Own & string>(type: Type, input: EventInput<Own[Type]>): MeshEvent;
+  emit<Type extends keyof Own & string>(type: Type, input: EventInput<Own[Type]>): void;
 
   /** Calls the listener for each new event of this type, from any node. Core's event types are allowed too. */
   subscribe<Type extends keyof (Own & CoreEvents) & string>(

@@ -1,5 +1,6 @@
 import {
   defineManifest,
+  eventSchema,
   eventText,
   eventTypesOf,
   localEvent,
@@ -8,6 +9,7 @@ import {
 } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
+import type { EventInput } from "./event-bus.ts";
 import { decodeEvents, encodeEvents, MAX_EVENTS } from "./event-codec.ts";
 import { EventLog } from "./event-log.ts";
 import { Events } from "./events.ts";
@@ -55,6 +57,15 @@ async function make({ connected = true } = {}) {
 
 const removed = { node: "peer-zzzz", data: { name: "pi" } };
 
+/** Emits an event, and returns it as the peer logged it. */
+function emitRemoved(
+  { bus, log }: Awaited<ReturnType<typeof make>>["one"],
+  input: EventInput<{ name: string }>,
+): MeshEvent {
+  bus.emit("cluster.node.removed", input);
+  return eventSchema.parse(log.query({}, { limit: 1 }).items[0]);
+}
+
 describe("Events", () => {
   it("calls a subscriber with the events of its type from any peer, until it unsubscribes", async () => {
     const { one, two, clock } = await make();
@@ -71,7 +82,7 @@ describe("Events", () => {
 
   it("has an event in every log within a moment, the same one", async () => {
     const { clock, one, two, three } = await make();
-    const event = one.bus.emit("cluster.node.removed", { ...removed, correlationId: "request-7" });
+    const event = emitRemoved(one, { ...removed, correlationId: "request-7" });
     await clock.advance(250);
     expect(event).toMatchObject({ source: "peer-aaaa", node: "peer-zzzz", correlationId: "request-7" });
     for (const { log } of [one, two, three]) expect(log.query({}, { limit: 10 }).items).toEqual([event]);
@@ -141,7 +152,7 @@ describe("Events", () => {
 
   it("skips lies and garbage with one message, and takes the rest", async () => {
     const { clock, one, two } = await make();
-    const good = one.bus.emit("cluster.node.removed", removed);
+    const good = emitRemoved(one, removed);
     await clock.advance(100);
     const forged = { ...good, id: good.id.replace(/.$/, "0"), source: "peer-cccc" };
     const newer = {
@@ -160,7 +171,7 @@ describe("Events", () => {
 
   it("does not log an event twice that comes twice", async () => {
     const { clock, one, two } = await make();
-    const event = one.bus.emit("cluster.node.removed", removed);
+    const event = emitRemoved(one, removed);
     for (const payload of encodeEvents([event])) await one.gossip.publish("events", payload);
     await clock.advance(1_000);
     expect(two.types()).toHaveLength(1);

@@ -344,6 +344,25 @@ describe("Roles", () => {
     expect(builtIn.code).toBe("FAILED_PRECONDITION");
   });
 
+  it("keep their rules for a new feature's resource, and refuse an unknown one", async () => {
+    const put = (resource: string) =>
+      here.users.putRole(
+        "cooler",
+        { rules: [{ verbs: ["get"], resources: [resource] }], password: TEST_PASSWORD },
+        ada,
+      );
+    await put("fans");
+    const error = await failure(put("fnas"));
+    expect(error.code).toBe("INVALID_ARGUMENT");
+    expect(error.details.fields).toEqual([
+      { field: "rules[0].resources[0]", message: expect.stringContaining("fans") },
+    ]);
+    expect(here.users.roles().at(-1)).toMatchObject({
+      rules: [],
+      extraRules: [{ verbs: ["get"], resources: ["fans"] }],
+    });
+  });
+
   it("are not removed while somebody has them, who is named", async () => {
     await here.users.putRole("gardener", { rules, password: TEST_PASSWORD }, ada);
     const bob = await create({ roles: ["gardener"] });

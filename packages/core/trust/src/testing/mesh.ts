@@ -16,7 +16,12 @@ import { type TestNode, testNode } from "./nodes.ts";
 const accessModel = accessModelOf([
   {
     name: "sample",
-    resources: { gpio: writableByOperators, "gpio-stops": writableByOperators, fans: readableByAll },
+    resources: {
+      gpio: writableByOperators,
+      "gpio-stops": writableByOperators,
+      clusters: readableByAll,
+      fans: readableByAll,
+    },
   },
 ]);
 

@@ -1,8 +1,8 @@
 import { type ClientOptions, createClient } from "@pi-controller/client";
+import { reservationId, STALE_TOKEN, TOKEN } from "@pi-controller/pins/testing";
 import { describe, expect, it } from "vitest";
 import { createRouter } from "./routes/router.ts";
 import { memberRoutes, nameOf } from "./testing/ask.ts";
-import { reservationId, STALE_TOKEN, TOKEN } from "./testing/gpio-samples.ts";
 import { bearerOf } from "./testing/memory-security.ts";
 import { nodeId } from "./testing/samples.ts";
 import { startApi } from "./testing/start-api.ts";

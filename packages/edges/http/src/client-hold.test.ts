@@ -1,10 +1,10 @@
 import { type GpioClient, holdReservation, keepReservation } from "@pi-controller/client";
 import type { GpioView } from "@pi-controller/pins/contract";
+import { gpioView, TOKEN } from "@pi-controller/pins/testing";
 import { seededRandom } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { gpioView, TOKEN } from "./testing/gpio-samples.ts";
 import { nodeId } from "./testing/samples.ts";
 
 const terms = { node: nodeId(1), resource: "GPIO18", mode: { kind: "output" }, ttlMs: 3_000 } as const;

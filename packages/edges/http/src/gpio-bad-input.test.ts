@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
+import { reservationId, TOKEN } from "@pi-controller/pins/testing";
 import { MeshError, problemSchema } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { memberRoutes, nameOf } from "./testing/ask.ts";
 import { badBodies } from "./testing/bad-bodies.ts";
-import { reservationId, TOKEN } from "./testing/gpio-samples.ts";
 import { routeRequests } from "./testing/route-requests.ts";
 import { nodeId } from "./testing/samples.ts";
 import { startApi } from "./testing/start-api.ts";

@@ -1,8 +1,8 @@
 import { gpioViewSchema } from "@pi-controller/pins/contract";
+import { gpioView, reservationId, STALE_TOKEN, TOKEN } from "@pi-controller/pins/testing";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { problemSchema } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
-import { gpioView, reservationId, STALE_TOKEN, TOKEN } from "./testing/gpio-samples.ts";
 import type { UserName } from "./testing/memory-security.ts";
 import { nodeId } from "./testing/samples.ts";
 import { asUser, startApi, type TestApi } from "./testing/start-api.ts";

@@ -1,10 +1,10 @@
 import { createClient, type GpioStreamStatus } from "@pi-controller/client";
 import { type GpioStreamMessage, gpioStreamMessageSchema } from "@pi-controller/pins/contract";
+import type { MemoryFollower, MemoryGpio } from "@pi-controller/pins/testing";
+import { gpioChange, reservationId } from "@pi-controller/pins/testing";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
-import { gpioChange, reservationId } from "./testing/gpio-samples.ts";
-import type { MemoryFollower, MemoryGpio } from "./testing/memory-gpio.ts";
 import { bearerOf } from "./testing/memory-security.ts";
 import { nodeId } from "./testing/samples.ts";
 import { asUser, startApi } from "./testing/start-api.ts";

@@ -5,12 +5,11 @@ import {
   desiredRecordSchema,
   type EmergencyStop,
   emergencyStopSchema,
-  gpioPolicySchema,
-  gpioQuotaSchema,
   type ReservationRecord,
   reservationRecordSchema,
 } from "@pi-controller/hardware/schemas";
 import type { NodeId } from "@pi-controller/schema";
+import { gpioPolicySchema, gpioQuotaSchema } from "./contract/schemas/safety.ts";
 import { isIdOf } from "./reservation-id.ts";
 
 /** A node's granted and queued reservations. They are in its own document, which only it writes. */

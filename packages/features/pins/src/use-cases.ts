@@ -1,7 +1,5 @@
 import type {
   BusResult,
-  GpioPolicy,
-  GpioQuota,
   GpioView,
   I2cTransaction,
   NodeGpio,
@@ -21,7 +19,13 @@ import type {
   Renewed,
   Transfer,
 } from "./contract/schemas/reservations.ts";
-import type { GpioQuotaView, StopList, StopRequest } from "./contract/schemas/safety.ts";
+import type {
+  GpioPolicy,
+  GpioQuota,
+  GpioQuotaView,
+  StopList,
+  StopRequest,
+} from "./contract/schemas/safety.ts";
 import type { GpioBatch, GpioBatchResult, GpioWrite, I2cScan } from "./contract/schemas/writes.ts";
 import type { ChangeBatch } from "./owner/reporting/change-ring.ts";
 

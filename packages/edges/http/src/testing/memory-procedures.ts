@@ -1,6 +1,8 @@
 import { type SecurityProceduresComponents, securityProcedures } from "@pi-controller/access";
 import { type NodeProceduresComponents, nodeProcedures } from "@pi-controller/nodes";
+import { MemoryNodes } from "@pi-controller/nodes/testing";
 import { type GpioUseCases, pinProcedures } from "@pi-controller/pins";
+import { MemoryGpio } from "@pi-controller/pins/testing";
 import {
   Dispatcher,
   type Implementation,
@@ -12,8 +14,6 @@ import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime"
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { MemoryEvents } from "./memory-events.ts";
-import { MemoryGpio } from "./memory-gpio.ts";
-import { MemoryNodes } from "./memory-nodes.ts";
 import { MemorySecurity } from "./memory-security.ts";
 import { routeRequests } from "./route-requests.ts";
 import { nodeId } from "./samples.ts";

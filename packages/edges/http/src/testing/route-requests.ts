@@ -1,4 +1,4 @@
-import { reservationId, STALE_TOKEN, TOKEN } from "./gpio-samples.ts";
+import { reservationId, STALE_TOKEN, TOKEN } from "@pi-controller/pins/testing";
 import { INSTALL_TOKEN } from "./memory-installation.ts";
 import { nodeId } from "./samples.ts";
 import { FINGERPRINT, PASSWORD, SETUP_CODE, TOKEN_ID, userView } from "./security-samples.ts";

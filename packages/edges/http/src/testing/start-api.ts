@@ -1,6 +1,8 @@
 import { Gateway, type GatewayLimits } from "@pi-controller/access";
 import { nodeMetrics } from "@pi-controller/nodes";
+import { MemoryNodes } from "@pi-controller/nodes/testing";
 import { type GpioUseCases, pinMetrics } from "@pi-controller/pins";
+import { MemoryGpio } from "@pi-controller/pins/testing";
 import type { Implementation, Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
@@ -21,10 +23,8 @@ import type { SecureContextSource } from "../http/tls.ts";
 import type { ApiOptions } from "../options.ts";
 import { memorySetup } from "./memory-acts.ts";
 import { MemoryEvents } from "./memory-events.ts";
-import { MemoryGpio } from "./memory-gpio.ts";
 import { memoryIdentity } from "./memory-identity.ts";
 import { memoryInstallation } from "./memory-installation.ts";
-import { MemoryNodes } from "./memory-nodes.ts";
 import { memoryProcedures } from "./memory-procedures.ts";
 import { bearerOf, MemorySecurity, type UserName } from "./memory-security.ts";
 

@@ -1,10 +1,6 @@
-import {
-  gpioPolicySchema,
-  gpioQuotaSchema,
-  holderSchema,
-  reservationRequestSchema,
-} from "@pi-controller/hardware/schemas";
+import { holderSchema, reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import * as z from "zod";
+import { gpioPolicySchema, gpioQuotaSchema } from "../contract/schemas/safety.ts";
 import { firstSettings, type Setting } from "../settings/setting.ts";
 
 export const savedSettingsSchema = z.object({ quotas: z.array(gpioQuotaSchema), policy: gpioPolicySchema });

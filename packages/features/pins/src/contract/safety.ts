@@ -1,11 +1,12 @@
-import { gpioPolicySchema, gpioQuotaSchema } from "@pi-controller/hardware/schemas";
 import { procedure } from "@pi-controller/procedures/contract";
 import * as z from "zod";
 import { nodeFields } from "./definitions.ts";
 import {
   gpioPolicyBodySchema,
+  gpioPolicySchema,
   gpioQuotaBodySchema,
   gpioQuotaListSchema,
+  gpioQuotaSchema,
   gpioQuotaViewSchema,
   stopListSchema,
   stopRequestSchema,

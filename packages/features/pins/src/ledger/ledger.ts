@@ -1,12 +1,6 @@
-import type {
-  GpioMode,
-  GpioQuota,
-  PwmMode,
-  ReservationId,
-  ReservationRecord,
-} from "@pi-controller/hardware/schemas";
+import type { GpioMode, PwmMode, ReservationId, ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { MeshError } from "@pi-controller/schema";
-import type { GpioQuotaView } from "../contract/schemas/safety.ts";
+import type { GpioQuota, GpioQuotaView } from "../contract/schemas/safety.ts";
 
 /**
  * What a reservation takes. Two claims on one key conflict unless both have the same `share`: all devices of a bus

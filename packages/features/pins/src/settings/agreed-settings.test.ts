@@ -1,7 +1,8 @@
-import type { EmergencyStop, GpioQuota } from "@pi-controller/hardware/schemas";
+import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { policyCollection, quotasCollection, stopsCollection } from "../collections.ts";
+import type { GpioQuota } from "../contract/schemas/safety.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
 import { author, codeOf, OwnerFixture } from "../testing/owner.fixture.ts";
 import { contextOf } from "../testing/test-users.ts";

@@ -1,10 +1,5 @@
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
-import {
-  type EmergencyStop,
-  type GpioPolicy,
-  type GpioQuota,
-  gpioPolicySchema,
-} from "@pi-controller/hardware/schemas";
+import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import type { SelfReportSigner } from "@pi-controller/mesh";
 import type { CallContext, Requester, UserEvidence } from "@pi-controller/procedures";
 import {
@@ -18,6 +13,7 @@ import {
   VerificationBackoff,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type GpioPolicy, type GpioQuota, gpioPolicySchema } from "../contract/schemas/safety.ts";
 import type { Seal } from "../owner/records/sealing.ts";
 import { firstReleaseSettings, observeFirstRelease, putForFirstRelease } from "./first-release-settings.ts";
 import { ObeyedSettings } from "./obeyed-settings.ts";

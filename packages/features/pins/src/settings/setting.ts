@@ -1,15 +1,14 @@
 import { createHash } from "node:crypto";
 import { canonicalJson, defineCollection, type WritableDocument } from "@pi-controller/document";
+import { type EmergencyStop, emergencyStopSchema } from "@pi-controller/hardware/schemas";
+import { type Access, nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
 import {
-  type EmergencyStop,
-  emergencyStopSchema,
   type GpioPolicy,
   type GpioQuota,
   gpioPolicySchema,
   gpioQuotaSchema,
-} from "@pi-controller/hardware/schemas";
-import { type Access, nodeIdSchema } from "@pi-controller/schema";
-import * as z from "zod";
+} from "../contract/schemas/safety.ts";
 
 /** Higher than anybody counts. */
 const MAX_VERSION = 2 ** 48;

@@ -1,5 +1,6 @@
 import { headerOf } from "@pi-controller/hardware";
-import type { GpioMode, GpioQuota, ReservationId, ReservationRequest } from "@pi-controller/hardware/schemas";
+import type { GpioMode, ReservationId, ReservationRequest } from "@pi-controller/hardware/schemas";
+import type { GpioQuota } from "../contract/schemas/safety.ts";
 import { type Asked, decide } from "../ledger/decide.ts";
 import type { Decision, EndReason, Entry, Ledger, Limits, Usage } from "../ledger/ledger.ts";
 import { noUsage } from "../ledger/limits.ts";

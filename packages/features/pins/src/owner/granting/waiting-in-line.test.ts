@@ -1,5 +1,5 @@
-import type { GpioQuota } from "@pi-controller/hardware/schemas";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import type { GpioQuota } from "../../contract/schemas/safety.ts";
 import { author, codeOf, NODE, OwnerFixture, originOf, wanted } from "../../testing/owner.fixture.ts";
 
 describe("who gets a pin", () => {

@@ -1,6 +1,7 @@
-import type { EmergencyStop, GpioPolicy } from "@pi-controller/hardware/schemas";
+import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { stopsCollection } from "../../collections.ts";
+import type { GpioPolicy } from "../../contract/schemas/safety.ts";
 import { author, codeOf, OwnerFixture, originOf, user } from "../../testing/owner.fixture.ts";
 
 describe("emergency stops", () => {

@@ -1,7 +1,8 @@
 import { idleInput } from "@pi-controller/hardware";
-import type { EmergencyStop, GpioPolicy } from "@pi-controller/hardware/schemas";
+import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import { sleep } from "@pi-controller/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import type { GpioPolicy } from "../../contract/schemas/safety.ts";
 import { type Setting, settingDigest, settingsCollection } from "../../settings/setting.ts";
 import { author, codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 import type { AlarmKind } from "../components.ts";

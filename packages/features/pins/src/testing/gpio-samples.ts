@@ -1,3 +1,4 @@
+import { sampleNodeId as nodeId } from "@pi-controller/runtime/testing";
 import type {
   EmergencyStop,
   GpioChange,
@@ -6,8 +7,7 @@ import type {
   GpioView,
   NodeGpio,
   Observed,
-} from "@pi-controller/pins/contract";
-import { nodeId } from "./samples.ts";
+} from "../contract/index.ts";
 
 const TIME = "2026-11-21T10:00:00.000Z";
 export const TOKEN = "3.17";

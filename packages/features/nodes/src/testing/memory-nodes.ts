@@ -1,4 +1,3 @@
-import type { ServedNodes } from "@pi-controller/nodes";
 import type { RequestContext, Revised } from "@pi-controller/roster";
 import {
   type Labels,
@@ -11,6 +10,7 @@ import {
   type NodeView,
   toLabelValue,
 } from "@pi-controller/schema";
+import type { ServedNodes } from "../procedures.ts";
 import { meshView, metricsSample, nodeView } from "./samples.ts";
 
 /** The use cases of nodes over a map, for tests of the edges: it has the answers and errors, and no mesh. */

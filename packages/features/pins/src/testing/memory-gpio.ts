@@ -1,4 +1,6 @@
-import type { GpioUseCases } from "@pi-controller/pins";
+import type { CallContext, StreamReader } from "@pi-controller/procedures";
+import { sampleNodeId as nodeId } from "@pi-controller/runtime/testing";
+import { type Access, MeshError, type NodeId } from "@pi-controller/schema";
 import type {
   GpioChange,
   GpioPolicy,
@@ -7,11 +9,9 @@ import type {
   GpioView,
   ReservationRequest,
   StopList,
-} from "@pi-controller/pins/contract";
-import type { CallContext, StreamReader } from "@pi-controller/procedures";
-import { type Access, MeshError, type NodeId } from "@pi-controller/schema";
+} from "../contract/index.ts";
+import type { GpioUseCases } from "../use-cases.ts";
 import { emergencyStop, gpioView, nodeGpio, policy, quotaView, TOKEN } from "./gpio-samples.ts";
-import { nodeId } from "./samples.ts";
 
 /** Somebody who follows the changes of a node. */
 export interface MemoryFollower extends StreamReader<GpioChange> {

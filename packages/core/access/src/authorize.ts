@@ -1,11 +1,10 @@
 import { type Access, type AccessModel, isBuiltInRole, type Rule, rulesAllow } from "@pi-controller/schema";
 
 /**
- * The one decision of who may do what: pure, and called for every request, stream and message.
+ * Decides whether a principal has a right. It is pure, and called for every request, stream and message.
  *
- * @param principal who asks, with all that their roles and the scope of their credential allow
- * @param nameOf what people call something that the access names by an id
- * @returns undefined when it is allowed, else why not, for people
+ * @param nameOf maps an object's id to its display name
+ * @returns undefined if allowed, otherwise the reason as a sentence
  */
 export function authorize(
   principal: { readonly userName: string; readonly rules: readonly Rule[] },
@@ -17,7 +16,7 @@ export function authorize(
     : `${principal.userName} has no permission to ${describeAccess(access, nameOf)}`;
 }
 
-/** As `delete nodes pi-3 in namespace plant`. */
+/** Such as `delete nodes pi-3 in namespace plant`. */
 function describeAccess(
   { verb, resource, name, namespace }: Access,
   nameOf: (id: string) => string | undefined,
@@ -29,8 +28,7 @@ function describeAccess(
 }
 
 /**
- * Bounds what one request costs to decide. Only absurd roles and scopes get there; what goes beyond is not allowed,
- * which is the safe side.
+ * Bounds the cost of one decision. Only absurd roles and scopes reach it, and further rules are dropped, which denies access.
  */
 const MAX_RULES = 1_024;
 
@@ -41,10 +39,10 @@ export interface RoleDefinitions {
 }
 
 /**
- * What somebody may do: all that their roles allow, and of that only what the scope of their credential allows, too.
+ * The rules of a user's roles, narrowed to the scope of their credential.
  *
- * @param roles names; one that does not exist (any more) gives nothing
- * @param scope null when the credential narrows nothing
+ * @param roles names; an unknown role grants nothing
+ * @param scope null if the credential has no scope
  */
 export function effectiveRules(
   roles: readonly string[],
@@ -60,7 +58,7 @@ function rulesOfRole(role: string, { accessModel, roles }: RoleDefinitions): rea
   return isBuiltInRole(role) ? accessModel.builtInRoles[role].rules : roles.get(role)?.rules;
 }
 
-/** Rules that allow exactly what both lists allow: each pair of rules, taken together. */
+/** Returns rules that allow exactly what both lists allow, by intersecting each pair. */
 export function intersectRules(some: readonly Rule[], others: readonly Rule[]): Rule[] {
   const both: Rule[] = [];
   for (const one of some) {
@@ -96,7 +94,7 @@ function common<Item extends string>(
   return some.filter((item) => others.includes(item));
 }
 
-/** As `common`; a list that was left out has everything in it. */
+/** Like `common`, but a missing list matches everything. */
 function commonOptional(
   some: readonly string[] | undefined,
   others: readonly string[] | undefined,

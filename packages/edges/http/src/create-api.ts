@@ -1,7 +1,7 @@
 import type { EdgeStatistics, MetricsCollector } from "@pi-controller/feature/metrics";
 import { type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { type Inventory, MeshError, type NodeId } from "@pi-controller/schema";
-import { accessed, audited } from "./access/access-middleware.ts";
+import { auditRequests, requireAccess } from "./access/access-middleware.ts";
 import { inventoryOf } from "./access/route-access.ts";
 import { createEdge, type EdgeBasics } from "./http/edge.ts";
 import { createRequestFilter } from "./http/request-filter.ts";
@@ -74,8 +74,8 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
       ...components,
       requestFilter,
       routes,
-      audit: audited(gateway),
-      access: accessed({ gateway, node }),
+      audit: auditRequests(gateway),
+      access: requireAccess({ gateway, node }),
       metrics: requests,
       ui: uiFiles(options.uiDirectory, UI_NOT_BUILT),
       node,

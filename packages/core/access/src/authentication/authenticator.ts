@@ -18,15 +18,15 @@ export interface AuthenticatorComponents {
   readonly clock: Pick<Clock, "monotonic">;
   readonly trust: Pick<Trust, "view" | "now">;
   readonly sessions: Pick<SessionStore, "find" | "get" | "limits">;
-  /** This one. */
+  /** This node. */
   readonly node: NodeId;
   /** Limits invalid credentials by address. */
   readonly limit?: AddressLimit;
 }
 
-/** How many principals are kept of those who came lately, of each kind. */
+/** Size of the cache of principals, for each kind of credential. */
 const MAX_KEPT = 1_024;
-/** A principal of a session says when that ends; so old may that be. */
+/** Maximum age of a cached session principal, whose expiry time goes stale. */
 const KEEP_SESSION_MS = 30_000;
 const TOO_MANY = "Too many invalid credentials from this address";
 
@@ -36,15 +36,15 @@ interface KeptSession {
 }
 
 /**
- * Finds out who makes a request. What was verified is kept, by its hash, for as long as the view stands in which it
- * was: the signatures of a token are checked once, and whatever the mesh learns about anybody counts at once.
+ * Authenticates requests. Verified credentials are cached by their hash until the trust view changes, so a token's signatures
+ * are checked only once, and a revocation still applies immediately.
  */
 export class CredentialAuthenticator {
   readonly #components: AuthenticatorComponents;
   readonly #limit: AddressLimit;
   readonly #sessions = new RecentMap<string, KeptSession>(MAX_KEPT);
   readonly #bearers = new RecentMap<string, Principal>(MAX_KEPT);
-  /** For as long as somebody holds the principal. */
+  /** Lives as long as the principal is referenced. */
   readonly #bearerOf = new WeakMap<Principal, Bearer>();
   #view: TrustView | undefined;
 
@@ -54,10 +54,11 @@ export class CredentialAuthenticator {
   }
 
   /**
-   * Undefined when nothing is presented. Cheap: no argon2, hardly a signature for what was seen lately.
+   * Returns the principal, or undefined if there are no credentials. It is fast: no password hashing, and usually no signature
+   * check.
    *
-   * @throws MeshError UNAUTHENTICATED when what is presented is not valid, and why in general terms;
-   *   RESOURCE_EXHAUSTED (with `retryAfterMs`) when this address has presented too much that is wrong
+   * @throws MeshError UNAUTHENTICATED with a general reason; RESOURCE_EXHAUSTED, with `retryAfterMs`, if this address has sent
+   *   too many invalid credentials
    */
   async authenticate(
     { session, bearer, clientCertificate, unixUser }: PresentedCredentials,
@@ -77,7 +78,7 @@ export class CredentialAuthenticator {
     return unixUser === undefined ? undefined : principalOfUnixUser(unixUser, node, trust.view.accessModel);
   }
 
-  /** Whether a principal found earlier is still one: asked now and then by streams. */
+  /** Whether a principal's credential is still valid. Streams check this periodically. */
   stillValid(principal: Principal): boolean {
     const now = this.#renewed(principal);
     return now !== undefined && JSON.stringify(now.rules) === JSON.stringify(principal.rules);
@@ -102,13 +103,13 @@ export class CredentialAuthenticator {
     const kept = this.#bearers.get(key);
     if (kept !== undefined && !isOver(kept, nowMs)) return kept;
     const find = () => findBearer(text, view, nowMs);
-    // A guesser knows no token's id, so clients that have one are heard even from a guesser's address.
+    // An attacker who guesses knows no token's id, so a client with a known id is served even from a blocked address.
     const id = parseApiToken(text)?.id;
     const isKnown = id !== undefined && view.apiTokens.has(id);
     const found = await (isKnown ? find() : this.#limit.guard(address, TOO_MANY, find));
     const { principal } = found;
     this.#bearerOf.set(principal, found);
-    // What was verified with a view that has passed meanwhile is good for this request alone.
+    // If the view has changed during verification, the result is not cached.
     if (view === this.#view) this.#bearers.set(key, principal);
     return principal;
   }
@@ -120,11 +121,11 @@ export class CredentialAuthenticator {
       if (principal !== undefined) return principal;
       throw new MeshError("UNAUTHENTICATED", "The client certificate is unknown, expired or revoked");
     };
-    // TLS has shown that the client has its key: a known certificate is always looked at, as with tokens.
+    // TLS has proven that the client holds the key, so a known certificate is exempt from the limit, like a known token.
     return view.clientCertificates.has(fingerprint) ? find() : this.#limit.guard(address, TOO_MANY, find);
   }
 
-  /** Who a principal would be if they showed the same credential now. */
+  /** Authenticates a principal's credential again, against the current view. */
   #renewed(principal: Principal): Principal | undefined {
     const { view, nowMs } = this.#freshView();
     const { credentialId } = principal;
@@ -144,7 +145,7 @@ export class CredentialAuthenticator {
     }
   }
 
-  /** The view, with what was kept of an earlier one forgotten. */
+  /** Returns the current view, and clears the caches if it has changed. */
   #freshView(): { readonly view: TrustView; readonly nowMs: number } {
     const { view } = this.#components.trust;
     if (view !== this.#view) {

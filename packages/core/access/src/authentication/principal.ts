@@ -11,20 +11,20 @@ import { fingerprintOf, type StatementOf, type Trust, type TrustView } from "@pi
 import { effectiveRules } from "../authorize.ts";
 import type { Principal } from "../caller.ts";
 
-/** What a credential adds to, or takes from, the user that it belongs to. */
+/** How a credential identifies and restricts its user. */
 export interface CredentialFacts {
   readonly via: Principal["via"];
   readonly credentialId: string;
-  /** Rules that narrow what the user may. */
+  /** Rules that narrow the user's rights. */
   readonly scope?: readonly Rule[] | null;
-  /** Roles beyond which the credential gives none. */
+  /** The credential grants none of the user's other roles. */
   readonly onlyRoles?: readonly string[] | null;
   /** Wall clock, ms. */
   readonly idleExpiresAtMs?: number;
   readonly expiresAtMs: number;
 }
 
-/** A user as a view has them, with the rights that their credential leaves them. */
+/** Builds the principal of a user, with the rights that their credential allows. */
 export function principalOf(user: StatementOf<"user">, view: TrustView, facts: CredentialFacts): Principal {
   const { via, credentialId, scope = null, onlyRoles = null, idleExpiresAtMs, expiresAtMs } = facts;
   const roles = onlyRoles === null ? user.roles : user.roles.filter((role) => onlyRoles.includes(role));
@@ -37,7 +37,7 @@ export function principalOf(user: StatementOf<"user">, view: TrustView, facts: C
     credentialId,
     idleExpiresAt: idleExpiresAtMs === undefined ? null : timestamp(idleExpiresAtMs),
     expiresAt: timestamp(expiresAtMs),
-    // The provider knows no password of ours, and so opens nothing here.
+    // An OpenID login has no password with which to unseal the authority.
     canUnseal: via !== "oidc" && keepsAuthority(user, view),
   };
 }
@@ -47,7 +47,7 @@ export function keepsAuthority(user: StatementOf<"user">, view: TrustView): bool
   return !user.disabled && user.roles.includes("admin") && view.authorityBoxes?.boxes[user.id] !== undefined;
 }
 
-/** The last moment that can be written down, for what ends later (ECMAScript: 8.64e15 ms, but four digits a year). */
+/** The latest time that has a four-digit year. Later expiries are clamped to it. */
 const LAST_MS = Date.UTC(9999, 11, 31);
 
 export function timestamp(ms: number): string {
@@ -56,7 +56,9 @@ export function timestamp(ms: number): string {
 
 export type ApiToken = StatementOf<"api-token">;
 
-/** Whether an API token or a client certificate still is one. A view has no token that was shown on a node that was revoked later. */
+/**
+ * The state of an API token or client certificate. A view omits tokens that were presented to a node that was later revoked.
+ */
 export function credentialState(
   { user, expiresAt, revoked }: ApiToken | StatementOf<"client-certificate">,
   view: TrustView,
@@ -67,7 +69,7 @@ export function credentialState(
   return nowMs < Date.parse(expiresAt) ? "valid" : "expired";
 }
 
-/** Who has an API token or a client certificate; undefined when there is none, or it is not valid. */
+/** The principal of an API token or client certificate; undefined if it is missing or invalid. */
 export function principalOfCredential(
   credential: ApiToken | StatementOf<"client-certificate"> | undefined,
   view: TrustView,
@@ -84,11 +86,11 @@ export function principalOfCredential(
 }
 
 /**
- * A Unix user of this machine who is in the group that may use the peer. Their word for that is this node's alone, and
- * a stolen one could give it for anybody: so they see what every member sees, and do what the node decides by itself. There is
- * nothing that could prove them to another node.
+ * The principal of a local Unix user in the peer's group. Only this node vouches for them, and a stolen node could vouch for
+ * anybody. So they may see what every member sees, and change only what this node decides alone. They cannot be proven to
+ * another node.
  *
- * @param name of the Unix user; the mesh may have a user of the same name, who is somebody else
+ * @param name the Unix user's name, unrelated to a mesh user of the same name
  */
 export function principalOfUnixUser(name: string, node: NodeId, accessModel: AccessModel): Principal {
   return {
@@ -105,7 +107,7 @@ export function principalOfUnixUser(name: string, node: NodeId, accessModel: Acc
   };
 }
 
-/** What they are told where another node, a signature or a password is needed. */
+/** The error for a Unix user whose request needs another node, a signature or a password. */
 export function needsLogin(): MeshError {
   return new MeshError("PERMISSION_DENIED", "This takes a login to the mesh: pictl login");
 }
@@ -113,7 +115,7 @@ export function needsLogin(): MeshError {
 function rulesAt(node: NodeId, { builtInRoles }: AccessModel): readonly Rule[] {
   return [
     ...builtInRoles.monitor.rules,
-    // Pins of other nodes take evidence, which there is none of.
+    // Only this node's pins in effect: other nodes require evidence, which a Unix user cannot give.
     { verbs: ["*"], resources: ["gpio"] },
     { verbs: ["create", "delete"], resources: ["gpio-stops"], names: [node] },
     { verbs: ["update"], resources: ["nodes"], names: [node] },
@@ -125,11 +127,11 @@ export interface SessionStatusFacts {
   readonly trust: Pick<Trust, "view" | "clockStatus">;
   readonly node: NodeId;
   readonly nodeName: string;
-  /** What the OpenID provider is called, where there is one. */
+  /** The OpenID provider's display name, if there is one. */
   readonly oidcLabel: string | undefined;
 }
 
-/** What a member tells anybody about itself, and a logged-in user about their login. */
+/** A member's public status, together with the caller's login if there is one. */
 export function sessionStatus(
   principal: Principal | undefined,
   { node, nodeName, oidcLabel, trust }: SessionStatusFacts,
@@ -149,7 +151,7 @@ export function sessionStatus(
   };
 }
 
-/** What somebody is told of themselves. */
+/** Describes a principal to that same user. */
 export function principalView(
   { credentialId: _hidden, roles, rules, via, ...principal }: Principal,
   { users }: Pick<TrustView, "users">,
@@ -159,7 +161,7 @@ export function principalView(
   return {
     ...principal,
     ...named,
-    // Programs of the first release know no other credentials. The name begins with `unix:`.
+    // Clients of the first release do not know `unix-group`. They can tell by the name's prefix, `unix:`.
     via: via === "unix-group" ? "session" : via,
     roles: [...roles],
     ...splitRules(rules),

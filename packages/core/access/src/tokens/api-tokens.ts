@@ -29,16 +29,16 @@ export interface ApiTokensComponents {
 }
 
 export interface ApiTokensOptions {
-  /** This one. */
+  /** This node. */
   readonly node: NodeId;
-  /** How many valid ones a user may have. */
+  /** Maximum number of valid tokens per user. */
   readonly maxPerUser?: number;
 }
 
 const DAY_MS = 86_400_000;
 const DEFAULT_MAX_PER_USER = 100;
 
-/** API tokens: made by users for themselves, valid on every node, known to the mesh by their public half alone. */
+/** API tokens. Users create their own, every node accepts them, and the mesh stores only their public keys. */
 export class ApiTokens {
   readonly #components: ApiTokensComponents;
   readonly #options: ApiTokensOptions;
@@ -56,14 +56,14 @@ export class ApiTokens {
       .map((token) => this.#viewOf(token));
   }
 
-  /** For the acting user. */
+  /** Creates a token for the acting user. */
   async create(request: ApiTokenRequest, acting: Acting): Promise<NewApiToken> {
     const seed = newSeed();
     const view = await this.register(request, toBase64Url(publicKeyOfSeed(seed)), acting);
     return { ...view, token: formatApiToken({ id: view.id, seed }) };
   }
 
-  /** As `create`, for a key whose secret half somebody else keeps. @param publicKey in base64url */
+  /** Like `create`, for a key pair that the client generated. @param publicKey base64url */
   async register(request: ApiTokenRequest, publicKey: string, acting: Acting): Promise<ApiTokenView> {
     const { trust, keyring } = this.#components;
     requireKnownResources(
@@ -94,7 +94,11 @@ export class ApiTokens {
     return this.#viewOf(token);
   }
 
-  /** One's own with one's password; anybody's with the authority's. @throws MeshError NOT_FOUND */
+  /**
+   * Users revoke their own tokens with their password; revoking another user's needs the authority.
+   *
+   * @throws MeshError NOT_FOUND
+   */
   async revoke(id: string, { password }: Confirmation, acting: Acting): Promise<void> {
     const { trust, keyring } = this.#components;
     const userId = requireUser(acting);

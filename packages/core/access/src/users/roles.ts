@@ -19,7 +19,7 @@ export interface RolesComponents {
 }
 
 const MAX_ROLES = 200;
-/** How many users are named who have a role that is to go. */
+/** Maximum number of users that the error for a role in use lists. */
 const MAX_NAMED = 5;
 
 export function listRoles({ accessModel, roles }: Pick<TrustView, "accessModel" | "roles">): RoleView[] {
@@ -36,7 +36,9 @@ export function listRoles({ accessModel, roles }: Pick<TrustView, "accessModel" 
   return [...builtIn, ...custom];
 }
 
-/** However much a custom role allows, it makes nobody a keeper of the authority: the built-in `admin` alone does. */
+/**
+ * Creates or replaces a role. Only the built-in `admin` makes a user a keeper of the authority, whatever a custom role allows.
+ */
 export async function putRole(
   { trust, keyring }: RolesComponents,
   name: string,

@@ -12,8 +12,8 @@ import type { Acting } from "../caller.ts";
 type User = StatementOf<"user">;
 
 /**
- * @param had roles that the user has already: one of them may be gone
- * @throws MeshError INVALID_ARGUMENT naming each role that there is not
+ * @param had the user's current roles, which are accepted even if one was removed
+ * @throws MeshError INVALID_ARGUMENT naming each unknown role
  */
 export function requireRoles(roles: readonly string[], view: TrustView, had: readonly string[] = []): void {
   const fields = roles.flatMap((role, index) =>
@@ -34,8 +34,8 @@ export function requireFreeName(name: string, view: TrustView): void {
 }
 
 /**
- * @param self the user who may have it already
- * @throws MeshError ALREADY_EXISTS when another user is this person at the OpenID provider
+ * @param self the user who is being changed
+ * @throws MeshError ALREADY_EXISTS if another user is linked to this OpenID subject
  */
 export function requireFreeSubject(subject: string | null, view: TrustView, self?: string): void {
   if (subject === null) return;
@@ -57,8 +57,8 @@ export function requireAdmin(view: TrustView, changed: User): void {
 }
 
 /**
- * Whether the authority has to be sealed anew: when others keep it than before, or one of them has another key.
- * That takes it from a former admin only if they kept no copy: its keys stay what they are.
+ * Whether the authority must be sealed again, because its keepers or one of their keys changed. Its own keys stay the same, so
+ * a former admin who kept a copy still has it.
  */
 export function keepersChange(view: TrustView, changed: User): boolean {
   const describe = (keepers: readonly User[]) =>
@@ -70,12 +70,12 @@ export function keepersChange(view: TrustView, changed: User): boolean {
   return describe(sealedTo) !== describe(keepersOf(view, [changed]));
 }
 
-/** A user as a change leaves them, apart from their keys. @param version that their statement will have */
+/** Applies a change to a user, except for their keys. @param version the version of the new statement */
 export function changedUser(user: User, change: UserChange, version: number): User {
   const { roles, disabled, oidcSubject, newPassword } = change;
   const { displayName: before, ...rest } = user;
   const displayName = change.displayName === undefined ? before : (change.displayName ?? undefined);
-  // The former account at the provider may be somebody else's: sessions that began there must not go on.
+  // The old account at the provider may belong to somebody else, so its sessions must end.
   const isUnlinked =
     user.oidcSubject !== null && oidcSubject !== undefined && oidcSubject !== user.oidcSubject;
   const endsSessions = newPassword !== undefined || (disabled === true && !user.disabled) || isUnlinked;
@@ -89,7 +89,7 @@ export function changedUser(user: User, change: UserChange, version: number): Us
   };
 }
 
-/** What a change comes to, for people; empty when it changes nothing. */
+/** Describes a change in words; empty if nothing changes. */
 export function describeChange(before: User, after: User, newPassword: boolean): string {
   const parts = [
     before.displayName === after.displayName ? [] : `display name: ${after.displayName ?? "none"}`,
@@ -106,9 +106,9 @@ export function describeChange(before: User, after: User, newPassword: boolean):
 }
 
 /**
- * As `withAuthority`, but refuses at once those who could never unseal it.
+ * Like `withAuthority`, but refuses at once a caller who could never unseal it.
  *
- * @throws MeshError PERMISSION_DENIED for a user who does not keep the authority, or has not logged in with a password
+ * @throws MeshError PERMISSION_DENIED for a user who is not a keeper of the authority, or did not log in with a password
  */
 export async function withOwnAuthority<Result>(
   keyring: Pick<Keyring, "unlockAuthority">,

@@ -10,7 +10,7 @@ import { type IdentifyComponents, identify, strangerOf } from "./identify.ts";
 import { endpointOf } from "./route-access.ts";
 
 /** Authenticates and authorizes a request before its body is read. */
-export function accessed(components: IdentifyComponents): Middleware {
+export function requireAccess(components: IdentifyComponents): Middleware {
   const { gateway, node } = components;
   return async (ctx, next) => {
     if (!isRead(ctx) && !mayComeFromOtherNodes(ctx)) refuseOtherSites(ctx.headers);
@@ -51,7 +51,7 @@ export function strangersOnly(): Middleware {
 }
 
 /** Reports the outcome of every request to the gateway, which decides what the audit log gets. */
-export function audited(gateway: Gateway): Middleware {
+export function auditRequests(gateway: Gateway): Middleware {
   return async (ctx, next) => {
     try {
       await next();

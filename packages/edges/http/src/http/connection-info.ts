@@ -42,7 +42,7 @@ export function arrivalOf(request: IncomingMessage): Arrival {
   return { connectedMs: opened.get(request.socket) ?? 0, isIndirect };
 }
 
-/** Overrides for requests that came through a proxy: see `believeProxy`. */
+/** Overrides for requests that came through a proxy: see `applyProxyHeaders`. */
 const replaced = new WeakMap<object, ConnectionInfo>();
 
 /** Treats a Unix socket, which has no addresses, as a loopback connection of the user that the kernel reports. */
@@ -110,7 +110,7 @@ export function proxyFilter(networks: readonly string[]): (address: string) => b
  * Applies a proxy's forwarding headers to a request. Any proxy on this machine may claim that the client used TLS, because a
  * lie only changes its own cookies. Only trusted proxies may name the client's address, which the audit log and the limits use.
  */
-export function believeProxy(request: IncomingMessage, isProxy: (address: string) => boolean): void {
+export function applyProxyHeaders(request: IncomingMessage, isProxy: (address: string) => boolean): void {
   const { headers } = request;
   const protocol = lastOf(headers["x-forwarded-proto"])?.toLowerCase();
   if (protocol === undefined && headers["x-forwarded-for"] === undefined) return;

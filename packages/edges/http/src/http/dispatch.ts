@@ -16,7 +16,7 @@ import { methodNotAllowed } from "./problem.ts";
 import { dataHeaders, uiHeaders } from "./security-headers.ts";
 
 /** Matches a request to a route. An unknown path is reported later, after the access checks. */
-export function matched(routes: readonly Route[]): Middleware {
+export function matchRoute(routes: readonly Route[]): Middleware {
   const match = createRouter(routes);
   return async (ctx, next) => {
     const state = stateOf(ctx);
@@ -42,7 +42,7 @@ export interface Answering {
 }
 
 /** The innermost middleware: answers a request from its route or from the UI's files. */
-export function answered(components: Answering, maxBodyBytes: number): Middleware {
+export function answerRequests(components: Answering, maxBodyBytes: number): Middleware {
   const { clock, node, recheck } = components;
   return async (ctx) => {
     const state = stateOf(ctx);
@@ -53,13 +53,13 @@ export function answered(components: Answering, maxBodyBytes: number): Middlewar
     const { route, params } = match;
     let isBodyRead = false;
     const asksForPassword = () => isBodyRead && caller.principal !== undefined && takesPassword(route);
-    const answer = await confirmed(asksForPassword, () =>
+    const answer = await withPasswordField(asksForPassword, () =>
       route.answer({
         params,
         query: target.query,
         async readBody() {
           const maxBytes = bodyLimitOf(ctx.req, route, caller) ?? maxBodyBytes;
-          wantBody(ctx);
+          sendContinue(ctx);
           const body = hasNoBody(ctx.req) && route.bodyOptional ? {} : await readJsonBody(ctx.req, maxBytes);
           recheck(caller);
           isBodyRead = true;
@@ -68,7 +68,7 @@ export function answered(components: Answering, maxBodyBytes: number): Middlewar
         openUpload() {
           const { maxBytes } = route.upload ?? { maxBytes: maxBodyBytes };
           const upload = openUpload(ctx.req, { clock, maxBytes, atEnd: () => recheck(caller) });
-          wantBody(ctx);
+          sendContinue(ctx);
           return upload;
         },
         ifMatch: ctx.headers["if-match"],
@@ -94,7 +94,7 @@ export function answered(components: Answering, maxBodyBytes: number): Middlewar
  * Makes the error for a wrong confirmation password name its field. An expired login is UNAUTHENTICATED too, and a client must
  * not log its user out for a typo.
  */
-async function confirmed(
+async function withPasswordField(
   asksForPassword: () => boolean,
   answer: () => Promise<RouteAnswer>,
 ): Promise<RouteAnswer> {
@@ -109,7 +109,7 @@ async function confirmed(
 }
 
 /** Sends `100 Continue` to a client that waits for it, as curl does for large bodies (RFC 9110 section 10.1.1). */
-function wantBody({ req, res }: Context): void {
+function sendContinue({ req, res }: Context): void {
   if (req.headers.expect !== undefined) res.writeContinue();
 }
 

@@ -4,9 +4,15 @@ import Koa, { type Middleware } from "koa";
 import type { ApiSettings } from "../options.ts";
 import type { RequestMetrics } from "../prometheus/peer-metrics.ts";
 import type { Route } from "../routes/route.ts";
-import { type Answering, answered, matched } from "./dispatch.ts";
+import { type Answering, answerRequests, matchRoute } from "./dispatch.ts";
 import { HttpServer } from "./http-server.ts";
-import { compressed, filtered, measured, sharedWithOtherNodes, withProblems } from "./middleware.ts";
+import {
+  allowOtherNodes,
+  compressResponse,
+  filterRequests,
+  measureRequests,
+  withProblems,
+} from "./middleware.ts";
 import type { RequestFilter } from "./request-filter.ts";
 import type { ServerComponents } from "./request-parser.ts";
 
@@ -32,15 +38,15 @@ export function createEdge(components: Components, settings: ApiSettings): HttpS
     // `withProblems` reports all other errors to the client; this one occurred while the response was being sent.
     logger.debug({ error: error.message }, "Could not send a response");
   });
-  koa.use(measured(components, () => server.isStopping()));
+  koa.use(measureRequests(components, () => server.isStopping()));
   koa.use(withProblems(components));
-  koa.use(compressed);
-  koa.use(matched(routes));
-  koa.use(sharedWithOtherNodes(requestFilter, routes));
+  koa.use(compressResponse);
+  koa.use(matchRoute(routes));
+  koa.use(allowOtherNodes(requestFilter, routes));
   if (audit !== undefined) koa.use(audit);
-  koa.use(filtered(requestFilter));
+  koa.use(filterRequests(requestFilter));
   koa.use(access);
-  koa.use(answered(components, settings.limits.maxBodyBytes));
+  koa.use(answerRequests(components, settings.limits.maxBodyBytes));
   const answer = koa.callback();
   const onRequest: RequestListener = (request, response) => void answer(request, response);
   const server = new HttpServer({ ...components, onRequest }, settings);

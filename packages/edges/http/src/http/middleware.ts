@@ -38,7 +38,7 @@ export function isRead({ method }: { readonly method: string }): boolean {
 const METHODS = ["GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS", "PATCH"];
 
 /** The outermost middleware: logs and counts requests. The layers inside it must not throw. */
-export function measured(
+export function measureRequests(
   components: { readonly clock: Clock; readonly logger: Logger; readonly metrics: RequestMetrics },
   isStopping: () => boolean,
 ): Middleware {
@@ -81,7 +81,7 @@ export function withProblems(components: { readonly logger: Logger; readonly ran
   };
 }
 
-export function filtered(requestFilter: RequestFilter): Middleware {
+export function filterRequests(requestFilter: RequestFilter): Middleware {
   return async (ctx, next) => {
     // Reads need no origin check: without CORS, other pages cannot see the response.
     requestFilter.admit(ctx.req, !isRead(ctx) && !mayComeFromOtherNodes(ctx));
@@ -97,7 +97,7 @@ const REMEMBERED_S = 600;
  * origin is accepted: only a bearer token counts, which a browser never adds by itself, and responses are shared only with
  * requests that carry no cookie.
  */
-export function sharedWithOtherNodes(requestFilter: RequestFilter, routes: readonly Route[]): Middleware {
+export function allowOtherNodes(requestFilter: RequestFilter, routes: readonly Route[]): Middleware {
   const match = createRouter(routes.filter(({ fromOtherNodes }) => fromOtherNodes === true));
   return async (ctx, next) => {
     const isPreflight = ctx.method === "OPTIONS";
@@ -131,7 +131,7 @@ const MIN_BYTES = 1_400;
 const LEVEL = 2;
 
 /** Compresses large text responses, off the main thread. */
-export async function compressed(ctx: Context, next: Next): Promise<void> {
+export async function compressResponse(ctx: Context, next: Next): Promise<void> {
   await next();
   const { body } = ctx;
   if (typeof body !== "string" || body.length < MIN_BYTES) return;

@@ -11,7 +11,7 @@ import type { Clock, Logger, Random } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { ApiSettings } from "../options.ts";
 import { hasNoBody, UPLOAD_BEGINS } from "./body.ts";
-import { believeProxy, connectionInfo } from "./connection-info.ts";
+import { applyProxyHeaders, connectionInfo } from "./connection-info.ts";
 import { decidePlain, type PlainDecision, secureLocation } from "./http-redirect.ts";
 import { answerOnSocket, correlationIdOf, HttpRejection, loggedProblem, problemOf } from "./problem.ts";
 import type { RequestFilter } from "./request-filter.ts";
@@ -153,7 +153,7 @@ export class RequestParser {
   /** Decides by whether the client reached this peer, or its proxy, over TLS. */
   #decide(request: IncomingMessage): PlainDecision {
     const { requestFilter, tls } = this.#components;
-    believeProxy(request, requestFilter.isProxy);
+    applyProxyHeaders(request, requestFilter.isProxy);
     return decidePlain(connectionInfo(request), this.#options.plainHttp, tls !== undefined);
   }
 

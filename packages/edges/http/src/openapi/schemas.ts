@@ -5,7 +5,7 @@ import * as z from "zod";
 
 export type JsonSchema = Record<string, unknown>;
 
-/** What the document gives a name of its own; generated clients name their types so. */
+/** The released names in `components.schemas`, which generated clients use as type names. Other schemas are inlined. */
 const answers: Readonly<Record<string, z.ZodType>> = {
   ApiTokenList: schemas.apiTokenListSchema,
   ApiTokenView: schemas.apiTokenViewSchema,
@@ -86,7 +86,7 @@ const inputs: Readonly<Record<string, z.ZodType>> = {
 const uri = (name: string) => `#/components/schemas/${name}`;
 const namesOf = (named: Readonly<Record<string, z.ZodType>>) =>
   new Map(Object.entries(named).map(([name, schema]) => [schema, name] as const));
-/** One schema can be both: what an answer always has, a request may leave to its default. */
+/** A schema can be in both maps, because a field with a default is optional only in requests. */
 const nameOf = { output: namesOf(answers), input: namesOf(inputs) } as const;
 
 /** `components.schemas` of the document. */
@@ -120,20 +120,20 @@ function optionsFor(io: "input" | "output") {
         delete jsonSchema["pattern"];
         jsonSchema["enum"] = schemas.accessModelOf(Object.values(manifests)).resources;
       }
-      // Answers may get new fields: a client that refuses what it does not know would break.
+      // Responses may gain fields, which would break a client that rejects unknown ones.
       if (io === "output" && jsonSchema["additionalProperties"] === false) {
         delete jsonSchema["additionalProperties"];
       }
       describeTuple(jsonSchema);
-      // `format` says it; the pattern is half a kilobyte each time.
+      // `format` is enough, and the pattern adds half a kilobyte each time.
       if (jsonSchema["format"] === "date-time") delete jsonSchema["pattern"];
     },
   } as const;
 }
 
 /**
- * A tuple as a list of so many items. `prefixItems` with `items: false` is right, and many generators of clients either
- * stop at it or ignore it.
+ * Describes a tuple as an array of fixed length. `prefixItems` with `items: false` is correct, but many client generators fail
+ * on it or ignore it.
  */
 function describeTuple(jsonSchema: JsonSchema): void {
   const { prefixItems } = jsonSchema;
@@ -145,7 +145,7 @@ function describeTuple(jsonSchema: JsonSchema): void {
   jsonSchema["maxItems"] = prefixItems.length;
 }
 
-/** In OpenAPI the document says which dialect it is, and names are where they stand. */
+/** Drops `$schema` and `$id`: in OpenAPI, the document sets the dialect and the location gives the name. */
 function cleaned(schema: object): JsonSchema {
   const { $schema: _dialect, $id: _name, ...rest } = schema as JsonSchema;
   return rest;

@@ -8,18 +8,18 @@ const BUCKETS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10] as const;
 interface Durations {
   readonly method: string;
   readonly route: string;
-  /** How many took at most the bound of the same place; none where it is empty. */
+  /** Cumulative bucket counts, in the order of `BUCKETS`. Empty buckets have no entry. */
   readonly counts: number[];
   total: number;
   sumSeconds: number;
 }
 
-/** Counts requests. Labels are routes, not paths, so that there are only ever a few of them. */
+/** Counts requests. Labels are routes instead of paths, which keeps their number small. */
 export class RequestMetrics {
   readonly #durations = new Map<string, Durations>();
   readonly #statuses = new Map<string, { readonly labels: Record<string, string>; value: number }>();
 
-  /** @param route of the table of routes, or what kind of thing it was; never anything the client made up */
+  /** @param request.route a route's path pattern, or the kind of request; never text from the client */
   record(request: { method: string; route: string; status: number; durationMs: number }): void {
     const { method, route, status } = request;
     const statusKey = `${method} ${route} ${status}`;
@@ -100,7 +100,7 @@ export function eventStreamMetrics(clients: number): MetricFamily {
   return family("picontroller_event_streams", "gauge", "Clients that are watching events", clients);
 }
 
-/** Figures of this process, under the names that Prometheus' client libraries agree on. */
+/** Metrics of this process, under the names that Prometheus' client libraries use. */
 export function processMetrics(): readonly MetricFamily[] {
   const { user, system } = process.cpuUsage();
   const memory = process.memoryUsage();

@@ -63,7 +63,7 @@ export class EmergencyKit {
   async create(password: string, context: CallContext): Promise<string> {
     const { authority, mesh, now, source } = this.#components;
     const key = await newAgeKey();
-    await requireThatItOpens(key);
+    await testKey(key);
     const { recipient } = key;
     const signature = await authority.sign(kitDigest({ recipient }), password, context);
     const createdAt = new Date(now()).toISOString();
@@ -74,10 +74,7 @@ export class EmergencyKit {
 }
 
 /** Tests a key before it is printed, since paper cannot be corrected. */
-async function requireThatItOpens(key: {
-  readonly identity: string;
-  readonly recipient: string;
-}): Promise<void> {
+async function testKey(key: { readonly identity: string; readonly recipient: string }): Promise<void> {
   const text = Buffer.from("Does this key open what it closes?");
   const opened = await decrypt(await encrypt(text, [key.recipient]), key);
   if (!text.equals(opened)) throw new MeshError("INTERNAL", "The new key does not open what it encrypts");

@@ -1,5 +1,5 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
-import { backupNews } from "./backup-news.ts";
+import { backupWatch } from "./backup-watch.ts";
 import type { ClusterRestores } from "./clusters/cluster-restores.ts";
 import type { manifest } from "./manifest.ts";
 import { type BackupsOptions, type BackupsPorts, createModules } from "./modules.ts";
@@ -20,7 +20,7 @@ export function backupsFeature(
 ): BackupsFeature {
   const modules = createModules(context, ports, options);
   const { clusters, directory, finisher, maker, schedule, secrets, upkeep } = modules;
-  const onNews = (): void => {
+  const onChange = (): void => {
     upkeep.checkSoon();
     clusters.checkSoon();
   };
@@ -35,7 +35,7 @@ export function backupsFeature(
       { name: "backup trials", start: () => maker.start(), stop: () => maker.stop() },
       upkeep,
       clusters.service,
-      backupNews({ ...context, onNews }),
+      backupWatch({ ...context, onChange }),
     ],
     clusters: clusters.restores,
     isBackup: (sha256) =>

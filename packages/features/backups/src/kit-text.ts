@@ -1,5 +1,5 @@
 export interface KitFacts {
-  readonly mesh: { readonly id: string; readonly name: string; readonly displayName?: string };
+  readonly mesh: { readonly id: string; readonly name: string; readonly displayName?: string | undefined };
   /** `AGE-SECRET-KEY-1…` */
   readonly key: string;
   readonly createdAt: string;
@@ -15,7 +15,7 @@ export function kitText({ createdAt, createdBy, key, mesh }: KitFacts): string {
 ${"=".repeat(WIDTH)}
 
 Mesh         ${name}
-Fingerprint  ${fingerprintOfMesh(mesh.id)}
+Fingerprint  ${meshFingerprint(mesh.id)}
 Created      ${createdAt.slice(0, 10)} by ${createdBy}
 
 Key
@@ -53,6 +53,6 @@ Without Pi-Controller
 }
 
 /** Groups the digits of a mesh's id, to make it easier to compare. */
-export function fingerprintOfMesh(id: string): string {
+export function meshFingerprint(id: string): string {
   return id.match(/.{1,4}/g)?.join(" ") ?? id;
 }

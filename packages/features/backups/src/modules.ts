@@ -1,6 +1,7 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { Access, NodeId } from "@pi-controller/schema";
+import { BackupMaker } from "./backup-maker.ts";
 import { clusterSource } from "./clusters/cluster-source.ts";
 import {
   type ClusterBackups,
@@ -13,7 +14,6 @@ import { EmergencyKit } from "./emergency-kit.ts";
 import type { NodeSigner } from "./format/backup-file.ts";
 import { type KitAuthorityComponents, kitAuthority } from "./kit-authority.ts";
 import { LostNodes } from "./lost-nodes.ts";
-import { MakeBackups } from "./make-backups.ts";
 import type { manifest } from "./manifest.ts";
 import { MeshSource } from "./mesh-source.ts";
 import { RestoreFinisher } from "./pending-restore.ts";
@@ -27,7 +27,7 @@ import { Upkeep } from "./upkeep.ts";
 const MAY_UPDATE: Access = { verb: "update", resource: "backups" };
 const MAY_DELETE: Access = { verb: "delete", resource: "backups" };
 
-/** What backups need from the peer, beyond the context of every feature. */
+/** The dependencies of backups, beyond the context of every feature. */
 export interface BackupsPorts extends KitAuthorityComponents, Pick<ScheduleComponents, "meshSync"> {
   /** The backup parts of all features. Not called before the peer starts. */
   readonly parts: () => readonly BackupPart[];
@@ -58,7 +58,7 @@ export interface BackupModules {
   readonly finisher: RestoreFinisher;
   readonly kit: EmergencyKit;
   readonly lostNodes: LostNodes;
-  readonly maker: MakeBackups;
+  readonly maker: BackupMaker;
   readonly schedule: Schedule;
   readonly secrets: TargetSecrets;
   readonly targets: Targets;
@@ -104,7 +104,10 @@ export function createModules(
   );
   const lostNodes = new LostNodes(shared);
   const finisher = new RestoreFinisher({ ...shared, lostNodes, schedule }, { path: options.restoredPath });
-  const maker = new MakeBackups({ ...shared, kit, schedule, onTried: () => upkeep.checkSoon() }, options);
+  const maker = new BackupMaker(
+    { ...shared, kit, schedule, onTrialEnded: () => upkeep.checkSoon() },
+    options,
+  );
   const secrets = new TargetSecrets(shared, { path: options.targetsPath });
   const targets = new Targets({ ...shared, secrets });
   const clusters = createClusterBackups(

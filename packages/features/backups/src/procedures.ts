@@ -1,12 +1,12 @@
 import { readFile } from "node:fs/promises";
 import type { FeatureContext } from "@pi-controller/feature";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
-import { arriving } from "./arriving.ts";
 import * as contract from "./contract/index.ts";
 import type { BackupModules, BackupsPorts } from "./modules.ts";
 import { MESH, restorationCollection } from "./records.ts";
 import { restorableParts, restorePart } from "./restore-part.ts";
 import { problemOf } from "./upkeep-rules.ts";
+import { waitForRecord } from "./wait-for-record.ts";
 
 const FETCH_TIMEOUT_MS = 30_000;
 
@@ -20,7 +20,7 @@ export function backupProcedures(components: BackupProceduresComponents): readon
   return [
     implement(contract.listBackups, () => listBackups(components)),
     implement(contract.createBackup, async (_, { requester }) => {
-      await arriving(clock, () => kit.current());
+      await waitForRecord(clock, () => kit.current());
       const { id } = await maker.make(requester.userName);
       return directory.viewOf(directory.get(id), await kit.current());
     }),
@@ -33,7 +33,7 @@ export function backupProcedures(components: BackupProceduresComponents): readon
     implement(contract.createKit, ({ password }, context) => kit.create(password, context)),
     implement(contract.scheduleBackups, (wanted, context) => schedule.set(wanted, context)),
     implement(contract.replaceLostNode, async ({ lostNode }, { correlationId }) => {
-      await arriving(clock, () => lostNodes.all().find(({ name }) => name === lostNode));
+      await waitForRecord(clock, () => lostNodes.all().find(({ name }) => name === lostNode));
       return lostNodes.replaceWithSelf(lostNode, correlationId);
     }),
     implement(contract.addBackupTarget, async ({ node: _, ...settings }) => {

@@ -1,7 +1,15 @@
 import { describe, expect, it } from "vitest";
 import type { Trial } from "./contract/index.ts";
 import type { Listed } from "./directory.ts";
-import { holdersOf, isDue, isDueHere, kept, keptClusters, makersInOrder, problemOf } from "./upkeep-rules.ts";
+import {
+  clusterBackupsToKeep,
+  holdersOf,
+  isDue,
+  isDueHere,
+  kept,
+  makersInOrder,
+  problemOf,
+} from "./upkeep-rules.ts";
 
 const HOUR_MS = 3_600_000;
 const NOW_MS = Date.UTC(2026, 5, 10);
@@ -121,7 +129,7 @@ describe("what is in a cluster", () => {
   it("is kept as long as the backup that it was made with, also while nobody lists that one", () => {
     const all = [backup(1), backup(24), backup(48)];
     const clusters = [...all, backup(12), backup(72)].map(({ id }) => ({ backup: id }));
-    const found = keptClusters([...clusters, { backup: null }], { all, wanted: all.slice(0, 2) });
+    const found = clusterBackupsToKeep([...clusters, { backup: null }], { all, wanted: all.slice(0, 2) });
     expect(found.map((each) => each.backup)).toEqual(["999", "976", "988", null]);
   });
 });

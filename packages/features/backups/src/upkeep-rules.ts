@@ -115,7 +115,7 @@ export function kept(
  * The cluster backups to keep: each as long as its mesh backup, and uploads until a user deletes them. An unlisted mesh backup may
  * belong to a revoked node, and still be adopted by another.
  */
-export function keptClusters<T extends { readonly backup: string | null }>(
+export function clusterBackupsToKeep<T extends { readonly backup: string | null }>(
   clusters: readonly T[],
   {
     all,

@@ -10,17 +10,17 @@ import {
   type Timer,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type BackupMaker, ended } from "./backup-maker.ts";
 import type { ClusterDirectory, ListedCluster } from "./clusters/cluster-directory.ts";
 import { clusterBackupsCollection } from "./clusters/records.ts";
 import type { DeletedBackups } from "./deleted-backups.ts";
 import type { Directory, Listed } from "./directory.ts";
 import type { EmergencyKit } from "./emergency-kit.ts";
-import { ended, type MakeBackups } from "./make-backups.ts";
 import type { BackupNodes } from "./ports.ts";
 import { backupsCollection } from "./records.ts";
 import type { Schedule } from "./schedule.ts";
 import type { Targets } from "./targets/targets.ts";
-import { holdersOf, isDueHere, kept, keptClusters } from "./upkeep-rules.ts";
+import { clusterBackupsToKeep, holdersOf, isDueHere, kept } from "./upkeep-rules.ts";
 
 const CHECK_EVERY_MS = 60_000;
 
@@ -32,7 +32,7 @@ export interface UpkeepComponents {
   readonly deleted?: DeletedBackups;
   readonly files: Pick<FileStore, "fetch" | "has" | "holders" | "list" | "remove">;
   readonly kit: Pick<EmergencyKit, "current" | "keep">;
-  readonly maker: Pick<MakeBackups, "make">;
+  readonly maker: Pick<BackupMaker, "make">;
   readonly nodes: BackupNodes;
   readonly schedule: Pick<Schedule, "current">;
   readonly targets: Pick<Targets, "copy">;
@@ -114,10 +114,10 @@ export class Upkeep implements Service {
     const { keep } = schedule.current();
     const wanted = kept(all, { keep, recipient: (await kit.current())?.recipient });
     const ids = new Set(wanted.map(({ id }) => id));
-    const wantedClusters = keptClusters(allClusters, { all, wanted });
-    for (const file of [...all.map(fileOfMesh), ...allClusters.flatMap(filesOfCluster)])
+    const wantedClusters = clusterBackupsToKeep(allClusters, { all, wanted });
+    for (const file of [...all.map(meshBackupFile), ...allClusters.flatMap(clusterBackupFiles)])
       this.#seen.set(file.sha256, file);
-    const files = [...wanted.map(fileOfMesh), ...wantedClusters.flatMap(filesOfCluster)];
+    const files = [...wanted.map(meshBackupFile), ...wantedClusters.flatMap(clusterBackupFiles)];
     for (const file of files) {
       if (holdersOf(file, alive).includes(nodes.self)) await this.#have(file);
     }
@@ -200,14 +200,14 @@ export interface BackupFile extends StoredFile {
   list(own: WritableDocument): Promise<void>;
 }
 
-export function fileOfMesh(backup: Listed): BackupFile {
+export function meshBackupFile(backup: Listed): BackupFile {
   const { bytes, id, node, sha256, trial } = backup;
   const record = { ...backup, trial: ended(trial) };
   return { bytes, id, node, sha256, list: (own) => own.collection(backupsCollection).put(id, record) };
 }
 
 /** @returns an empty list for a backup that failed */
-export function filesOfCluster(backup: ListedCluster): readonly BackupFile[] {
+export function clusterBackupFiles(backup: ListedCluster): readonly BackupFile[] {
   const { file, id, node } = backup;
   if (file === null) return [];
   const { bytes, sha256 } = file;

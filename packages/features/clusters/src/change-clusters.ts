@@ -33,7 +33,7 @@ import { type Candidate, type ChosenRole, chooseRoles } from "./survey/choose-ro
 import { CLOCK_TOLERANCE_MS } from "./survey/find-obstacles.ts";
 import { findVolumes, isFromOlderPeer, readVolumes } from "./survey/find-volumes.ts";
 import { checkNewClusterVersion } from "./survey/k3s-version.ts";
-import { believedTime, planNodes } from "./survey/plan-nodes.ts";
+import { medianTime, planNodes } from "./survey/plan-nodes.ts";
 
 interface ChangeComponents extends ClustersComponents, ClustersOptions {
   readonly directory: Directory;
@@ -316,7 +316,7 @@ async function surveyMachines(
       return { node, role, facts, name };
     }),
   );
-  const nowMs = believedTime([clock.now(), ...candidates.map(({ facts }) => facts.nowMs)], buildDateMs);
+  const nowMs = medianTime([clock.now(), ...candidates.map(({ facts }) => facts.nowMs)], buildDateMs);
   if (nowMs === undefined) {
     throw new MeshError(
       "FAILED_PRECONDITION",

@@ -11,7 +11,7 @@ import { clusterProcedures } from "./procedures.ts";
 import type { ClusterKey, ClusterRecord, KubeNodeRecord } from "./records.ts";
 import { k3sActions } from "./root/index.ts";
 import { runningOperation } from "./running-operation.ts";
-import { healthTeller, tellHealthOnJoining } from "./status/kube-node-watch.ts";
+import { healthPublisher, publishHealthOnJoining } from "./status/kube-node-watch.ts";
 import { answerQuestions } from "./steps/answer-questions.ts";
 import { clusterSteps } from "./steps/index.ts";
 import { startUpkeep } from "./upkeep/index.ts";
@@ -58,7 +58,7 @@ export function clustersFeature(
   const own = ownKubeNode(peer);
   const parts = { ...peer, ...ports, directory, own };
   let reportedProblem: string | undefined;
-  const components = { ...parts, tellHealth: healthTeller(parts, () => reportedProblem) };
+  const components = { ...parts, publishHealth: healthPublisher(parts, () => reportedProblem) };
   const isBusy = (cluster: string): boolean => runningOperation(peer.operations, cluster) !== undefined;
   return {
     procedures: clusterProcedures(components, options),
@@ -67,7 +67,7 @@ export function clustersFeature(
       backgroundService("clusters", (subscriptions) =>
         subscriptions.add(
           ...answerQuestions(components),
-          tellHealthOnJoining(components),
+          publishHealthOnJoining(components),
           ...startUpkeep(components, isBusy),
         ),
       ),
@@ -90,7 +90,7 @@ export function clustersFeature(
     reportProblem(problem) {
       if (problem === reportedProblem) return;
       reportedProblem = problem;
-      void components.tellHealth();
+      void components.publishHealth();
     },
     place() {
       const cluster = directory.clusterOf(self);

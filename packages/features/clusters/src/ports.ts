@@ -6,7 +6,7 @@ import type { NodeId } from "@pi-controller/schema";
 import type { K3sFiles } from "./contract/k3s-schemas.ts";
 import type { K3sClient } from "./root/index.ts";
 
-/** What clusters need from other features. */
+/** The dependencies of clusters on other features. */
 export interface ClustersPorts {
   readonly releases: K3sReleases;
   /** Not called before the peer starts. */

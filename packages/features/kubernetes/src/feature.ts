@@ -9,7 +9,7 @@ import { GuestNode, ownPod } from "./guest/guest-node.ts";
 import { type OverviewComponents, overviewProcedures } from "./overview/overview.ts";
 import type { MeshPinsPort, OwnKubeNode } from "./ports.ts";
 
-/** What this feature needs from clusters, pins and the HTTP edge. */
+/** This feature's dependencies on clusters, pins and the HTTP edge. */
 export interface KubernetesPorts extends Pick<PinDriverComponents, "openSocket"> {
   readonly clusters: Pick<OverviewComponents, "askServer" | "nodesOf" | "ownNode"> & {
     /** Marks this node's cluster as degraded; undefined clears that. */

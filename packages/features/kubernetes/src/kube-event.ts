@@ -1,7 +1,7 @@
 import type { KubeClient, KubeObject } from "@pi-controller/kube";
 
 /** An event, as shown by `kubectl describe` and `kubectl events`. */
-export interface KubeNews {
+export interface EventDetails {
   readonly type: "Normal" | "Warning";
   /** One word in CamelCase, such as `NodeUnreachable`. */
   readonly reason: string;
@@ -22,10 +22,10 @@ export interface EventObject {
  * @param nowMs ms since 1970
  * @throws KubeError
  */
-export async function tellOf(
+export async function recordEvent(
   kube: Pick<KubeClient, "create">,
   { apiVersion, kind, metadata }: EventObject,
-  { message, reason, type }: KubeNews,
+  { message, reason, type }: EventDetails,
   nowMs: number,
 ): Promise<void> {
   const { name, namespace = "default", resourceVersion, uid } = metadata;

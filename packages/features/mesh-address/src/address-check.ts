@@ -16,7 +16,7 @@ const LOOK_EVERY_MS = 100;
  *
  * @returns the machine's MAC address; undefined if none answered
  */
-export async function whoHas(address: string, clock: Clock): Promise<string | undefined> {
+export async function findAddressOwner(address: string, clock: Clock): Promise<string | undefined> {
   const socket = createSocket("udp4");
   socket.on("error", () => undefined);
   try {

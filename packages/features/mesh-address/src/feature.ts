@@ -2,9 +2,9 @@ import { networkInterfaces } from "node:os";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
-import { whoHas } from "./address-check.ts";
+import { findAddressOwner } from "./address-check.ts";
 import { getMeshAddress, type MeshAddress, removeMeshAddress, setMeshAddress } from "./contract/index.ts";
-import { demandNetwork, invalidAddress, ownNetworks } from "./networks.ts";
+import { invalidAddress, ownNetworks, requireNetwork } from "./networks.ts";
 import { OwnAddress } from "./own-address.ts";
 import { addressDigest, addressNodesCollection, MESH, meshAddressesCollection } from "./records.ts";
 import { addressActions } from "./root/index.ts";
@@ -65,7 +65,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
       implement(getMeshAddress, view),
       implement(setMeshAddress, async ({ address }, call) => {
         const signature = await call.signIntent(addressDigest(address), SIGNED_FOR_MS);
-        if (address !== own.current()) await demandFree(address);
+        if (address !== own.current()) await requireFree(address);
         await records.put(MESH, { address, signature });
         await own.refresh();
         return view();
@@ -85,12 +85,12 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
   };
 
   /** @throws MeshError INVALID_ARGUMENT if the address is outside this node's networks, or in use */
-  async function demandFree(address: string): Promise<void> {
-    const network = demandNetwork(address, ownNetworks(networkInterfaces()));
+  async function requireFree(address: string): Promise<void> {
+    const network = requireNetwork(address, ownNetworks(networkInterfaces()));
     if (address === network.own || otherAddresses().includes(address)) {
       throw invalidAddress("is the address of a node: choose one that nobody has");
     }
-    const holder = isSimulated ? undefined : await whoHas(address, clock);
+    const holder = isSimulated ? undefined : await findAddressOwner(address, clock);
     if (holder === undefined) return;
     throw invalidAddress(`is in use by another machine (${holder}): choose one that nobody has`);
   }

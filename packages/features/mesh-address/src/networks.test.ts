@@ -1,7 +1,7 @@
 import type { NetworkInterfaceInfo } from "node:os";
 import { describe, expect, it } from "vitest";
 import { neighbourIn } from "./address-check.ts";
-import { demandNetwork, networkWith, ownNetworks, routerIdOf } from "./networks.ts";
+import { networkWith, ownNetworks, requireNetwork, routerIdOf } from "./networks.ts";
 
 const at = (cidr: string, internal = false): NetworkInterfaceInfo => ({
   address: cidr.split("/")[0] ?? "",
@@ -28,8 +28,8 @@ describe("the network of a virtual address", () => {
   });
 
   it("is named when an address is in none", () => {
-    expect(() => demandNetwork("192.168.2.1", networks)).toThrow("192.168.1.0/24, 10.1.0.0/16");
-    expect(() => demandNetwork("192.168.2.1", [])).toThrow("this node has none");
+    expect(() => requireNetwork("192.168.2.1", networks)).toThrow("192.168.1.0/24, 10.1.0.0/16");
+    expect(() => requireNetwork("192.168.2.1", [])).toThrow("this node has none");
   });
 
   it("has ids as VRRP takes them", () => {

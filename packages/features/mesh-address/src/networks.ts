@@ -34,7 +34,7 @@ export function networkWith(address: string, networks: readonly OwnNetwork[]): O
 }
 
 /** @throws MeshError INVALID_ARGUMENT if the address is not a host address in one of this node's networks */
-export function demandNetwork(address: string, networks: readonly OwnNetwork[]): OwnNetwork {
+export function requireNetwork(address: string, networks: readonly OwnNetwork[]): OwnNetwork {
   const network = networkWith(address, networks);
   if (network !== undefined) return network;
   const known = networks.map(({ cidr }) => textOf(cidr)).join(", ");

@@ -80,7 +80,7 @@ export class OwnAddress implements Service {
     try {
       await this.#read();
       await this.#apply();
-      await this.#tell();
+      await this.#publish();
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing) {
@@ -147,7 +147,7 @@ export class OwnAddress implements Service {
   }
 
   /** Publishes this node's state if it has changed. */
-  async #tell(): Promise<void> {
+  async #publish(): Promise<void> {
     const { documents, interfaces, self } = this.#components;
     const records = documents.own.collection(addressNodesCollection);
     const address = this.#address;

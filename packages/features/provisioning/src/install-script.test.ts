@@ -1,14 +1,14 @@
 import { expect, it } from "vitest";
-import { filledScript } from "./install-script.ts";
+import { fillScript } from "./install-script.ts";
 
 it("puts values where the script has lines for them, and nowhere else", () => {
   const script = "#!/bin/sh\nmember=\nmade=0\necho member=$member\n";
-  expect(filledScript(script, { member: "https://[fd99::1]:8080 $& $(reboot)", made: "12" })).toBe(
+  expect(fillScript(script, { member: "https://[fd99::1]:8080 $& $(reboot)", made: "12" })).toBe(
     "#!/bin/sh\nmember='https://[fd99::1]:8080 $& $(reboot)'\nmade='12'\necho member=$member\n",
   );
 });
 
 it("refuses what could end the text, and a script without such a line", () => {
-  expect(() => filledScript("member=\n", { member: "a'; reboot" })).toThrow("quotation marks");
-  expect(() => filledScript("member=\n", { other: "a" })).toThrow("no line for other");
+  expect(() => fillScript("member=\n", { member: "a'; reboot" })).toThrow("quotation marks");
+  expect(() => fillScript("member=\n", { other: "a" })).toThrow("no line for other");
 });

@@ -5,7 +5,7 @@ import { MeshError } from "@pi-controller/schema";
  *
  * @throws MeshError INVALID_ARGUMENT for a value that the shell would interpret
  */
-export function filledScript(script: string, values: Readonly<Record<string, string>>): string {
+export function fillScript(script: string, values: Readonly<Record<string, string>>): string {
   return Object.entries(values).reduce((text, [name, value]) => {
     if (value.includes("'")) {
       throw new MeshError("INVALID_ARGUMENT", `${name} must have no quotation marks`);

@@ -42,7 +42,7 @@ export interface MachineFinderParts {
  *   INVALID_ARGUMENT for a range outside this machine's networks, and RESOURCE_EXHAUSTED shortly after another search
  */
 export function machineFinder(parts: MachineFinderParts): (range?: string) => Promise<FoundMachines> {
-  const { clock, machines, interfaces = networkInterfaces, read = readText, knock = knockAtSsh } = parts;
+  const { clock, machines, interfaces = networkInterfaces, read = readText, knock = probeSsh } = parts;
   const files: LeaseFiles = {
     read,
     list: parts.list ?? ((directory) => readdir(directory)),
@@ -73,7 +73,7 @@ export function machineFinder(parts: MachineFinderParts): (range?: string) => Pr
         machines.isKnown({ ...machine, macAddress }),
       );
     const unknown = [...byMacAddress.values()].filter((machine) => !isKnown(machine));
-    return { items: onceEach(unknown), ranges, problems };
+    return { items: mergeAdapters(unknown), ranges, problems };
   };
 
   async function search(addresses: readonly string[]): Promise<Found[]> {
@@ -123,7 +123,7 @@ function otherAdapterOf(macAddress: string): readonly string[] {
  * Merges the entries of a Pi that is on both Ethernet and Wi-Fi, where it sends the same name. A Pi 4 has consecutive MAC
  * addresses, but so may two different Pis. Therefore no address is dropped, and different names count as different Pis.
  */
-function onceEach(machines: readonly FoundMachine[]): FoundMachine[] {
+function mergeAdapters(machines: readonly FoundMachine[]): FoundMachine[] {
   const items: FoundMachine[] = [];
   for (const machine of machines) {
     const index = items.findIndex((item) => mayBeOne(item, machine));
@@ -157,7 +157,7 @@ function numberOf(macAddress: string): number {
 }
 
 /** Opens and closes a connection to the SSH port. The outcome is irrelevant: the attempt fills the kernel's neighbour table. */
-function knockAtSsh(address: string): Promise<void> {
+function probeSsh(address: string): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const socket = connect({ host: address, port: SSH_PORT, timeout: ANSWERS_WITHIN_MS });
   for (const event of ["connect", "timeout", "error"]) socket.once(event, () => socket.destroy());

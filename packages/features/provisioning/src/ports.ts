@@ -3,7 +3,7 @@ import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { InstallationPage } from "./contract/index.ts";
 
-/** What provisioning needs from the roster, enrolment and clusters. */
+/** The dependencies of provisioning on the roster, enrolment and clusters. */
 export interface ProvisioningPorts {
   readonly machines: MachinesPort;
   readonly mesh: MeshPort;

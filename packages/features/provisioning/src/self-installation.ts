@@ -5,7 +5,7 @@ import type { PackageSource } from "@pi-controller/hosts/package";
 import { within } from "@pi-controller/procedures";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { filledScript } from "./install-script.ts";
+import { fillScript } from "./install-script.ts";
 import type { MeshPort, ProvisioningPorts } from "./ports.ts";
 
 export interface SelfInstallationParts extends Pick<ProvisioningPorts, "page"> {
@@ -46,7 +46,7 @@ export class SelfInstallation {
     const { url, publicKey } = page();
     // Start building the package, which the script fetches next. That request reports any error.
     packages.find(process.arch === "arm64" ? "arm64" : "amd64").catch(() => undefined);
-    return filledScript(script, { member: url, member_key: publicKey, member_token: token });
+    return fillScript(script, { member: url, member_key: publicKey, member_token: token });
   }
 
   /** @throws MeshError as `script`; UNAVAILABLE while the package is being built */

@@ -15,9 +15,9 @@ import {
 import { holdWatch } from "./hold-watch.ts";
 import { NewVersionWatch } from "./new-version-watch.ts";
 import { NodeVersions } from "./node-versions.ts";
-import { AddPackages } from "./packages/add-packages.ts";
 import { PackageCatalogue } from "./packages/package-catalogue.ts";
-import { planOfUpgrade } from "./plan-upgrade.ts";
+import { PackageImporter } from "./packages/package-importer.ts";
+import { upgradePlan } from "./plan-upgrade.ts";
 import type { PeerHealthPort } from "./ports.ts";
 import { upgradeActions } from "./root/index.ts";
 import { upgradeSteps } from "./steps.ts";
@@ -34,11 +34,11 @@ export function upgradesFeature(peer: UpgradesContext): Feature {
     isWriting: () => documents.status().refusal === null,
   };
   const catalogue = new PackageCatalogue({ ...context, isSigned, now: () => clock.now() });
-  const add = new AddPackages({ ...context, catalogue });
+  const add = new PackageImporter({ ...context, catalogue });
   const versions = new NodeVersions(context);
-  const tellVersion = () => {
+  const publishVersion = () => {
     // Not awaited, since a node works even if it cannot publish its version.
-    versions.tell().catch((error: unknown) => {
+    versions.publish().catch((error: unknown) => {
       logger.warn({ error }, "The other nodes cannot be told which version this one has");
     });
   };
@@ -46,12 +46,12 @@ export function upgradesFeature(peer: UpgradesContext): Feature {
     last: async () => (await host.installedPeer()).upgrade,
     keep: (upgrade: string) => host.keepPeer(upgrade),
   };
-  const watch = new NewVersionWatch({ ...context, health, trial, onSettled: tellVersion });
+  const watch = new NewVersionWatch({ ...context, health, trial, onSettled: publishVersion });
   const planOf = async (wanted: {
     readonly version?: string | undefined;
     readonly healthyWithinMs: number;
   }) =>
-    planOfUpgrade({
+    upgradePlan({
       self: nodes.self,
       nodes: versions.all(),
       packages: await catalogue.confirmed(),
@@ -59,7 +59,7 @@ export function upgradesFeature(peer: UpgradesContext): Feature {
       healthyWithinMs: wanted.healthyWithinMs,
     });
   const systems = createSystemUpgrades({ ...context, health });
-  const holds = holdWatch(context, () => Promise.all([versions.tellHold(), systems.tell()]));
+  const holds = holdWatch(context, () => Promise.all([versions.publishHold(), systems.publish()]));
   return {
     procedures: [
       ...systems.procedures,
@@ -88,7 +88,7 @@ export function upgradesFeature(peer: UpgradesContext): Feature {
       backgroundService("packages of Pi-Controller", async (subscriptions) => {
         subscriptions.add(() => add.stop());
         subscriptions.add(await catalogue.watch());
-        tellVersion();
+        publishVersion();
       }),
       watch,
       ...systems.services,

@@ -42,7 +42,7 @@ export async function upgradeOf(
 }
 
 /** Runs until the new version is committed. The upgrade ends this process, and the next one resumes the step. */
-export async function carryOut(
+export async function runUpgrade(
   machine: MachineUpgrade,
   context: StepContext,
   { onlyPrepare = false } = {},
@@ -69,7 +69,7 @@ export async function carryOut(
 }
 
 /** Rolls back, even from a committed version, since that may have failed on another node. */
-export async function takeBack(
+export async function rollBackUpgrade(
   machine: MachineUpgrade,
   { operation, report, signal }: StepContext,
 ): Promise<void> {

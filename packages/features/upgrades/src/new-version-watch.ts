@@ -2,7 +2,7 @@ import type { KnownNodes } from "@pi-controller/feature";
 import { type Clock, type Logger, type Service, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type LastUpgrade } from "./contract/machine-state.ts";
-import { hasCompany, type PeerHealthPort } from "./ports.ts";
+import { hasLivePeer, type PeerHealthPort } from "./ports.ts";
 import { isUnderWay } from "./root/begun-upgrade.ts";
 
 export interface NewVersionWatchComponents {
@@ -21,7 +21,7 @@ export interface NewVersionWatchComponents {
 
 const LOOK_EVERY_MS = 1_000;
 /** The number of consecutive checks that must pass. */
-const GOOD_LOOKS = 5;
+const REQUIRED_PASSES = 5;
 /** The longest pause after failures, in check intervals. */
 const SLOWEST = 10;
 
@@ -98,7 +98,7 @@ export class NewVersionWatch implements Service {
       trial.told = missing;
       logger.info({ version: upgrade.to, missing }, "This version is on trial, and does not work yet");
     }
-    if (trial.goodLooks >= GOOD_LOOKS) await machine.keep(upgrade.id);
+    if (trial.goodLooks >= REQUIRED_PASSES) await machine.keep(upgrade.id);
     return false;
   }
 
@@ -106,7 +106,7 @@ export class NewVersionWatch implements Service {
   async #missing({ needsMesh }: LastUpgrade): Promise<string | undefined> {
     const { health, nodes } = this.#components;
     if (!health.isWriting()) return "changes are not saved";
-    if (needsMesh && !hasCompany(nodes)) {
+    if (needsMesh && !hasLivePeer(nodes)) {
       return "no other node is in reach";
     }
     if (needsMesh && !health.isInSync()) return "documents are not in sync";

@@ -21,19 +21,19 @@ function node(isSimulated: boolean) {
 it("lists the running version of a simulated node, whatever its machine pretends to have", async () => {
   const { installed, versions } = node(true);
   installed.version = "9.0.0";
-  await versions.tell();
+  await versions.publish();
   expect(versions.all()).toMatchObject([{ version: "0.1.0", simulated: true }]);
 });
 
 it("follows a hold, but not a version that is being installed", async () => {
   const { installed, versions } = node(false);
-  await versions.tell();
+  await versions.publish();
   for (const isHeld of [true, false]) {
     installed.isHeld = isHeld;
-    await versions.tellHold();
+    await versions.publishHold();
     expect(versions.all()).toMatchObject([{ obstacle: isHeld ? PEER_ON_HOLD : null }]);
   }
   installed.version = "0.2.0";
-  await versions.tellHold();
+  await versions.publishHold();
   expect(versions.all()).toMatchObject([{ version: "0.1.0", simulated: false }]);
 });

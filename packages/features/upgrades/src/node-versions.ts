@@ -38,7 +38,7 @@ export class NodeVersions {
   }
 
   /** Publishes this node's version if it has changed. */
-  async tell(): Promise<void> {
+  async publish(): Promise<void> {
     const { documents, hasRoot, host, isSimulated, nodes, runningVersion } = this.#components;
     const installed = await host.installedPeer();
     const records = documents.own.collection(nodeVersionsCollection);
@@ -54,11 +54,11 @@ export class NodeVersions {
   }
 
   /** Publishes a hold that was set or cleared, but not a version that dpkg is still installing. */
-  async tellHold(): Promise<void> {
+  async publishHold(): Promise<void> {
     const { documents, host, nodes } = this.#components;
     const { isHeld } = await host.installedPeer();
     const told = documents.own.collection(nodeVersionsCollection).get(nodes.self);
-    if (isHeld !== (told?.obstacle === PEER_ON_HOLD)) await this.tell();
+    if (isHeld !== (told?.obstacle === PEER_ON_HOLD)) await this.publish();
   }
 
   /** Sorted by name. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { NodeVersionView } from "./contract/index.ts";
 import type { SignedPackage } from "./packages/package-records.ts";
-import { planOfUpgrade, type UpgradePlanOptions } from "./plan-upgrade.ts";
+import { type UpgradePlanOptions, upgradePlan } from "./plan-upgrade.ts";
 
 const nodeOf = (name: string, given: Partial<NodeVersionView> = {}): NodeVersionView => ({
   id: `node-${name}`,
@@ -22,7 +22,7 @@ const packageOf = (version: string, architecture: "arm64" | "amd64" = "arm64"): 
 
 describe("the plan of an upgrade", () => {
   const plan = (nodes: readonly NodeVersionView[], given: Partial<UpgradePlanOptions> = {}) =>
-    planOfUpgrade({
+    upgradePlan({
       self: "node-a",
       nodes,
       packages: [packageOf("0.2.0"), packageOf("0.2.0", "amd64"), packageOf("0.1.0")],

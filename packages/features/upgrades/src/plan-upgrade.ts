@@ -28,7 +28,7 @@ type Upgradable = NodeVersionView & { readonly version: string };
  *
  * @throws MeshError FAILED_PRECONDITION, with advice, if there is nothing to upgrade or a package is missing
  */
-export function planOfUpgrade(options: UpgradePlanOptions): OperationPlan {
+export function upgradePlan(options: UpgradePlanOptions): OperationPlan {
   const { healthyWithinMs, nodes, packages, self } = options;
   const to = options.version ?? packages[0]?.version;
   if (to === undefined) fail("This mesh has no packages of Pi-Controller: upload one first");
@@ -55,7 +55,7 @@ export function planOfUpgrade(options: UpgradePlanOptions): OperationPlan {
       `This mesh has no confirmed package of ${to} for ${missing}, which ${namesOf(without)} need: upload it`,
     );
   }
-  const steps = oneAfterTheOther(chosen, (node) => {
+  const steps = rollingSteps(chosen, (node) => {
     const { sha256 = "", bytes = 0 } = fileOf(node) ?? {};
     const file = { version: to, sha256, bytes };
     return [
@@ -87,7 +87,7 @@ export function planOfUpgrade(options: UpgradePlanOptions): OperationPlan {
 type Step = Pick<PlannedStep, "id" | "action" | "input" | "title">;
 
 /** Prepares all nodes concurrently, and then changes them one at a time. */
-export function oneAfterTheOther<Node extends { readonly id: NodeId }>(
+export function rollingSteps<Node extends { readonly id: NodeId }>(
   nodes: readonly Node[],
   stepsOf: (node: Node) => readonly [prepare: Step, change: Step],
 ): readonly PlannedStep[] {

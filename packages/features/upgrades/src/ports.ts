@@ -3,7 +3,7 @@ import type { SourceFile } from "@pi-controller/hosts";
 import type { PackageFacts } from "@pi-controller/hosts/package";
 
 /** Whether any other node is alive. */
-export function hasCompany(nodes: KnownNodes): boolean {
+export function hasLivePeer(nodes: KnownNodes): boolean {
   return nodes.all().some((node) => node !== nodes.self && nodes.isAlive(node));
 }
 

@@ -8,9 +8,9 @@ import type { Clock } from "@pi-controller/runtime";
 import { sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type InstalledPeer, PEER_ON_HOLD } from "./contract/machine-state.ts";
-import { carryOut, explained, type MachineUpgrade, takeBack, upgradeOf } from "./machine-upgrade.ts";
+import { explained, type MachineUpgrade, rollBackUpgrade, runUpgrade, upgradeOf } from "./machine-upgrade.ts";
 import type { NewVersionWatch } from "./new-version-watch.ts";
-import { hasCompany, type OwnPackages } from "./ports.ts";
+import { hasLivePeer, type OwnPackages } from "./ports.ts";
 import type { UpgradeClient } from "./root/index.ts";
 
 export interface StepParts {
@@ -85,7 +85,7 @@ function installStep({ clock, files, host, isSimulated, nodes, packages, watch }
         package: { path, sha256: file.sha256 },
         before,
         withinMs: healthyWithinMs,
-        needsMesh: hasCompany(nodes),
+        needsMesh: hasLivePeer(nodes),
       });
     },
     goBack: (operation) => host.returnPeer(operation),
@@ -108,8 +108,8 @@ function installStep({ clock, files, host, isSimulated, nodes, packages, watch }
       // A simulated machine may have gone through the same upgrade before, as its peer still runs the old version.
       return isSimulated && (await host.installedPeer()).version === input.version;
     },
-    run: (input, context) => carryOut(upgradeTo(input), context),
-    undo: (input, context) => takeBack(upgradeTo(input), context),
+    run: (input, context) => runUpgrade(upgradeTo(input), context),
+    undo: (input, context) => rollBackUpgrade(upgradeTo(input), context),
   });
 }
 

@@ -11,10 +11,10 @@ import { seededRandom, silentLogger, systemClock, unsyncedPageFile } from "@pi-c
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { newAgeKey } from "../format/age.ts";
 import type { ClusterSource } from "../ports.ts";
+import { ClusterBackupMaker } from "./cluster-backup-maker.ts";
 import { ClusterDirectory, type ListedCluster } from "./cluster-directory.ts";
 import { ClusterRestores } from "./cluster-restores.ts";
-import { giveDownload } from "./give-download.ts";
-import { MakeClusterBackup } from "./make-cluster-backup.ts";
+import { openDownload } from "./open-download.ts";
 
 const CLUSTER = { id: "lab", uid: "01JAAAAAAAAAAAAAAAAAAAAAAA", version: "v1.37.2+k3s1" };
 const MESH_BACKUP = { id: "01JBAAAAAAAAAAAAAAAAAAAAAA", madeAt: new Date().toISOString() };
@@ -67,7 +67,7 @@ async function startServer() {
         })(),
       }),
   };
-  const maker = new MakeClusterBackup(
+  const maker = new ClusterBackupMaker(
     {
       ...{ ...common, clusterDirectory, clusters, files, nodes, own: documents.own },
       events: { emit: (_, { data }) => void failed.push("problem" in data ? String(data.problem) : "") },
@@ -138,7 +138,7 @@ it("what is in a cluster can be downloaded from any node, or the one that has it
   const clock = { ...systemClock(), monotonic: () => (elapsedMs += 500) };
   const given = (store: FileStore, isAlive: boolean) => {
     const nodes = { isAlive: () => isAlive, nameOf: (node: string) => (node === self ? "pi-a" : node) };
-    return giveDownload({ clock, clusterDirectory, files: store, nodes }, id, signal);
+    return openDownload({ clock, clusterDirectory, files: store, nodes }, id, signal);
   };
   const content = readFileSync(files.pathOf(file?.sha256 ?? ""));
   for (const store of [files, other.store]) {

@@ -17,16 +17,16 @@ import { downloadClusterBackup, uploadClusterBackup } from "../contract/index.ts
 import type { Directory, DirectoryComponents } from "../directory.ts";
 import type { EmergencyKit } from "../emergency-kit.ts";
 import type { BackupNodes } from "../ports.ts";
+import { ClusterBackupMaker, type ClusterBackupMakerComponents } from "./cluster-backup-maker.ts";
 import { ClusterDirectory } from "./cluster-directory.ts";
 import { ClusterRestores, type ClusterRestoresComponents } from "./cluster-restores.ts";
-import { giveDownload } from "./give-download.ts";
-import { MakeClusterBackup, type MakeClusterBackupComponents } from "./make-cluster-backup.ts";
-import { takeUpload } from "./take-upload.ts";
+import { openDownload } from "./open-download.ts";
+import { storeUpload } from "./store-upload.ts";
 
 const CHECK_EVERY_MS = 60_000;
 
 export interface ClusterBackupsComponents
-  extends Omit<MakeClusterBackupComponents, "clusterDirectory" | "files" | "nodes">,
+  extends Omit<ClusterBackupMakerComponents, "clusterDirectory" | "files" | "nodes">,
     Omit<ClusterRestoresComponents, "clusterDirectory" | "files">,
     Omit<DirectoryComponents, "files" | "nodes"> {
   readonly files: FileStore;
@@ -65,7 +65,7 @@ export function createClusterBackups(
   const { clock, directory, kit, logger } = components;
   const clusterDirectory = new ClusterDirectory(components);
   const trialDirectory = join(clusterDataPath, "trial");
-  const maker = new MakeClusterBackup(
+  const maker = new ClusterBackupMaker(
     { ...components, clusterDirectory },
     { version, directory: trialDirectory },
   );
@@ -86,12 +86,12 @@ export function createClusterBackups(
     restores,
     downloads: [
       implementDownload(downloadClusterBackup, ({ id }, { signal }) =>
-        giveDownload({ ...components, clusterDirectory }, id, signal),
+        openDownload({ ...components, clusterDirectory }, id, signal),
       ),
     ],
     uploads: [
       implementUpload(uploadClusterBackup, async ({ cluster }, file) => {
-        return clusterDirectory.viewOf(await takeUpload(components, cluster, file), await kit.current());
+        return clusterDirectory.viewOf(await storeUpload(components, cluster, file), await kit.current());
       }),
     ],
     checkSoon: () => reconciler.trigger(),

@@ -83,7 +83,7 @@ export const backupListSchema = z.object({
   clusters: z.array(clusterBackupViewSchema),
   kit: kitViewSchema.nullable(),
   schedule: backupScheduleSchema,
-  /** What is wrong with the backups overall, with advice; null if nothing is. */
+  /** The overall problem with the backups, with advice; null if there is none. */
   problem: z.string().nullable(),
   /** The backup targets of all nodes. */
   targets: z.array(targetViewSchema),

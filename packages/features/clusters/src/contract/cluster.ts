@@ -80,7 +80,7 @@ export const nodeFindingSchema = z.object({
   /** `repair`: the operation fixes it. `warning`: the cluster will work, but not well. `problem`: the user has to fix it first. */
   kind: z.enum(["repair", "warning", "problem"]),
   message: z.string().max(300),
-  /** What the user can do about it. */
+  /** Advice for the user. */
   advice: z.string().max(500).nullable(),
 });
 export type NodeFinding = z.infer<typeof nodeFindingSchema>;
@@ -141,7 +141,7 @@ export const plannedVolumeSchema = k3sVolumeSchema.extend({
   nodeName: z.string(),
   /** Its PersistentVolumeClaim, as `namespace/name`; null if the folder's name does not tell. */
   claim: z.string().nullable(),
-  /** What happens to its files. */
+  /** Whether its files are kept or deleted. */
   action: z.enum(["keep", "delete"]),
 });
 export type PlannedVolume = z.infer<typeof plannedVolumeSchema>;

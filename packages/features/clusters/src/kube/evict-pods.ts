@@ -29,7 +29,7 @@ export interface RemainingPods {
  */
 export async function evictPods(kube: KubeClient, node: string): Promise<RemainingPods> {
   const here = await listWorkloadPods(kube, node);
-  const isAlone = await Promise.all(here.map(async (pod) => !(await sendAway(kube, pod))));
+  const isAlone = await Promise.all(here.map(async (pod) => !(await evictIfManaged(kube, pod))));
   return {
     moving: here.filter((_, index) => !isAlone[index]).map(nameOf),
     alone: here.filter((_, index) => isAlone[index]).map(nameOf),
@@ -46,7 +46,7 @@ export async function listWorkloadPods(kube: KubeClient, node: string): Promise<
 }
 
 /** @returns false for a pod that stays, because it has no controller and is not being deleted */
-async function sendAway(kube: KubeClient, pod: Pod): Promise<boolean> {
+async function evictIfManaged(kube: KubeClient, pod: Pod): Promise<boolean> {
   if (pod.metadata.deletionTimestamp !== undefined) return true;
   if (!hasController(pod)) return isTerminating(kube, pod.metadata.namespace);
   await evict(kube, pod);

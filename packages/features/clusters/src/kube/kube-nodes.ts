@@ -141,11 +141,11 @@ export function serverProblem(
     if (node === undefined || !isUp(node, network)) return "Kubernetes does not report its node as ready";
     const isOther = version !== undefined && node.status?.nodeInfo?.kubeletVersion !== version;
     return isOther ? "Kubernetes still sees another version on its node" : undefined;
-  }).catch(whyNoAnswer);
+  }).catch(describeKubeFailure);
 }
 
 /** Describes why the API server did not answer. Rethrows unexpected errors. */
-export function whyNoAnswer(error: unknown): string {
+export function describeKubeFailure(error: unknown): string {
   if (error instanceof KubeError || error instanceof MeshError) return error.message;
   throw error;
 }

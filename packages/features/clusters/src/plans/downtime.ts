@@ -8,7 +8,7 @@ import { drainStep } from "./shared-steps.ts";
 export interface DowntimePlan {
   readonly before: readonly Omit<PlannedStep, "after">[];
   readonly after: readonly Omit<PlannedStep, "after">[];
-  /** What the user should know before confirming. */
+  /** Remarks for the user to read before confirming. */
   readonly remarks: readonly string[];
 }
 

@@ -115,7 +115,7 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
   }
 }
 
-/** What a user should know before confirming the plan. @param first the server that takes the snapshot */
+/** Remarks for the user to read before confirming the plan. @param first the server that takes the snapshot */
 function upgradeRemarks(
   { record: { version }, members, to, snapshot }: UpgradePlanOptions,
   first: ClusterMember,

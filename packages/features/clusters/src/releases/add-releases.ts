@@ -9,7 +9,7 @@ import {
   type ReleaseFile,
   releaseFileNameSchema,
 } from "../contract/k3s-release.ts";
-import { checkEnd, type IncomingFile, storeChecked } from "./check-content.ts";
+import { checkComplete, type IncomingFile, storeChecked } from "./check-content.ts";
 import { checksumsIn } from "./checksums.ts";
 import { type OfficialFilesComponents, storeDownload } from "./official-files.ts";
 import type { HashedFile, ReleaseAuthor, ReleaseCatalogue } from "./release-catalogue.ts";
@@ -65,7 +65,7 @@ export async function beginDownload(
 }
 
 /** @throws MeshError INVALID_ARGUMENT if the content does not match the file's name; as `FileStore.add` */
-export async function takeUpload(
+export async function storeUpload(
   components: AddReleasesComponents,
   { version, fileName, sha256 }: Named & { readonly sha256?: string | undefined },
   { bytes, content }: UploadedFile,
@@ -109,7 +109,7 @@ async function take(
   const file = await storeChecked(files, incoming, transfer);
   try {
     if (incoming.sha256 === undefined) {
-      await checkEnd(files.pathOf(file.sha256), file.bytes, fileName, transfer.signal);
+      await checkComplete(files.pathOf(file.sha256), file.bytes, fileName, transfer.signal);
     }
     const signature = await catalogue.sign({ version, fileName, sha256: file.sha256 }, author);
     return await catalogue.put({ version, fileName, ...file, source: "upload" }, author, signature);

@@ -36,7 +36,7 @@ export function storeChecked(
   options: TransferOptions,
 ): Promise<StoredFile> {
   const expected = { sha256, bytes, maxBytes: MAX_RELEASE_FILE_BYTES };
-  return files.add(checkedBeginning(content, fileName, sha256 !== undefined), expected, options);
+  return files.add(withCheckedHeader(content, fileName, sha256 !== undefined), expected, options);
 }
 
 /**
@@ -46,7 +46,7 @@ export function storeChecked(
  * @param isHashKnown if so, the hash rather than the header decides whether it is the right program
  * @returns the same bytes; iterating throws MeshError INVALID_ARGUMENT if they do not match the file's name
  */
-async function* checkedBeginning(
+async function* withCheckedHeader(
   content: AsyncIterable<Uint8Array>,
   fileName: string,
   isHashKnown: boolean,
@@ -69,7 +69,7 @@ async function* checkedBeginning(
 }
 
 /** Checks that a file without a known checksum is complete. @throws MeshError INVALID_ARGUMENT if it is truncated or damaged */
-export async function checkEnd(
+export async function checkComplete(
   path: string,
   bytes: number,
   fileName: string,

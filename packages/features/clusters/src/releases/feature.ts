@@ -12,7 +12,7 @@ import {
   uploadReleaseFile,
 } from "../contract/k3s-release.ts";
 import type { manifest } from "../manifest.ts";
-import { type AddReleasesComponents, beginDownload, beginImport, takeUpload } from "./add-releases.ts";
+import { type AddReleasesComponents, beginDownload, beginImport, storeUpload } from "./add-releases.ts";
 import { OfficialFiles, type OfficialFilesComponents } from "./official-files.ts";
 import { ReleaseProvider } from "./provide-releases.ts";
 import {
@@ -105,7 +105,7 @@ export function releasesFeature(
       implement(deleteRelease, ({ version }) => catalogue.delete(version)),
     ],
     uploads: [
-      implementUpload(uploadReleaseFile, (input, file, context) => takeUpload(adding, input, file, context)),
+      implementUpload(uploadReleaseFile, (input, file, context) => storeUpload(adding, input, file, context)),
     ],
     services: [service],
   };

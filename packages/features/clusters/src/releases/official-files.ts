@@ -29,7 +29,7 @@ type Progress = z.infer<typeof answerSchema>;
 const TIMEOUT_MS = 20_000;
 const ASK_AGAIN_MS = 1_000;
 /** For this long, a failed download is reported to nodes that ask, so that they try elsewhere. */
-const TELL_FAILURE_MS = 5 * ASK_AGAIN_MS;
+const REPORT_FAILURE_MS = 5 * ASK_AGAIN_MS;
 const CHECKSUMS_WITHIN_MS = 10_000;
 /** How many other nodes are asked before this one downloads the file itself. */
 const MAX_ASKED = 3;
@@ -125,7 +125,7 @@ export class OfficialFiles {
     const running = this.#downloads.get(key);
     if (running !== undefined) return { ...running.progress, isHere: false };
     const hasFailed =
-      clock.monotonic() - (this.#failures.get(key) ?? Number.NEGATIVE_INFINITY) < TELL_FAILURE_MS;
+      clock.monotonic() - (this.#failures.get(key) ?? Number.NEGATIVE_INFINITY) < REPORT_FAILURE_MS;
     const within = AbortSignal.timeout(CHECKSUMS_WITHIN_MS);
     const hashes = await website.checksums(version, describeFileName(fileName).architecture, within);
     const sha256 = hashes.get(fileName);

@@ -17,10 +17,10 @@ const API_PORT = 6_443;
  *
  * @param reportedProblem returns a problem that another feature has found, if any
  */
-export function healthTeller(
-  components: Omit<NodeComponents, "tellHealth">,
+export function healthPublisher(
+  components: Omit<NodeComponents, "publishHealth">,
   reportedProblem: () => string | undefined,
-): NodeComponents["tellHealth"] {
+): NodeComponents["publishHealth"] {
   const { documents, host, logger, nodes, own } = components;
   // Checks run in sequence, so that an older result never overwrites a newer one.
   const looks = new SerialQueue();
@@ -67,11 +67,11 @@ export function healthTeller(
 }
 
 /** Publishes this node's health as soon as it has joined, because users look at a new cluster at once. */
-export function tellHealthOnJoining({ own, tellHealth }: NodeComponents): Unsubscribe {
+export function publishHealthOnJoining({ own, publishHealth }: NodeComponents): Unsubscribe {
   let wasMember = own.get()?.state === "member";
   return own.observe(() => {
     const isMember = own.get()?.state === "member";
-    if (isMember && !wasMember) void tellHealth();
+    if (isMember && !wasMember) void publishHealth();
     wasMember = isMember;
   });
 }

@@ -11,7 +11,7 @@ import { type Question, questions } from "./questions.ts";
 import type { NodeComponents } from "./run-k3s.ts";
 
 /** The polling interval while waiting for a node. */
-const LOOK_MS = 250;
+const POLL_INTERVAL_MS = 250;
 
 /** Answers the questions of nodes whose steps are running. `Operations.handle` rejects all others. */
 export function answerQuestions(components: NodeComponents): readonly Unsubscribe[] {
@@ -20,7 +20,7 @@ export function answerQuestions(components: NodeComponents): readonly Unsubscrib
   return [
     answer(questions.time, async () => ({ nowMs: clock.now() })),
     answer(questions.join, async (asked, from) => {
-      demandPlanned(asked, from);
+      requirePlanned(asked, from);
       // This also covers an operation that failed long ago, so a node that has left cannot get a new token through it.
       if (from.isUndoing) throw new MeshError("PERMISSION_DENIED", "A node that is leaving cannot join");
       const { cluster, kubeName, role } = asked;
@@ -53,12 +53,12 @@ export function answerQuestions(components: NodeComponents): readonly Unsubscrib
               ? null
               : { isReady, version: node.status?.nodeInfo?.kubeletVersion ?? null };
           }
-          await sleep(clock, LOOK_MS);
+          await sleep(clock, POLL_INTERVAL_MS);
         }
       });
     }),
     answer(questions.forgetNode, async (asked, from) => {
-      demandPlanned(asked, from);
+      requirePlanned(asked, from);
       const { cluster, kubeName, role } = asked;
       ownServer(cluster);
       return withKube(host, async (kube) => {
@@ -105,7 +105,7 @@ export function answerQuestions(components: NodeComponents): readonly Unsubscrib
  *
  * @throws MeshError PERMISSION_DENIED
  */
-function demandPlanned(
+function requirePlanned(
   { cluster, kubeName, role }: z.output<typeof questions.join.payload>,
   { steps }: Pick<AskingNode, "steps">,
 ): void {

@@ -12,6 +12,6 @@ export function awaitReady({ k3s }: StepComponents): StepAction {
     input: z.object({ cluster: clusterKeySchema, version: k3sVersionSchema, servers: z.array(nodeIdSchema) }),
     isIrreversible: true,
     run: ({ cluster, servers, version }, context) =>
-      k3s.untilReady(context, () => k3s.lookAtNode(k3s.recordOf(cluster), version, servers, context)),
+      k3s.untilReady(context, () => k3s.checkNode(k3s.recordOf(cluster), version, servers, context)),
   });
 }

@@ -5,7 +5,7 @@ import * as z from "zod";
 import { identityOf } from "../kube/kube-nodes.ts";
 import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
 import type { StepComponents } from "./run-k3s.ts";
-import { withSteadyKube } from "./waiting.ts";
+import { withKubeRetries } from "./waiting.ts";
 
 /** Takes a snapshot of a cluster's data on a server, before an irreversible change. */
 export function saveSnapshot({ host }: StepComponents) {
@@ -40,7 +40,7 @@ export async function restartOnEtcd(
   await host.stopK3s();
   await k3s.configure(cluster, { settings, joining: null, clusterInit: true });
   await host.startK3s();
-  await k3s.untilReady(context, () => k3s.lookAtOwnServer(record, version));
+  await k3s.untilReady(context, () => k3s.checkOwnServer(record, version));
 }
 
 /** Migrates a cluster's only server from SQLite to etcd, so that more servers can join. K3s cannot undo that. */
@@ -52,7 +52,7 @@ export function moveToEtcd({ host, k3s }: StepComponents) {
       const record = k3s.recordOf(cluster);
       await restartOnEtcd({ host, k3s }, { cluster, version, settings }, context);
       // An interrupted copy silently leaves K3s with an empty database (k3s-io/k3s issue 3231).
-      if ((await withSteadyKube(host, context, identityOf)) !== record.dataIdentity) {
+      if ((await withKubeRetries(host, context, identityOf)) !== record.dataIdentity) {
         throw new StepFailure("K3s has started with an empty database instead of this cluster's data", {
           advice: `The data is safe in the snapshot ${snapshot} on this node: restore it before you continue.`,
         });

@@ -4,12 +4,12 @@ import { asStepFailure, type StepContext, StepFailure, stepAction } from "@pi-co
 import { MeshError, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterIdSchema } from "../contract/index.ts";
-import { identityOf, takeOverNodes, whyNoAnswer } from "../kube/kube-nodes.ts";
+import { describeKubeFailure, identityOf, takeOverNodes } from "../kube/kube-nodes.ts";
 import type { OpenedCluster } from "../ports.ts";
 import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
 import { restartOnEtcd } from "./datastore.ts";
 import type { StepComponents } from "./run-k3s.ts";
-import { withSteadyKube } from "./waiting.ts";
+import { withKubeRetries } from "./waiting.ts";
 
 const firstServerSchema = z.object({
   cluster: clusterKeySchema,
@@ -32,7 +32,7 @@ export function startCluster({ host, k3s, own }: StepComponents) {
         await k3s.configure(cluster, { settings, joining: null, clusterInit: etcd });
         await host.startK3s();
       }
-      await k3s.untilReady(context, () => k3s.lookAtOwnServer(record, version));
+      await k3s.untilReady(context, () => k3s.checkOwnServer(record, version));
       await k3s.becomeMember(cluster, context);
     },
     async undo({ cluster }) {
@@ -77,10 +77,10 @@ export function restoreCluster({ backups, clock, host, k3s, own }: StepComponent
       }
       const startedMs = clock.now();
       await host.startK3s();
-      const lookAt = async () =>
-        (await missingKubelet(record.kubeName, startedMs).catch(whyNoAnswer)) ??
-        k3s.lookAtOwnServer(record, version);
-      await k3s.untilReady(context, lookAt);
+      const findMissing = async () =>
+        (await missingKubelet(record.kubeName, startedMs).catch(describeKubeFailure)) ??
+        k3s.checkOwnServer(record, version);
+      await k3s.untilReady(context, findMissing);
       if (etcd && datastore === "sqlite") await moveRestoredData({ cluster, version, settings }, context);
       await k3s.becomeMember(cluster, context);
       await backups().forget(backup);
@@ -91,9 +91,9 @@ export function restoreCluster({ backups, clock, host, k3s, own }: StepComponent
   });
 
   async function moveRestoredData(server: Parameters<typeof restartOnEtcd>[1], context: StepContext) {
-    const identity = await withSteadyKube(host, context, identityOf);
+    const identity = await withKubeRetries(host, context, identityOf);
     await restartOnEtcd({ host, k3s }, server, context);
-    if ((await withSteadyKube(host, context, identityOf)) === identity) return;
+    if ((await withKubeRetries(host, context, identityOf)) === identity) return;
     throw new StepFailure("K3s has started with an empty database instead of the restored data", {
       advice: "The backup is unchanged: restore it again.",
     });

@@ -6,11 +6,11 @@ import { checkBackup, restoreCluster, startCluster } from "./first-server.ts";
 import { joinCluster } from "./join-cluster.ts";
 import { drainNode, forgetNode, removeNode, retireServer, undrainNode } from "./leave-cluster.ts";
 import { fetchFiles, prepareNode } from "./prepare-node.ts";
-import { K3sOfNode, type NodeComponents } from "./run-k3s.ts";
+import { LocalK3s, type NodeComponents } from "./run-k3s.ts";
 import { upgradeNode } from "./upgrade-node.ts";
 
 export function clusterSteps(components: NodeComponents): readonly StepAction[] {
-  const k3s = new K3sOfNode(components);
+  const k3s = new LocalK3s(components);
   return [
     enterCluster,
     prepareNode,

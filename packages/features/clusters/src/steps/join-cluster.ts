@@ -41,19 +41,19 @@ export function joinCluster({ host, k3s, own }: StepComponents) {
         await k3s.configure(cluster, { settings, joining, clusterInit: false });
         await host.startK3s();
       }
-      await k3s.untilReady(context, () => k3s.lookAtNode(record, version, servers, context));
+      await k3s.untilReady(context, () => k3s.checkNode(record, version, servers, context));
       await k3s.becomeMember(cluster, context);
     },
     async undo({ cluster, servers, clusterStays }, context) {
       const record = own.get(cluster);
       if (record === undefined) return;
       // A server that leaves unannounced still counts towards etcd's quorum.
-      if (clusterStays && record.address !== null) await haveForgotten(record, servers, context);
+      if (clusterStays && record.address !== null) await requestRemoval(record, servers, context);
       await host.removeK3s();
     },
   });
 
-  async function haveForgotten(record: KubeNodeRecord, servers: readonly NodeId[], context: StepContext) {
+  async function requestRemoval(record: KubeNodeRecord, servers: readonly NodeId[], context: StepContext) {
     const { cluster, kubeName, role } = record;
     // Otherwise a server would restart and join again as soon as it is out: see `retireServer`.
     if ((await host.k3s()).role === "server") await host.setK3sAutoStart(false);

@@ -9,7 +9,7 @@ import { cordon, deleteKubeNode, findKubeNode, isReady, leaveEtcd, uncordon } fr
 import { clusterKeySchema, kubeHealthCollection } from "../records.ts";
 import { removalNoticeSchema, removalNoticesCollection } from "../removal-notices.ts";
 import type { StepComponents } from "./run-k3s.ts";
-import { waitUntil, withSteadyKube } from "./waiting.ts";
+import { waitUntil, withKubeRetries } from "./waiting.ts";
 
 const nodeInput = z.object({ kubeName: nodeNameSchema });
 const drainInput = nodeInput.extend({
@@ -28,7 +28,7 @@ export function drainNode({ host }: StepComponents) {
     name: "clusters.drain",
     input: drainInput,
     run: ({ kubeName, timeoutMs, loneMayStay }, context) =>
-      withSteadyKube(host, context, async (kube) => {
+      withKubeRetries(host, context, async (kube) => {
         const node = await findKubeNode(kube, kubeName);
         if (node === undefined) return;
         await cordon(kube, node, context.operation);
@@ -38,7 +38,7 @@ export function drainNode({ host }: StepComponents) {
         await waitUntil(context, timeoutMs, advice, look);
       }),
     undo: ({ kubeName }, context) =>
-      withSteadyKube(host, context, (kube) => uncordon(kube, kubeName, context.operation)),
+      withKubeRetries(host, context, (kube) => uncordon(kube, kubeName, context.operation)),
   });
 }
 
@@ -72,7 +72,7 @@ export function undrainNode({ host }: StepComponents) {
       afterShutdown: z.boolean().optional(),
     }),
     run: ({ afterShutdown, kubeName }, context) =>
-      withSteadyKube(host, context, async (kube) => {
+      withKubeRetries(host, context, async (kube) => {
         if (afterShutdown === true) await waitUntilNotReady(kube, kubeName, context);
         await uncordon(kube, kubeName, context.operation);
       }),
@@ -115,7 +115,7 @@ export function forgetNode({ documents, host }: StepComponents) {
     name: "clusters.forget-node",
     input: nodeInput.extend({ role: clusterRoleSchema, notice: removalNoticeSchema.optional() }),
     run: ({ kubeName, notice, role }, context) =>
-      withSteadyKube(host, context, async (kube) => {
+      withKubeRetries(host, context, async (kube) => {
         const advice = "Make sure that the other servers are ready, then try again.";
         await waitUntil(context, LEAVE_ETCD_WITHIN_MS, advice, async () => {
           const node = await findKubeNode(kube, kubeName);

@@ -9,16 +9,16 @@ import { addressOf } from "../survey/find-obstacles.ts";
 import { nodeLabels } from "../survey/node-labels.ts";
 import { CrashLoopDetector } from "./crash-loop.ts";
 import { askFirst, questions } from "./questions.ts";
-import { waitUntil, withSteadyKube } from "./waiting.ts";
+import { waitUntil, withKubeRetries } from "./waiting.ts";
 
 export interface NodeComponents extends ClustersComponents {
   readonly own: OwnKubeNode;
   /** Publishes this node's health. Never rejects. */
-  readonly tellHealth: () => Promise<void>;
+  readonly publishHealth: () => Promise<void>;
 }
 
 export interface StepComponents extends NodeComponents {
-  readonly k3s: K3sOfNode;
+  readonly k3s: LocalK3s;
 }
 
 /** Loading images from a slow card takes minutes. */
@@ -37,7 +37,7 @@ interface Configuring {
 }
 
 /** Configures, starts and checks K3s on this machine. Whatever is already in place is kept. */
-export class K3sOfNode {
+export class LocalK3s {
   readonly #components: NodeComponents;
 
   constructor(components: NodeComponents) {
@@ -118,11 +118,11 @@ export class K3sOfNode {
   /**
    * Waits until Kubernetes reports this node as ready.
    *
-   * @param lookAt queries the cluster, and returns what is still missing
+   * @param findMissing queries the cluster, and returns what is still missing
    * @throws StepFailure with the end of K3s' log if it keeps failing
    */
-  async untilReady(context: StepContext, lookAt: () => Promise<string | undefined>): Promise<void> {
-    const { clock, host, tellHealth } = this.#components;
+  async untilReady(context: StepContext, findMissing: () => Promise<string | undefined>): Promise<void> {
+    const { clock, host, publishHealth } = this.#components;
     const crashes = new CrashLoopDetector();
     context.report("Waiting until Kubernetes is ready on this node");
     const advice = "Look at its log with journalctl -u k3s -u k3s-agent on this node.";
@@ -131,15 +131,15 @@ export class K3sOfNode {
       if (crashes.observe(k3s, clock.monotonic()) === "broken") {
         throw new StepFailure(`K3s does not start: ${k3s.reason ?? "reason unknown"}`);
       }
-      if (k3s.state === "running") return lookAt();
+      if (k3s.state === "running") return findMissing();
       return k3s.reason === null ? "K3s has not started" : `K3s has not started (${k3s.reason})`;
     });
     // Clear any problem from the start now, since the next periodic check may be two minutes away.
-    await tellHealth();
+    await publishHealth();
   }
 
   /** Asks this machine's API server about its own node. @param version the version that it should run */
-  async lookAtOwnServer({ cluster, kubeName }: KubeNodeRecord, version: string): Promise<string | undefined> {
+  async checkOwnServer({ cluster, kubeName }: KubeNodeRecord, version: string): Promise<string | undefined> {
     const { documents, host } = this.#components;
     const settings = documents.mesh.collection(clustersCollection).get(cluster.id);
     if (settings?.uid !== cluster.uid) return `This node has not heard of the cluster ${cluster.id} yet`;
@@ -147,13 +147,13 @@ export class K3sOfNode {
   }
 
   /** Why this node is not yet ready with a version. A server checks for itself; an agent asks one of `servers`. */
-  async lookAtNode(
+  async checkNode(
     record: KubeNodeRecord,
     version: string,
     servers: readonly NodeId[],
     context: StepContext,
   ): Promise<string | undefined> {
-    if (record.role === "server") return this.lookAtOwnServer(record, version);
+    if (record.role === "server") return this.checkOwnServer(record, version);
     const asked = { cluster: record.cluster, kubeName: record.kubeName, waitMs: SERVER_WAITS_MS };
     const state = await askFirst(context, servers, questions.nodeState, asked);
     if (state === undefined) return "No server reports whether this node is ready";
@@ -166,7 +166,7 @@ export class K3sOfNode {
   async becomeMember(cluster: ClusterKey, context: StepContext): Promise<void> {
     const record = this.recordOf(cluster);
     const dataIdentity =
-      record.role === "server" ? await withSteadyKube(this.#components.host, context, identityOf) : null;
+      record.role === "server" ? await withKubeRetries(this.#components.host, context, identityOf) : null;
     await this.#components.own.put({ ...record, state: "member", dataIdentity });
   }
 }

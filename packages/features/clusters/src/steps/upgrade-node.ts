@@ -29,7 +29,7 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
     input: inputSchema,
     async run({ cluster, from, to, servers, snapshot }, context) {
       const record = k3s.recordOf(cluster);
-      const missing = (version: string) => k3s.lookAtNode(record, version, servers, context);
+      const missing = (version: string) => k3s.checkNode(record, version, servers, context);
       // After an interruption between installing and restarting, the old version is still running.
       const isOn = (await k3s.isStarted(to)) && (await missing(to)) === undefined;
       if (!isOn) {
@@ -41,7 +41,7 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
       } catch (error) {
         if (!(error instanceof StepFailure) || from === to) throw error;
         if (record.role === "server" && !isSameMinor(from, to))
-          throw noWayBack({ from, to, snapshot }, error);
+          throw downgradeFailure({ from, to, snapshot }, error);
         await goBack(from, () => missing(from), error, context);
       }
     },
@@ -72,7 +72,7 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
   }
 
   /** A newer minor version may have changed the cluster's data, so an older server must not run on it ("Rolling Back K3s"). */
-  function noWayBack(
+  function downgradeFailure(
     { from, to, snapshot }: Pick<z.infer<typeof inputSchema>, "from" | "to" | "snapshot">,
     problem: StepFailure,
   ): StepFailure {

@@ -40,7 +40,7 @@ const AWAY_FOR_MS = 5 * 60_000;
  * @param work is repeated from the start after each transient failure
  * @throws StepFailure if the API refuses, or stays unreachable
  */
-export async function withSteadyKube<T>(
+export async function withKubeRetries<T>(
   host: ClustersComponents["host"],
   { clock, signal }: StepContext,
   work: (kube: KubeClient) => Promise<T>,

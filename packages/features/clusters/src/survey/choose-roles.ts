@@ -69,13 +69,13 @@ export function chooseRoles(candidates: readonly Candidate[]): ChosenRoles {
 }
 
 function chooseServers(ordered: readonly Candidate[], nodes: number): readonly Candidate[] {
-  const fit = ordered.filter(({ facts }) => bearsEtcd(facts));
+  const fit = ordered.filter(({ facts }) => canRunEtcd(facts));
   if (fit.length >= 5 && nodes >= NODES_FOR_FIVE_SERVERS) return fit.slice(0, 5);
   return fit.length >= 3 ? fit.slice(0, 3) : ordered.slice(0, 1);
 }
 
 /** Whether a machine can be one of several servers. */
-function bearsEtcd({ disk, memoryBytes }: HostFacts): boolean {
+function canRunEtcd({ disk, memoryBytes }: HostFacts): boolean {
   return (
     ETCD_DISKS.includes(disk.type) &&
     (disk.syncMs === null || disk.syncMs < ETCD_SYNC_MS) &&
@@ -107,7 +107,7 @@ function reasonFor({ facts }: Candidate, role: ClusterRole, servers: number): st
   if (facts.memoryBytes < SERVER_MEMORY_BYTES) {
     return `Runs pods: a server needs 2 GB of memory, and this node has ${formatMemory(facts.memoryBytes)}`;
   }
-  if (!bearsEtcd(facts))
+  if (!canRunEtcd(facts))
     return `Runs pods: the writes of a server would wear out its ${diskNames[facts.disk.type]}`;
   return "Runs pods: there are enough servers";
 }

@@ -4,7 +4,7 @@ import { candidates, NOW_MS, pi } from "../testing/facts.fixture.ts";
 import { clusterRecord } from "../testing/members.fixture.ts";
 import { chooseRanges, remarksOnRanges } from "./address-ranges.ts";
 import { chooseRoles } from "./choose-roles.ts";
-import { believedTime, type PlanNodesOptions, planNodes } from "./plan-nodes.ts";
+import { medianTime, type PlanNodesOptions, planNodes } from "./plan-nodes.ts";
 
 const options: PlanNodesOptions = { ...clusterRecord({ datastore: "sqlite" }), nowMs: NOW_MS, use: "create" };
 
@@ -103,8 +103,8 @@ describe("names in Kubernetes", () => {
 describe("the time", () => {
   it("is what most clocks say, and none that lies before the build", () => {
     const built = NOW_MS - 86_400_000;
-    expect(believedTime([0, NOW_MS, NOW_MS + 10], built)).toBe(NOW_MS);
-    expect(believedTime([NOW_MS, NOW_MS + 5, NOW_MS + 9e9], built)).toBe(NOW_MS + 5);
-    expect(believedTime([0, 5_000], built)).toBeUndefined();
+    expect(medianTime([0, NOW_MS, NOW_MS + 10], built)).toBe(NOW_MS);
+    expect(medianTime([NOW_MS, NOW_MS + 5, NOW_MS + 9e9], built)).toBe(NOW_MS + 5);
+    expect(medianTime([0, 5_000], built)).toBeUndefined();
   });
 });

@@ -54,7 +54,7 @@ function freeKubeName(name: string, node: NodeId, taken: ReadonlySet<string>): s
  * @param notBeforeMs when this program was built
  * @returns undefined if no clock is plausible
  */
-export function believedTime(clocksMs: readonly number[], notBeforeMs: number): number | undefined {
+export function medianTime(clocksMs: readonly number[], notBeforeMs: number): number | undefined {
   const possible = clocksMs.filter((ms) => ms >= notBeforeMs).sort((a, b) => a - b);
   return possible[Math.floor((possible.length - 1) / 2)];
 }

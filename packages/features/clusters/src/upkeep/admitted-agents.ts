@@ -25,7 +25,7 @@ export const admittedAgentsCollection = defineCollection({
 });
 
 /** On a server: records new agents, and forgets those that have left. Asks Kubernetes only when there is a new one. */
-export async function noteAgents(components: UpkeepComponents, { id, uid }: ClusterKey): Promise<void> {
+export async function recordAgents(components: UpkeepComponents, { id, uid }: ClusterKey): Promise<void> {
   const admitted = components.documents.own.collection(admittedAgentsCollection);
   const agents = agentsOf(components, { id, uid });
   for (const { cluster, kubeName, node } of admitted.all()) {

@@ -1,7 +1,7 @@
 // The work that a member does outside any operation, to stay in its cluster or to stay out of it.
 import { jitter, repeat, SerialQueue, type Timer, type Unsubscribe } from "@pi-controller/runtime";
 import { findRemovalNotice, isSigned, removalNoticesCollection } from "../removal-notices.ts";
-import { noteAgents, serveAgentTokens } from "./admitted-agents.ts";
+import { recordAgents, serveAgentTokens } from "./admitted-agents.ts";
 import { certificateRenewal } from "./certificate-renewal.ts";
 import type { UpkeepComponents } from "./components.ts";
 import { agentRejoin } from "./refused-agent.ts";
@@ -19,14 +19,14 @@ export function startUpkeep(
   components: UpkeepComponents,
   isChanging: (cluster: string) => boolean,
 ): readonly (Timer | Unsubscribe)[] {
-  const { clock, directory, documents, logger, own, random, signatures, tellHealth } = components;
+  const { clock, directory, documents, logger, own, random, signatures, publishHealth } = components;
   const renewCertificates = certificateRenewal(components);
   const rejoinIfRefused = agentRejoin(components);
   const stopping = new AbortController();
   const passes = new SerialQueue();
   const run = () => passes.run(() => attempt(pass));
   const check = async () => {
-    await tellHealth();
+    await publishHealth();
     await run();
   };
   void run();
@@ -48,7 +48,7 @@ export function startUpkeep(
     if (record.state !== "member" || cluster === undefined || isChanging(cluster.id)) return;
     if (record.role === "server") {
       await attempt(() => expelRemovedServers(components, cluster));
-      await attempt(() => noteAgents(components, cluster));
+      await attempt(() => recordAgents(components, cluster));
     } else {
       await attempt(() => rejoinIfRefused(record, cluster));
     }

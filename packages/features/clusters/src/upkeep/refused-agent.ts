@@ -5,7 +5,7 @@ import { KubeError, parseKubeconfig, withKube } from "@pi-controller/kube";
 import { readPayload } from "@pi-controller/mesh";
 import type * as z from "zod";
 import type { ClusterRecord, KubeNodeRecord } from "../records.ts";
-import { K3sOfNode } from "../steps/run-k3s.ts";
+import { LocalK3s } from "../steps/run-k3s.ts";
 import { AGENT_TOKEN_METHOD, agentTokenSchema } from "./admitted-agents.ts";
 import type { UpkeepComponents } from "./components.ts";
 
@@ -30,7 +30,7 @@ export function agentRejoin(
       "Restarting K3s with a new token, because it cannot join its cluster",
     );
     restartedMs = clock.monotonic();
-    await new K3sOfNode(components).configure(cluster, { settings: cluster, joining, clusterInit: false });
+    await new LocalK3s(components).configure(cluster, { settings: cluster, joining, clusterInit: false });
     await host.restartK3s();
   };
 

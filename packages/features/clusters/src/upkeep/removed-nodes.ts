@@ -4,11 +4,11 @@ import { withKube } from "@pi-controller/kube";
 import { sleep } from "@pi-controller/runtime";
 import {
   deleteKubeNode,
+  describeKubeFailure,
   findKubeNode,
   identityOf,
   leaveEtcd,
   listKubeNodes,
-  whyNoAnswer,
 } from "../kube/kube-nodes.ts";
 import { type ClusterKey, type KubeNodeRecord, kubeHealthCollection } from "../records.ts";
 import { isSigned, removalNoticesCollection } from "../removal-notices.ts";
@@ -57,7 +57,7 @@ async function giveUpVote(
       return node === undefined || !(await leaveEtcd(kube, node));
     }).catch((error: unknown) => {
       // The API server ends with its etcd member.
-      whyNoAnswer(error);
+      describeKubeFailure(error);
       return false;
     });
   while (clock.monotonic() < deadlineMs && (await isMember())) await sleep(clock, POLL_MS, signal);

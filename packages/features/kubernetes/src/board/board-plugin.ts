@@ -10,7 +10,7 @@ import {
   type sendUnaryData,
 } from "@grpc/grpc-js";
 import type { Logger, Service } from "@pi-controller/runtime";
-import { Upkeep, type UpkeepComponents } from "../driver/upkeep.ts";
+import { RetriedTask, type RetriedTaskComponents } from "../driver/retried-task.ts";
 import { type AllocateRequest, devicePlugin, registration, VERSION } from "./device-plugin-protocol.ts";
 
 /** The resource that a container requests to get the devices of its node's board. */
@@ -36,14 +36,14 @@ export class BoardPlugin implements Service {
   readonly name = "board plugin";
   readonly #logger: Logger;
   readonly #options: BoardPluginOptions;
-  readonly #registering: Upkeep;
+  readonly #registering: RetriedTask;
   #server: Server | undefined;
   #watcher: FSWatcher | undefined;
 
-  constructor(components: UpkeepComponents, options: BoardPluginOptions) {
+  constructor(components: RetriedTaskComponents, options: BoardPluginOptions) {
     this.#logger = components.logger;
     this.#options = options;
-    this.#registering = new Upkeep(components, {
+    this.#registering = new RetriedTask(components, {
       what: "Telling the kubelet of this node's board",
       gatherMs: 200,
       work: () => this.#register(),

@@ -1,6 +1,6 @@
 import * as z from "zod";
 import { endColumns, leaseFields, nodeColumn, placeFields, statusFields } from "./fields.ts";
-import { type ResourceKind, unchangeable, withRules } from "./kind.ts";
+import { immutable, type ResourceKind, withRules } from "./kind.ts";
 
 const deviceType = z
   .string()
@@ -27,7 +27,7 @@ export const i2cDevice = {
   plural: "i2cdevices",
   shortNames: ["i2c"],
   description: "Reserves a device on a node's I2C bus for exclusive use, and reports whether it answers.",
-  spec: withRules(i2cSpec, unchangeable(["nodeSelector", "bus", "address", "leaseDurationSeconds"])),
+  spec: withRules(i2cSpec, immutable(["nodeSelector", "bus", "address", "leaseDurationSeconds"])),
   status: z.object({
     connected: z
       .boolean()
@@ -66,7 +66,7 @@ export const spiDevice = {
   plural: "spidevices",
   shortNames: ["spi"],
   description: "Reserves a chip select of a node's SPI bus for exclusive use.",
-  spec: withRules(spiSpec, unchangeable(["nodeSelector", "bus", "chipSelect", "leaseDurationSeconds"])),
+  spec: withRules(spiSpec, immutable(["nodeSelector", "bus", "chipSelect", "leaseDurationSeconds"])),
   status: z.object(statusFields),
   columns: [
     { name: "Bus", type: "integer", jsonPath: ".spec.bus" },

@@ -12,7 +12,7 @@ import {
   safetyFields,
   statusFields,
 } from "./fields.ts";
-import { type ResourceKind, unchangeable, withRules } from "./kind.ts";
+import { immutable, type ResourceKind, withRules } from "./kind.ts";
 
 const spec = z.object({
   ...placeFields,
@@ -75,7 +75,7 @@ export const gpioPin = {
       message: "onExpire must be input or hold in mode input, which drives nothing",
       fieldPath: ".onExpire",
     },
-    ...unchangeable([
+    ...immutable([
       "nodeSelector",
       "pin",
       "mode",

@@ -47,7 +47,7 @@ export function withRules<Schema extends z.ZodType>(schema: Schema, rules: reado
 }
 
 /** Rules that make fields immutable, because the reservation is made from them. */
-export function unchangeable(fields: readonly string[]): readonly Rule[] {
+export function immutable(fields: readonly string[]): readonly Rule[] {
   return fields.map((field) => ({
     rule: `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,
     message: `${field} can't be changed: delete the object and create it again`,

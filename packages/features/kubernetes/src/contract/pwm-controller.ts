@@ -11,7 +11,7 @@ import {
   safetyFields,
   statusFields,
 } from "./fields.ts";
-import { type ResourceKind, unchangeable, withRules } from "./kind.ts";
+import { immutable, type ResourceKind, withRules } from "./kind.ts";
 
 const spec = z.object({
   ...placeFields,
@@ -35,7 +35,7 @@ export const pwmController = {
     "Reserves a pin of a node's header, and outputs a PWM signal on it. Deleting the object stops the signal.",
   spec: withRules(
     spec,
-    unchangeable([
+    immutable([
       "nodeSelector",
       "pin",
       "method",

@@ -1,7 +1,7 @@
 import { type KubeClient, unlessNotFound } from "@pi-controller/kube";
 import type { Clock } from "@pi-controller/runtime";
 import { claimKinds, collectionPath, GROUP, VERSION } from "../contract/index.ts";
-import { type KubeNews, tellOf } from "../kube-event.ts";
+import { type EventDetails, recordEvent } from "../kube-event.ts";
 import type { Claim, ClaimObject, ClaimStatus } from "./wanted.ts";
 
 /** Delays an object's deletion until its pin is free. */
@@ -71,7 +71,7 @@ export class ClaimsApi {
   }
 
   /** Removes the finalizer, once nothing is held for the object any more. */
-  async letGo({ kind, object }: Claim): Promise<void> {
+  async removeFinalizer({ kind, object }: Claim): Promise<void> {
     const { finalizers = [], resourceVersion } = object.metadata;
     const rest = finalizers.filter((finalizer) => finalizer !== FINALIZER);
     const change = { metadata: { resourceVersion, finalizers: rest } };
@@ -92,8 +92,8 @@ export class ClaimsApi {
   }
 
   /** Records an event for `kubectl describe` and `kubectl events`. */
-  tell({ kind, object: { metadata } }: Claim, news: KubeNews): Promise<void> {
+  recordEvent({ kind, object: { metadata } }: Claim, news: EventDetails): Promise<void> {
     const about = { apiVersion: `${GROUP}/${VERSION}`, kind, metadata };
-    return tellOf(this.#components.kube, about, news, this.#components.clock.now());
+    return recordEvent(this.#components.kube, about, news, this.#components.clock.now());
   }
 }

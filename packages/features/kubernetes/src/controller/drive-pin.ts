@@ -2,7 +2,7 @@ import type { CallContext } from "@pi-controller/procedures";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import type { ClusterNode, Grant, HeldPin, MeshPinsPort } from "../ports.ts";
 import { type Situation, unreachable } from "./claim-status.ts";
-import { type Claim, hasBegunWith, valueFor } from "./wanted.ts";
+import { type Claim, hasInitialValue, valueFor } from "./wanted.ts";
 
 /** The codes with which an owner refuses for good, having changed nothing. */
 const REFUSALS: ReadonlySet<ErrorCode> = new Set([
@@ -21,7 +21,7 @@ export function isRefusal({ code }: MeshError): boolean {
 }
 
 /** Whether an owner's error means that the reservation has ended. */
-export function isOver(error: unknown): error is MeshError {
+export function isEnded(error: unknown): error is MeshError {
   return error instanceof MeshError && (error.code === "ABORTED" || error.code === "NOT_FOUND");
 }
 
@@ -29,37 +29,37 @@ export interface DrivePinComponents {
   readonly pins: Pick<MeshPinsPort, "i2c" | "renew" | "write">;
   readonly context: () => CallContext;
   /** @throws if this peer is no longer the leader */
-  readonly demandTerm: () => void;
+  readonly requireLeadership: () => void;
 }
 
 /**
  * Writes an object's spec to its pin, once for each change of the spec.
  *
- * @throws MeshError for which `isOver` is true if the reservation has ended
+ * @throws MeshError for which `isEnded` is true if the reservation has ended
  */
 export async function drivePin(
   components: DrivePinComponents,
   claim: Claim,
   { held, node: { kubeName, node } }: { readonly held: HeldPin; readonly node: ClusterNode },
 ): Promise<Situation> {
-  const { context, demandTerm, pins } = components;
+  const { context, requireLeadership, pins } = components;
   const { metadata, status = {} } = claim.object;
   const { record } = held;
   const isNew = status.reservation !== record.id;
   const isSet = !isNew && status.observedGeneration === metadata.generation;
   if (isSet) return { kind: "held", held, isSet, ...problemOf(held) };
-  demandTerm();
+  requireLeadership();
   try {
     if (record.ttlMs !== null && !isNew) await pins.renew(node, record, context());
     if (claim.kind === "I2CDevice") {
       return { kind: "held", held, isSet: true, answered: await answers(components, node, record) };
     }
     const value = valueFor(claim);
-    const isThere = value === undefined || (isNew && hasBegunWith(held, value));
+    const isThere = value === undefined || (isNew && hasInitialValue(held, value));
     const now = isThere ? held : { record, observed: await pins.write(node, record, value, context()) };
     return { kind: "held", held: now, isSet: true, ...problemOf(now) };
   } catch (error) {
-    if (!(error instanceof MeshError) || isOver(error)) throw error;
+    if (!(error instanceof MeshError) || isEnded(error)) throw error;
     const { code, message } = error;
     // The spec changes faster than the node can save it. The latest value is written a moment later.
     if (code === "RESOURCE_EXHAUSTED") return { kind: "held", held, isSet: false };
@@ -74,19 +74,19 @@ export async function drivePin(
 export async function releasePin(
   {
     context,
-    demandTerm,
+    requireLeadership,
     pins,
   }: Omit<DrivePinComponents, "pins"> & { readonly pins: Pick<MeshPinsPort, "release"> },
   { node }: ClusterNode,
   grant: Grant,
 ): Promise<boolean> {
-  demandTerm();
+  requireLeadership();
   try {
     await pins.release(node, grant, context());
     return true;
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
-    return isOver(error);
+    return isEnded(error);
   }
 }
 
@@ -100,7 +100,7 @@ async function answers(
     await pins.i2c(node, record, [{ op: "read", length: 1 }], context());
     return true;
   } catch (error) {
-    if (error instanceof MeshError && !isOver(error)) return false;
+    if (error instanceof MeshError && !isEnded(error)) return false;
     throw error;
   }
 }

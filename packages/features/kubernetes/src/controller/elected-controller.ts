@@ -6,7 +6,7 @@ import type { PinControllerComponents, PinControllerOptions } from "./pin-contro
 
 const RETRY_MS = 5_000;
 /** How long a stopping leader waits for a hanging API to release its lease. */
-const FAREWELL_MS = 2_000;
+const RELEASE_LEASE_WITHIN_MS = 2_000;
 
 export interface ElectedControllerComponents extends PinControllerComponents {
   readonly ownNode: OwnKubeNodePort;
@@ -101,7 +101,7 @@ export class ElectedController implements Service {
       async stop() {
         const stopped = election.stop();
         kube.interrupt();
-        const patience = clock.setTimer(() => kube.close(), FAREWELL_MS);
+        const patience = clock.setTimer(() => kube.close(), RELEASE_LEASE_WITHIN_MS);
         await stopped;
         patience.cancel();
         kube.close();

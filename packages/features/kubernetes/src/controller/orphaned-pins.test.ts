@@ -43,7 +43,7 @@ it("releases what no object stands behind at that node, once it was found twice"
     formerNodes: { remember: async (_purpose, kubeName) => void remembered.push(kubeName) },
     isWanted: (uid, kubeName) => uid === PUMP && kubeName === "pi-b",
     context: () => clusterContext({ cluster: "home" }),
-    demandTerm: () => undefined,
+    requireLeadership: () => undefined,
   });
   await orphans.release();
   expect(released).toEqual([]);

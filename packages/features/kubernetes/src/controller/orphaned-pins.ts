@@ -13,7 +13,7 @@ export interface OrphanedPinsComponents {
   readonly isWanted: (uid: string, kubeName: string) => boolean;
   readonly context: () => CallContext;
   /** @throws if this peer is no longer the leader */
-  readonly demandTerm: () => void;
+  readonly requireLeadership: () => void;
 }
 
 /**

@@ -11,7 +11,7 @@ import {
   unreachable,
 } from "./claim-status.ts";
 import { hasFinalizer, isMarked } from "./claims-api.ts";
-import { drivePin, isOver, releasePin } from "./drive-pin.ts";
+import { drivePin, isEnded, releasePin } from "./drive-pin.ts";
 import { PinPlacement, type PinPlacementComponents } from "./pin-placement.ts";
 import { TrackedClaim } from "./tracked-claim.ts";
 import { type Claim, reservationName } from "./wanted.ts";
@@ -111,7 +111,7 @@ export class PinClaims {
   async #reconcile(uid: string): Promise<boolean> {
     const entry = this.#entries.get(uid);
     if (entry === undefined) return false;
-    this.#components.demandTerm();
+    this.#components.requireLeadership();
     if (entry.deletedAtMs !== undefined) return this.#release(entry, entry.deletedAtMs);
     entry.isReconciling = true;
     try {
@@ -185,7 +185,7 @@ export class PinClaims {
       if (situation.kind === "held" && situation.held !== held) nodePins.put(name, situation.held);
       return situation;
     } catch (error) {
-      if (!isOver(error)) throw error;
+      if (!isEnded(error)) throw error;
       entry.endedReservation = id;
       nodePins.put(name, undefined);
       return unreachable(node.kubeName, error.message);
@@ -194,7 +194,7 @@ export class PinClaims {
 
   /** @returns whether to try again */
   async #release(entry: TrackedClaim, deletedAtMs: number): Promise<boolean> {
-    const { api, clock, demandTerm, formerNodes, ledger, nodes } = this.#components;
+    const { api, clock, requireLeadership, formerNodes, ledger, nodes } = this.#components;
     const node = nodes.find(entry.node);
     if (node !== undefined && entry.isBound) await formerNodes.remember(entry.purpose, node.kubeName);
     const isFree = node === undefined || (await this.#releaseAt(node, entry.claim));
@@ -209,10 +209,10 @@ export class PinClaims {
       const message = `${node.kubeName} cannot be reached. The pin is released as soon as it can`;
       const warning = { type: "Warning", reason: "NodeUnreachable", message } as const;
       // A terminating namespace accepts no events.
-      await api.tell(entry.claim, warning).catch(() => undefined);
+      await api.recordEvent(entry.claim, warning).catch(() => undefined);
     }
-    demandTerm();
-    await api.letGo(entry.claim);
+    requireLeadership();
+    await api.removeFinalizer(entry.claim);
     return false;
   }
 
@@ -230,7 +230,7 @@ export class PinClaims {
 
   /** Writes the status, and an event if the reason has changed. */
   async #report(entry: TrackedClaim, situation: Situation, generation: number): Promise<void> {
-    const { api, clock, demandTerm } = this.#components;
+    const { api, clock, requireLeadership } = this.#components;
     const { claim, node: assignedNode } = entry;
     const now = new Date(clock.now()).toISOString();
     const status = statusFor(claim, situation, { assignedNode, generation, now });
@@ -239,13 +239,13 @@ export class PinClaims {
     const isNews = ready?.reason !== entry.condition("Ready")?.reason;
     const waitMs = entry.statusWrittenMs + STATUS_INTERVAL_MS - clock.monotonic();
     if (waitMs > 0 && !isNews) return this.#queue.addLater(entry.uid, waitMs);
-    demandTerm();
+    requireLeadership();
     entry.statusWrittenMs = clock.monotonic();
     const written = await api.putStatus(claim, status);
     if (written === undefined) return;
     entry.update(written);
     if (!isNews || ready === undefined) return;
-    await api.tell(claim, {
+    await api.recordEvent(claim, {
       type: ready.status === "True" ? "Normal" : "Warning",
       reason: ready.reason === "Ready" ? "Reserved" : ready.reason,
       message: ready.message,

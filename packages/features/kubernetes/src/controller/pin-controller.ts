@@ -12,7 +12,7 @@ import { PinReconciler, type PinReconcilerComponents } from "./pin-reconciler.ts
 const TOKEN_CHECK_MS = 60_000;
 
 export interface PinControllerComponents
-  extends Omit<PinReconcilerComponents, "context" | "demandTerm" | "health" | "kube" | "nodes">,
+  extends Omit<PinReconcilerComponents, "context" | "requireLeadership" | "health" | "kube" | "nodes">,
     ControllerHealthComponents {
   /** Reads the admin kubeconfig of the cluster. */
   readonly kubeconfig: () => Promise<string>;
@@ -104,7 +104,7 @@ export class PinController implements Service {
         health: this.#health,
         nodes: () => nodesOf(cluster),
         context: (key) => clusterContext({ tokens, cluster: cluster.id }, key),
-        demandTerm() {
+        requireLeadership() {
           if (!isLeading()) throw new Error("Another peer controls pins for Kubernetes now");
         },
       },

@@ -21,7 +21,7 @@ export interface PinPlacementComponents {
   readonly ledger: QuotaLedger;
   readonly context: (idempotencyKey?: string) => CallContext;
   /** @throws if this peer is no longer the leader */
-  readonly demandTerm: () => void;
+  readonly requireLeadership: () => void;
   /** All objects of the cluster. */
   readonly tracked: () => readonly TrackedClaim[];
 }
@@ -131,9 +131,9 @@ export class PinPlacement {
 
   /** @returns the reason as a string if the node refuses */
   async #ask(entry: TrackedClaim, node: ClusterNode): Promise<Granted | Situation | string> {
-    const { api, context, demandTerm, nodes, pins } = this.#components;
+    const { api, context, requireLeadership, nodes, pins } = this.#components;
     // Recorded first, so that no later leader asks another node while this one may hold the pin.
-    demandTerm();
+    requireLeadership();
     entry.update(await api.assign(entry.claim, node.kubeName, entry));
     entry.update(await api.mark(entry.claim, node.kubeName));
     // The owner remembers keys, so each new reservation of the object needs its own.
@@ -141,7 +141,7 @@ export class PinPlacement {
     const key = previous === undefined ? entry.uid : `${entry.uid}.${previous.slice(9)}`;
     const nodePins = nodes.at(node);
     try {
-      demandTerm();
+      requireLeadership();
       const held = await pins.reserve(node.node, reservationFor(entry.claim), context(key));
       nodePins.put(reservationName(entry.claim), held);
       return { kind: "granted", node, held };

@@ -25,7 +25,7 @@ export interface PinReconcilerComponents extends ClusterReservationsComponents, 
   readonly random: Random;
   readonly context: (idempotencyKey?: string) => CallContext;
   /** @throws if this peer is no longer the leader */
-  readonly demandTerm: () => void;
+  readonly requireLeadership: () => void;
 }
 
 /** Watches a cluster's pin objects, quotas and claims, and hands their changes to `PinClaims` and `QuotaController`. */

@@ -90,7 +90,7 @@ export function valueFor({ kind, spec }: Claim): GpioValue | undefined {
 }
 
 /** Whether a pin started with that value and still has it, so that no write is needed. */
-export function hasBegunWith({ observed, record: { mode } }: HeldPin, value: GpioValue): boolean {
+export function hasInitialValue({ observed, record: { mode } }: HeldPin, value: GpioValue): boolean {
   if (mode.kind === "output")
     return "level" in value && [mode.initial, observed.level].every((it) => it === value.level);
   if (mode.kind !== "pwm" || "level" in value) return false;

@@ -1,12 +1,12 @@
 import { type KubeClient, KubeError, KubeWatch } from "@pi-controller/kube";
 import type { Service } from "@pi-controller/runtime";
-import { Upkeep, type UpkeepComponents } from "../driver/upkeep.ts";
+import { RetriedTask, type RetriedTaskComponents } from "../driver/retried-task.ts";
 import { installDefinitions, installedLists } from "./install.ts";
 
 /** Deleting a namespace or a manifest changes many objects at once. */
 const GATHER_MS = 200;
 
-export interface DefinitionKeeperComponents extends UpkeepComponents {
+export interface DefinitionKeeperComponents extends RetriedTaskComponents {
   /** With an admin's rights. */
   readonly kube: Pick<KubeClient, "apply" | "get" | "watch">;
   /** Called whenever all definitions have been found or put in place. It is repeated if it rejects. */
@@ -20,13 +20,13 @@ export class DefinitionKeeper implements Service {
   readonly name = "Kubernetes definitions";
   readonly #components: DefinitionKeeperComponents;
   readonly #options: { readonly buildDateMs: number };
-  readonly #upkeep: Upkeep;
+  readonly #upkeep: RetriedTask;
   readonly #watches: readonly Service[];
 
   constructor(components: DefinitionKeeperComponents, options: { readonly buildDateMs: number }) {
     this.#components = components;
     this.#options = options;
-    this.#upkeep = new Upkeep(components, {
+    this.#upkeep = new RetriedTask(components, {
       what: "Installing the Kubernetes definitions",
       gatherMs: GATHER_MS,
       work: () => this.#install(),

@@ -39,7 +39,7 @@ export function heldDevice(
 ): HeldDevice {
   const grantOf = (record: ReservationRecord | undefined): Grant => {
     const { id, token = null } = record ?? {};
-    if (id === undefined || token === null) throw isOver(name);
+    if (id === undefined || token === null) throw isEnded(name);
     return { id, token };
   };
   const first = () => grantOf(records()[0]);
@@ -50,7 +50,7 @@ export function heldDevice(
       return await act();
     } catch (error) {
       // After a restart the owner no longer knows how the reservation ended.
-      throw error instanceof MeshError && error.code === "NOT_FOUND" ? isOver(name) : error;
+      throw error instanceof MeshError && error.code === "NOT_FOUND" ? isEnded(name) : error;
     }
   };
   return {
@@ -62,7 +62,7 @@ export function heldDevice(
         const [found] = await (await owner()).list([id], origin());
         if (found === undefined) {
           await demand();
-          throw isOver(name);
+          throw isEnded(name);
         }
         const { mode, onExpire, purpose } = found.record;
         return { device: name, purpose, mode, onExpire, observed: found.observed };
@@ -70,7 +70,7 @@ export function heldDevice(
     write: (value) =>
       asHolder(async () => {
         const [result] = await (await owner()).write([{ ...first(), value }], origin());
-        if (result === undefined) throw isOver(name);
+        if (result === undefined) throw isEnded(name);
         if ("error" in result) throw new MeshError(result.error.code, result.error.detail);
         return result.observed;
       }),
@@ -101,7 +101,7 @@ export function heldDevice(
   };
 }
 
-function isOver(name: string): MeshError {
+function isEnded(name: string): MeshError {
   return new MeshError("ABORTED", `${name} is not this pod's any more: its reservation has ended`);
 }
 

@@ -13,10 +13,10 @@ import type { NodeHostPort, NodePinsPort } from "./ports.ts";
 import type { PreparedClaims } from "./prepared-claims.ts";
 import { type ResourceClaim, type WantedDevice, wantedDevices } from "./resource-claim.ts";
 import { ResourceSlices } from "./resource-slices.ts";
+import { RetriedTask, type RetriedTaskComponents } from "./retried-task.ts";
 import { TakenPins } from "./taken-pins.ts";
-import { Upkeep, type UpkeepComponents } from "./upkeep.ts";
 
-export interface NodeDriverComponents extends UpkeepComponents {
+export interface NodeDriverComponents extends RetriedTaskComponents {
   readonly pins: NodePinsPort;
   readonly host: NodeHostPort;
   readonly claims: PreparedClaims;
@@ -40,8 +40,8 @@ export class NodeDriver implements Service {
   readonly #slices: ResourceSlices;
   readonly #taken: TakenPins;
   readonly #retries: PodRetries;
-  readonly #way: Upkeep;
-  readonly #tidying: Upkeep;
+  readonly #way: RetriedTask;
+  readonly #tidying: RetriedTask;
   #unsubscribe: Unsubscribe | undefined;
 
   constructor(components: NodeDriverComponents, node: OwnKubeNode) {
@@ -94,12 +94,12 @@ export class NodeDriver implements Service {
       },
       { pool: node.kubeName },
     );
-    this.#way = new Upkeep(components, {
+    this.#way = new RetriedTask(components, {
       what: "Making the way for Kubernetes to this node's pins",
       gatherMs: 0,
       work: async () => host.offerDevices(deviceNames((await this.#devices()).devices)),
     });
-    this.#tidying = new Upkeep(components, {
+    this.#tidying = new RetriedTask(components, {
       what: "Looking for claims that are gone",
       gatherMs: KUBELET_SETTLES_MS,
       work: () => claims.releaseGone(live),

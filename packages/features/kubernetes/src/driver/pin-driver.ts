@@ -7,11 +7,11 @@ import { visibleName } from "./devices.ts";
 import { heldDevice } from "./held-device.ts";
 import type { NodeHostPort, NodePinsPort, OpenDeviceSocket } from "./ports.ts";
 import { PreparedClaims } from "./prepared-claims.ts";
-import { Upkeep, type UpkeepComponents } from "./upkeep.ts";
+import { RetriedTask, type RetriedTaskComponents } from "./retried-task.ts";
 
 const GRACE_MS = 10_000;
 
-export interface PinDriverComponents extends UpkeepComponents {
+export interface PinDriverComponents extends RetriedTaskComponents {
   readonly ownNode: OwnKubeNodePort;
   readonly pins: NodePinsPort;
   readonly host: NodeHostPort;
@@ -24,7 +24,7 @@ export class PinDriver implements Service {
   readonly #components: PinDriverComponents;
   readonly #claims: PreparedClaims;
   readonly #sockets: DeviceSockets;
-  readonly #following: Upkeep;
+  readonly #following: RetriedTask;
   #unsubscribe: Unsubscribe | undefined;
   #start: Timer | undefined;
   /** This node's place in Kubernetes at the last check; undefined before the first. */
@@ -41,7 +41,7 @@ export class PinDriver implements Service {
       held: (device, records) => heldDevice(held, visibleName(device), records),
     });
     this.#claims = new PreparedClaims({ ...held, sockets: this.#sockets });
-    this.#following = new Upkeep(components, {
+    this.#following = new RetriedTask(components, {
       what: "Starting the driver of this node's pins",
       gatherMs: 0,
       work: () => this.#follow(),

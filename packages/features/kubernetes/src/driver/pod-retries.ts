@@ -2,7 +2,7 @@ import { type KubeConnection, KubeError } from "@pi-controller/kube";
 import { repeat, type Timer } from "@pi-controller/runtime";
 import type { KubeletClaim } from "./kubelet-protocol.ts";
 import { allocatedDevices, type PodReference, podsUsing, type ResourceClaim } from "./resource-claim.ts";
-import { Upkeep, type UpkeepComponents } from "./upkeep.ts";
+import { RetriedTask, type RetriedTaskComponents } from "./retried-task.ts";
 
 const RETRY_ANNOTATION = "pi-controller.io/retried-at";
 /** Lets the kubelet record our last answer before it is made to ask again. */
@@ -11,7 +11,7 @@ const QUOTA_POLL_MS = 5_000;
 /** Repeating does not help: the account lacks the right, or the pod is gone or was replaced. */
 const FINAL_STATUSES: readonly number[] = [403, 404, 409, 422];
 
-export interface PodRetriesComponents extends UpkeepComponents {
+export interface PodRetriesComponents extends RetriedTaskComponents {
   readonly kube: Pick<KubeConnection, "merge">;
   /** The claims that pods of this node use, by uid. @throws KubeError */
   readonly live: () => Promise<ReadonlyMap<string, ResourceClaim>>;
@@ -39,7 +39,7 @@ type ClaimFilter = (claim: ResourceClaim) => boolean;
 export class PodRetries {
   readonly #components: PodRetriesComponents;
   readonly #pool: string;
-  readonly #work: Upkeep;
+  readonly #work: RetriedTask;
   /** By the claim's uid. */
   readonly #refusals = new Map<string, Refusal>();
   /** The claims whose pods are to be retried, by the reason for it. */
@@ -52,7 +52,7 @@ export class PodRetries {
   constructor(components: PodRetriesComponents, options: { readonly pool: string }) {
     this.#components = components;
     this.#pool = options.pool;
-    this.#work = new Upkeep(components, {
+    this.#work = new RetriedTask(components, {
       what: "Retrying pods that wait for pins",
       gatherMs: GATHER_MS,
       work: () => this.#retryDue(),

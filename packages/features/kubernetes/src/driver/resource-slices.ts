@@ -3,7 +3,7 @@ import { type KubeConnection, KubeError, type KubeObject, KubeWatch } from "@pi-
 import type { Service } from "@pi-controller/runtime";
 import type { SliceDevice } from "./devices.ts";
 import { DRIVER } from "./names.ts";
-import { Upkeep, type UpkeepComponents } from "./upkeep.ts";
+import { RetriedTask, type RetriedTaskComponents } from "./retried-task.ts";
 
 const SLICES = "/apis/resource.k8s.io/v1/resourceslices";
 const GATHER_MS = 1_000;
@@ -16,7 +16,7 @@ interface ResourceSlice extends KubeObject {
   };
 }
 
-export interface ResourceSlicesComponents extends UpkeepComponents {
+export interface ResourceSlicesComponents extends RetriedTaskComponents {
   readonly kube: KubeConnection;
   /** Lists the devices that this node offers now. */
   readonly devices: () => Promise<readonly SliceDevice[]>;
@@ -33,7 +33,7 @@ export class ResourceSlices implements Service {
   readonly #components: ResourceSlicesComponents;
   readonly #nodeName: string;
   readonly #watch: KubeWatch<ResourceSlice>;
-  readonly #upkeep: Upkeep;
+  readonly #upkeep: RetriedTask;
   #isListed = false;
 
   constructor(components: ResourceSlicesComponents, options: { readonly nodeName: string }) {
@@ -49,7 +49,7 @@ export class ResourceSlices implements Service {
         components.onListed();
       },
     });
-    this.#upkeep = new Upkeep(components, {
+    this.#upkeep = new RetriedTask(components, {
       what: "Telling Kubernetes of this node's pins",
       gatherMs: GATHER_MS,
       work: () => this.#write(),

@@ -1,9 +1,9 @@
 import { type KubeClient, type KubeObject, KubeWatch } from "@pi-controller/kube";
 import type { Service } from "@pi-controller/runtime";
-import { tellOf } from "../kube-event.ts";
+import { recordEvent } from "../kube-event.ts";
 import { deviceLabel } from "./devices.ts";
 import { allocatedDevices, podsUsing, type ResourceClaim } from "./resource-claim.ts";
-import { Upkeep, type UpkeepComponents } from "./upkeep.ts";
+import { RetriedTask, type RetriedTaskComponents } from "./retried-task.ts";
 
 /** The scheduler's words for a pod whose claims no node can satisfy. */
 const NO_DEVICE_FREE = "cannot allocate all claims";
@@ -20,7 +20,7 @@ export interface RolloutPod extends KubeObject {
   readonly status?: { readonly conditions?: readonly { readonly type: string; readonly message?: string }[] };
 }
 
-export interface StalledRolloutsComponents extends UpkeepComponents {
+export interface StalledRolloutsComponents extends RetriedTaskComponents {
   readonly kube: Pick<KubeClient, "create" | "get" | "watch">;
 }
 
@@ -32,7 +32,7 @@ export class StalledRollouts implements Service {
   readonly name = "stalled rollouts";
   readonly #components: StalledRolloutsComponents;
   readonly #unscheduled: KubeWatch<RolloutPod>;
-  readonly #work: Upkeep;
+  readonly #work: RetriedTask;
   /** Uids of the pods that have their event. */
   readonly #warned = new Set<string>();
 
@@ -45,7 +45,7 @@ export class StalledRollouts implements Service {
         else if (this.#needsCheck(pod)) this.#work.ask();
       },
     });
-    this.#work = new Upkeep(components, {
+    this.#work = new RetriedTask(components, {
       what: "Looking for rollouts that wait for pins",
       gatherMs: GATHER_MS,
       work: () => this.#checkAll(),
@@ -80,7 +80,7 @@ export class StalledRollouts implements Service {
         if (message === undefined) continue;
         this.#warned.add(pod.metadata.uid);
         const news = { type: "Warning", reason: "PinHeldByOldPod", message } as const;
-        await tellOf(
+        await recordEvent(
           kube,
           { apiVersion: "v1", kind: "Pod", metadata: pod.metadata },
           news,

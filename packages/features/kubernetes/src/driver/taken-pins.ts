@@ -1,18 +1,18 @@
 import type { KubeConnection } from "@pi-controller/kube";
 import type { Service, Timer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { type KubeNews, tellOf } from "../kube-event.ts";
+import { type EventDetails, recordEvent } from "../kube-event.ts";
 import { deviceLabel } from "./devices.ts";
 import type { ClaimedDevice } from "./names.ts";
 import { deviceTerms } from "./pin-config.ts";
 import type { PreparedClaims } from "./prepared-claims.ts";
 import { podsUsing, type ResourceClaim, wantedDevices } from "./resource-claim.ts";
-import { Upkeep, type UpkeepComponents } from "./upkeep.ts";
+import { RetriedTask, type RetriedTaskComponents } from "./retried-task.ts";
 
 /** The same delay as for objects such as GPIOPin: whoever took the pin wanted it. */
 const AFTER_LOSS_MS = 30_000;
 
-export interface TakenPinsComponents extends UpkeepComponents {
+export interface TakenPinsComponents extends RetriedTaskComponents {
   readonly kube: Pick<KubeConnection, "create">;
   readonly claims: Pick<PreparedClaims, "lost" | "prepare">;
   /** The claims that pods of this node use, by uid. @throws KubeError */
@@ -31,7 +31,7 @@ export class TakenPins implements Service {
   readonly name = "taken pins";
   readonly #components: TakenPinsComponents;
   readonly #pool: string;
-  readonly #work: Upkeep;
+  readonly #work: RetriedTask;
   /** By claim and device. */
   readonly #losses = new Map<string, Loss>();
   #later: Timer | undefined;
@@ -40,7 +40,7 @@ export class TakenPins implements Service {
   constructor(components: TakenPinsComponents, options: { readonly pool: string }) {
     this.#components = components;
     this.#pool = options.pool;
-    this.#work = new Upkeep(components, {
+    this.#work = new RetriedTask(components, {
       what: "Looking after pins that were taken from pods",
       gatherMs: 0,
       work: () => this.#lookAtAll(),
@@ -89,13 +89,13 @@ export class TakenPins implements Service {
       this.#losses.set(keyOf(device), { sinceMs: clock.monotonic(), isFinal: isWatched });
       const next = isWatched ? "Delete the pod to have the next one ask for it" : "It is asked for again";
       const message = `Somebody or its watchdog has taken ${pin} from this pod in the mesh. ${next}`;
-      return this.#tell(claim, { type: "Warning", reason: "PinTaken", message });
+      return this.#recordEvent(claim, { type: "Warning", reason: "PinTaken", message });
     }
     if (clock.monotonic() < known.sinceMs + AFTER_LOSS_MS) return;
     if (await isStopped()) {
       known.isFinal = true;
       const message = `An emergency stop stands, so ${pin} does not come back. Delete the pod to have the next one ask for it`;
-      return this.#tell(claim, { type: "Warning", reason: "Stopped", message });
+      return this.#recordEvent(claim, { type: "Warning", reason: "Stopped", message });
     }
     try {
       await claims.prepare(claim, this.#pool);
@@ -104,7 +104,11 @@ export class TakenPins implements Service {
       if (error instanceof MeshError && error.code !== "UNAVAILABLE") return;
       throw error;
     }
-    await this.#tell(claim, { type: "Normal", reason: "PinReturned", message: `This pod has ${pin} again` });
+    await this.#recordEvent(claim, {
+      type: "Normal",
+      reason: "PinReturned",
+      message: `This pod has ${pin} again`,
+    });
   }
 
   /** Whether the pod may have lost the device by missing its watchdog. */
@@ -114,10 +118,10 @@ export class TakenPins implements Service {
   }
 
   /** Records an event on each pod that uses the claim. */
-  async #tell(claim: ResourceClaim, news: KubeNews): Promise<void> {
+  async #recordEvent(claim: ResourceClaim, news: EventDetails): Promise<void> {
     const { clock, kube, logger } = this.#components;
     for (const pod of podsUsing(claim)) {
-      await tellOf(kube, { apiVersion: "v1", kind: "Pod", metadata: pod }, news, clock.now()).catch(
+      await recordEvent(kube, { apiVersion: "v1", kind: "Pod", metadata: pod }, news, clock.now()).catch(
         (error: unknown) => logger.info({ error }, "A pod could not be told of its pin"),
       );
     }

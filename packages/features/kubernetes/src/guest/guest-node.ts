@@ -4,7 +4,7 @@ import type { Service, Unsubscribe } from "@pi-controller/runtime";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { GUEST_CLUSTER } from "../contract/holder.ts";
-import { Upkeep, type UpkeepComponents } from "../driver/upkeep.ts";
+import { RetriedTask, type RetriedTaskComponents } from "../driver/retried-task.ts";
 import type { ClusterNode, OwnKubeNode, OwnKubeNodePort, ServiceAccount } from "../ports.ts";
 
 /**
@@ -34,7 +34,7 @@ export function ownPod({
   return kubeName && namespace && name ? { kubeName, account: { namespace, name } } : undefined;
 }
 
-export interface GuestNodeComponents extends UpkeepComponents {
+export interface GuestNodeComponents extends RetriedTaskComponents {
   readonly documents: Pick<Documents, "node" | "own">;
   /** All nodes of the mesh. */
   readonly members: () => readonly NodeId[];
@@ -52,12 +52,12 @@ export class GuestNode implements Service, OwnKubeNodePort {
   readonly name = "guest of a cluster";
   readonly #components: GuestNodeComponents;
   readonly #options: GuestNodeOptions;
-  readonly #finding: Upkeep;
+  readonly #finding: RetriedTask;
 
   constructor(components: GuestNodeComponents, options: GuestNodeOptions) {
     this.#components = components;
     this.#options = options;
-    this.#finding = new Upkeep(components, {
+    this.#finding = new RetriedTask(components, {
       what: "Finding out in which cluster this pod is",
       gatherMs: 0,
       work: () => this.#find(),

@@ -19,7 +19,7 @@ import { viewsOfClaims } from "./claim-view.ts";
 import { type ClusterObjects, readObjects } from "./cluster-objects.ts";
 import { type KnownPins, knownPins } from "./known-pins.ts";
 import { viewOfObject } from "./object-view.ts";
-import { PacedLook } from "./paced-look.ts";
+import { ThrottledRead } from "./throttled-read.ts";
 
 /** Every open page polls every few seconds, and again whenever a pin changes hands. */
 const PACE_MS = 500;
@@ -52,7 +52,7 @@ const readClusterPins = procedure({
 /** The overview of a cluster's pins. Nothing is watched; the Kubernetes API is queried on demand. */
 export function overviewProcedures(components: OverviewComponents): readonly Implementation[] {
   const { askServer, calls, isAlive, kubeconfig, nodesOf, ownNode, pins } = components;
-  const look = new PacedLook(components, () => withKube({ kubeconfig }, readObjects), PACE_MS);
+  const look = new ThrottledRead(components, () => withKube({ kubeconfig }, readObjects), PACE_MS);
   return [
     implement(listClusterPins, (input, context) => {
       const timeoutMs = Math.min(ASK_WITHIN_MS, context.timeoutMs / 2);

@@ -17,7 +17,7 @@ export interface QuotaControllerComponents {
   readonly random: Random;
   readonly logger: Logger;
   /** @throws if this peer is no longer the leader */
-  readonly demandTerm: () => void;
+  readonly requireLeadership: () => void;
   /** Called when a namespace may have more room than before. */
   readonly onRoom: (namespace: string) => void;
 }
@@ -116,7 +116,7 @@ export class QuotaController {
     { metadata, spec, status }: QuotaObject,
     claims: readonly ClaimVerdict[],
   ): Promise<void> {
-    const { demandTerm, kube } = this.#components;
+    const { requireLeadership, kube } = this.#components;
     const { name, namespace = "", resourceVersion, uid } = metadata;
     const { hard, used } = quotaStatus(spec, this.ledger.used(namespace));
     if (canonicalJson(status ?? {}) === canonicalJson({ hard, used, claims })) return;
@@ -126,7 +126,7 @@ export class QuotaController {
       metadata: { resourceVersion },
       status: { hard: { ...cleared, ...hard }, used: { ...cleared, ...used }, claims },
     };
-    demandTerm();
+    requireLeadership();
     const path = `${collectionPath(gpioQuota.plural, namespace)}/${name}/status`;
     const written = await kube.merge<QuotaObject>(path, patch).catch(unlessNotFound);
     if (written !== undefined && this.#quotas.has(uid)) this.#store(written);

@@ -249,7 +249,7 @@ export class PlayedCluster {
         members: () => Object.keys(this.owners),
         isAlive: (node) => this.#owner(node).isOnline,
         context: () => clusterContext({ cluster: "home" }),
-        demandTerm: () => signal.throwIfAborted(),
+        requireLeadership: () => signal.throwIfAborted(),
       },
       { cluster: { id: "home", uid: "1" } },
     );

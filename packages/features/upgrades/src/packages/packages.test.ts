@@ -9,8 +9,8 @@ import type { CallContext } from "@pi-controller/procedures";
 import { seededRandom, silentLogger, systemClock, unsyncedPageFile } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { AddPackages } from "./add-packages.ts";
 import { PackageCatalogue } from "./package-catalogue.ts";
+import { PackageImporter } from "./package-importer.ts";
 import { packageKey, packagesCollection } from "./package-records.ts";
 
 const author: CallContext = {
@@ -66,7 +66,7 @@ describe("packages of Pi-Controller in a mesh", () => {
       documents,
       store,
       catalogue,
-      add: new AddPackages({ ...common, files: store, catalogue, packages: own, calls }),
+      add: new PackageImporter({ ...common, files: store, catalogue, packages: own, calls }),
       async stop() {
         unwatch();
         await documents.stop();

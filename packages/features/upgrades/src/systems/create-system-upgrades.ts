@@ -7,17 +7,17 @@ import { NewVersionWatch } from "../new-version-watch.ts";
 import type { PeerHealthPort } from "../ports.ts";
 import type { UpgradeClient } from "../root/index.ts";
 import { NodeSystems } from "./node-systems.ts";
-import { planOfSystemUpgrade, type SystemPlanOptions } from "./plan-system-upgrade.ts";
+import { type SystemPlanOptions, systemUpgradePlan } from "./plan-system-upgrade.ts";
 import { systemSteps } from "./system-steps.ts";
 
 /** Upgrades Debian and the kernel on nodes whose card has two system partitions. */
 export function createSystemUpgrades(
   components: UpgradesContext & { readonly health: PeerHealthPort; readonly host: UpgradeClient },
-): Required<Pick<Feature, "actions" | "procedures" | "services">> & Pick<NodeSystems, "tell"> {
+): Required<Pick<Feature, "actions" | "procedures" | "services">> & Pick<NodeSystems, "publish"> {
   const { confirm, host, logger, nodes, operations } = components;
   const systems = new NodeSystems(components);
-  const tellSystem = () => {
-    systems.tell().catch((error: unknown) => {
+  const publishSystem = () => {
+    systems.publish().catch((error: unknown) => {
       logger.warn({ error }, "The other nodes cannot be told which system this one has");
     });
   };
@@ -25,9 +25,9 @@ export function createSystemUpgrades(
     last: async () => (await host.installedSystem()).upgrade,
     keep: (upgrade: string) => host.keepSystem(upgrade),
   };
-  const watch = new NewVersionWatch({ ...components, trial, onSettled: tellSystem });
+  const watch = new NewVersionWatch({ ...components, trial, onSettled: publishSystem });
   const planOf = (wanted: Pick<SystemPlanOptions, "healthyWithinMs"> & Partial<SystemPlanOptions>) =>
-    planOfSystemUpgrade({
+    systemUpgradePlan({
       release: undefined,
       node: undefined,
       ...wanted,
@@ -36,7 +36,7 @@ export function createSystemUpgrades(
     });
   const telling: Service = {
     name: "system",
-    start: async () => tellSystem(),
+    start: async () => publishSystem(),
     stop: async () => {},
   };
   const procedures: readonly Implementation[] = [
@@ -51,6 +51,6 @@ export function createSystemUpgrades(
     procedures,
     actions: systemSteps({ ...components, watch }),
     services: [telling, watch],
-    tell: () => systems.tell(),
+    publish: () => systems.publish(),
   };
 }

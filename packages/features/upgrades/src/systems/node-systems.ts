@@ -34,7 +34,7 @@ export class NodeSystems {
   }
 
   /** Publishes this node's system if it has changed. */
-  async tell(): Promise<void> {
+  async publish(): Promise<void> {
     const { documents, hasRoot, host, nodes } = this.#components;
     const { hasSecond, heldPackages, kernel, operatingSystem } = await host.installedSystem();
     const obstacle = !hasSecond ? NO_SECOND : hasRoot() ? null : NO_HELPER;

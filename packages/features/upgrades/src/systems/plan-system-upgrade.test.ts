@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { NodeSystemView } from "../contract/index.ts";
-import { planOfSystemUpgrade, type SystemPlanOptions } from "./plan-system-upgrade.ts";
+import { type SystemPlanOptions, systemUpgradePlan } from "./plan-system-upgrade.ts";
 
 const nodeOf = (name: string, given: Partial<NodeSystemView> = {}): NodeSystemView => ({
   id: `node-${name}`,
@@ -14,7 +14,7 @@ const nodeOf = (name: string, given: Partial<NodeSystemView> = {}): NodeSystemVi
   ...given,
 });
 const plan = (nodes: readonly NodeSystemView[], given: Partial<SystemPlanOptions> = {}) =>
-  planOfSystemUpgrade({
+  systemUpgradePlan({
     self: "node-a",
     nodes,
     release: undefined,

@@ -5,8 +5,8 @@ import {
   fail,
   MAX_NODES,
   namesOf,
-  oneAfterTheOther,
   remarksOn,
+  rollingSteps,
   simulationRemarks,
   titleFor,
 } from "../plan-upgrade.ts";
@@ -27,7 +27,7 @@ export interface SystemPlanOptions {
  *
  * @throws MeshError FAILED_PRECONDITION, with advice, if no node can be upgraded
  */
-export function planOfSystemUpgrade(options: SystemPlanOptions): OperationPlan {
+export function systemUpgradePlan(options: SystemPlanOptions): OperationPlan {
   const { healthyWithinMs, node: only, release, self } = options;
   const nodes = options.nodes.filter(({ id }) => only === undefined || id === only);
   const able = nodes.filter(({ obstacle }) => obstacle === null);
@@ -47,7 +47,7 @@ export function planOfSystemUpgrade(options: SystemPlanOptions): OperationPlan {
     kind: "upgrades.start-systems",
     title: titleFor(chosen, `Upgrade ${to}`),
     subject: { type: "mesh", id: UPGRADE_SUBJECT },
-    steps: oneAfterTheOther(chosen, (node) => [
+    steps: rollingSteps(chosen, (node) => [
       {
         id: "make",
         action: "upgrades.make-system",

@@ -3,9 +3,9 @@ import { type StepAction, stepAction } from "@pi-controller/operations";
 import type { Clock } from "@pi-controller/runtime";
 import * as z from "zod";
 import { debianReleaseSchema } from "../contract/machine-state.ts";
-import { carryOut, type MachineUpgrade, takeBack, upgradeOf } from "../machine-upgrade.ts";
+import { type MachineUpgrade, rollBackUpgrade, runUpgrade, upgradeOf } from "../machine-upgrade.ts";
 import type { NewVersionWatch } from "../new-version-watch.ts";
-import { hasCompany } from "../ports.ts";
+import { hasLivePeer } from "../ports.ts";
 import type { UpgradeClient } from "../root/index.ts";
 
 export interface SystemStepParts {
@@ -26,7 +26,7 @@ export function systemSteps({ clock, host, nodes, watch }: SystemStepParts): rea
         id: operation,
         release,
         withinMs: healthyWithinMs,
-        needsMesh: hasCompany(nodes),
+        needsMesh: hasLivePeer(nodes),
       }),
     tryReady: (operation) => host.trySystem(operation),
     goBack: (operation) => host.returnSystem(operation),
@@ -46,16 +46,16 @@ export function systemSteps({ clock, host, nodes, watch }: SystemStepParts): rea
       isPreparation: true,
       isDone: async (input, { operation }) =>
         ["ready", "kept"].includes((await upgradeOf(upgradeWith(input), operation))?.stage ?? ""),
-      run: (input, context) => carryOut(upgradeWith(input), context, { onlyPrepare: true }),
-      undo: (input, context) => takeBack(upgradeWith(input), context),
+      run: (input, context) => runUpgrade(upgradeWith(input), context, { onlyPrepare: true }),
+      undo: (input, context) => rollBackUpgrade(upgradeWith(input), context),
     }),
     stepAction({
       name: "upgrades.try-system",
       input: inputSchema,
       isDone: async (input, { operation }) =>
         (await upgradeOf(upgradeWith(input), operation))?.stage === "kept",
-      run: (input, context) => carryOut(upgradeWith(input), context),
-      undo: (input, context) => takeBack(upgradeWith(input), context),
+      run: (input, context) => runUpgrade(upgradeWith(input), context),
+      undo: (input, context) => rollBackUpgrade(upgradeWith(input), context),
     }),
   ];
 }

@@ -19,7 +19,7 @@ export interface S3Answer {
 
 export interface FailedRequest {
   readonly address: S3Address;
-  /** What the request was for, as in "may not read". */
+  /** The request's purpose, as in "may not read". */
   readonly action: "read" | "write" | "delete";
   readonly region: string;
   /** Removed from whatever is quoted. */

@@ -7,7 +7,7 @@ import type { BackupNodes } from "../ports.ts";
 import type { ListedCluster } from "./cluster-directory.ts";
 import { type ClusterBackupRecord, type ClusterFile, clusterBackupsCollection } from "./records.ts";
 
-export interface TakeUploadComponents {
+export interface StoreUploadComponents {
   readonly own: WritableDocument;
   readonly files: Pick<FileStore, "add" | "remove">;
   readonly nodes: Pick<BackupNodes, "self">;
@@ -19,8 +19,8 @@ const UPLOADED =
   "It was uploaded: whether it is whole shows when somebody opens it with the key of its emergency kit";
 
 /** Stores a cluster backup that a user uploads. @throws MeshError INVALID_ARGUMENT if the file is not a backup */
-export async function takeUpload(
-  { files, newId, nodes, now, own }: TakeUploadComponents,
+export async function storeUpload(
+  { files, newId, nodes, now, own }: StoreUploadComponents,
   cluster: string,
   { bytes, content }: UploadedFile,
 ): Promise<ListedCluster> {

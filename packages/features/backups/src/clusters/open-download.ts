@@ -2,12 +2,12 @@ import type { FileStore } from "@pi-controller/files";
 import type { FileToDownload } from "@pi-controller/procedures/download";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { arriving } from "../arriving.ts";
 import type { BackupNodes } from "../ports.ts";
 import { clusterFileNameOf } from "../targets/copy-plan.ts";
+import { waitForRecord } from "../wait-for-record.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
 
-export interface GiveDownloadComponents {
+export interface OpenDownloadComponents {
   readonly clock: Clock;
   readonly clusterDirectory: Pick<ClusterDirectory, "get">;
   readonly files: Pick<FileStore, "holders" | "read">;
@@ -19,15 +19,15 @@ export interface GiveDownloadComponents {
  *
  * @throws MeshError as `ClusterDirectory.get`; UNAVAILABLE, naming the nodes that have it, if none of them is reachable
  */
-export async function giveDownload(
-  { clock, clusterDirectory, files, nodes }: GiveDownloadComponents,
+export async function openDownload(
+  { clock, clusterDirectory, files, nodes }: OpenDownloadComponents,
   id: string,
   signal: AbortSignal,
 ): Promise<FileToDownload> {
   const { backup, cluster, file, node } = clusterDirectory.get(id);
   const { bytes, sha256 } = file;
   const isWithinReach = () => files.holders(sha256).some((holder) => nodes.isAlive(holder)) || undefined;
-  if (!(await arriving(clock, isWithinReach))) {
+  if (!(await waitForRecord(clock, isWithinReach))) {
     const known = files.holders(sha256);
     const names = (known.length === 0 ? [node] : known).map((holder) => nodes.nameOf(holder)).join(", ");
     throw new MeshError("UNAVAILABLE", `No node that has this backup can be reached. Turn one on: ${names}`);

@@ -15,7 +15,7 @@ import type { Schedule } from "./schedule.ts";
 
 const STOPPED = "The node stopped meanwhile";
 
-export interface MakeBackupsComponents {
+export interface BackupMakerComponents {
   readonly own: WritableDocument;
   readonly files: Pick<FileStore, "add">;
   readonly nodes: Pick<BackupNodes, "self">;
@@ -29,19 +29,19 @@ export interface MakeBackupsComponents {
   readonly newId: () => string;
   readonly now: () => number;
   /** Called when a trial has ended. */
-  readonly onTried: () => void;
+  readonly onTrialEnded: () => void;
   readonly logger: Logger;
 }
 
 /** Makes backups on this node, one at a time, and tests each with a trial restore. */
-export class MakeBackups {
-  readonly #components: MakeBackupsComponents;
+export class BackupMaker {
+  readonly #components: BackupMakerComponents;
   readonly #version: string;
   readonly #queue = new SerialQueue();
   readonly #trials = new SerialQueue();
   readonly #stopped = new AbortController();
 
-  constructor(components: MakeBackupsComponents, options: { readonly version: string }) {
+  constructor(components: BackupMakerComponents, options: { readonly version: string }) {
     this.#components = components;
     this.#version = options.version;
   }
@@ -91,7 +91,7 @@ export class MakeBackups {
       this.#emit("backup.made", record);
       void this.#trials
         .run(() => this.#try(record, file, trialKey.identity))
-        .then(this.#components.onTried)
+        .then(this.#components.onTrialEnded)
         .catch((error: unknown) => logger.warn({ error }, "Could not note how the trial of a backup went"));
       return record;
     });

@@ -18,32 +18,32 @@ import { backupsCollection } from "./records.ts";
 const GATHER_MS = 500;
 const NEW_NODES_EVERY_MS = 5_000;
 
-export interface BackupNewsComponents {
+export interface BackupWatchComponents {
   readonly documents: Pick<Documents, "mesh" | "node">;
   readonly nodes: Pick<BackupNodes, "all">;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Called soon after any node has created, adopted or deleted a backup. */
-  readonly onNews: () => void;
+  readonly onChange: () => void;
 }
 
 /** Watches all nodes' backups, so that copying and deleting need not wait for the next periodic check. */
-export function backupNews({ clock, documents, logger, nodes, onNews }: BackupNewsComponents): Service {
+export function backupWatch({ clock, documents, logger, nodes, onChange }: BackupWatchComponents): Service {
   const followed = new Map<NodeId, Subscriptions>();
-  const news = new SingleTimer(clock, onNews);
-  const tell = () => news.ensure(GATHER_MS);
+  const news = new SingleTimer(clock, onChange);
+  const notify = () => news.ensure(GATHER_MS);
   const follow = (members: ReadonlySet<NodeId>) => {
     for (const node of members) {
       if (followed.has(node)) continue;
       const document = documents.node(node);
       const subscriptions = new Subscriptions();
       subscriptions.add(
-        document.collection(backupsCollection).observe(tell),
-        document.collection(clusterBackupsCollection).observe(tell),
+        document.collection(backupsCollection).observe(notify),
+        document.collection(clusterBackupsCollection).observe(notify),
       );
       followed.set(node, subscriptions);
       // The node may have made backups before we subscribed.
-      tell();
+      notify();
     }
     for (const [node, subscriptions] of followed) {
       if (members.has(node)) continue;
@@ -55,7 +55,7 @@ export function backupNews({ clock, documents, logger, nodes, onNews }: BackupNe
   const followNone = () => follow(new Set());
   const onError = (error: unknown) => logger.warn({ error }, "Could not follow the backups of other nodes");
   return backgroundService("news of backups", (subscriptions) => {
-    subscriptions.add(documents.mesh.collection(deletionsCollection).observe(tell), news, followNone);
+    subscriptions.add(documents.mesh.collection(deletionsCollection).observe(notify), news, followNone);
     followAll();
     subscriptions.add(repeat(clock, NEW_NODES_EVERY_MS, followAll, onError));
   });

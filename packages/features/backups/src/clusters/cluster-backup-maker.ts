@@ -13,7 +13,7 @@ import { checkDatastore } from "./check-datastore.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
 import { openClusterFile, sealClusterFile } from "./cluster-file.ts";
 import { type ClusterBackupRecord, clusterBackupsCollection } from "./records.ts";
-import { storeWithHeader } from "./take-upload.ts";
+import { storeWithHeader } from "./store-upload.ts";
 
 /** A server that was offline still makes the backup if it returns within this time. */
 const LATE_MS = 12 * 3_600_000;
@@ -25,7 +25,7 @@ export interface MeshBackup {
   readonly madeAt: string;
 }
 
-export interface MakeClusterBackupComponents {
+export interface ClusterBackupMakerComponents {
   readonly own: WritableDocument;
   readonly files: Pick<FileStore, "add" | "pathOf" | "remove">;
   readonly nodes: Pick<BackupNodes, "self">;
@@ -39,7 +39,7 @@ export interface MakeClusterBackupComponents {
   readonly logger: Logger;
 }
 
-export interface MakeClusterBackupOptions {
+export interface ClusterBackupMakerOptions {
   /** The version of this program. */
   readonly version: string;
   /** The directory into which data is unpacked for a trial. */
@@ -47,11 +47,11 @@ export interface MakeClusterBackupOptions {
 }
 
 /** After each backup of the mesh, backs up the cluster that this node is a server of, and checks the result. */
-export class MakeClusterBackup {
-  readonly #components: MakeClusterBackupComponents;
-  readonly #options: MakeClusterBackupOptions;
+export class ClusterBackupMaker {
+  readonly #components: ClusterBackupMakerComponents;
+  readonly #options: ClusterBackupMakerOptions;
 
-  constructor(components: MakeClusterBackupComponents, options: MakeClusterBackupOptions) {
+  constructor(components: ClusterBackupMakerComponents, options: ClusterBackupMakerOptions) {
     this.#components = components;
     this.#options = options;
   }

@@ -9,7 +9,7 @@ import type { OwnPackages } from "../ports.ts";
 import { type PackageCatalogue, SIGNED_FOR_MS } from "./package-catalogue.ts";
 import type { SignedPackage } from "./package-records.ts";
 
-export interface AddPackagesComponents {
+export interface PackageImporterComponents {
   readonly files: FileStore;
   readonly catalogue: PackageCatalogue;
   readonly packages: OwnPackages;
@@ -23,13 +23,13 @@ const LOOK_EVERY_MS = 2_000;
 const PACKED_WITHIN_MS = 15 * 60_000;
 
 /** Adds Pi-Controller packages to the mesh, by upload or from a node's installation. */
-export class AddPackages {
-  readonly #components: AddPackagesComponents;
+export class PackageImporter {
+  readonly #components: PackageImporterComponents;
   readonly #stopping = new AbortController();
   #sharing: UpgradeList["sharing"] = null;
   #packing: Promise<SignedPackage> | undefined;
 
-  constructor(components: AddPackagesComponents) {
+  constructor(components: PackageImporterComponents) {
     this.#components = components;
   }
 

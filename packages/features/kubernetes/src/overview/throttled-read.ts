@@ -4,7 +4,7 @@ import { type Clock, sleep } from "@pi-controller/runtime";
  * Lets concurrent callers share one read, which starts after their calls. Reads start at least `paceMs` apart, however often they
  * are requested.
  */
-export class PacedLook<Seen> {
+export class ThrottledRead<Seen> {
   readonly #clock: Clock;
   readonly #look: () => Promise<Seen>;
   readonly #paceMs: number;

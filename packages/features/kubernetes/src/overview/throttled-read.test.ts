@@ -1,11 +1,11 @@
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
-import { PacedLook } from "./paced-look.ts";
+import { ThrottledRead } from "./throttled-read.ts";
 
 it("lets all who ask share looks that begin after they asked, and at a pace", async () => {
   const clock = new VirtualClock();
   let looks = 0;
-  const paced = new PacedLook({ clock }, async () => ++looks, 500);
+  const paced = new ThrottledRead({ clock }, async () => ++looks, 500);
   expect(await Promise.all([paced.see(), paced.see()])).toEqual([1, 1]);
   const later = [paced.see(), paced.see()];
   await clock.advance(499);
@@ -19,7 +19,7 @@ it("lets all who ask share looks that begin after they asked, and at a pace", as
 it("tells a failure to those who asked then, and looks again for the next", async () => {
   const clock = new VirtualClock();
   const answers = [Promise.reject(new Error("away")), Promise.resolve("there")];
-  const paced = new PacedLook({ clock }, () => answers.shift() as Promise<string>, 500);
+  const paced = new ThrottledRead({ clock }, () => answers.shift() as Promise<string>, 500);
   await expect(paced.see()).rejects.toThrow("away");
   const next = paced.see();
   await clock.advance(500);

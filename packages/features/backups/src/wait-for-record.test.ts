@@ -1,12 +1,12 @@
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
-import { arriving } from "./arriving.ts";
+import { waitForRecord } from "./wait-for-record.ts";
 
 it("finds what comes in a moment, and does not wait for ever", async () => {
   const clock = new VirtualClock();
   const atMs = clock.monotonic() + 1_000;
-  const soon = arriving(clock, () => (clock.monotonic() >= atMs ? "here" : undefined));
-  const never = arriving(clock, () => undefined);
+  const soon = waitForRecord(clock, () => (clock.monotonic() >= atMs ? "here" : undefined));
+  const never = waitForRecord(clock, () => undefined);
   await clock.advance(10_000);
   expect([await soon, await never]).toEqual(["here", undefined]);
 });

@@ -1,12 +1,12 @@
 import { backoffMs, type Clock, type Logger, type Random, SingleTimer } from "@pi-controller/runtime";
 
-export interface UpkeepComponents {
+export interface RetriedTaskComponents {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
 }
 
-export interface UpkeepOptions {
+export interface RetriedTaskOptions {
   /** Names the work in the log when it fails. */
   readonly what: string;
   /** Requests within this time share one run. */
@@ -18,16 +18,16 @@ export interface UpkeepOptions {
 const RETRY = { initialMs: 500, maximumMs: 4_000, jitterFraction: 0.2 } as const;
 
 /** A debounced task that is retried with backoff until it succeeds. */
-export class Upkeep {
-  readonly #components: UpkeepComponents;
-  readonly #options: UpkeepOptions;
+export class RetriedTask {
+  readonly #components: RetriedTaskComponents;
+  readonly #options: RetriedTaskOptions;
   readonly #timer: SingleTimer;
   #running: Promise<void> | undefined;
   #isDue = false;
   #isStopped = false;
   #failures = 0;
 
-  constructor(components: UpkeepComponents, options: UpkeepOptions) {
+  constructor(components: RetriedTaskComponents, options: RetriedTaskOptions) {
     this.#components = components;
     this.#options = options;
     this.#timer = new SingleTimer(components.clock, () => {

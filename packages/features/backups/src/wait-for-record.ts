@@ -7,7 +7,7 @@ const WITHIN_MS = 3_000;
  *
  * @returns undefined if it does not arrive
  */
-export async function arriving<T>(
+export async function waitForRecord<T>(
   clock: Clock,
   look: () => T | undefined | Promise<T | undefined>,
 ): Promise<T | undefined> {

@@ -14,7 +14,7 @@ export type ValueType =
   | ({ readonly kind: "duration" } & DurationField)
   | { readonly kind: "choice"; readonly choices: readonly string[] }
   /** The id of a node, user or other object; people type its name. */
-  | { readonly kind: "reference"; readonly to: CatalogName }
+  | { readonly kind: "reference"; readonly to: string }
   /** The id of a reservation; people type its name, or node and pin. */
   | { readonly kind: "reservation" }
   /** A fencing token; looked up from the reservation in the same input. */

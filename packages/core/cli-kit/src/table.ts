@@ -11,7 +11,7 @@ export interface Column<Row> {
 
 export interface Table<Output, Row = unknown> {
   rows(output: Output): readonly Row[];
-  readonly columns: readonly Column<Row>[];
+  readonly columns: readonly Column<NoInfer<Row>>[];
 }
 
 /** Pairs rows with their columns, so that the type of a row is inferred. */

@@ -20,7 +20,7 @@ const checkColumns: readonly Column<Check>[] = [
   { title: "Details", of: ({ detail }) => detail },
 ];
 
-const checkReport: CommandOptions<unknown, CheckResults, Check> = {
+const checkReport: Omit<CommandOptions<unknown, CheckResults, Check>, "waitFor"> = {
   rows: ({ checks }) => checks,
   columns: checkColumns,
   note: checksNote,

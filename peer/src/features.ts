@@ -1,51 +1,56 @@
+// The one place that knows all features, and connects them to each other.
 import { join } from "node:path";
 import { securityProcedures, usersBackupPart } from "@pi-controller/access";
-import {
-  type BackupsFeature,
-  type BackupsOptions,
-  type BackupsPorts,
-  backupsFeature,
-} from "@pi-controller/backups";
+import { type BackupsFeature, type BackupsPorts, backupsFeature } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
-import { clustersFeature, releasesFeature } from "@pi-controller/clusters";
+import { clusterMembership, clustersFeature, releasesFeature } from "@pi-controller/clusters";
 import { k3sActions } from "@pi-controller/clusters/root";
-import type { Cleanup, Feature } from "@pi-controller/feature";
+import type { Cleanup } from "@pi-controller/feature";
 import { firewallFeature, removeFirewall } from "@pi-controller/firewall";
 import { watchDpkg } from "@pi-controller/hosts/package";
-import type { InstallationPort } from "@pi-controller/http";
-import { kubernetesFeature } from "@pi-controller/kubernetes";
+import { identityFeature } from "@pi-controller/identity";
+import { type KubernetesPorts, kubernetesFeature } from "@pi-controller/kubernetes";
 import { logsFeature } from "@pi-controller/logs";
 import { doctorFeature, interfacesFeature, machineFeature } from "@pi-controller/machine";
 import { meshAddressFeature, releaseMeshAddress } from "@pi-controller/mesh-address";
 import { nodesFeature } from "@pi-controller/nodes";
 import { operationProcedures } from "@pi-controller/operations";
+import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
+import { openDeviceSocket } from "@pi-controller/pod-socket";
 import { provisioningFeature } from "@pi-controller/provisioning";
+import { trustIntroduction } from "@pi-controller/trust";
 import { upgradesFeature } from "@pi-controller/upgrades";
 import { PeerTrial } from "./backup-trial/peer-trial.ts";
+import { peerSetup } from "./doctor/peer-setup.ts";
 import { type Member, openShared } from "./member/feature-context.ts";
-import { ownVault } from "./member/own-seal.ts";
+import type { MemberFeature } from "./member/member-feature.ts";
+import { ownVault, sealOf } from "./member/own-seal.ts";
 import { portsForOthers } from "./network/addresses.ts";
-import { CLUSTER_DATA, CLUSTER_KEYS, RESTORED, SCHEDULE, TARGETS, TRIAL } from "./storage/data-directory.ts";
+import {
+  CLUSTER_DATA,
+  CLUSTER_KEYS,
+  IDENTITY_CONTEST,
+  RESTORED,
+  SCHEDULE,
+  TARGETS,
+  TRIAL,
+} from "./storage/data-directory.ts";
 import { buildDateMs, productVersion } from "./version.ts";
-import { kubernetesPorts } from "./wiring/kubernetes.ts";
-import { doctorPorts, interfacesPorts } from "./wiring/machine.ts";
-import { provisioningPorts } from "./wiring/provisioning.ts";
-
-export interface MemberFeature extends Feature {
-  /** For the HTTP edge: what new machines install themselves from. */
-  readonly installation?: InstallationPort;
-}
 
 /** What features undo on a machine that has left its mesh. */
 export const cleanups: readonly Cleanup[] = [removeFirewall, releaseMeshAddress];
 
-/**
- * The features of a member, in the order in which they start: the one place that knows them all. What one needs of another is
- * connected here, or in `wiring/` where that takes more than a line.
- */
+type Context = ReturnType<typeof openShared>["context"];
+
+/** The features of a member, in the order in which their services start. */
 export function createFeatures(member: Member): readonly MemberFeature[] {
-  const { bootEpoch, config, env, eventLog, host, nodes, recentLog, security, wear } = member;
+  const { config, env, hardware, security } = member;
   const { context, files, importDirectory, packages } = openShared(member);
+  const pins = pinsFeature(context(manifests.pins), {
+    board: hardware.board,
+    machine: hardware.pinMachine,
+    seal: sealOf(member.privateKey),
+  });
   const releases = releasesFeature(
     { ...context(manifests.clusters), ...member.component("files") },
     { isNeeded: (sha256) => backups.isBackup(sha256) },
@@ -56,35 +61,31 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     { releases: releases.provide, backups: () => backups.clusters },
     { buildDateMs: buildDateMs() },
   );
-  const backups: BackupsFeature = backupsFeature(
-    context(manifests.backups),
-    {
-      ...backupsPorts(member),
-      clusterToBackUp: clusters.clusterToBackUp,
-      k3s: member.host.rootClient(k3sActions),
-      parts: () => features.flatMap(({ backupParts = [] }) => backupParts),
-    },
-    backupsOptions(config.dataDir),
-  );
+  const backups = createBackups(member, context, {
+    pins,
+    clusterToBackUp: clusters.clusterToBackUp,
+    parts: () => features.flatMap(({ backupParts = [] }) => backupParts),
+  });
   const address = meshAddressFeature(context(manifests.meshAddress));
   const features: readonly MemberFeature[] = [
-    member.pins,
+    pins,
     { earlyServices: [files], services: [packages] },
-    member.identity,
+    createIdentity(member, context, pins),
     { procedures: operationProcedures(member.operations) },
-    logsFeature({ ...context(manifests.logs), lines: recentLog, run: String(bootEpoch) }),
+    logsFeature({ ...context(manifests.logs), lines: member.recentLog, run: String(member.node.bootEpoch) }),
     machineFeature(context(manifests.machine)),
-    interfacesFeature(context(manifests.machine), interfacesPorts(member)),
-    doctorFeature(context(manifests.machine), doctorPorts(member)),
+    interfacesFeature(context(manifests.machine), pins.local),
+    createDoctor(member, context),
     releases,
     clusters,
-    kubernetesFeature(context(manifests.kubernetes), kubernetesPorts(member, clusters), {
-      buildDateMs: buildDateMs(),
-      env,
-      places: host.podDevices,
-    }),
+    createKubernetes(member, context, { clusters, meshPins: pins.remote, ownPins: pins.local }),
     backups,
-    provisioningFeature(context(manifests.provisioning), provisioningPorts(member)),
+    provisioningFeature(context(manifests.provisioning), {
+      clusters: clusterMembership(member.procedures),
+      enrolment: security.enrolment,
+      apiUrls: member.apiUrls,
+      certificate: () => security.certificates.served().leaf,
+    }),
     upgradesFeature({
       ...context(manifests.upgrades),
       runningVersion: productVersion(),
@@ -96,7 +97,12 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       clusterPlace: () => clusters.place(),
       addressPeers: () => address.peers(),
     }),
-    nodesFeature({ ...context(manifests.roster), nodes, events: eventLog, wear }),
+    nodesFeature({
+      ...context(manifests.roster),
+      nodes: member.nodes,
+      events: member.eventLog,
+      wear: member.wear,
+    }),
     {
       procedures: securityProcedures({
         security: security.useCases,
@@ -108,27 +114,74 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
   return features;
 }
 
-function backupsPorts(member: Member): Omit<BackupsPorts, "clusterToBackUp" | "k3s" | "parts"> {
-  const { component, config, documents, pins, security, signer, trust } = member;
-  return {
-    trust,
-    signer,
-    pins,
-    meshSync: documents,
-    auditedCalls: member.gateway.callsFor("restore"),
-    signAsMesh: (bytes, password, call) => security.signAsMesh(bytes, password, call),
-    trial: new PeerTrial(component("backups"), { directory: join(config.dataDir, TRIAL) }),
-    vault: ownVault(member.privateKey),
-  };
+function createIdentity(member: Member, context: Context, pins: PinsFeature): MemberFeature {
+  return identityFeature(
+    context(manifests.identity),
+    {
+      introduction: trustIntroduction({ trust: member.trust }),
+      apiUrls: member.expectedApiUrls,
+      suspendPins: pins.suspend,
+      onSettled: member.onIdentitySettled,
+    },
+    { ...member.node, contestPath: join(member.config.dataDir, IDENTITY_CONTEST) },
+  );
 }
 
-function backupsOptions(dataDir: string): BackupsOptions {
-  return {
-    version: productVersion(),
-    restoredPath: join(dataDir, RESTORED),
-    schedulePath: join(dataDir, SCHEDULE),
-    targetsPath: join(dataDir, TARGETS),
-    clusterKeysPath: join(dataDir, CLUSTER_KEYS),
-    clusterDataPath: join(dataDir, CLUSTER_DATA),
-  };
+function createDoctor(member: Member, context: Context): MemberFeature {
+  const machine = context(manifests.machine);
+  return doctorFeature(machine, {
+    setup: peerSetup(member.config),
+    ports: () => [member.ports().port, member.ports().meshPort],
+    async pins(call) {
+      const { reservedPins } = await import("./doctor/reserved-pins.ts");
+      return reservedPins(machine, machine.nodes.self, call);
+    },
+  });
+}
+
+function createKubernetes(
+  { component, env, gateway, host }: Member,
+  context: Context,
+  ports: Omit<KubernetesPorts, "k3s" | "openSocket">,
+): MemberFeature {
+  return kubernetesFeature(
+    context(manifests.kubernetes),
+    {
+      ...ports,
+      k3s: host.k3s,
+      openSocket: (path, device) => openDeviceSocket({ ...component("kubernetes"), gateway }, path, device),
+    },
+    { buildDateMs: buildDateMs(), env, places: host.podDevices },
+  );
+}
+
+function createBackups(
+  member: Member,
+  context: Context,
+  ports: Pick<BackupsPorts, "clusterToBackUp" | "parts" | "pins">,
+): BackupsFeature {
+  const { component, config, documents, security, signer, trust } = member;
+  const pathOf = (name: string) => join(config.dataDir, name);
+  return backupsFeature(
+    context(manifests.backups),
+    {
+      ...ports,
+      trust,
+      signer,
+      k3s: member.host.rootClient(k3sActions),
+      meshSync: documents,
+      auditedCalls: member.gateway.callsFor("restore"),
+      signAsMesh: (bytes, password, call) => security.signAsMesh(bytes, password, call),
+      trial: new PeerTrial(component("backups"), { directory: pathOf(TRIAL) }),
+      vault: ownVault(member.privateKey),
+    },
+    {
+      version: productVersion(),
+      restoredPath: pathOf(RESTORED),
+      schedulePath: pathOf(SCHEDULE),
+      targetsPath: pathOf(TARGETS),
+      clusterKeysPath: pathOf(CLUSTER_KEYS),
+      clusterDataPath: pathOf(CLUSTER_DATA),
+    },
+  );
 }

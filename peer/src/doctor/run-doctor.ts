@@ -10,15 +10,15 @@ import {
   hasFailedCheck,
   type Jumper,
 } from "@pi-controller/machine/contract";
-import { diagnose } from "@pi-controller/machine/doctor";
+import { diagnose, examineMachine } from "@pi-controller/machine/doctor";
 import { machineActions } from "@pi-controller/machine/root";
 import { errorMessage, silentLogger, systemClock, systemRandom } from "@pi-controller/runtime";
 import { type Board, MeshError, type SessionStatus } from "@pi-controller/schema";
 import type { Config } from "../config/config.ts";
 import { createMachine } from "../machine/board.ts";
 import { askSession } from "../status/print-status.ts";
-import { examinedMachine } from "./examined-machine.ts";
 import { testDirectly, testThroughPeer } from "./local-jumper-test.ts";
+import { peerSetup } from "./peer-setup.ts";
 
 const PACKAGE_USER = "pi-controller";
 
@@ -28,7 +28,7 @@ export async function runDoctor(config: Config, { jumper, reportFile }: DoctorFl
   const { machine } = createMachine({ clock, random: systemRandom(), logger: silentLogger }, config);
   const [board, session] = await Promise.all([machine.detect(), askSession(config)]);
   const diagnosis = await diagnose(
-    await examinedMachine(config, {
+    await examineMachine(peerSetup(config), {
       board,
       sample: await machine.sample(),
       nowMs: clock.now(),

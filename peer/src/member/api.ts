@@ -1,14 +1,13 @@
 import type { Gateway } from "@pi-controller/access";
 import { type Api, createApi, type PeerProtocol } from "@pi-controller/http";
-import type { IdentityFeature } from "@pi-controller/identity";
 import type { EventLog } from "@pi-controller/telemetry";
 import type { Config } from "../config/config.ts";
 import type { PeerContext } from "../context.ts";
-import type { MemberFeature } from "../features.ts";
 import type { OwnHost } from "../machine/host.ts";
 import { apiOptions } from "../network/api-options.ts";
 import type { MemberCore } from "./core.ts";
 import { healthOf, type Phase, storageProblem } from "./health.ts";
+import { type MemberFeature, providedBy } from "./member-feature.ts";
 import type { MemberSecurity } from "./security.ts";
 import type { DiskRefusal } from "./storage.ts";
 import { userSocketOf } from "./user-socket.ts";
@@ -17,7 +16,6 @@ export interface MemberApiComponents {
   readonly context: PeerContext;
   readonly core: MemberCore<MemberSecurity, MemberFeature>;
   readonly gateway: Gateway;
-  readonly identity: IdentityFeature;
   readonly eventLog: EventLog;
   readonly host: OwnHost;
   readonly disk: DiskRefusal | undefined;
@@ -27,17 +25,15 @@ export interface MemberApiComponents {
 
 /** Creates a member's HTTP edge, which serves the API and the web UI. Opens no sockets. */
 export function createMemberApi(config: Config, components: MemberApiComponents): Api {
-  const { core, disk, eventLog, gateway, host, identity, peerProtocols, phase } = components;
+  const { core, disk, eventLog, gateway, host, peerProtocols, phase } = components;
   const { component, env, log, version } = components.context;
   const { documents, features, security, trust } = core;
-  const [installation] = features.flatMap((feature) => feature.installation ?? []);
-  if (installation === undefined) throw new Error("No feature installs new machines");
   const health = { documents, trust, host, disk, features };
   return createApi(
     {
       ...component("api"),
-      identity,
-      installation,
+      identity: providedBy(features, "identity"),
+      installation: providedBy(features, "installation"),
       gateway,
       procedures: core.procedures,
       events: eventLog,

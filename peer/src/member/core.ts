@@ -1,28 +1,28 @@
 import { earlierAuditMethod } from "@pi-controller/access";
 import { manifests } from "@pi-controller/catalog/manifests";
-import type { Feature, KnownNodes } from "@pi-controller/feature";
+import type { Feature } from "@pi-controller/feature";
+import type { HardwareMonitorComponents } from "@pi-controller/hardware";
 import { createOperations, type Operations } from "@pi-controller/operations";
-import { createPins, earlierPinMethods, type MemberPins, type PinMachine } from "@pi-controller/pins";
 import {
   type CallAudit,
   Dispatcher,
+  type EarlierMethod,
   type MeshNodes,
   type Procedures,
   type UserEvidence,
 } from "@pi-controller/procedures";
 import { selfRegistration } from "@pi-controller/roster";
 import type { Service } from "@pi-controller/runtime";
-import type { Board, NodeId } from "@pi-controller/schema";
-import type { EventBus } from "@pi-controller/telemetry";
-import { type Trust, userByName } from "@pi-controller/trust";
+import type { Board } from "@pi-controller/schema";
+import type { Trust } from "@pi-controller/trust";
 import { forgetRevoked } from "./forget-revoked.ts";
+import { type MeshContextFactory, meshContextFactory } from "./mesh-context.ts";
 import {
   createMeshState,
   type MeshState,
   type MeshStateComponents,
   type MeshStateOptions,
 } from "./mesh-state.ts";
-import { sealOf } from "./own-seal.ts";
 import { trustUpkeep } from "./trust-upkeep.ts";
 
 export interface MemberCoreComponents<Security extends CoreSecurity, Each extends Feature>
@@ -30,7 +30,6 @@ export interface MemberCoreComponents<Security extends CoreSecurity, Each extend
   /** This node's identity key, in libp2p's format. */
   readonly privateKey: { readonly raw: Uint8Array };
   readonly board: () => Promise<Board>;
-  readonly pinMachine: PinMachine;
   /** Creates authentication and authorisation, once the parts that they depend on exist. */
   readonly security: (parts: CoreParts) => Security;
   /** Creates the features, once the parts that they depend on exist. */
@@ -65,9 +64,8 @@ export interface FeatureParts<Security extends CoreSecurity = CoreSecurity>
       MemberCoreComponents<Security, Feature>,
       "component" | "eventLog" | "gossip" | "network" | "privateKey" | "signer" | "trust"
     > {
-  readonly knownNodes: KnownNodes;
+  readonly meshContext: MeshContextFactory;
   readonly operations: Operations;
-  readonly pins: MemberPins;
   readonly procedures: Procedures;
   readonly security: Security;
 }
@@ -77,7 +75,6 @@ export interface MemberCore<Security extends CoreSecurity = CoreSecurity, Each e
     Pick<MeshState, "connector" | "metrics" | "watch"> {
   readonly features: readonly Each[];
   readonly operations: Operations;
-  readonly pins: MemberPins;
   readonly procedures: Dispatcher;
   readonly security: Security;
   readonly trust: Trust;
@@ -87,6 +84,12 @@ export interface MemberCore<Security extends CoreSecurity = CoreSecurity, Each e
   readonly lateServices: readonly Service[];
   /** Adds this node to the roster. Start it after the API listens. */
   readonly registration: Service;
+  /** Passes an alarm of the hardware monitor to the features, and publishes it as an event. */
+  readonly onHardwareEvent: HardwareMonitorComponents["emit"];
+  /** See `Feature.alarmsBefore`. */
+  readonly alarmsBefore: Required<Feature>["alarmsBefore"];
+  /** Tells the features that the coming stop is part of a restart. */
+  expectRestart(): void;
   /** Tells the mesh that this peer is stopping. Call it before the services stop. */
   farewell(reason: string): Promise<void>;
 }
@@ -95,8 +98,8 @@ export interface MemberCore<Security extends CoreSecurity = CoreSecurity, Each e
 type Dependencies = Omit<MemberCoreComponents<CoreSecurity, Feature>, "features" | "security">;
 
 /**
- * Assembles everything that members must agree on: who belongs to the mesh, who is alive, what the documents say, and who
- * holds a pin. The product and the simulation share this code. Starts nothing.
+ * Assembles everything that members must agree on: who belongs to the mesh, who is alive, and what the documents say. The
+ * features are added by a callback. The product and the simulation share this code. Starts nothing.
  */
 export function createMemberCore<Security extends CoreSecurity, Each extends Feature>(
   components: MemberCoreComponents<Security, Each>,
@@ -109,38 +112,39 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
   const parts: CoreParts = { membership, documents, events, roster, news, nodes };
   const security = components.security(parts);
   const meshNodes = meshNodesOf(components, state);
+  // Features need the dispatcher, so their methods are added below.
+  const earlier: EarlierMethod[] = [earlierAuditMethod];
+  const { evidence, callAudit: audit } = security;
   const procedures = new Dispatcher({
     ...component("api"),
     network,
     nodes: meshNodes,
-    evidence: security.evidence,
-    audit: security.callAudit,
-    earlier: [...earlierPinMethods, earlierAuditMethod],
+    evidence,
+    audit,
+    earlier,
   });
-  const shared = sharedPorts(components, state, { nodes: meshNodes, evidence: security.evidence });
-  const pins = createMemberPins(
-    components,
-    { ...shared, procedures, events: eventsAbout(self, events.of(manifests.pins)) },
-    options,
-  );
+  const operationEvents = events.of(manifests.operations);
   const operations = createOperations({
     ...component("operations"),
-    events: eventsAbout(self, events.of(manifests.operations)),
-    ...shared,
+    network,
     gossip,
+    documents,
+    evidence,
+    nodes: meshNodes,
+    events: {
+      emit: (type, data, correlationId) =>
+        void operationEvents.emit(type, { node: self, data, correlationId }),
+    },
     now: () => trust.now(),
     action: (name) => actions.get(name),
   });
+  const shared = { ...components, ...parts, operations: operations.useCases, procedures, security };
   const features = components.features({
-    ...components,
-    ...parts,
-    knownNodes: { ...meshNodes, self, isAlive: (id) => meshNodes.stateOf(id) === "alive" },
-    operations: operations.useCases,
-    pins,
-    procedures,
-    security,
+    ...shared,
+    meshContext: meshContextFactory({ ...shared, meshNodes, evidence }, options.bootEpoch),
   });
   const actions = new Map(features.flatMap(({ actions = [] }) => actions.map((each) => [each.name, each])));
+  earlier.push(...features.flatMap(({ earlierMethods = [] }) => earlierMethods));
   procedures.add(features.flatMap((feature) => feature.procedures ?? []));
   procedures.serve();
   return {
@@ -149,19 +153,28 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     connector,
     features,
     operations: operations.useCases,
-    pins,
     procedures,
     security,
     trust,
     watch,
     registration: createRegistration(components, state, options),
-    services: [...servicesInStartOrder(components, state, pins), ...security.early],
+    services: [...servicesInStartOrder(components, state, features), ...security.early],
     lateServices: [
       ...security.late,
       ...operations.services,
       ...features.flatMap(({ services = [] }) => services),
       forgetRevoked({ ...component("roster"), documents, trust, nodes }, self),
     ],
+    onHardwareEvent(type, data) {
+      // Features first, so that outputs stop even if the event cannot be published.
+      for (const feature of features) feature.onHardwareEvent?.(type);
+      events.emit(type, { node: self, data });
+    },
+    alarmsBefore: async () =>
+      (await Promise.all(features.map(({ alarmsBefore }) => alarmsBefore?.() ?? []))).flat(),
+    expectRestart() {
+      for (const feature of features) feature.expectRestart?.();
+    },
     async farewell(reason) {
       events.of(manifests.roster).emit("cluster.node.stopping", { node: self, data: { reason } });
       await events.flush();
@@ -171,7 +184,11 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
 }
 
 /** Each service starts after those that it depends on, so storage comes first. */
-function servicesInStartOrder(components: Dependencies, state: MeshState, pins: MemberPins): Service[] {
+function servicesInStartOrder(
+  components: Dependencies,
+  state: MeshState,
+  features: readonly Feature[],
+): Service[] {
   const { component, eventLog, network, nodeKey, secrets, trust } = components;
   return [
     // It has been open since it was loaded, and is closed last.
@@ -179,7 +196,7 @@ function servicesInStartOrder(components: Dependencies, state: MeshState, pins: 
     secrets,
     eventLog,
     state.documents,
-    pins.disk,
+    ...features.flatMap(({ storageServices = [] }) => storageServices),
     state.carrier,
     state.news,
     state.events,
@@ -196,8 +213,7 @@ function servicesInStartOrder(components: Dependencies, state: MeshState, pins: 
     network,
     state.rollover,
     state.roster,
-    // As soon as the reservations can be read: it drives the valid ones again and makes the expired ones safe.
-    pins.service,
+    ...features.flatMap(({ safetyServices = [] }) => safetyServices),
     state.watch,
     state.connector,
   ];
@@ -210,48 +226,6 @@ function meshNodesOf({ network, trust }: Dependencies, { membership, roster }: M
     observe: (listener) => membership.observe(({ id }) => listener(id)),
     stateOf: (id) => (id === network.self ? "alive" : (membership.member(id)?.state ?? "unknown")),
   };
-}
-
-/** The ports that both pins and operations use. */
-function sharedPorts(
-  { network }: Dependencies,
-  { documents }: MeshState,
-  { evidence, nodes }: { readonly nodes: MeshNodes; readonly evidence: UserEvidence },
-) {
-  return { network, documents, nodes, evidence };
-}
-
-/** Emits events that are about this node. */
-function eventsAbout<Own>(node: NodeId, bus: EventBus<Own>) {
-  return {
-    emit: <Type extends keyof Own & string>(type: Type, data: Own[Type], correlationId?: string) =>
-      void bus.emit(type, { node, data, correlationId }),
-  };
-}
-
-function createMemberPins(
-  { board, component, pinMachine, privateKey, signer, trust }: Dependencies,
-  ports: ReturnType<typeof sharedPorts> &
-    Pick<Parameters<typeof createPins>[0], "events"> & { readonly procedures: Dispatcher },
-  { bootEpoch }: MemberCoreOptions,
-): MemberPins {
-  return createPins(
-    {
-      ...component("gpio"),
-      ...ports,
-      machine: pinMachine,
-      board,
-      isMember: (id) => trust.view.members.has(id),
-      knowsUser(userName) {
-        const user = userByName(trust.view, userName);
-        return user === undefined || user.disabled ? undefined : { userId: user.id };
-      },
-      signer,
-      seal: sealOf(privateKey),
-      now: (id) => (id === undefined ? trust.now() : trust.clock.nowAt(id)),
-    },
-    { bootEpoch },
-  );
 }
 
 function createRegistration(

@@ -6,10 +6,7 @@ import { meshFileStore } from "@pi-controller/files";
 import type { WearWatch } from "@pi-controller/hardware";
 import { PackageSource } from "@pi-controller/hosts/package";
 import type { Api } from "@pi-controller/http";
-import type { IdentityFeature } from "@pi-controller/identity";
 import type { RecentLines } from "@pi-controller/logs";
-import { announcementsCollection, boardsCollection } from "@pi-controller/roster";
-import { ulidFactory } from "@pi-controller/runtime";
 import { type Config, settingsOf } from "../config/config.ts";
 import type { FeatureManifest } from "../config/feature-manifest.ts";
 import { isSimulated } from "../machine/board.ts";
@@ -18,29 +15,35 @@ import { isReady } from "../network/is-ready.ts";
 import type { Ports } from "../stage.ts";
 import { ACCEPTED, FEATURE_DATA, FILES, IMPORT, PACKING } from "../storage/data-directory.ts";
 import type { FeatureParts } from "./core.ts";
+import type { Hardware } from "./hardware.ts";
+import type { LocalNode } from "./local-node.ts";
 import type { MemberSecurity } from "./security.ts";
 import { AcceptedSignatures, userSignatures } from "./user-signatures.ts";
 
-/** All parts of a member that its features are made of. */
+/** The parts of a member that features are built from. */
 export interface Member extends FeatureParts<MemberSecurity> {
   readonly config: Config;
   readonly env: Readonly<Record<string, string | undefined>>;
-  readonly bootEpoch: number;
+  readonly node: Pick<LocalNode, "bootEpoch" | "runId" | "startedAtMs">;
+  readonly hardware: Pick<Hardware, "board" | "pinMachine">;
   readonly gateway: Gateway;
   readonly host: OwnHost;
   readonly wear: WearWatch;
-  readonly identity: IdentityFeature;
-  /** What this peer has written into its log lately. */
+  /** The latest lines of this peer's log. */
   readonly recentLog: RecentLines;
-  /** The API is made of the features, so it and the two below can be asked only once the member is started. */
+  /** Restarts this member, or makes it forget its mesh, once an admin has resolved a duplicate identity. */
+  readonly onIdentitySettled: (outcome: "kept" | "dismissed") => void;
+  /** Like `apiUrls`, but may be called before the API listens. Empty while the port is unknown. */
+  readonly expectedApiUrls: () => readonly string[];
+  /** The API is built from the features, so call this and the two below only after the member has started. */
   readonly api: () => Api;
   readonly apiUrls: () => readonly string[];
   readonly ports: () => Ports;
 }
 
-/** Opens what all features share. @returns with it the context of a feature, by its manifest */
+/** Creates the services that all features share, and the function that creates a feature's context. */
 export function openShared(member: Member) {
-  const { component, config, documents, gossip, host, knownNodes: nodes, network, security, trust } = member;
+  const { component, config, gossip, host, membership, network, security, trust } = member;
   const importDirectory = config.importDir === "" ? join(config.dataDir, IMPORT) : config.importDir;
   const files = meshFileStore(
     {
@@ -48,33 +51,21 @@ export function openShared(member: Member) {
       network,
       gossip,
       isMember: (node) => trust.view.members.has(node),
-      isAlive: (node) => nodes.isAlive(node),
+      isAlive: (node) => node === network.self || membership.member(node)?.state === "alive",
     },
-    { path: join(config.dataDir, FILES), bootEpoch: member.bootEpoch },
+    { path: join(config.dataDir, FILES), bootEpoch: member.node.bootEpoch },
   );
   const packages = new PackageSource({ importDirectory, directory: join(config.dataDir, PACKING) });
   const accepted = new AcceptedSignatures(join(config.dataDir, ACCEPTED), component("peer").logger);
   const context = <Declared extends FeatureManifest>(manifest: Declared): FeatureContext<Declared> => ({
-    ...component(manifest.name),
+    ...member.meshContext(manifest),
     settings: settingsOf(manifest, config),
-    newId: ulidFactory(component(manifest.name)),
-    now: () => trust.now(),
-    nodes,
-    roster: member.nodes,
-    boardOf: (node) => documents.node(node).collection(boardsCollection).get(node)?.board,
-    apiUrlsOf: (node) => documents.mesh.collection(announcementsCollection).get(node)?.apiUrls ?? [],
-    documents,
-    network,
-    gossip,
-    events: member.events.of(manifest),
     files,
     async dataDirectory() {
       const path = join(config.dataDir, FEATURE_DATA, manifest.name);
       await mkdir(path, { recursive: true, mode: 0o700 });
       return path;
     },
-    calls: member.procedures,
-    operations: member.operations,
     signatures: userSignatures(security.useCases, accepted),
     confirm: (password, call) => security.confirm(password, call),
     host: host.host,

@@ -64,7 +64,7 @@ export interface MonitorComponents {
   readonly component: Component;
   readonly machine: Machine;
   /** Called only after the member is assembled. */
-  readonly core: () => Pick<MemberCore, "events" | "metrics" | "pins">;
+  readonly core: () => Pick<MemberCore, "alarmsBefore" | "events" | "metrics" | "onHardwareEvent">;
 }
 
 export interface Monitors {
@@ -79,13 +79,9 @@ export function createMonitors({ component, core, machine }: MonitorComponents, 
       ...component("hardware"),
       machine,
       publish: (sample) => core().metrics.record(sample),
-      emit(type, data) {
-        // Pins first, so that outputs stop even if the event cannot be published.
-        core().pins.onHardwareEvent(type);
-        core().events.emit(type, { node: self, data });
-      },
+      emit: (type, data) => core().onHardwareEvent(type, data),
     },
-    { intervalMs: () => MEASURE_INTERVAL_MS, alarmsBefore: () => core().pins.alarmsBefore() },
+    { intervalMs: () => MEASURE_INTERVAL_MS, alarmsBefore: () => core().alarmsBefore() },
   );
   const wear = wearWatch({
     ...component("hardware"),

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { type ConnectionGater, discoveryTag, type SelfReportSigner } from "@pi-controller/mesh";
@@ -26,6 +27,8 @@ export interface LocalNode {
   readonly nodeKey: NodeKey;
   readonly signer: SelfReportSigner;
   readonly bootEpoch: number;
+  /** Random for each start, so it tells apart two machines that run from copies of one card. */
+  readonly runId: string;
   /** Unix time in ms. */
   readonly startedAtMs: number;
   readonly trust: Trust;
@@ -61,5 +64,6 @@ export async function loadLocalNode(
     { ...component("trust"), trust, node: nodeKey, store },
     { tagOf: discoveryTag },
   );
-  return { self, privateKey, nodeKey, signer, bootEpoch, startedAtMs, trust, gater, secrets };
+  const runId = randomBytes(16).toString("hex");
+  return { self, privateKey, nodeKey, signer, bootEpoch, runId, startedAtMs, trust, gater, secrets };
 }

@@ -1,5 +1,5 @@
 import type { PeerProtocol } from "@pi-controller/http";
-import type { IdentityFeature } from "@pi-controller/identity";
+import type { IdentityCheck } from "@pi-controller/identity";
 import {
   AddressBook,
   type Gossip,
@@ -23,8 +23,9 @@ const MAX_CONNECTIONS = 200;
 
 export interface NetworkingComponents {
   readonly component: Component;
-  readonly node: Pick<LocalNode, "gater" | "privateKey" | "secrets" | "self">;
-  readonly identity: Pick<IdentityFeature, "introduction" | "meet" | "run" | "serve">;
+  readonly node: Pick<LocalNode, "gater" | "privateKey" | "runId" | "secrets" | "self">;
+  /** Called only after the member is assembled. */
+  readonly identity: () => Pick<IdentityCheck, "introduction" | "meet">;
   /** Called before the API listens, too. */
   readonly apiUrls: () => readonly string[];
 }
@@ -47,7 +48,7 @@ export interface Networking {
 /** Creates a member's libp2p network and mDNS discovery. Opens no sockets. */
 export function createNetworking(config: Config, components: NetworkingComponents): Networking {
   const { apiUrls, component, identity } = components;
-  const { gater, privateKey, secrets, self } = components.node;
+  const { gater, privateKey, runId, secrets, self } = components.node;
   const addressBook = new AddressBook();
   const libp2p = libp2pNetwork(
     {
@@ -55,7 +56,10 @@ export function createNetworking(config: Config, components: NetworkingComponent
       privateKey,
       addressBook,
       gater,
-      introduction: identity.introduction,
+      introduction: {
+        introduce: (peer, ask) => identity().introduction.introduce(peer, ask),
+        answer: (peer, payload) => identity().introduction.answer(peer, payload),
+      },
       networkKeys: secrets,
     },
     {
@@ -64,7 +68,6 @@ export function createNetworking(config: Config, components: NetworkingComponent
       maxConnections: MAX_CONNECTIONS,
     },
   );
-  identity.serve(libp2p.network);
   const multicast = createMulticast(config, component);
   const discovery =
     multicast &&
@@ -73,7 +76,7 @@ export function createNetworking(config: Config, components: NetworkingComponent
       {
         self,
         tags: () => secrets.tags(),
-        duplicates: { run: identity.run, urls: apiUrls, onFound: (urls) => identity.meet(urls) },
+        duplicates: { run: runId, urls: apiUrls, onFound: (urls) => identity().meet(urls) },
       },
     );
   const pending = multicast && pendingDiscovery({ ...component("discovery"), mdns: multicast }, { self });

@@ -1,11 +1,11 @@
 import { Gateway } from "@pi-controller/access";
 import type { Api } from "@pi-controller/http";
-import type { IdentityFeature } from "@pi-controller/identity";
+import type { IdentityCheck } from "@pi-controller/identity";
 import { type Service, startAll, stopAll } from "@pi-controller/runtime";
-import { type TrustStore, trustIntroduction, wipeEnrolmentSecrets } from "@pi-controller/trust";
+import { type TrustStore, wipeEnrolmentSecrets } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
 import type { StageContext } from "../context.ts";
-import { createFeatures, type MemberFeature } from "../features.ts";
+import { createFeatures } from "../features.ts";
 import { comesBack } from "../machine/systemd.ts";
 import { apiUrlsOf, portOf, portsOf, resolveAddress } from "../network/addresses.ts";
 import { isPendingAt } from "../network/pending-network.ts";
@@ -15,10 +15,11 @@ import { enrolmentSecretsOptions } from "../storage/enrolment-secrets.ts";
 import { createAnnouncers } from "./announcers.ts";
 import { createMemberApi } from "./api.ts";
 import { type CoreParts, createMemberCore, type FeatureParts, type MemberCore } from "./core.ts";
+import { noteDismissal } from "./dismissal.ts";
 import { createHardware, createMonitors, type Hardware, type Monitors } from "./hardware.ts";
 import type { Phase } from "./health.ts";
-import { createMemberIdentity, duplicateIdentityError } from "./identity.ts";
 import { type LocalNode, loadLocalNode } from "./local-node.ts";
+import { type MemberFeature, providedBy } from "./member-feature.ts";
 import { createNetworking, type Networking } from "./networking.ts";
 import { createMemberSecurity, type MemberSecurity } from "./security.ts";
 import { createStorage, type DiskRefusal, type MemberStorage } from "./storage.ts";
@@ -57,7 +58,6 @@ export class MemberStage implements Stage {
   readonly #context: StageContext;
   readonly #node: LocalNode;
   readonly #hardware: Hardware;
-  readonly #identity: IdentityFeature;
   readonly #networking: Networking;
   readonly #monitors: Monitors;
   readonly #core: MemberCore<MemberSecurity, MemberFeature>;
@@ -76,11 +76,10 @@ export class MemberStage implements Stage {
     this.#context = context;
     this.#node = node;
     this.#hardware = hardware;
-    this.#identity = this.#createIdentity();
     this.#networking = createNetworking(config, {
       component,
       node,
-      identity: this.#identity,
+      identity: () => this.#identity(),
       apiUrls: () => this.#expectedApiUrls(),
     });
     const storage = createStorage(config, component, disk);
@@ -89,12 +88,10 @@ export class MemberStage implements Stage {
       node.self,
     );
     this.#core = this.#createCore(storage);
-    if (this.#identity.isContested) void this.#core.pins.suspend(duplicateIdentityError([]));
     this.#api = createMemberApi(config, {
       context,
       core: this.#core,
       gateway: this.#gatewayOf(this.#core),
-      identity: this.#identity,
       eventLog: storage.eventLog,
       host: hardware.host,
       disk,
@@ -124,7 +121,7 @@ export class MemberStage implements Stage {
 
   async stop(): Promise<void> {
     const isRestart = await comesBack({ argv: process.argv.slice(2), env: this.#context.env });
-    if (isRestart) this.#core.pins.expectRestart();
+    if (isRestart) this.#core.expectRestart();
     if (this.#phase === "serving") {
       this.#phase = "stopping";
       if (!this.#isDismissed) await this.#core.farewell(isRestart ? "restarted" : "stopped by its operator");
@@ -175,23 +172,15 @@ export class MemberStage implements Stage {
     ];
   }
 
-  #createIdentity(): IdentityFeature {
-    const { self, signer, startedAtMs, trust } = this.#node;
-    return createMemberIdentity(
-      {
-        ...this.#context.component("enrolment"),
-        signer,
-        introduction: trustIntroduction({ trust }),
-        trust,
-        apiUrls: () => this.#expectedApiUrls(),
-        core: () => this.#core,
-        onSettled: (end) => {
-          this.#isDismissed = end.kind === "gone";
-          this.#end.resolve(end);
-        },
-      },
-      { self, dataDir: this.#config.dataDir, startedAtMs },
-    );
+  #identity(): IdentityCheck {
+    return providedBy(this.#core.features, "identity");
+  }
+
+  async #onIdentitySettled(outcome: "kept" | "dismissed"): Promise<void> {
+    if (outcome === "kept") return this.#end.resolve({ kind: "again" });
+    await noteDismissal(this.#context.component("enrolment"), this.#config.dataDir);
+    this.#isDismissed = true;
+    this.#end.resolve({ kind: "gone", reason: "dismissed" });
   }
 
   #createCore(storage: MemberStorage): MemberCore<MemberSecurity, MemberFeature> {
@@ -214,13 +203,12 @@ export class MemberStage implements Stage {
         trust,
         secrets,
         board: this.#hardware.board,
-        pinMachine: this.#hardware.pinMachine,
         security: (parts) => this.#createSecurity(parts),
         features: (parts) => this.#createFeatures(parts),
         isPending: (address) => isPendingAt(address, component("network")),
         toMultiaddrs: resolveAddress,
         unknownTo: () => this.#core.security.unknownTo(),
-        machinesOf: (node) => this.#identity.machinesOf(node),
+        machinesOf: (node) => this.#identity().machinesOf(node),
         apiUrls: () => this.#apiUrls(),
       },
       { name, version, bootEpoch, startedAtMs, join, recover, keysInTpm: keys.isBound },
@@ -262,11 +250,13 @@ export class MemberStage implements Stage {
       ...parts,
       config: this.#config,
       env: this.#context.env,
-      bootEpoch: this.#node.bootEpoch,
+      node: this.#node,
+      hardware: this.#hardware,
       gateway: this.#gatewayOf(parts),
       host: this.#hardware.host,
       wear: this.#monitors.wear,
-      identity: this.#identity,
+      onIdentitySettled: (outcome) => void this.#onIdentitySettled(outcome),
+      expectedApiUrls: () => this.#expectedApiUrls(),
       recentLog: this.#context.log.recent,
       api: () => this.#api,
       apiUrls: () => this.#apiUrls(),

@@ -21,7 +21,7 @@ export function userSignatures(security: Security, accepted: AcceptedSignatures)
 }
 
 /** Creates a check that a signature is valid and that its signer has `access`. */
-export function signedBy(
+function signedBy(
   { authorize, intents }: Security,
   access: Access,
   verify: "verifyLasting" | "verifyFormer" = "verifyLasting",

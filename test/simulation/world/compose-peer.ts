@@ -1,12 +1,7 @@
 import { manifests } from "@pi-controller/catalog/manifests";
 import { SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
 import type { Feature } from "@pi-controller/feature";
-import {
-  hardwareMonitor,
-  openPinHardware,
-  type PinHardware,
-  simulatedMachine,
-} from "@pi-controller/hardware";
+import { hardwareMonitor, openPinHardware, simulatedMachine } from "@pi-controller/hardware";
 import {
   AddressBook,
   discoveryTag,
@@ -14,10 +9,11 @@ import {
   openGater,
   type SelfReportSigner,
 } from "@pi-controller/mesh";
+import { type PinMachine, pinsFeature } from "@pi-controller/pins";
 import { evidence } from "@pi-controller/pins/testing";
 import { announcementsCollection } from "@pi-controller/roster";
-import type { Clock, Service } from "@pi-controller/runtime";
-import { accessModelOf, type Board } from "@pi-controller/schema";
+import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
+import { accessModelOf } from "@pi-controller/schema";
 import { EventLog, publishIntervalMs } from "@pi-controller/telemetry";
 import {
   type Keyring,
@@ -27,44 +23,140 @@ import {
   Trust,
   trustIntroduction,
 } from "@pi-controller/trust";
-import { createMemberCore, type FeatureParts } from "../../../peer/src/member/core.ts";
+import { type CoreParts, createMemberCore, type FeatureParts } from "../../../peer/src/member/core.ts";
 import { createMemberEnrolment } from "../../../peer/src/member/enrolment.ts";
+import type { MeshStateComponents } from "../../../peer/src/member/mesh-state.ts";
+import { sealOf } from "../../../peer/src/member/own-seal.ts";
 import { witnessesOf } from "../../../peer/src/member/witnesses.ts";
 import { type PinCall, watchedPins } from "../gpio/watched-pins.ts";
+import type { MachineThings } from "../operations/machine-things.ts";
 import type { UnclaimedContext } from "./compose-unclaimed.ts";
-import type { SimulatedMachine } from "./simulated-machine.ts";
+import { BUILD_MS, type MachineParts, NAME } from "./machine-parts.ts";
 import { worldLogger } from "./world-logger.ts";
 
 const VERSION = "1.0.0";
-/** Freshly flashed machines are all called so. */
-export const NAME = "raspberrypi";
-export const BUILD_MS = Date.UTC(2026, 0, 1);
-/** What events a peer keeps; little, as a thousand peers keep them in one process. */
+/** A small event log, because a thousand peers share one process. */
 const EVENTS = { maxEvents: 500, maxAgeMs: 7 * 24 * 3_600_000, minEvents: 0, maxBytes: 2 ** 20 };
 
-export interface SimulatedPeerContext extends UnclaimedContext {
+/** The parts of a `SimulatedMachine` that a member uses. */
+interface MemberMachine extends MachineParts {
+  readonly things: MachineThings;
+  readonly isRogue: boolean;
+  readonly recovers: boolean;
+  readonly moreFeatures: PeerFeatures;
+  nextBootEpoch(): number;
+  worldMs(): number;
+  wipe(): void;
+  onGone(reason: "left" | "revoked"): void;
+}
+
+interface Common {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+export interface SimulatedPeerContext<Machine> extends UnclaimedContext {
   readonly keyring: Keyring;
-  readonly signerOf: (machine: SimulatedMachine) => SelfReportSigner;
+  readonly signerOf: (machine: Machine) => SelfReportSigner;
   /** Addresses given with `--join`. */
   readonly join: readonly string[];
   /** Their APIs. */
   readonly joinOrigins: readonly string[];
-  /** A network of its own for speaking to a node that is no member; see `EnrolmentComponents`. */
-  readonly openPendingNetwork: (machine: SimulatedMachine, clock: Clock) => Promise<Network>;
-  /** Told of what a peer reports as an error: in a simulation nothing should. */
-  readonly onError: (machine: SimulatedMachine, message: string, fields: object) => void;
-  /** Told of what the drivers of its pins are told to do. */
-  readonly onPinCall: (machine: SimulatedMachine, call: PinCall) => void;
+  /** A separate network for talking to a node that is not a member; see `EnrolmentComponents`. */
+  readonly openPendingNetwork: (machine: Machine, clock: Clock) => Promise<Network>;
+  /** Called for each error that a peer logs; there should be none. */
+  readonly onError: (machine: Machine, message: string, fields: object) => void;
+  /** Called for each call of a pin driver. */
+  readonly onPinCall: (machine: Machine, call: PinCall) => void;
 }
 
 export type PeerFeatures = (parts: FeatureParts, clock: Clock) => readonly Feature[];
 export type RunningPeer = ReturnType<typeof composePeer>;
 
 /** A member as it ships, on a simulated machine: only sockets, disks, boards and passwords are not real. */
-export function composePeer(machine: SimulatedMachine, context: SimulatedPeerContext) {
+export function composePeer<Machine extends MemberMachine>(
+  machine: Machine,
+  context: SimulatedPeerContext<Machine>,
+) {
   const { disk, id, node } = machine;
-  const { apis, hub, keyring, localNetwork, random } = context;
   const bootEpoch = machine.nextBootEpoch();
+  const { common, process, ...identity } = openProcess(machine, context);
+  const { network, gossip, clock } = process;
+  const board = simulatedBoard(common, machine, (call) => context.onPinCall(machine, call));
+  const core = createMemberCore(
+    {
+      ...identity,
+      component: () => common,
+      nodeKey: node.key,
+      privateKey: node.privateKey,
+      signer: context.signerOf(machine),
+      network,
+      gossip,
+      documentStore: new SimulatedStore({ disk }),
+      documentClockPage: new SimulatedFile({ disk }, { name: "document-clocks" }),
+      eventLog: new EventLog(common, { ...EVENTS, file: ":memory:" }),
+      board: board.detect,
+      security: (parts) => composeSecurity(machine, context, { ...common, ...identity, ...parts, network }),
+      features: (parts) => [
+        pinsFeature(parts.meshContext(manifests.pins), {
+          board: board.detect,
+          machine: board.pinMachine,
+          seal: sealOf(node.privateKey),
+        }),
+        { actions: [machine.things.action()] },
+        ...machine.moreFeatures(parts, clock),
+      ],
+      isPending: async () => false,
+      toMultiaddrs: async () => [],
+      apiUrls: () => [context.apis.originOf(machine)],
+    },
+    {
+      name: NAME,
+      version: VERSION,
+      bootEpoch,
+      startedAtMs: clock.now(),
+      join: context.join,
+      recover: machine.recovers,
+    },
+  );
+  const monitor = hardwareMonitor(
+    {
+      ...common,
+      machine: board.machine,
+      publish: (sample) => core.metrics.record(sample),
+      emit: core.onHardwareEvent,
+    },
+    { intervalMs: () => publishIntervalMs(1), alarmsBefore: core.alarmsBefore },
+  );
+  const services: readonly Service[] = [...core.services, ...core.lateServices, core.registration, monitor];
+  return {
+    id,
+    bootEpoch,
+    /** On the world's monotonic clock. */
+    beganMs: machine.worldMs(),
+    core,
+    enrolment: core.security.enrolment,
+    secrets: identity.secrets,
+    inventory: () => process.inventory(),
+    network,
+    gossip,
+    clock,
+    services,
+    board: board.machine.control,
+    /** The wiring of its header, once its pins are open. */
+    get pinSimulation() {
+      return board.pinSimulation();
+    },
+  };
+}
+
+/** Loads the machine's trust database, and creates its process on the simulated network. */
+function openProcess<Machine extends MemberMachine>(
+  machine: Machine,
+  context: SimulatedPeerContext<Machine>,
+) {
+  const { id, node } = machine;
   const logger = worldLogger((message, fields) => context.onError(machine, message, fields));
   const store = machine.trustDisk.open();
   if (store === undefined) throw new Error(`${machine.name} belongs to no mesh`);
@@ -75,7 +167,7 @@ export function composePeer(machine: SimulatedMachine, context: SimulatedPeerCon
   const gater = machine.isRogue ? openGater : memberGater(trust, id);
   const secrets = new MeshSecrets({ logger, trust, node: node.key, store }, { tagOf: discoveryTag });
   const addressBook = new AddressBook();
-  const process = hub.createPeer(id, {
+  const process = context.hub.createPeer(id, {
     addressBook,
     logger,
     gater,
@@ -83,124 +175,68 @@ export function composePeer(machine: SimulatedMachine, context: SimulatedPeerCon
     networkKeys: secrets,
     clock: machine.clock,
   });
-  const { network, gossip, clock } = process;
-  const common = { clock, random, logger };
-  const simulation = simulatedMachine(common, { board: "pi-4", hostname: NAME });
+  const common: Common = { clock: process.clock, random: context.random, logger };
+  return { common, process, trust, gater, secrets, addressBook };
+}
+
+/** A simulated Pi 4 whose pin drivers report every call. */
+function simulatedBoard(common: Common, { clock, disk }: MachineParts, onPinCall: (call: PinCall) => void) {
+  const machine = simulatedMachine(common, { board: "pi-4", hostname: NAME });
   let hardware: ReturnType<typeof openPinHardware> | undefined;
-  const openHardware = (board: Board): PinHardware => {
-    hardware = openPinHardware(common, board, {
-      driver: "simulated",
-      chip: "",
-      pigpiodAddress: "",
-      simulationFile: "",
-    });
-    return watchedPins(hardware, (call) => context.onPinCall(machine, call));
+  const pinMachine: PinMachine = {
+    openHardware(board) {
+      hardware = openPinHardware(common, board, {
+        driver: "simulated",
+        chip: "",
+        pigpiodAddress: "",
+        simulationFile: "",
+      });
+      return watchedPins(hardware, onPinCall);
+    },
+    leasePage: new SimulatedFile({ disk }, { name: "gpio-leases" }),
+    time: { bootId: clock.bootId, uptimeMs: () => clock.uptimeMs() },
+    measure: () => machine.sample(),
   };
-  const startedAtMs = clock.now();
-  const core = createMemberCore(
-    {
-      component: () => common,
-      nodeKey: node.key,
-      privateKey: node.privateKey,
-      signer: context.signerOf(machine),
-      network,
-      gossip,
-      gater,
-      addressBook,
-      trust,
-      secrets,
-      documentStore: new SimulatedStore({ disk }),
-      documentClockPage: new SimulatedFile({ disk }, { name: "document-clocks" }),
-      eventLog: new EventLog(common, { ...EVENTS, file: ":memory:" }),
-      board: () => simulation.detect(),
-      pinMachine: {
-        openHardware,
-        leasePage: new SimulatedFile({ disk }, { name: "gpio-leases" }),
-        time: { bootId: machine.clock.bootId, uptimeMs: () => machine.clock.uptimeMs() },
-        measure: () => simulation.sample(),
-      },
-      security: (parts) => {
-        const enrolment = createMemberEnrolment({
-          ...common,
-          ...parts,
-          trust,
-          secrets,
-          keyring,
-          nodeKey: node.key,
-          addressBook,
-          discovery: localNetwork.discovery(id),
-          openPendingNetwork: () => context.openPendingNetwork(machine, clock),
-          signCertificates: undefined,
-          wipe: async () => machine.wipe(),
-          onGone: (reason) => machine.onGone(reason),
-        });
-        const inquiry = revocationInquiry({
-          ...common,
-          trust,
-          nodeKey: node.key,
-          witnesses: () =>
-            witnessesOf({
-              self: id,
-              members: trust.view.members.keys(),
-              connected: network.status().connections.map(({ peer }) => peer),
-              stateOf: (member) => parts.membership.member(member)?.state,
-              apiUrlsOf: (member) =>
-                parts.documents.mesh.collection(announcementsCollection).get(member)?.apiUrls ?? [],
-              joinOrigins: context.joinOrigins,
-            }),
-          ask: (origin, question) =>
-            apis.ask(machine, origin, (asked, address) => asked.revocationOf(question, { address })),
-        });
-        return { evidence, callAudit: { record() {} }, early: [], late: [enrolment, inquiry], enrolment };
-      },
-      features: (parts) => [
-        parts.pins,
-        { actions: [machine.things.action()] },
-        ...machine.moreFeatures(parts, clock),
-      ],
-      isPending: async () => false,
-      toMultiaddrs: async () => [],
-      apiUrls: () => [apis.originOf(machine)],
-    },
-    {
-      name: NAME,
-      version: VERSION,
-      bootEpoch,
-      startedAtMs,
-      join: context.join,
-      recover: machine.recovers,
-    },
-  );
-  const monitor = hardwareMonitor(
-    {
-      ...common,
-      machine: simulation,
-      publish: (sample) => core.metrics.record(sample),
-      emit(type, data) {
-        core.pins.onHardwareEvent(type);
-        core.events.emit(type, { node: id, data });
-      },
-    },
-    { intervalMs: () => publishIntervalMs(1), alarmsBefore: () => core.pins.alarmsBefore() },
-  );
-  const services: readonly Service[] = [...core.services, ...core.lateServices, core.registration, monitor];
   return {
-    id,
-    bootEpoch,
-    /** Of the world's monotonic clock. */
-    beganMs: machine.worldMs(),
-    core,
-    enrolment: core.security.enrolment,
-    secrets,
-    inventory: () => process.inventory(),
-    network,
-    gossip,
-    clock,
-    services,
-    board: simulation.control,
-    /** What is soldered to its header, once its pins are open. */
-    get pinSimulation() {
-      return hardware?.simulation ?? undefined;
-    },
+    machine,
+    pinMachine,
+    detect: () => machine.detect(),
+    pinSimulation: () => hardware?.simulation ?? undefined,
   };
+}
+
+/** Enrolment and the inquiry about revocations, as they ship. Users are not authenticated, and nothing is audited. */
+function composeSecurity<Machine extends MemberMachine>(
+  machine: Machine,
+  context: SimulatedPeerContext<Machine>,
+  parts: Common & CoreParts & Pick<MeshStateComponents, "addressBook" | "network" | "secrets" | "trust">,
+) {
+  const { id, node } = machine;
+  const { clock, documents, membership, network, trust } = parts;
+  const enrolment = createMemberEnrolment({
+    ...parts,
+    keyring: context.keyring,
+    nodeKey: node.key,
+    discovery: context.localNetwork.discovery(id),
+    openPendingNetwork: () => context.openPendingNetwork(machine, clock),
+    signCertificates: undefined,
+    wipe: async () => machine.wipe(),
+    onGone: (reason) => machine.onGone(reason),
+  });
+  const inquiry = revocationInquiry({
+    ...parts,
+    nodeKey: node.key,
+    witnesses: () =>
+      witnessesOf({
+        self: id,
+        members: trust.view.members.keys(),
+        connected: network.status().connections.map(({ peer }) => peer),
+        stateOf: (member) => membership.member(member)?.state,
+        apiUrlsOf: (member) => documents.mesh.collection(announcementsCollection).get(member)?.apiUrls ?? [],
+        joinOrigins: context.joinOrigins,
+      }),
+    ask: (origin, question) =>
+      context.apis.ask(machine, origin, (asked, address) => asked.revocationOf(question, { address })),
+  });
+  return { evidence, callAudit: { record() {} }, early: [], late: [enrolment, inquiry], enrolment };
 }

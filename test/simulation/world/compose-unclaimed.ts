@@ -1,12 +1,11 @@
 import { AddressBook } from "@pi-controller/mesh";
 import type { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { type Random, type Service, silentLogger } from "@pi-controller/runtime";
-import { type JoinTokenSecret, UnclaimedNode } from "@pi-controller/trust";
+import { UnclaimedNode } from "@pi-controller/trust";
 import { testCost } from "@pi-controller/trust/testing";
-import { BUILD_MS, NAME } from "./compose-peer.ts";
 import type { LocalNetwork } from "./local-network.ts";
+import { BUILD_MS, type MachineParts, NAME } from "./machine-parts.ts";
 import type { SimulatedApis } from "./simulated-apis.ts";
-import type { SimulatedMachine } from "./simulated-machine.ts";
 
 export interface UnclaimedContext {
   readonly hub: SimulatedNetwork;
@@ -15,20 +14,15 @@ export interface UnclaimedContext {
   readonly apis: SimulatedApis;
 }
 
-/** What a peer that belongs to no mesh has on its card. */
-export interface EnrolmentCard {
-  readonly setupCode: string;
-  /** Put there by somebody with physical access to the machine. */
-  joinToken: JoinTokenSecret | undefined;
-  /** Where it was told to knock. */
-  knockAt: readonly string[];
-  lockOuts: ReadonlyMap<string, number>;
+interface UnclaimedMachine extends MachineParts {
+  /** The process that runs on it now. */
+  readonly unclaimed: { readonly node: UnclaimedNode } | undefined;
 }
 
 export type RunningUnclaimed = ReturnType<typeof composeUnclaimed>;
 
 /** A peer that belongs to no mesh, as it ships but for its set-up page, on a simulated machine. */
-export function composeUnclaimed(machine: SimulatedMachine, context: UnclaimedContext) {
+export function composeUnclaimed(machine: UnclaimedMachine, context: UnclaimedContext) {
   const { apis, hub, localNetwork, random } = context;
   const { card, id, node, trustDisk } = machine;
   const { network, clock } = hub.createPeer(id, {

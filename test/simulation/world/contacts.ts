@@ -1,21 +1,27 @@
 import { AddressBook, type Network } from "@pi-controller/mesh";
+import type { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { type Clock, silentLogger } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { testNode } from "@pi-controller/trust/testing";
 import type { SimulatedMachine } from "./simulated-machine.ts";
-import type { World } from "./world.ts";
+
+/** The part of the `World` in which contacts are opened. */
+interface ContactWorld {
+  readonly hub: SimulatedNetwork;
+  readonly machines: readonly SimulatedMachine[];
+}
 
 /**
  * Networks of their own with which members speak to peers that are no members. Each has an id of its own; what cuts its
  * machine off cuts it off, too, as of when it was opened, and it ends with the process that opened it.
  */
 export class PendingContacts {
-  readonly #world: World;
+  readonly #world: ContactWorld;
   readonly #open = new Map<SimulatedMachine, Set<NodeId>>();
   readonly #idle: NodeId[] = [];
   #made = 0;
 
-  constructor(world: World) {
+  constructor(world: ContactWorld) {
     this.#world = world;
   }
 

@@ -1,27 +1,39 @@
-import { MeshError } from "@pi-controller/schema";
+import type { SimulatedNetwork } from "@pi-controller/mesh/simulated";
+import type { Clock } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Enrolment } from "@pi-controller/trust";
-import type { SimulatedMachine } from "./simulated-machine.ts";
-import type { World } from "./world.ts";
 
-/** There and back. */
+/** The part of the `World` that requests travel through. */
+interface ApiWorld {
+  readonly clock: Clock;
+  readonly hub: SimulatedNetwork;
+  readonly machines: readonly {
+    readonly id: NodeId;
+    readonly state: string;
+    readonly peer: { readonly enrolment: Enrolment } | undefined;
+  }[];
+}
+
+type Machine = { readonly id: NodeId };
+
 const ROUND_TRIP_MS = 10;
 const TIMEOUT_MS = 4_000;
 
 /** Members' HTTP APIs, where peers that the mesh lets in no more, or not yet, can say something. */
 export class SimulatedApis {
-  readonly #world: World;
+  readonly #world: ApiWorld;
 
-  constructor(world: World) {
+  constructor(world: ApiWorld) {
     this.#world = world;
   }
 
-  originOf(machine: SimulatedMachine): string {
+  originOf(machine: Machine): string {
     return originOf(this.#world.hub.addressOf(machine.id));
   }
 
   /** @throws MeshError UNAVAILABLE when no member answers there, and what it answers with */
   async ask<Answer>(
-    from: SimulatedMachine,
+    from: Machine,
     origin: string,
     ask: (enrolment: Enrolment, address: string) => Answer,
   ): Promise<Answer> {

@@ -1,9 +1,15 @@
 import { SimulatedDisk } from "@pi-controller/document/simulated";
+import type { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { type Random, startAll, stopAll } from "@pi-controller/runtime";
-import { MachineClock } from "@pi-controller/runtime/testing";
+import { MachineClock, type VirtualClock } from "@pi-controller/runtime/testing";
 import type { NodeId } from "@pi-controller/schema";
 import { newSetupCode } from "@pi-controller/trust";
-import { SimulatedTrustDisk, type TestNode, type TrustContent } from "@pi-controller/trust/testing";
+import {
+  type SignedStatement,
+  SimulatedTrustDisk,
+  type TestNode,
+  type TrustContent,
+} from "@pi-controller/trust/testing";
 import { MachineThings } from "../operations/machine-things.ts";
 import {
   composePeer,
@@ -11,13 +17,25 @@ import {
   type RunningPeer,
   type SimulatedPeerContext,
 } from "./compose-peer.ts";
-import { composeUnclaimed, type EnrolmentCard, type RunningUnclaimed } from "./compose-unclaimed.ts";
-import type { World } from "./world.ts";
+import { composeUnclaimed, type RunningUnclaimed } from "./compose-unclaimed.ts";
+import type { EnrolmentCard } from "./machine-parts.ts";
+import type { Trace } from "./trace.ts";
+
+/** The part of the `World` that a machine uses. */
+interface MachineWorld {
+  readonly clock: VirtualClock;
+  readonly hub: SimulatedNetwork;
+  readonly trace: Trace;
+  addMachine(): SimulatedMachine;
+  processEnded(machine: SimulatedMachine): void;
+  trustChanged(writer: SimulatedMachine, changed: readonly SignedStatement[]): void;
+  violation(invariant: string, text: string): void;
+}
 
 export interface SimulatedMachineComponents {
-  readonly world: World;
+  readonly world: MachineWorld;
   readonly random: Random;
-  readonly context: SimulatedPeerContext;
+  readonly context: SimulatedPeerContext<SimulatedMachine>;
 }
 
 export interface SimulatedMachineOptions {
@@ -72,8 +90,8 @@ export class SimulatedMachine {
   isForgotten = false;
   /** What the process could not go on after; it ended then. */
   failure: unknown;
-  readonly #world: World;
-  readonly #context: SimulatedPeerContext;
+  readonly #world: MachineWorld;
+  readonly #context: SimulatedPeerContext<SimulatedMachine>;
   #isForgetting = false;
   #bootEpoch = 0;
   #isSwitchedOn = false;

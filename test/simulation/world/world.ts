@@ -75,7 +75,7 @@ export class World {
   readonly seed: number;
   readonly #machines: SimulatedMachine[] = [];
   readonly #byId = new Map<NodeId, SimulatedMachine>();
-  readonly #context: SimulatedPeerContext;
+  readonly #context: SimulatedPeerContext<SimulatedMachine>;
   readonly #contacts: PendingContacts;
   /** By node: up to which version of its entry it was revoked or has left, as far as any machine has it on its disk. */
   readonly #revoked = new Map<NodeId, { readonly version: number; readonly why: "left" | "revoked" }>();

@@ -1,38 +1,63 @@
 // What a feature is, and what the peer gives it. Types only.
 import type { Documents } from "@pi-controller/document";
 import type { FileStore } from "@pi-controller/files";
+import type { HardwareEventType } from "@pi-controller/hardware";
 import type { Host, RootClientFactory } from "@pi-controller/hosts";
 import type { PackageSource } from "@pi-controller/hosts/package";
-import type { Gossip, Network } from "@pi-controller/mesh";
+import type { Gossip, Network, SelfReportSigner } from "@pi-controller/mesh";
 import type { Operations, StepAction } from "@pi-controller/operations";
-import type { CallContext, Implementation, Procedures, Requester } from "@pi-controller/procedures";
+import type {
+  CallContext,
+  EarlierMethod,
+  Implementation,
+  MeshNodes,
+  Procedures,
+  Requester,
+  UserEvidence,
+} from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { NodeUseCases } from "@pi-controller/roster";
 import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
 import type { Access, Board, EventsOf, Health, Manifest, NodeId, SettingsOf } from "@pi-controller/schema";
 import type { EventBus } from "@pi-controller/telemetry";
+import type { Trust } from "@pi-controller/trust";
 import type { BackupPart } from "./backup.ts";
 import type { MetricsCollector } from "./metrics.ts";
 
 /** What a feature adds to a peer. */
 export interface Feature {
   readonly procedures?: readonly Implementation[];
-  /** Procedures that answer with a whole file. */
+  /** Translates its procedures to and from the request methods of earlier releases. */
+  readonly earlierMethods?: readonly EarlierMethod[];
+  /** Procedures that return a file. */
   readonly downloads?: readonly DownloadImplementation[];
-  /** Procedures that take a whole file. */
+  /** Procedures that accept a file. */
   readonly uploads?: readonly UploadImplementation[];
-  /** What the steps of its operations do at a node. */
+  /** The steps that its operations run on a node. */
   readonly actions?: readonly StepAction[];
   /** What it saves in backups of the mesh, and how that is restored. */
   readonly backupParts?: readonly BackupPart[];
-  /** Started before the network, to hear of each peer that connects. */
+
+  // Services start in the order of these four lists, and stop in reverse. Most features need only the last.
+  /** Started first, before the documents and the network. */
   readonly earlyServices?: readonly Service[];
-  /** Started in their order once the peer talks to others, and stopped before that ends. */
+  /** Started once the documents are open, while they still hold only what the disk had. */
+  readonly storageServices?: readonly Service[];
+  /** Started as soon as the network and the roster run, before anything slow. For outputs that float until they are driven. */
+  readonly safetyServices?: readonly Service[];
+  /** Started when the peer is ready to talk to others. */
   readonly services?: readonly Service[];
+  /** Called before the services stop, if the peer is about to start again. */
+  readonly expectRestart?: () => void;
+
+  /** Called when a hardware alarm begins or ends, before the event is published. */
+  readonly onHardwareEvent?: (type: HardwareEventType) => void;
+  /** The alarms that it still acts on from before the restart. The monitor reports when they end. */
+  readonly alarmsBefore?: () => Promise<readonly ("hot" | "lowVoltage")[]>;
   /** Verifies a caller from another node that is not a user. @returns undefined for evidence of another kind */
   readonly verify?: (evidence: string) => Promise<Requester> | undefined;
-  /** Addresses at which all nodes answer in turn; they go into each node's certificate. */
+  /** Virtual IP addresses that any node may hold. They go into each node's certificate. */
   readonly sharedAddresses?: () => readonly string[];
   /** Listed by `/healthz` and `/readyz`. They do not affect the peer's readiness, since everything else still works. */
   readonly healthChecks?: () => Health["checks"];
@@ -41,56 +66,79 @@ export interface Feature {
 }
 
 /**
+ * The part of a `FeatureContext` that needs no real machine. A feature that uses nothing else also runs in the simulation.
+ *
+ * @typeParam Declared `typeof manifest`, which gives `events` its types
+ */
+export interface MeshContext<Declared extends Manifest = Manifest> {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** Creates a ULID. */
+  readonly newId: () => string;
+  /** The time that the mesh agrees on, as Unix time in ms. */
+  readonly now: () => number;
+  /** Increases with each start of this peer. */
+  readonly bootEpoch: number;
+
+  readonly nodes: KnownNodes;
+  /** The members' liveness in detail, and changes of it. */
+  readonly membership: MeshNodes;
+  /** All nodes with their labels, addresses and metrics, including machines that run no peer yet. */
+  readonly roster: NodeUseCases;
+  /** Undefined until that node has described its board. */
+  readonly boardOf: (node: NodeId) => Board | undefined;
+  /** The URLs that a node last announced for its API. */
+  readonly apiUrlsOf: (node: NodeId) => readonly string[];
+  readonly documents: Pick<Documents, "mesh" | "own" | "node" | "status">;
+  /** How far the documents have caught up with other peers since the start. */
+  readonly documentSync: Pick<Documents, "observeSyncedPeers" | "syncedPeers" | "wasLost">;
+  readonly network: Pick<Network, "self" | "request" | "handle">;
+  /** Broadcasts to all members, with no guarantee of delivery. */
+  readonly gossip: Gossip;
+  readonly events: EventBus<EventsOf<Declared>>;
+  /** Calls procedures on a user's behalf, here or at another node. */
+  readonly calls: Pick<Procedures, "call">;
+  /** Follows the changes that a procedure yields. */
+  readonly feeds: Pick<Procedures, "follow">;
+  readonly operations: Operations;
+
+  /** The verified members, users and roles. */
+  readonly trust: Pick<Trust, "clock" | "now" | "view">;
+  /** Signs as this node, and verifies the signatures of others. */
+  readonly signer: SelfReportSigner;
+  /** Verifies which user is behind a forwarded call or a signed intent. */
+  readonly evidence: UserEvidence;
+}
+
+/**
  * What the peer offers to every feature. A feature picks the members that it uses, and declares a port for anything that it
  * needs from another feature.
  *
  * @typeParam Declared `typeof manifest`, which gives `settings` and `events` their types
  */
-export interface FeatureContext<Declared extends Manifest = Manifest> {
+export interface FeatureContext<Declared extends Manifest = Manifest> extends MeshContext<Declared> {
   readonly settings: SettingsOf<Declared>;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  /** A new ULID. */
-  readonly newId: () => string;
-  /** The time that the mesh agrees on, in ms since 1970. */
-  readonly now: () => number;
-
-  readonly nodes: KnownNodes;
-  /** All nodes with their labels, addresses and metrics, including machines that run no peer yet. */
-  readonly roster: NodeUseCases;
-  /** Undefined until that node has described its board. */
-  readonly boardOf: (node: NodeId) => Board | undefined;
-  /** The URLs at which a node last said that its API answers. */
-  readonly apiUrlsOf: (node: NodeId) => readonly string[];
-  readonly documents: Pick<Documents, "mesh" | "own" | "node" | "status">;
-  readonly network: Pick<Network, "self" | "request" | "handle">;
-  /** Broadcasts to all members, with no guarantee of delivery. */
-  readonly gossip: Gossip;
-  readonly events: EventBus<EventsOf<Declared>>;
-  /** Large files, passed from node to node. */
+  /** Large files, which nodes fetch from each other. */
   readonly files: FileStore;
   /** Creates this feature's private directory if necessary, and returns its path. It is wiped when the node leaves its mesh. */
   readonly dataDirectory: () => Promise<string>;
-  /** Calls procedures on a user's behalf, here or at another node. */
-  readonly calls: Pick<Procedures, "call">;
-  readonly operations: Operations;
 
   readonly signatures: UserSignatures;
-  /** @throws MeshError UNAUTHENTICATED when that is not the password of the user who asks */
+  /** Checks the calling user's password. @throws MeshError UNAUTHENTICATED */
   readonly confirm: (password: string, context: CallContext) => Promise<void>;
 
   /** The general root actions on this machine. */
   readonly host: Host;
   /** Creates the client for a feature's own root actions, which must be on the helper's allow-list. */
   readonly rootClient: RootClientFactory;
-  /** Whether this peer can have its machine changed at all. */
+  /** Whether root actions are available on this machine. */
   readonly hasRoot: () => boolean;
-  /** Whether board and machine are simulated: then nothing on the real network may be asked. */
+  /** Whether the board and machine are simulated. If so, a feature must not contact the real network. */
   readonly isSimulated: boolean;
-  /** Our own Debian package. */
+  /** Pi-Controller's own Debian package. */
   readonly packages: Pick<PackageSource, "find" | "installed" | "read">;
-  /** Where this node's API answers the machine itself, once it is started. */
+  /** The local URL of this node's API. Available once the peer has started. */
   readonly apiUrl: () => string;
   /** Names by which people reach this node, such as `pi-a.local`. */
   readonly hostNames: () => readonly string[];
@@ -110,21 +158,21 @@ export type CleanupContext = Pick<FeatureContext, "logger" | "rootClient">;
 /** The nodes that run a peer. */
 export interface KnownNodes {
   readonly self: NodeId;
-  /** This one among them. */
+  /** Includes this node. */
   all(): readonly NodeId[];
-  /** Its id when it has no name. */
+  /** The node's name, or its id if it has none. */
   nameOf(node: NodeId): string;
   isAlive(node: NodeId): boolean;
 }
 
-/** @param digest SHA-256 of all that was decided, hexadecimal */
+/** @param digest the SHA-256 of the decision, in hexadecimal */
 export type SignatureCheck = (signature: string, digest: string) => Promise<boolean>;
 
 /** Any member can write into the mesh document, so what users decide there counts only by their signature. */
 export interface UserSignatures {
-  /** Signed by a user who has this right now, with a login or token that still counts. */
+  /** Signed by a user who has this right now, with a login or token that is still valid. */
   current(access: Access): SignatureCheck;
-  /** The same, now or at any earlier time when this node checked: it goes on counting after the user has logged out. */
+  /** Like `current`, but once this node has accepted the signature, it stays valid after the user logs out. */
   accepted(access: Access): SignatureCheck;
   /** Signed by a user who had this right, with an API token that has been revoked since. */
   former(access: Access): SignatureCheck;

@@ -3,7 +3,7 @@ export { type WearWatch, wearWatch } from "./disk-wear.ts";
 export { type Edge, idleInput, type LineConfig, type LineLevel } from "./gpio/gpio-driver.ts";
 export { type DescriptorStore, systemdStore } from "./gpio/gpiod/systemd-store.ts";
 export type { PinSimulation } from "./gpio/simulated/simulated-hardware.ts";
-export { hardwareMonitor } from "./hardware-monitor.ts";
+export { type HardwareMonitorComponents, hardwareMonitor } from "./hardware-monitor.ts";
 export type { Header } from "./header/header.ts";
 export { headerOf } from "./header/header-of.ts";
 export { parsePin } from "./header/parse-pin.ts";

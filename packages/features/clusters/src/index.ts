@@ -1,3 +1,4 @@
+export { clusterMembership } from "./cluster-membership.ts";
 export * from "./contract/index.ts";
 export { type Clusters, clustersFeature } from "./feature.ts";
 export type { ClusterBackups, K3sReleases } from "./ports.ts";

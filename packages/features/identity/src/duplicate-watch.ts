@@ -31,8 +31,10 @@ const questionSchema = z.object({
 });
 const answerSchema = z.object({ sign: signOfLifeSchema });
 
+type Requests = Pick<Network, "handle" | "request">;
+
 export interface DuplicateWatchComponents {
-  /** What else two peers tell each other first. */
+  /** The introduction that this one extends. */
   readonly introduction: Introduction;
   readonly run: OwnRun;
   readonly signer: Pick<SelfReportSigner, "verify">;
@@ -42,19 +44,19 @@ export interface DuplicateWatchComponents {
 }
 
 export interface DuplicateWatch extends Introduction, Service {
-  /** To be called before the network starts: it is made with this as its introduction. */
-  serve(network: Network): void;
+  /** Registers the request handler. Call it before the network starts. */
+  serve(network: Requests): void;
 }
 
-/** Sees whether a node that this peer is connected to is one machine or two: each connection begins with a sign of life. */
+/** Checks whether a connected node is one machine or two: each connection begins with a sign of life. */
 export function duplicateWatch(components: DuplicateWatchComponents): DuplicateWatch {
   const { introduction, run, signer, duplicates, clock, logger } = components;
   const sightings = new Sightings();
   const timers = new Set<Timer>();
-  let network: Network | undefined;
+  let network: Requests | undefined;
 
-  function serve(made: Network): void {
-    network = made;
+  function serve(served: Requests): void {
+    network = served;
     network.handle(METHOD, async ({ payload }) => signOfLife(decodeJson(payload)));
   }
 

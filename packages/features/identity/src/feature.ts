@@ -1,85 +1,103 @@
-import type { Introduction, Network, SelfReportSigner } from "@pi-controller/mesh";
-import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import { hostname } from "node:os";
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { Introduction } from "@pi-controller/mesh";
 import type { Service } from "@pi-controller/runtime";
-import {
-  MeshError,
-  type NodeId,
-  type NodeMachine,
-  type SignOfLifeAnswer,
-  type SignOfLifeQuestion,
-} from "@pi-controller/schema";
-import { keepMachine } from "./contract/index.ts";
-import { type DuplicateWatchComponents, duplicateWatch } from "./duplicate-watch.ts";
-import { Duplicates, type DuplicatesComponents } from "./duplicates.ts";
-import { OwnIdentity, type OwnIdentityComponents } from "./own-identity.ts";
-import { ownRun } from "./own-run.ts";
-import { isAskedBy } from "./sign-of-life.ts";
+import { MeshError, type NodeId, type NodeMachine } from "@pi-controller/schema";
+import { askUnverified } from "@pi-controller/trust";
+import { createIdentity, type Identity } from "./identity.ts";
+import type { manifest } from "./manifest.ts";
 
-export interface IdentityComponents
-  extends Pick<OwnIdentityComponents, "ask" | "onContested" | "onSettled">,
-    Pick<DuplicateWatchComponents, "introduction">,
-    DuplicatesComponents {
-  readonly signer: SelfReportSigner;
-  /** This machine, for people. */
-  readonly describe: () => Omit<NodeMachine, "run">;
-  /** Whether it is the user who asks. @throws MeshError UNAUTHENTICATED */
-  readonly confirm: (password: string, context: CallContext) => Promise<void>;
-}
+const SIGN_OF_LIFE = "/api/v1/enrolment/sign-of-life";
+const MAX_URLS = 16;
 
-export interface IdentityFeature {
-  /** For the network to begin each connection with. */
+export interface IdentityPorts {
+  /** The handshake with which members open a connection. This feature extends it. */
   readonly introduction: Introduction;
-  /** To be called before the network starts. */
-  serve(network: Network): void;
-  /** Names this run of the peer: a peer that announces another one runs on another machine. */
-  readonly run: string;
-  /** Whether it has been in doubt since before this start which machine is this node. */
-  readonly isContested: boolean;
-  /** The machines that run as a node; none where it is one, as it should be. */
-  machinesOf(node: NodeId): readonly NodeMachine[];
-  /** Somebody nearby says to be this node. */
-  meet(urls: readonly string[]): void;
-  /** @throws MeshError UNAUTHENTICATED when the question is not signed by this node */
-  answer(question: SignOfLifeQuestion): SignOfLifeAnswer;
-  readonly procedures: readonly Implementation[];
-  readonly services: readonly Service[];
+  /** Called before the API listens, too. */
+  readonly apiUrls: () => readonly string[];
+  /** Puts this node's outputs into their safe states, and refuses all requests for them with `reason`. */
+  readonly suspendPins: (reason: MeshError) => Promise<void>;
+  /** Called once an admin has decided whether this machine keeps the identity. */
+  readonly onSettled: (outcome: "kept" | "dismissed") => void;
 }
 
-/** Notices when several machines run as one node, and lets an admin decide which of them stays it. */
-export function createIdentity(
-  components: IdentityComponents,
-  options: { readonly self: NodeId; readonly contestPath: string },
-): IdentityFeature {
-  const { confirm, describe, signer } = components;
-  const run = ownRun(options.self, signer, describe);
-  const duplicates = new Duplicates(components);
-  const watch = duplicateWatch({ ...components, duplicates, run });
-  const own = new OwnIdentity({ ...components, duplicates, run }, options.contestPath);
-  return {
-    introduction: watch,
-    serve: (network) => watch.serve(network),
-    run: run.id,
-    isContested: own.wasContested,
-    machinesOf: (node) => duplicates.of(node)?.machines ?? [],
-    meet: (urls) => void own.meet(urls),
-    answer(question) {
-      if (!isAskedBy(signer, options.self, question)) {
-        throw new MeshError("UNAUTHENTICATED", "Only machines with the identity of this node are answered");
-      }
-      return {
-        sign: run.answer(question.challenge),
-        dismissals: duplicates.dismissalsOf(options.self).slice(-MAX_TOLD),
-      };
-    },
-    procedures: [
-      implement(keepMachine, async ({ id, password, run: kept }, context) => {
-        await confirm(password, context);
-        await duplicates.keep(id, kept, (digest, validForMs) => context.signIntent(digest, validForMs));
+export interface IdentityOptions {
+  /** Random, and new for each start of the peer. */
+  readonly runId: string;
+  /** Unix time in ms. */
+  readonly startedAtMs: number;
+  /** The file that exists while a conflict is undecided. */
+  readonly contestPath: string;
+}
+
+/** The part of this feature that the peer's network, roster and HTTP edge call. */
+export type IdentityCheck = Pick<Identity, "answer" | "introduction" | "machinesOf" | "meet">;
+
+/** Detects another machine with this node's identity, and keeps the pins safe until an admin has chosen one. */
+export function identityFeature(
+  context: FeatureContext<typeof manifest>,
+  ports: IdentityPorts,
+  { contestPath, runId, startedAtMs }: IdentityOptions,
+): Feature & { readonly identity: IdentityCheck } {
+  const { documents, events, logger, network, signatures } = context;
+  const { self } = network;
+  const suspendPins = (others: readonly NodeMachine[]) => {
+    ports
+      .suspendPins(duplicateIdentityError(others))
+      .catch((error: unknown) => logger.error({ error }, "Could not make the pins of this node safe"));
+  };
+  const report = (node: NodeId, machines: readonly NodeMachine[]) => {
+    const hostNames = machines.map(({ hostName }) => hostName);
+    events.emit("security.identity.duplicated", { node, data: { hostNames } });
+  };
+  const identity = createIdentity(
+    {
+      ...context,
+      introduction: ports.introduction,
+      onSettled: ports.onSettled,
+      mesh: () => documents.mesh,
+      describe: () => ({
+        hostName: hostname(),
+        urls: ports.apiUrls().slice(0, MAX_URLS),
+        startedAt: new Date(startedAtMs).toISOString(),
       }),
-    ],
-    services: [duplicates, watch, own],
+      ask: (url, question, signal) => askUnverified(url, SIGN_OF_LIFE, { ...question }, signal),
+      isSigned: (signature, digest, name) =>
+        signatures.current({ verb: "revoke", resource: "nodes", name })(signature, digest),
+      onContested(others) {
+        suspendPins(others);
+        report(self, others);
+      },
+      // Each node logs this itself, from the proof: gossip from two machines with one identity is unreliable.
+      onFound({ machines, node }) {
+        if (node !== self) report(node, machines);
+      },
+    },
+    { self, runId, contestPath },
+  );
+  identity.serve(network);
+  // It starts before the pins, so that a node in an undecided conflict never drives an output.
+  const earlierConflict: Service = {
+    name: "earlier identity conflict",
+    async start() {
+      if (identity.isContested) suspendPins([]);
+    },
+    stop: async () => {},
+  };
+  return {
+    identity,
+    procedures: identity.procedures,
+    earlyServices: [earlierConflict],
+    services: identity.services,
   };
 }
 
-/** How many of the latest decisions about this node an answer includes. */
-const MAX_TOLD = 16;
+/** The error for pin requests while several machines have this node's identity. */
+function duplicateIdentityError(others: readonly NodeMachine[]): MeshError {
+  const where = others.flatMap(({ urls }) => urls.slice(0, 1)).join(", ");
+  return new MeshError(
+    "FAILED_PRECONDITION",
+    `Another machine${where === "" ? "" : ` (${where})`} has the identity of this node, as after its memory card was copied. ` +
+      "The outputs of both are in their safe states until an admin decides in the web UI which of them stays this node.",
+  );
+}

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import type { Introduction } from "@pi-controller/mesh";
 import { simulatedSigner } from "@pi-controller/mesh/simulated";
 import { silentLogger } from "@pi-controller/runtime";
@@ -30,7 +31,7 @@ function watchOf(node: string): DuplicateWatch {
   const describe = () => ({ hostName: "pi", urls: [], startedAt: new Date(wallMs).toISOString() });
   return duplicateWatch({
     introduction: agreeable,
-    run: ownRun(node, signer, describe),
+    run: ownRun(node, signer, describe, randomBytes(16).toString("hex")),
     signer,
     duplicates: {
       of: () => undefined,

@@ -1,2 +1,2 @@
 export * from "./contract/index.ts";
-export { createIdentity, type IdentityFeature } from "./feature.ts";
+export { type IdentityCheck, identityFeature } from "./feature.ts";

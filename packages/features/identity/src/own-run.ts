@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import type { SelfReportSigner } from "@pi-controller/mesh";
 import type { NodeId, NodeMachine, SignOfLife, SignOfLifeQuestion } from "@pi-controller/schema";
 import { makeQuestion, makeSign } from "./sign-of-life.ts";
@@ -7,19 +6,22 @@ import { makeQuestion, makeSign } from "./sign-of-life.ts";
 export interface OwnRun {
   readonly id: string;
   readonly node: NodeId;
-  /** For another machine with the same identity. */
+  /** Creates a signed question for another machine with the same identity. */
   ask(challenge: string): SignOfLifeQuestion;
   /** @param challenge 64 hexadecimal digits, from the caller */
   answer(challenge: string): SignOfLife;
 }
 
-/** @param describe this machine, for people */
+/**
+ * @param describe describes this machine to an admin
+ * @param id 32 random hexadecimal digits
+ */
 export function ownRun(
   node: NodeId,
   signer: Pick<SelfReportSigner, "sign">,
   describe: () => Omit<NodeMachine, "run">,
+  id: string,
 ): OwnRun {
-  const id = randomBytes(16).toString("hex");
   return {
     id,
     node,

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,14 +13,14 @@ import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { keepMachine } from "./contract/index.ts";
 import { dismissedMachinesCollection } from "./duplicates.ts";
-import { createIdentity, type IdentityFeature } from "./feature.ts";
+import { createIdentity, type Identity } from "./identity.ts";
 
 const NODE = "12D3KooWNode";
 
 /** One machine that runs as the node, with a disk and a network of its own. */
 interface Machine {
   readonly url: string;
-  readonly identity: IdentityFeature;
+  readonly identity: Identity;
   readonly documents: Documents;
   /** What became of it. */
   readonly told: string[];
@@ -104,7 +105,7 @@ describe("two machines with one identity that only see each other", () => {
         clock,
         logger: silentLogger,
       },
-      { self: NODE, contestPath: join(folder, name) },
+      { self: NODE, runId: randomBytes(16).toString("hex"), contestPath: join(folder, name) },
     );
     const services = [documents, ...identity.services];
     const machine = { url, identity, documents, told, stop: () => stopAll(services) };

@@ -25,11 +25,11 @@ import { pinProcedures } from "./procedures.ts";
 import { AgreedSettings, type AgreedSettingsComponents } from "./settings/agreed-settings.ts";
 import type { GpioUseCases } from "./use-cases.ts";
 
-/** What pins need of the machine that they are at. */
+/** What pins need from the machine. */
 export interface PinMachine {
-  /** What drives the pins of such a board; not started. */
+  /** Creates the drivers for a board, without starting them. */
   readonly openHardware: (board: Board) => PinHardware;
-  /** For renewed ends of leases, and emergency stops. */
+  /** Stores renewed lease deadlines and emergency stops. */
   readonly leasePage: UnsyncedPage;
   /** As `Machine.sample`. */
   readonly measure: Machine["sample"];
@@ -42,37 +42,38 @@ export interface PinsComponents
     Pick<GpioUseCaseComponents, "procedures" | "network" | "nodes" | "now" | "clock" | "logger"> {
   readonly machine: PinMachine;
   readonly board: () => Promise<Board>;
-  readonly documents: Pick<Documents, "mesh" | "node" | "own" | "wasLost"> &
-    MeshCatchUpComponents["documents"];
+  readonly documents: Pick<Documents, "mesh" | "node" | "own">;
+  readonly documentSync: Pick<Documents, "wasLost"> & MeshCatchUpComponents["documents"];
 }
 
 export interface MemberPins
   extends PinBackups,
     Pick<OwnPins, "expectRestart" | "pause" | "resume" | "suspend"> {
-  /** For what this peer does by itself; all others ask for the procedures. */
+  /** For this peer's own use; everyone else calls the procedures. */
   readonly useCases: GpioUseCases;
-  /** This node's, in process. */
+  /** This node's pins, in process. */
   readonly own: Pick<OwnPins, "changes" | "owner">;
   readonly procedures: readonly Implementation[];
   readonly metrics: MetricsCollector;
-  /** Reads what the disk says of the pins: after the documents were opened, and before the network starts. */
-  readonly disk: Service;
-  readonly service: Service;
+  /** Reads the stored reservations and settings, before the network can change the documents. */
+  readonly storageServices: readonly Service[];
+  /** Drives the valid reservations again, and makes the expired ones safe. */
+  readonly safetyServices: readonly Service[];
   /** Counts the pins and bus devices of this node that are reserved now. */
   countReserved(): number;
-  /** Has the pins react to what the board suffers from. */
+  /** Applies the policy for a hardware alarm to the outputs. */
   onHardwareEvent(type: HardwareEventType): void;
-  /** What outputs are stopped for since before the start, or since it: the end of that ends the stop. */
+  /** The alarms for which outputs are stopped. The stop ends when they do. */
   alarmsBefore(): Promise<readonly ("hot" | "lowVoltage")[]>;
 }
 
 /**
- * Puts together the pins of this node and the way to those of all others. Starts nothing.
+ * Assembles this node's pins and the access to those of all others. Starts nothing.
  *
  * @param options.bootEpoch grows with each start of this peer
  */
 export function createPins(components: PinsComponents, options: { readonly bootEpoch: number }): MemberPins {
-  const { clock, documents, logger, machine, nodes, seal } = components;
+  const { clock, documents, documentSync, logger, machine, nodes, seal } = components;
   const { mesh, own } = documents;
   const { self } = components.network;
   const others = () => nodes.all().filter((id) => id !== self);
@@ -91,7 +92,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
           hardware,
           own,
           stored,
-          wasLost: () => documents.wasLost,
+          wasLost: () => documentSync.wasLost,
           mesh,
           settings,
           otherNodes: () => others().map((id) => ({ node: id, document: documents.node(id) })),
@@ -99,7 +100,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
           alarms: async () =>
             nextAlarms(noAlarms, await machine.measure(), 0).events.map(({ type }) => alarms[type].kind),
           catchUp: (withinMs, signal) =>
-            catchUpWithMesh({ clock, documents, otherMembers: others }, withinMs, signal),
+            catchUpWithMesh({ clock, documents: documentSync, otherMembers: others }, withinMs, signal),
           leasePage: machine.leasePage,
           trustedNow: () => components.now(),
         },
@@ -121,15 +122,17 @@ export function createPins(components: PinsComponents, options: { readonly bootE
       ),
       ...pinProcedures(useCases),
     ],
-    disk: {
-      name: "pins on disk",
-      async start() {
-        stored.read();
-        await settings.start();
+    storageServices: [
+      {
+        name: "pins on disk",
+        async start() {
+          stored.read();
+          await settings.start();
+        },
+        stop: () => settings.stop(),
       },
-      stop: () => settings.stop(),
-    },
-    service: pins,
+    ],
+    safetyServices: [pins],
     suspend: (reason) => pins.suspend(reason),
     countReserved: () => reservationsIn(own, self).filter(({ state }) => state === "granted").length,
     pause: (reason) => pins.pause(reason),

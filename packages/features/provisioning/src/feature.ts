@@ -1,20 +1,39 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { fetchHostKey } from "@pi-controller/hosts/ssh";
 import { implement } from "@pi-controller/procedures";
+import type { CertificateFacts, Enrolment } from "@pi-controller/trust";
 import { deprovisionNode, findMachines, getInstallation, provisionNode } from "./contract/index.ts";
+import { installationPage } from "./installation-page.ts";
 import { Logins, withRootBySsh } from "./logins.ts";
 import { machineFinder } from "./machine-finder.ts";
-import type { ProvisioningPorts } from "./ports.ts";
+import { enrolmentMesh, rosterMachines } from "./mesh-adapters.ts";
+import type { ClustersPort, ProvisioningPorts } from "./ports.ts";
 import { deprovision, provision } from "./provisioning.ts";
 import { provisioningActions } from "./root/index.ts";
 import { SelfInstallation } from "./self-installation.ts";
 import { provisioningSteps } from "./steps.ts";
 
+/** What provisioning needs besides its context. */
+export interface ProvisioningDependencies {
+  readonly clusters: ClustersPort;
+  readonly enrolment: Enrolment;
+  /** The URLs at which other machines reach this node's API. */
+  readonly apiUrls: () => readonly string[];
+  /** The certificate that this node's API serves. */
+  readonly certificate: () => Pick<CertificateFacts, "parsed">;
+}
+
 /** Installs the peer on new machines: over SSH, or through a script that they fetch from `installation`. */
 export function provisioningFeature(
   context: FeatureContext,
-  ports: ProvisioningPorts,
+  { apiUrls, certificate, clusters, enrolment }: ProvisioningDependencies,
 ): Feature & { readonly installation: SelfInstallation } {
+  const ports: ProvisioningPorts = {
+    clusters,
+    machines: rosterMachines(context.nodes.self, context.roster, enrolment),
+    mesh: enrolmentMesh(enrolment, context.trust),
+    page: () => installationPage(apiUrls(), certificate()),
+  };
   const parts = { ...context, ...ports, logins: new Logins(context), fetchHostKey, withRoot: withRootBySsh };
   const find = machineFinder({ ...parts, host: context.rootClient(provisioningActions) });
   return {

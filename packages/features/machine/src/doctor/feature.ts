@@ -1,24 +1,41 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { type CallContext, implement } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
 import { diagnoseNode, testPins } from "../contract/index.ts";
-import type { ExaminedMachine } from "./examined-machine.ts";
+import { machineActions } from "../root/index.ts";
+import type { PeerSetup } from "./examine.ts";
 import type { TestPins } from "./jumper-test.ts";
 
 export interface DoctorPorts {
-  readonly machine: () => Promise<ExaminedMachine>;
+  readonly setup: PeerSetup;
+  /** The TCP ports on which this peer listens. */
+  readonly ports: () => readonly number[];
   /** This node's pins, reserved on behalf of the caller. */
   readonly pins: (context: CallContext) => Promise<TestPins>;
 }
 
 /** Checks a node. The checks are loaded on first use. */
 export function doctorFeature(
-  { isSimulated }: Pick<FeatureContext, "isSimulated">,
-  { machine, pins }: DoctorPorts,
+  { clock, hasRoot, isSimulated, nodes, rootClient, roster }: FeatureContext,
+  { pins, ports, setup }: DoctorPorts,
 ): Feature {
   const procedures = [
     implement(diagnoseNode, async () => {
-      const { diagnose } = await import("./diagnose.ts");
-      return diagnose(await machine());
+      const { diagnose, examineMachine } = await import("./index.ts");
+      const { board, machines, metrics } = roster.get(nodes.self).value;
+      if (!board) throw new MeshError("UNAVAILABLE", "This node has not detected its board yet");
+      const machine = await examineMachine(setup, {
+        board,
+        sample: metrics.value,
+        nowMs: clock.now(),
+        host: rootClient(machineActions),
+        hasRootHelper: hasRoot(),
+        isCopied: machines !== undefined,
+        isRunning: true,
+        ports: ports(),
+        user: undefined,
+      });
+      return diagnose(machine);
     }),
     implement(testPins, async (jumper, context) => {
       const { jumperTest } = await import("./jumper-test.ts");

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
 import { expect, it } from "vitest";
-import { installationPage } from "./provisioning.ts";
+import { installationPage } from "./installation-page.ts";
 
 it("names the key as curl does, and an address that other machines reach", () => {
   const { publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });

@@ -1,11 +1,16 @@
 import { networkInterfaces } from "node:os";
 import { localAccess } from "@pi-controller/hosts";
-import type { ExaminedMachine } from "@pi-controller/machine/doctor";
-import type { MachineClient } from "@pi-controller/machine/root";
 import { isLoopback } from "@pi-controller/runtime";
-import type { Config } from "../config/config.ts";
-import { buildDateMs, productVersion } from "../version.ts";
+import type { MachineClient } from "../root/index.ts";
+import type { ExaminedMachine } from "./examined-machine.ts";
 import { countMulticastNeighbours } from "./multicast-probe.ts";
+
+/** How the peer on this machine is built and configured. */
+export interface PeerSetup
+  extends Pick<ExaminedMachine["peer"], "buildDateMs" | "dataDirectory" | "version"> {
+  readonly listen: readonly string[];
+  readonly mdns: boolean;
+}
 
 /** Facts that a running peer already has, and that `pi-controller doctor` must look up itself. */
 export interface KnownFacts
@@ -14,9 +19,9 @@ export interface KnownFacts
   readonly host: Pick<MachineClient, "interfaces">;
 }
 
-/** This machine, as the doctor sees it. */
-export async function examinedMachine(
-  { dataDir, listen, mdns }: Pick<Config, "dataDir" | "listen" | "mdns">,
+/** Collects everything about this machine that the checks look at. */
+export async function examineMachine(
+  { listen, mdns, ...setup }: PeerSetup,
   { host, isCopied, isRunning, ports, user, ...facts }: KnownFacts,
 ): Promise<ExaminedMachine> {
   const usesMulticast = mdns && !listen.every(isLoopback);
@@ -25,9 +30,7 @@ export async function examinedMachine(
     interfaces: await host.interfaces(),
     access: localAccess(),
     peer: {
-      version: productVersion(),
-      buildDateMs: buildDateMs(),
-      dataDirectory: dataDir,
+      ...setup,
       isCopied,
       isRunning,
       ports,

@@ -5,7 +5,7 @@ import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { isForgetting } from "../storage/data-directory.ts";
-import { noteDismissal } from "./identity.ts";
+import { noteDismissal } from "./dismissal.ts";
 
 let folder: string;
 beforeEach(() => {

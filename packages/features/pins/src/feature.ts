@@ -1,0 +1,43 @@
+import type { Feature, MeshContext } from "@pi-controller/feature";
+import { userByName } from "@pi-controller/trust";
+import { createPins, type MemberPins, type PinsComponents } from "./create-pins.ts";
+import type { manifest } from "./manifest.ts";
+import { earlierPinMethods } from "./mesh/earlier-methods.ts";
+import { type LocalPins, localPins, type RemotePins, remotePins } from "./pin-access.ts";
+
+export type PinsPorts = Pick<PinsComponents, "board" | "machine" | "seal">;
+
+export interface PinsFeature extends MemberPins, Pick<Feature, "earlierMethods"> {
+  readonly local: LocalPins;
+  readonly remote: RemotePins;
+}
+
+/** This node's pins, and access to those of all other nodes. */
+export function pinsFeature(context: MeshContext<typeof manifest>, ports: PinsPorts): PinsFeature {
+  const { bootEpoch, calls, events, membership, network, trust } = context;
+  const pins = createPins(
+    {
+      ...context,
+      ...ports,
+      procedures: calls,
+      nodes: membership,
+      events: {
+        emit: (type, data, correlationId) =>
+          void events.emit(type, { node: network.self, data, correlationId }),
+      },
+      isMember: (id) => trust.view.members.has(id),
+      knowsUser(userName) {
+        const user = userByName(trust.view, userName);
+        return user === undefined || user.disabled ? undefined : { userId: user.id };
+      },
+      now: (id) => (id === undefined ? trust.now() : trust.clock.nowAt(id)),
+    },
+    { bootEpoch },
+  );
+  return {
+    ...pins,
+    earlierMethods: earlierPinMethods,
+    local: localPins(context, pins.own),
+    remote: remotePins(context),
+  };
+}

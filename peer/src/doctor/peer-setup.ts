@@ -1,0 +1,8 @@
+import type { PeerSetup } from "@pi-controller/machine/doctor";
+import type { Config } from "../config/config.ts";
+import { buildDateMs, productVersion } from "../version.ts";
+
+/** Describes this peer's build and settings to the doctor. */
+export function peerSetup({ dataDir, listen, mdns }: Pick<Config, "dataDir" | "listen" | "mdns">): PeerSetup {
+  return { version: productVersion(), buildDateMs: buildDateMs(), dataDirectory: dataDir, listen, mdns };
+}

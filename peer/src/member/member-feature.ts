@@ -1,0 +1,24 @@
+import type { Feature } from "@pi-controller/feature";
+import type { InstallationPort } from "@pi-controller/http";
+import type { IdentityCheck } from "@pi-controller/identity";
+
+/** The ports of a member's network and HTTP edge. Exactly one feature provides each. */
+interface MemberPorts {
+  /** Serves the script and package from which new machines install themselves. */
+  readonly installation: InstallationPort;
+  readonly identity: IdentityCheck;
+}
+
+export interface MemberFeature extends Feature, Partial<MemberPorts> {}
+
+/** @throws Error if no feature provides the port */
+export function providedBy<Name extends keyof MemberPorts>(
+  features: readonly Partial<MemberPorts>[],
+  name: Name,
+): MemberPorts[Name] {
+  for (const feature of features) {
+    const port = feature[name];
+    if (port !== undefined) return port;
+  }
+  throw new Error(`No feature provides ${name}`);
+}

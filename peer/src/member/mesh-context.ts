@@ -1,0 +1,48 @@
+import type { MeshContext } from "@pi-controller/feature";
+import type { Operations } from "@pi-controller/operations";
+import type { MeshNodes, Procedures, UserEvidence } from "@pi-controller/procedures";
+import { announcementsCollection, boardsCollection } from "@pi-controller/roster";
+import { ulidFactory } from "@pi-controller/runtime";
+import type { FeatureManifest } from "../config/feature-manifest.ts";
+import type { MeshState, MeshStateComponents } from "./mesh-state.ts";
+
+export interface MeshContextComponents
+  extends Pick<MeshStateComponents, "component" | "gossip" | "network" | "signer" | "trust">,
+    Pick<MeshState, "documents" | "events" | "nodes"> {
+  readonly evidence: UserEvidence;
+  readonly meshNodes: MeshNodes;
+  readonly operations: Operations;
+  readonly procedures: Procedures;
+}
+
+/** Creates the context of the feature that has this manifest. */
+export type MeshContextFactory = <Declared extends FeatureManifest>(
+  manifest: Declared,
+) => MeshContext<Declared>;
+
+export function meshContextFactory(components: MeshContextComponents, bootEpoch: number): MeshContextFactory {
+  const { component, documents, events, evidence, gossip, meshNodes, network, procedures, signer, trust } =
+    components;
+  return (manifest) => ({
+    ...component(manifest.name),
+    newId: ulidFactory(component(manifest.name)),
+    now: () => trust.now(),
+    bootEpoch,
+    nodes: { ...meshNodes, self: network.self, isAlive: (id) => meshNodes.stateOf(id) === "alive" },
+    membership: meshNodes,
+    roster: components.nodes,
+    boardOf: (node) => documents.node(node).collection(boardsCollection).get(node)?.board,
+    apiUrlsOf: (node) => documents.mesh.collection(announcementsCollection).get(node)?.apiUrls ?? [],
+    documents,
+    documentSync: documents,
+    network,
+    gossip,
+    events: events.of(manifest),
+    calls: procedures,
+    feeds: procedures,
+    operations: components.operations,
+    trust,
+    signer,
+    evidence,
+  });
+}

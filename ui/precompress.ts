@@ -4,8 +4,8 @@ import type { Plugin } from "vite";
 const COMPRESSIBLE = /\.(?:css|html|js|svg)$/;
 
 /**
- * Writes a `.br` and a `.gz` beside each file of the build, which the peer sends to browsers that take them:
- * a Pi Zero has better things to do than to compress the same file for each of them.
+ * Writes a `.br` and a `.gz` beside each built file. The peer serves those to browsers that accept them, so that
+ * a Pi Zero does not have to compress the same file for every request.
  */
 export function precompress(): Plugin {
   return {

@@ -117,7 +117,7 @@ function List({ list, onChange }: BackupsProperties) {
         empty={<p>No backups yet. The first one is created within a few minutes.</p>}
         columns={[
           { label: "Created", cell: ({ madeAt }) => <Ago timestamp={madeAt} /> },
-          { label: "Test restore", cell: ({ trial }) => <TrialState trial={trial} /> },
+          { label: "Trial restore", cell: ({ trial }) => <TrialState trial={trial} /> },
           { label: "By", cell: ({ by, nodeName }) => (by === null ? `schedule, on ${nodeName}` : by) },
           { label: "Size", cell: ({ bytes }) => formatBytes(bytes) },
           {

@@ -5,7 +5,7 @@ import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 
 const words = { running: "running…", passed: "passed", failed: "failed", skipped: "skipped" } as const;
 
-/** The result of a backup's test restore into a temporary peer. */
+/** The result of a backup's trial restore into a temporary peer. */
 export function TrialState({ trial }: { readonly trial: Trial }) {
   const { at, problem, state } = trial;
   if (state === "running") return <span class="muted">{words.running}</span>;

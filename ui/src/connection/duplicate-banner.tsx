@@ -32,7 +32,7 @@ export function DuplicateBanner() {
               keep as {node.name}.
             </p>
             {(node.machines ?? []).map((machine) => (
-              <div key={machine.run} class="stop-line">
+              <div key={machine.run} class="banner-line">
                 <p>
                   <MachineName machine={machine} />, running since {formatMoment(machine.startedAt)}
                 </p>

@@ -70,7 +70,7 @@ function stateFacts(view: MeshView): readonly Fact[] {
     ],
     ["Mesh document", formatBytes(view.document.meshBytes)],
     // The count includes the mesh document.
-    ["Node documents", `${formatBytes(view.document.nodeBytes)} in ${view.document.documents - 1}`],
+    ["Node documents", `${view.document.documents - 1} (${formatBytes(view.document.nodeBytes)})`],
     ["Synced with other nodes", view.document.synced ? "yes" : "not since this node started"],
     ["Writes", view.document.refusal === null ? "saved" : `refused: ${view.document.refusal}`],
   ];

@@ -31,7 +31,7 @@ export function StopBanner() {
     <Banner kind="stop" label="Emergency stop">
       <div>
         {stops.map((stop, index) => (
-          <div key={stop.id} class="stop-line">
+          <div key={stop.id} class="banner-line">
             <StopText stop={stop} />
             {mayClear && isFirst(stop, index) && (
               <Button

@@ -7,7 +7,7 @@ export const manifest = defineManifest({
   name: "roster",
   events: {
     "cluster.node.added": meshEvent({ name: z.string(), kind: z.string() }, ({ name, kind }) =>
-      info(kind === "manual" ? `registered by hand as ${name}` : `joined the mesh as ${name}`),
+      info(kind === "manual" ? `was registered manually as ${name}` : `joined the mesh as ${name}`),
     ),
     "cluster.node.updated": meshEvent({ name: z.string(), changed: z.array(z.string()) }, ({ changed }) =>
       info(`changed its ${changed.join(", ")}`),
@@ -25,7 +25,7 @@ export const manifest = defineManifest({
       ({ previous }) => good(`is alive (was ${previous})`),
     ),
     "cluster.node.suspected": localEvent({ previous: z.string(), reason: z.string() }, ({ reason }) =>
-      warning(`may be gone: ${reason}`),
+      warning(`may be down: ${reason}`),
     ),
     "cluster.node.failed": localEvent({ previous: z.string(), reason: z.string() }, ({ reason }) =>
       bad(`is down: ${reason}`),

@@ -7,13 +7,13 @@ export const manifest = defineManifest({
   name: "backups",
   resources: { backups: adminOnly },
   events: {
-    "backup.made": meshEvent({ backup: z.string() }, () => info("backed the mesh up")),
+    "backup.made": meshEvent({ backup: z.string() }, () => info("backed up the mesh")),
     /** A trial restore into a throwaway peer succeeded. */
     "backup.proved": meshEvent({ backup: z.string() }, () =>
-      good("restored the backup for a trial: all was there"),
+      good("verified the backup with a trial restore"),
     ),
     "backup.failed": meshEvent({ backup: z.string(), problem: z.string() }, ({ problem }) =>
-      bad(`could not restore the backup for a trial: ${problem}`),
+      bad(`failed the backup’s trial restore: ${problem}`),
     ),
   },
 });

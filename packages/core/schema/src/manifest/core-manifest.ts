@@ -62,11 +62,11 @@ export const coreManifest = defineManifest({
     "hardware.temperature.normal": meshEvent({ celsius: z.number() }, ({ celsius }, format) =>
       good(`has cooled down to ${format.celsius(celsius)}`),
     ),
-    "hardware.voltage.low": meshEvent({}, () => warning("is under-voltage: check its power supply")),
+    "hardware.voltage.low": meshEvent({}, () => warning("reports under-voltage: check its power supply")),
     "hardware.voltage.normal": meshEvent({}, () => good("has enough voltage again")),
     /** The disk reports that it is nearly worn out, or it may not last a year at the current rate of writes. */
     "storage.wear.high": meshEvent({ disk: z.string(), problem: z.string() }, ({ problem }) =>
-      warning(`wears out its disk: ${problem}`),
+      warning(`reports high disk wear: ${problem}`),
     ),
   },
 });

@@ -1,8 +1,9 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
+import { manifests } from "@pi-controller/catalog/manifests";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { loadConfig, printConfig } from "./config.ts";
+import { loadConfig, printConfig, settingsOf } from "./config.ts";
 import { helpText } from "./help.ts";
 import { logLevelSetting } from "./log-levels.ts";
 import { settingDefinitions } from "./settings.ts";
@@ -255,6 +256,26 @@ describe("printConfig", () => {
   it("masks secrets", () => {
     const secret = { ...logLevelSetting, key: "pass-word", secret: true };
     expect(printConfig({ passWord: "swordfish" }, [secret])).toBe("pass-word: ********\n");
+  });
+});
+
+describe("settingsOf", () => {
+  it("gives a feature the settings of its manifest, and no others", async () => {
+    const config = await loadConfig({
+      argv: ["--gpio-chip", "gpiochip4"],
+      env: { PI_CONTROLLER_GPIO_DRIVER: "gpiod" },
+    });
+    expect(settingsOf(manifests.pins, config)).toEqual({
+      gpioChip: "gpiochip4",
+      gpioDriver: "gpiod",
+      pigpiod: "127.0.0.1:8888",
+    });
+  });
+});
+
+describe("log levels", () => {
+  it.each(Object.values(manifests))("can be set for the feature $name", ({ name }) => {
+    expect(logLevelSetting.schema.safeParse(`info,${name}=debug`).success).toBe(true);
   });
 });
 

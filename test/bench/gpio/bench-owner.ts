@@ -10,7 +10,6 @@ import { AgreedSettings, createPinOwner, type PinOwner, StoredAtStart } from "@p
 import type { CallOrigin } from "@pi-controller/procedures";
 import { silentLogger, systemClock, systemRandom, unsyncedPageFile } from "@pi-controller/runtime";
 import { accessModelOf, type Board } from "@pi-controller/schema";
-import * as z from "zod";
 import { machineTime } from "../../../peer/src/machine/machine-time.ts";
 import { sealOf } from "../../../peer/src/member/own-seal.ts";
 import { newNetwork, startPeer } from "../document/peers.ts";

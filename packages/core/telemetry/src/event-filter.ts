@@ -1,6 +1,6 @@
 import type { MeshEvent, NodeId } from "@pi-controller/schema";
 
-/** Which events somebody wants; what is left out does not restrict. */
+/** Selects events. An omitted field matches everything. */
 export interface EventFilter {
   /** Types, and `cluster.node.*` for a prefix; an event matches when one of them does. */
   readonly types?: readonly string[] | undefined;
@@ -12,7 +12,7 @@ export interface EventFilter {
   readonly untilMs?: number | undefined;
 }
 
-/** The filter in a query of the API, where types are separated by commas and times are text. */
+/** Converts an API query, with comma-separated types and textual times, to a filter. */
 export function eventFilter(query: {
   readonly type?: string | undefined;
   readonly node?: NodeId | undefined;
@@ -32,7 +32,7 @@ export function eventFilter(query: {
   };
 }
 
-/** Whether an event is one that the filter asks for. The same rule as `filterConditions`, in memory. */
+/** The in-memory equivalent of `filterConditions`. */
 export function matchesFilter(filter: EventFilter, event: MeshEvent): boolean {
   const timeMs = Date.parse(event.timestamp);
   return (

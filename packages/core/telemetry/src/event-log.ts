@@ -62,10 +62,9 @@ const RETENTION_INTERVAL_MS = 10 * 60_000;
 const LOG_PERIOD_MS = 60_000;
 
 /**
- * This peer's own record of events, in SQLite. Events are measured truth, of which loss is allowed: a
- * damaged log is moved aside with a warning and a new one begun, with another id. A log that is locked or
- * cannot be written at all stops the start; one that cannot be written later refuses events, which is
- * logged, and the peer goes on.
+ * This peer's event log, in SQLite. Losing events is acceptable, so a damaged log is moved aside with a warning and
+ * replaced by one with a new id. A log that is locked or unwritable at start-up stops the peer. If writes fail later,
+ * events are dropped with a log message and the peer keeps running.
  */
 export class EventLog implements Service {
   readonly name = "event-log";

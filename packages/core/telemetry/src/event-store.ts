@@ -4,7 +4,7 @@ import { eventSchema, type MeshEvent, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import { type EventFilter, filterConditions } from "./event-filter.ts";
 
-/** An event with its place in this log. */
+/** An event with its sequence number in this log. */
 export interface LoggedEvent {
   /** Counts this log in the order of arrival; means nothing in another log. */
   readonly sequence: number;

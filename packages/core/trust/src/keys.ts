@@ -82,9 +82,9 @@ export function unpackAuthority(bytes: Uint8Array, publicKey: Uint8Array, user: 
 }
 
 /**
- * Unseals the authority for one act of the acting user, and wipes it afterwards.
+ * Unseals the authority for one action of the calling user, and wipes it afterwards.
  *
- * @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED or PERMISSION_DENIED as `Keyring` does, and what `act` throws
+ * @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED or PERMISSION_DENIED like `Keyring`, and any error of `act`
  */
 export async function withAuthority<Result>(
   keyring: Pick<Keyring, "unlockAuthority">,

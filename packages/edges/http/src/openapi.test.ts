@@ -1,3 +1,5 @@
+import { manifests } from "@pi-controller/catalog/manifests";
+import { accessModelOf } from "@pi-controller/schema";
 import { Validator } from "@seriousme/openapi-schema-validator";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import addFormats from "ajv-formats";
@@ -35,6 +37,12 @@ function documentCheck() {
 }
 
 describe("the OpenAPI document", () => {
+  it("lists the resources of all features as the choices of a rule", () => {
+    const { schemas } = (openApiDocument(routes(), options) as unknown as Json)["components"] ?? {};
+    const { resources } = accessModelOf(Object.values(manifests));
+    expect(JSON.stringify(schemas?.["RoleChange"])).toContain(`"enum":${JSON.stringify(resources)}`);
+  });
+
   it("is valid OpenAPI 3.1", async () => {
     const document = structuredClone(openApiDocument(routes(), options));
     const result = await new Validator().validate(document);

@@ -57,9 +57,9 @@ export function spreadsByExchange(memberCount: number): boolean {
 }
 
 /**
- * How long a peer waits between two samples of itself that it lets the mesh have.
+ * The interval at which a peer publishes its metrics.
  *
- * @param memberCount peers in the mesh, this one included
+ * @param memberCount the number of peers in the mesh, including this one
  */
 export function publishIntervalMs(memberCount: number): number {
   if (!spreadsByExchange(memberCount)) return MIN_INTERVAL_MS;

@@ -36,7 +36,7 @@ const LOG_PERIOD_MS = 60_000;
 /** A clock that was heard of longer ago may have been set since. */
 const CLOCKS_KEPT_MS = 600_000;
 
-/** Tells the mesh what this machine measures, and remembers what all others told. */
+/** Publishes this machine's metrics, and keeps the history of all nodes. */
 export class MetricsExchange implements Service {
   readonly name = "metrics";
   readonly #components: MetricsExchangeComponents;

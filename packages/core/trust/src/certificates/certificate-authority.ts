@@ -41,7 +41,7 @@ export async function createRoot(
   };
 }
 
-/** Root of the mesh as an issuer. The key lives as long as the authority is unsealed. */
+/** The mesh's root CA as an issuer. Its key is only available while the authority is unsealed. */
 export function rootIssuer(
   view: Pick<TrustView, "rootCertificate">,
   authority: Pick<AuthorityKey, "rootKey">,
@@ -55,7 +55,7 @@ export function rootIssuer(
   return { commonName, notAfterMs, privateKey, publicKey: createPublicKey(privateKey) };
 }
 
-/** Nodes whose newest request has no answer yet. */
+/** The nodes whose newest certificate request is still unanswered. */
 export function waitingRequests(view: TrustView): readonly StatementOf<"certificate-request">[] {
   return [...view.certificateRequests.values()].filter(
     ({ node, version }) =>
@@ -64,10 +64,10 @@ export function waitingRequests(view: TrustView): readonly StatementOf<"certific
 }
 
 /**
- * Certifies the authorities of all valid members that wait, whenever the mesh's own is unsealed. What a node may not have is
- * left out of its certificate, and logged; one that may have nothing gets none and waits on.
+ * Issues CA certificates to all valid members that are waiting for one. Names that a node may not have are left out
+ * and logged. A node with no permitted name keeps waiting.
  *
- * @throws MeshError as `Trust.publish`
+ * @throws MeshError like `Trust.publish`
  */
 export async function certifyWaiting(
   components: AuthorityComponents,
@@ -117,9 +117,9 @@ export interface FirstCertificateComponents {
 }
 
 /**
- * Certifies the first member of a mesh while that is founded, when no trust is there yet to ask.
+ * Certifies the first member while the mesh is being founded, before a `Trust` exists.
  *
- * @returns its request and, where it may have any name, its certificate
+ * @returns its request, and its certificate if any name is permitted
  */
 export async function firstCertificate(
   components: FirstCertificateComponents,

@@ -25,11 +25,11 @@ const loopbackNames: CertificateNames = {
 };
 
 /**
- * Pure: what a node's certificate should speak for, besides the loopback: that which all nodes answer for in turn, and its own.
+ * The names for a node's certificate, excluding loopback: the names that all nodes share, and its own.
  *
  * @param node its name in the roster
- * @param dnsNames by which others reach its machine, the best first
- * @param ipAddresses the same
+ * @param dnsNames the machine's host names, best first
+ * @param ipAddresses the machine's addresses, best first
  */
 export function namesOfNode(node: string, { dnsNames, ipAddresses }: CertificateNames): CertificateNames {
   return normalNames({ dnsNames: [node, `${node}.local`, MESH_HOST_NAME, ...dnsNames], ipAddresses });

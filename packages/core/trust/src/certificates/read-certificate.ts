@@ -18,7 +18,11 @@ export interface CertificateFacts {
   readonly parsed: X509Certificate;
 }
 
-/** @param pem of one certificate. @throws MeshError INVALID_ARGUMENT when it is none */
+/**
+ * Parses one PEM certificate.
+ *
+ * @throws MeshError INVALID_ARGUMENT if it is not a certificate
+ */
 export function readCertificate(pem: string): CertificateFacts {
   let parsed: X509Certificate;
   try {
@@ -38,7 +42,7 @@ export function readCertificate(pem: string): CertificateFacts {
   };
 }
 
-/** As people compare it with what a browser shows. @param fingerprint in hexadecimal digits */
+/** Formats a hexadecimal fingerprint as browsers show it. */
 export function formatFingerprint(fingerprint: string): string {
   return fingerprint.toUpperCase().match(/../g)?.join(":") ?? "";
 }
@@ -67,10 +71,10 @@ const hashes: ReadonlyMap<string, "sha256" | "sha384" | "sha512" | null> = new M
 ]);
 
 /**
- * Reads a certificate request (PKCS #10, RFC 2986). Nothing of it counts but the key, of which the sender proves by
- * its signature that it has it: P-256, Ed25519, or RSA from 2,048 bits.
+ * Reads a certificate request (PKCS #10, RFC 2986). Only the public key is used, and the signature proves that the
+ * sender owns it. The key must be P-256, Ed25519, or RSA with at least 2,048 bits.
  *
- * @param pem from outside
+ * @param pem untrusted input
  * @throws MeshError INVALID_ARGUMENT naming the field `request`
  */
 export async function readRequest(pem: string): Promise<KeyObject> {

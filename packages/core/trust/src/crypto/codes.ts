@@ -23,7 +23,7 @@ function toCrockford(bytes: Uint8Array, digits: number): string {
   return text;
 }
 
-/** As many digits as asked for, each by chance (cryptographic). */
+/** Generates cryptographically random Crockford base32 digits. */
 export function randomCrockford(digits: number): string {
   return toCrockford(randomBytes(Math.ceil((digits * BITS_PER_DIGIT) / 8)), digits);
 }

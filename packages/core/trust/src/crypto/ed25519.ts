@@ -30,12 +30,12 @@ export function publicKeyFromRaw(raw: Uint8Array): KeyObject {
   return createPublicKey({ key: Buffer.concat([SPKI_PREFIX, raw]), format: "der", type: "spki" });
 }
 
-/** Signs (RFC 8032, Ed25519). The caller sees to it that what is signed says what it is for: `inDomain`. */
+/** Signs with Ed25519 (RFC 8032). The caller adds domain separation with `inDomain`. */
 export function signWith(key: KeyObject, bytes: Uint8Array): Uint8Array {
   return new Uint8Array(sign(null, bytes, key));
 }
 
-/** Never throws: a signature of the wrong length, or a key that is none, is a wrong signature. */
+/** Never throws: a malformed signature or key simply fails to verify. */
 export function verifySignature(
   publicKey: Uint8Array | KeyObject,
   bytes: Uint8Array,
@@ -50,7 +50,7 @@ export function verifySignature(
   }
 }
 
-/** As `verifySignature`, for a signature in base64url. @param publicKey undefined when there is none: nothing verifies */
+/** Like `verifySignature`, for a signature in base64url. Returns false if `publicKey` is undefined. */
 export function verifyEncodedSignature(
   publicKey: Uint8Array | KeyObject | undefined,
   bytes: Uint8Array,

@@ -4,10 +4,10 @@ export function toBase64Url(bytes: Uint8Array): string {
 }
 
 /**
- * The bytes of a text in base64url. One text a value: a spelling that Node would take, but not make, is none.
+ * Decodes canonical base64url. Other spellings that Node would accept are rejected.
  *
- * @param length bytes expected; any when left out
- * @returns undefined for anything else: it came from outside
+ * @param length the required number of bytes, if any
+ * @returns undefined for invalid input
  */
 export function fromBase64Url(text: string, length?: number): Uint8Array | undefined {
   const bytes = Buffer.from(text, "base64url");

@@ -23,7 +23,7 @@ export interface PasswordKeys {
   readonly wrapKey: Uint8Array;
 }
 
-/** Works passwords out, one at a time: each takes much memory and a core for a good part of a second. */
+/** Hashes passwords one at a time, because each hash needs a lot of memory and a core for much of a second. */
 export class PasswordHasher {
   /** The hashing cost of passwords that are set on this node. */
   readonly cost: PasswordCost;
@@ -86,7 +86,7 @@ export function newSalt(): Uint8Array {
   return new Uint8Array(randomBytes(SALT_BYTES));
 }
 
-/** Compares in a time that does not tell where they differ. */
+/** Compares in constant time. */
 export function equalBytes(one: Uint8Array, other: Uint8Array): boolean {
   return one.byteLength === other.byteLength && timingSafeEqual(one, other);
 }

@@ -15,18 +15,18 @@ import {
 } from "./ed25519.ts";
 import { deriveKey } from "./symmetric.ts";
 
-/** A key that signs in somebody's name, from its seed of 32 bytes. */
+/** Creates a signer's key from its 32-byte seed. */
 export function signingKey(signer: Signer, seed: Uint8Array): SigningKey {
   const key = privateKeyOfSeed(seed);
   return { signer, sign: (bytes) => signWith(key, bytes) };
 }
 
-/** The key of a join token, as the node that carries it holds it. */
+/** The signing key of a join token, for the node that has the token. */
 export function joinTokenSigningKey(token: { readonly id: string; readonly seed: Uint8Array }): SigningKey {
   return signingKey({ kind: "join-token", token: token.id }, token.seed);
 }
 
-/** All that a node can do with the key that makes it who it is. */
+/** The operations of a node's identity key. */
 export interface NodeKey extends SigningKey {
   readonly node: NodeId;
   /** Opens the boxes that are sealed to this node. */
@@ -68,7 +68,7 @@ const MAX_KEPT_KEYS = 2_048;
 const keptKeys = new RecentMap<NodeId, KeyObject>(MAX_KEPT_KEYS);
 
 /**
- * The Ed25519 key that a node id is: a libp2p peer id of that kind holds it whole (libp2p's peer id specification).
+ * Extracts the Ed25519 public key that a libp2p peer id embeds.
  *
  * @returns undefined for any other id
  */
@@ -90,7 +90,8 @@ function parse(node: NodeId): KeyObject | undefined {
 }
 
 /**
- * Signs what a peer says of itself, and finds the keys of others in their ids. Synchronous: a signature takes 0.1 ms.
+ * Signs this peer's own reports, and verifies those of others with the keys in their ids. It is synchronous, because
+ * a signature takes 0.1 ms.
  *
  * @param privateKey libp2p's Ed25519 private key
  */

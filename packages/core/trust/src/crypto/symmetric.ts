@@ -5,9 +5,9 @@ import { fromBase64Url, toBase64Url, utf8 } from "./encoding.ts";
 const EMPTY = new Uint8Array();
 
 /**
- * A key made from another one (HKDF-SHA256, RFC 5869, without salt: the input is a key already, not a password).
+ * Derives a key with HKDF-SHA256 (RFC 5869). It needs no salt, because the input is a key and not a password.
  *
- * @param purpose says what it is for: keys for different purposes say nothing about each other
+ * @param purpose keys for different purposes are independent
  */
 export function deriveKey(secret: Uint8Array, purpose: string, length = 32): Uint8Array {
   return new Uint8Array(hkdfSync("sha256", secret, EMPTY, `pi-controller ${purpose} v1`, length));
@@ -18,10 +18,10 @@ const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
 /**
- * Seals with a key that both ends have: AES-256-GCM.
+ * Encrypts with a symmetric key, using AES-256-GCM.
  *
  * @param key 32 bytes
- * @param subject what it is; opens as that alone
+ * @param subject decryption only succeeds with the same subject
  * @returns nonce, ciphertext and tag in base64url
  */
 export function seal(key: Uint8Array, plaintext: Uint8Array, subject: string): string {

@@ -38,7 +38,7 @@ export function formatJoinToken({ id, meshId, seed }: JoinTokenSecret): string {
   return `picjoin_${id}_${meshId}_${toBase64Url(seed)}`;
 }
 
-/** @returns undefined for anything else; white space, quotes and comments around it do not matter, nor a break of its line */
+/** Parses a join token, ignoring line breaks and surrounding white space, quotes and comments. Undefined if invalid. */
 export function parseJoinToken(text: string): JoinTokenSecret | undefined {
   const match = /^picjoin_([^_]{16})_([^_]{32})_([A-Za-z0-9_-]{43})$/.exec(
     typedValue(text).replaceAll("\n", ""),

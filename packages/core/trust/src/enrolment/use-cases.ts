@@ -7,7 +7,7 @@ export interface RequestOrigin {
   readonly correlationId: string;
 }
 
-/** As much of who acts as keys of the mesh need to know. */
+/** The details of the calling user that unlocking a key needs. */
 export interface ActingUser {
   readonly principal: { readonly userId: UserId | null; readonly userName: string };
   readonly correlationId: string;

@@ -7,7 +7,7 @@ import { seal, unseal } from "../crypto/index.ts";
 import { readPrivateFile, writePrivateFile } from "./secret-files.ts";
 import { type Environment, hasTpm, openInTpm, sealInTpm, tpmSealedSchema } from "./tpm.ts";
 
-/** In the data directory: what the key files are encrypted with, as only the TPM opens it. */
+/** The file in the data directory that holds the TPM-sealed key with which the key files are encrypted. */
 export const TPM_KEY = "tpm-key.json";
 const KEY_BYTES = 32;
 const SEALED = "tpm:";
@@ -23,11 +23,11 @@ export interface KeyProtectionOptions {
 }
 
 /**
- * Brings the key files into the form that people want, and says how to read them. A file is replaced only by one that was
- * proven to open, so that whatever happens in between, each key is there in one of the two forms.
+ * Encrypts or decrypts the key files as configured, and returns the cipher for reading them. A file is only replaced
+ * once its new form has been read back, so an interruption never loses a key.
  *
- * @throws MeshError when the keys are sealed, and cannot be opened: DATA_LOSS by the TPM of this machine, FAILED_PRECONDITION
- *   without the programs for it
+ * @throws MeshError when sealed keys cannot be opened: DATA_LOSS if this machine's TPM cannot open them,
+ *   FAILED_PRECONDITION if the TPM tools are missing
  */
 export async function protectKeys(options: KeyProtectionOptions, logger: Logger): Promise<KeyCipher> {
   const { directory, env, isWanted } = options;

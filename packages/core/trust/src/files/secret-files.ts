@@ -63,11 +63,10 @@ const OVERWRITTEN_BYTES = 16 * 1024 * 1024;
 const CHUNK_BYTES = 64 * 1024;
 
 /**
- * Overwrites files with random bytes and removes them; directories with all that is in them. What is not there is no
- * error. Best effort against a thief of the card: flash memory keeps old blocks where only its controller finds
- * them, so that what really makes a lost key worthless is that it was revoked.
+ * Overwrites files with random bytes and deletes them, including whole directories. Missing paths are ignored. This
+ * is best effort, because flash memory keeps old blocks: only revocation really makes a lost key useless.
  *
- * @throws the first error of the file system, after everything was tried
+ * @throws the first file system error, after all paths have been tried
  */
 export async function wipePaths(paths: readonly string[]): Promise<void> {
   const errors: unknown[] = [];

@@ -3,10 +3,11 @@ import { plainAddress } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 
 /**
- * Makes a filter of addresses.
+ * Creates an address filter.
  *
- * @param cidrs networks as `192.168.1.0/24` or `fd00::/8`, or single addresses; none allow every address
- * @throws MeshError INVALID_ARGUMENT naming the one that is wrong
+ * @param cidrs networks such as `192.168.1.0/24` or `fd00::/8`, or single addresses. An empty list allows every
+ *   address
+ * @throws MeshError INVALID_ARGUMENT naming the invalid entry
  */
 export function addressFilter(cidrs: readonly string[]): (address: string) => boolean {
   if (cidrs.length === 0) return () => true;

@@ -56,7 +56,7 @@ const defaultPolicy: AttemptPolicy = {
   forgetAfterMs: 10 * 60_000,
 };
 
-/** Counts what was presented and wrong, by sender, in bounded memory. */
+/** Limits invalid credentials per address, in bounded memory. */
 export class AddressLimit {
   readonly #clock: Pick<Clock, "monotonic">;
   readonly #policy: AttemptPolicy;

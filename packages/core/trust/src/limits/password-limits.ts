@@ -35,17 +35,15 @@ export interface LoginAttempt {
 }
 
 /**
- * How often passwords may be tried: by sender, and by user name over all senders.
+ * Limits login attempts per address, and per user name across all addresses.
  *
- * A sender waits for its own failures. For those of others at the same user name it waits only from its own last
- * attempt on, and never long: a first attempt is always let through. So a guesser with many addresses is slow
- * at each, and cannot keep the owner out by being first whenever a wait ends.
+ * An address waits for its own failures. Failures from other addresses with the same user name only delay it briefly,
+ * counted from its own last attempt, and its first attempt is always allowed. So an attacker with many addresses is
+ * slow at each one, and cannot lock the owner out.
  *
- * A user who has logged in from an address before is a sender of their own there: neighbours in the same /64, which may be a
- * whole home, do not make them wait.
- *
- * A right password clears the user's name, not the sender: else a guesser with an account of their own could clear
- * their failures again and again.
+ * A user who has logged in from an address before is counted separately there, so that neighbours in the same /64 do
+ * not delay them. A correct password resets the user name's count but not the address's, or an attacker with an
+ * account could keep clearing their own failures.
  */
 export class LoginLimit {
   readonly #clock: Pick<Clock, "monotonic">;
@@ -109,8 +107,8 @@ export interface LimitedKeyringComponents {
 }
 
 /**
- * Limits how often a known user's password may be tried where it is asked for again: the holder of somebody's session
- * or token must not find out the password behind it. A login, by name, is limited where it is made: `LoginLimit`.
+ * Limits password confirmations, so that someone with a stolen session or token cannot guess the password. Logins are
+ * limited by `LoginLimit`.
  */
 export function limitedKeyring({ clock, keyring }: LimitedKeyringComponents): Keyring {
   const users = new RecentMap<UserId, Attempts>(MAX_USERS);

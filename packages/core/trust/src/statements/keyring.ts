@@ -30,7 +30,7 @@ export interface KeyringComponents {
   readonly hasher: Pick<PasswordHasher, "derive">;
 }
 
-/** Unseals with passwords what the statements of the mesh hold sealed. Keeps nothing. */
+/** A keyring that unseals the keys in the mesh's statements with a password. It caches nothing. */
 export function passwordKeyring({ hasher, trust }: KeyringComponents): Keyring {
   return {
     unlockUser,
@@ -57,9 +57,9 @@ export function passwordKeyring({ hasher, trust }: KeyringComponents): Keyring {
 }
 
 /**
- * Unseals the authority with a user's key that is unsealed already, so that a login works the password out once.
+ * Unseals the authority with an already unsealed user key, so that a login hashes the password only once.
  *
- * @returns undefined when they do not keep the authority; else what has to be wiped
+ * @returns the key, which the caller must wipe; undefined if the user is not a keeper
  * @throws MeshError DATA_LOSS when their box is damaged
  */
 export async function openAuthority(key: UserKey, view: TrustView): Promise<AuthorityKey | undefined> {
@@ -69,9 +69,7 @@ export async function openAuthority(key: UserKey, view: TrustView): Promise<Auth
   return unpackAuthority(await key.open(box, authorityContext(id)), view.authority, key);
 }
 
-/**
- * The user that a name stands for. Two sides of a partition may both have made one of that name: the older one.
- */
+/** Finds a user by name. If both sides of a partition created that name, the older user wins. */
 export function userByName(view: TrustView, name: string): StatementOf<"user"> | undefined {
   let found: StatementOf<"user"> | undefined;
   for (const user of view.users.values()) {

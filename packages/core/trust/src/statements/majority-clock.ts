@@ -132,7 +132,7 @@ export class MajorityClock implements NodeClock {
     this.#noticeSetting(machineMs, monotonicMs);
     const agreedMs = this.#agreedMs(machineMs, monotonicMs);
     if (agreedMs !== undefined) {
-      // What was seen later was a wrong clock's.
+      // Any later time came from a wrong clock.
       if (this.#lastSeenMs > agreedMs) this.#lastSeenMs = agreedMs;
       const isRight = Math.abs(machineMs - agreedMs) <= AGREEMENT_MS;
       return { nowMs: isRight ? machineMs : agreedMs, machineMs, basis: "mesh" };

@@ -2,7 +2,7 @@ import type { ConnectionGater } from "@pi-controller/mesh";
 import type { NodeId } from "@pi-controller/schema";
 import type { Trust } from "./trust.ts";
 
-/** Lets valid members in, and nobody else. */
+/** Allows connections only with valid members. */
 export function memberGater(trust: Pick<Trust, "view" | "observe">, self: NodeId): ConnectionGater {
   return {
     allows: (peer) => peer === self || trust.view.members.has(peer),

@@ -34,8 +34,8 @@ export interface MeshSecretsOptions {
 }
 
 /**
- * The secrets that all members share: opens what is sealed to this node, keeps older ones while somebody needs them,
- * and has the keys of the network cipher.
+ * Manages the secrets that all members share. It opens those sealed to this node, keeps older ones while members
+ * still need them, and supplies the keys of the network cipher.
  */
 export class MeshSecrets implements Service, NetworkKeys {
   readonly name = "mesh secrets";

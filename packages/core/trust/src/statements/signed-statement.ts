@@ -106,16 +106,16 @@ export function sameEnvelope(one: Envelope, other: Envelope): boolean {
 }
 
 /**
- * Puts a statement into an envelope.
+ * Signs a statement.
  *
- * @throws MeshError INVALID_ARGUMENT when the statement is not one
+ * @throws MeshError INVALID_ARGUMENT when the statement is invalid
  */
 export function signStatement(statement: Statement, keys: readonly SigningKey[]): Envelope {
   const text = JSON.stringify(parseInput(statementSchema, separateExtraRules(statement), "statement"));
   return signed({ statement: text, signatures: [] }, keys);
 }
 
-/** Adds a signature to what others have signed already: of a sponsor to an entry made with a join token. */
+/** Adds a signature to an envelope, as a sponsor does for a member that joins with a token. */
 export function coSign(envelope: Envelope, key: SigningKey): Envelope {
   return signed(envelope, [key]);
 }

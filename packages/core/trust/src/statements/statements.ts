@@ -184,7 +184,7 @@ export const apiTokenSchema = statement("api-token", {
   datedBy: datedBySchema.optional(),
 });
 
-/** When a token was really made, by the node whose clock was wrong then. It lasts as long as it was meant to. */
+/** Corrects the dates of a token that a node created while its clock was wrong. The lifetime stays the same. */
 export const datingSchema = statement("dating", {
   node: nodeIdSchema,
   /** A join token or an API token. */
@@ -223,7 +223,7 @@ export type Statement = z.infer<typeof statementSchema>;
 export type StatementKind = Statement["kind"];
 export type StatementOf<Kind extends StatementKind> = Extract<Statement, { kind: Kind }>;
 
-/** Who signed: the authority, or the holder of a key that a verified statement tells. */
+/** The signer: the authority, or the holder of a key that a verified statement names. */
 export const signerSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("authority") }),
   z.object({ kind: z.literal("node"), node: nodeIdSchema }),
@@ -244,8 +244,8 @@ export const envelopeSchema = z.object({
 export type Envelope = z.infer<typeof envelopeSchema>;
 
 /**
- * The key under which a statement stands: one thing that is stated, whatever the version. That a node says it has
- * left stands beside what the authority says of it: neither can hide the other.
+ * The key that all versions of a statement share. A node's own departure has a different key from the authority's
+ * revocation, so that neither can hide the other.
  */
 export function keyOf(statement: Statement): string {
   switch (statement.kind) {

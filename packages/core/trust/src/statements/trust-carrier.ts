@@ -17,7 +17,7 @@ import { readEnvelope, type SignedStatement, sameEnvelope } from "./signed-state
 import { type Envelope, envelopeSchema } from "./statements.ts";
 import type { Trust } from "./trust.ts";
 
-/** Statements on their way, in the mesh document: id is the key. Nobody believes it; each peer verifies. */
+/** Statements in the mesh document, by key. The records are untrusted: each peer verifies them. */
 export const trustCollection = defineCollection({ name: "trust", schema: envelopeSchema });
 
 /** Records that are taken in, and put back, in one step. */
@@ -58,8 +58,8 @@ interface Missing {
 }
 
 /**
- * Carries statements to and from the mesh document. The document is a carrier and no more: what is missing there,
- * older or not genuine is put back by every peer that knows better.
+ * Copies statements to and from the mesh document. The document is only a transport: any peer rewrites a record that
+ * is missing, outdated or forged.
  */
 export class TrustCarrier implements Service {
   readonly name = "trust carrier";
@@ -94,7 +94,7 @@ export class TrustCarrier implements Service {
         this.#scheduleTake();
         this.#schedulePutBack();
       }),
-      // What could not be verified before may be now; what stands now may be missing there.
+      // Records may have become verifiable, and new statements may be missing from the document.
       trust.observe(() => {
         this.#rereadAll();
         this.#scheduleTake();
@@ -195,7 +195,7 @@ export class TrustCarrier implements Service {
   /** A look at the key, without verifying anything. */
   #isHeld(envelope: Envelope): boolean {
     const key = this.#read(envelope)?.key;
-    // What is no statement is of no use, either.
+    // A record that is not a statement is useless too.
     if (key === undefined) return true;
     const held = this.#components.trust.statement(key);
     return held !== undefined && sameEnvelope(held.envelope, envelope);
@@ -213,7 +213,7 @@ export class TrustCarrier implements Service {
     if (this.#stopped) return;
     const { trust } = this.#components;
     const different = this.#missing(trust.statements()).slice(0, BATCH);
-    // What is there in their place may not have had its turn yet, and be newer.
+    // The record in the document may be newer, and not verified yet.
     await this.#takeIn(different.flatMap(({ seen }) => seen ?? []));
     const missing = this.#missingOf(different.map(({ key }) => key));
     if (missing.length === 0) return;
@@ -256,7 +256,7 @@ export class TrustCarrier implements Service {
     try {
       await document.transact((transaction) => {
         for (const { key, seen } of missing) {
-          // What somebody else has written meanwhile is looked at first: it may be newer than what is known here.
+          // Verify a concurrent write first, because it may be newer than our statement.
           if (transaction.get(trustCollection, key) !== seen) continue;
           const envelope = trust.statement(key)?.envelope;
           if (envelope !== undefined) transaction.put(trustCollection, key, envelope);

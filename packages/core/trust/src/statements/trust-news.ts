@@ -24,8 +24,8 @@ const newsSchema = z.object({ envelopes: z.array(envelopeSchema).max(MAX_ENVELOP
 export type TrustNews = ReturnType<typeof createTrustNews>;
 
 /**
- * Tells other peers what was stated here last, and waits until one of them has it: for what cannot wait for the
- * document to be exchanged, as a revocation, or anything on a node that is about to be gone.
+ * Pushes new statements to other peers, and waits until one of them has them. It is for statements that cannot wait
+ * for document sync, such as a revocation, or anything from a node that is about to stop.
  */
 export function createTrustNews({ network, trust }: TrustNewsComponents) {
   let published: readonly string[] = [];

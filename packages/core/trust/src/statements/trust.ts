@@ -185,7 +185,7 @@ export class Trust {
     const rejected: RejectedStatement[] = [];
     for (const _turn of this.#read(envelopes, incoming, rejected)) await setImmediate();
     const addition = this.#add(incoming);
-    // What it makes void of earlier statements, as a reset does, is no problem.
+    // It may invalidate earlier statements, as a reset does. That is not an error.
     const refused = [...addition.refused].filter(([signed]) => incoming.includes(signed));
     const [problem] = [...rejected, ...refused.map(([{ key }, reason]) => ({ key, reason }))];
     if (problem !== undefined) {

@@ -1,4 +1,4 @@
-// What tests of whole peers forge with. No program imports it.
+// Lets tests of whole peers forge statements. The product does not import it.
 
 export { newKeyPair } from "../certificates/certificate-files.ts";
 export { leafTemplate } from "../certificates/profiles.ts";

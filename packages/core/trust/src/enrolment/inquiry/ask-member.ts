@@ -27,7 +27,7 @@ export function askMember(
   return askUnverified(origin, PATH, { ...question }, signal);
 }
 
-/** As `askMember`, for any route whose answer proves itself. */
+/** Like `askMember`, for any route whose response is signed. */
 export async function askUnverified(
   origin: string,
   path: string,

@@ -16,7 +16,7 @@ import type { Trust } from "../../statements/trust.ts";
 import { revocationQuestionBytes } from "../protocol/transcript.ts";
 import { askMember } from "./ask-member.ts";
 
-/** Somebody who may know what this node has not heard. */
+/** A member that may know about a revocation that this node has missed. */
 export interface Witness {
   /** Tells it from others. */
   readonly id: string;
@@ -57,10 +57,9 @@ export interface RevocationInquiry extends Service {
 }
 
 /**
- * Finds out whether this node was revoked when members are out of its reach: they let a revoked one in no more, and
- * so cannot tell it over the mesh, nor can it connect with the secret that it knows. When it was not, it is given
- * the secret that it lacks, as after its card was put back to an older copy. What it is told counts when it is signed as
- * all statements are.
+ * Asks whether this node was revoked when it cannot reach any member. A revoked node cannot connect, so it cannot
+ * learn this through the mesh. If it was not revoked, it receives the mesh secret that it lacks, for example after
+ * its card was restored from an older copy. The responses are verified like all statements.
  */
 export function revocationInquiry(components: RevocationInquiryComponents): RevocationInquiry {
   const { ask = askMember, clock, logger, nodeKey, random, trust } = components;

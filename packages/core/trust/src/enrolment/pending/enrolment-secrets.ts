@@ -25,11 +25,11 @@ export interface EnrolmentSecrets {
 }
 
 /**
- * The set-up code of this node, made when there is none, and its join token, if it carries one. A file that holds
- * something else is logged and passed over, without what is in it: a typing error on a card must not keep the node from
- * starting, or nobody could find out.
+ * Loads this node's set-up code, generating one if necessary, and its join token if it has one. An invalid file is
+ * skipped and logged without its contents, because a typo on a card must not keep the node from starting.
  *
- * @throws MeshError FAILED_PRECONDITION when `joinToken` is none; the error of the file system when a new code cannot be kept
+ * @throws MeshError FAILED_PRECONDITION when `joinToken` is invalid; a file system error when a new code cannot be
+ *   stored
  */
 export async function loadEnrolmentSecrets(
   options: EnrolmentSecretsOptions,
@@ -39,9 +39,8 @@ export async function loadEnrolmentSecrets(
 }
 
 /**
- * Overwrites and removes them: the node is a member, and they are good for nothing any more. Called when it has
- * become one, and at each start of a member, in case it was interrupted. What cannot be removed, as on a boot
- * partition that is mounted read-only, is logged.
+ * Overwrites and deletes the enrolment secrets once the node is a member. It also runs at each start of a member, in
+ * case it was interrupted. Files that cannot be deleted, such as on a read-only boot partition, are logged.
  */
 export async function wipeEnrolmentSecrets(
   { dataDirectory, joinTokenFile, setupCodeFile }: EnrolmentSecretsOptions,

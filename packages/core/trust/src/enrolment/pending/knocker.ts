@@ -111,7 +111,7 @@ function knockAt(url: URL, body: string, signal: AbortSignal): Promise<string | 
   return new Promise((resolve) => {
     const sending = request(url, options, (response) => {
       const status = response.statusCode ?? 0;
-      // What it says beyond the status is of no use.
+      // Only the status matters.
       response.destroy();
       resolve(status >= 200 && status < 300 ? undefined : `it answered ${status}`);
     });

@@ -104,7 +104,7 @@ export function createSetup(components: SetupComponents, options: SetupOptions):
   function checkCode(typed: string, origin: Pick<RequestOrigin, "address">): void {
     if (binding.meshId !== undefined) throw alreadyMember();
     const code = parseSetupCode(typed);
-    // What cannot be a code is a typing error and does not count as a guess.
+    // A malformed code is a typo, and does not count as a guess.
     if (code === undefined) throw codeError(WRONG_CODE, SETUP_CODE_FORM);
     limits.tryCode(origin.address);
     if (!equalBytes(utf8(code), utf8(setupCode))) {

@@ -63,8 +63,8 @@ export interface Enrolled {
 const ANSWER_MS = 500;
 
 /**
- * A node that belongs to no mesh: it waits to be admitted to one, or to be made the first of one, and does nothing
- * else. Once it belongs to a mesh, `enrolled` resolves, and it is to be stopped.
+ * A node without a mesh, which only waits to be admitted to one or to found one. `enrolled` then resolves, and the
+ * caller stops the service.
  */
 export class UnclaimedNode implements Service {
   readonly name = "unclaimed-node";

@@ -16,9 +16,9 @@ export function authorityContext(user: UserId): BoxContext {
 }
 
 /**
- * Who keeps the authority: all admins who may log in.
+ * The keepers of the authority: all admins who can log in.
  *
- * @param changed users as they will be, in place of those that the view has
+ * @param changed pending versions of users, which replace those in the view
  */
 export function keepersOf(
   view: Pick<TrustView, "users">,
@@ -67,7 +67,7 @@ export interface KnownSecrets {
   readonly contested: boolean;
 }
 
-/** Signs and publishes what has waited for the authority to be unsealed: see `overdueStatements`. */
+/** Signs and publishes the statements that were waiting for the authority to be unsealed. See `overdueStatements`. */
 export async function publishOverdue(
   trust: Trust,
   secrets: KnownSecrets,

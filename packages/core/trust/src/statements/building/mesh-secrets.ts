@@ -36,11 +36,10 @@ export function newestEpoch(view: Pick<TrustView, "meshSecrets">): number {
 }
 
 /**
- * Gives a secret to members, sealed to each. 1 ms a member. One that has stated a key that nothing can be sealed to gets
- * none, so that it keeps nobody else from getting it.
+ * Seals a mesh secret to each member, which takes 1 ms per member. A member with an invalid box key is skipped, so
+ * that it cannot block the others.
  *
- * @param members entries, of which the key to seal to is taken
- * @param key the authority's, or of the sponsor of them all
+ * @param key the authority's key, or that of the sponsor of all these members
  */
 export async function meshSecretStatements(
   signer: StatementSigner,

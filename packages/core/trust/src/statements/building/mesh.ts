@@ -57,9 +57,9 @@ export interface Foundation {
 }
 
 /**
- * Founds a mesh: its authority, its first admin and its first member.
+ * Founds a mesh with its authority, first admin and first member.
  *
- * @throws MeshError INVALID_ARGUMENT for a name that is none; RESOURCE_EXHAUSTED when too many passwords wait
+ * @throws MeshError INVALID_ARGUMENT for an invalid name; RESOURCE_EXHAUSTED when the password queue is full
  */
 export async function newMesh(
   { hasher }: { readonly hasher: Hasher },

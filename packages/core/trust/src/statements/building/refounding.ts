@@ -44,10 +44,10 @@ export function savedStatements(trust: Pick<Trust, "envelopes">): readonly Envel
 }
 
 /**
- * Verifies what a backup says of a mesh.
+ * Verifies the statements in a backup.
  *
- * @param maker the node that made the backup
- * @throws MeshError FAILED_PRECONDITION when it is not of that mesh, or the node did not belong to it
+ * @param maker the node that created the backup
+ * @throws MeshError FAILED_PRECONDITION when they belong to another mesh, or the node was not a member
  */
 export function verifySaved(envelopes: readonly unknown[], meshId: string, maker: NodeId): VerifiedMesh {
   const mesh = verifyAll(envelopes, meshId);
@@ -56,12 +56,13 @@ export function verifySaved(envelopes: readonly unknown[], meshId: string, maker
 }
 
 /**
- * Founds a mesh with the users, roles and API tokens of another one. It has an authority, an id and a secret of its own,
- * and one member: nodes of the two never take each other for their own, and nothing of the old authority is needed. Users
- * keep their keys, and so their passwords: what they signed themselves is good here as it is.
+ * Founds a mesh with the users, roles and API tokens of another one. It has its own authority, id and secret, and one
+ * member, so the two meshes never mix and the old authority is not needed. Users keep their keys and passwords, so
+ * the statements that they signed stay valid.
  *
  * @param saved from `verifySaved`
- * @throws MeshError INVALID_ARGUMENT naming `userName` or `password`; RESOURCE_EXHAUSTED when too many passwords wait
+ * @throws MeshError INVALID_ARGUMENT naming `userName` or `password`; RESOURCE_EXHAUSTED when the password queue is
+ *   full
  */
 export async function refoundMesh(
   { hasher }: { readonly hasher: Hasher },
@@ -91,7 +92,7 @@ export async function refoundMesh(
   for (const { version: _, issuedAt: __, ...role } of view.roles.values())
     envelopes.push(signer.sign(role, [authority]));
   for (const token of view.apiTokens.values()) {
-    // What somebody signed with keys that they have no more is void.
+    // Signatures by a user's former keys are void.
     const isVoid =
       token.revoked || users.get(token.user)?.signingKey !== view.users.get(token.user)?.signingKey;
     const envelope = standing.get(`api-token/${token.id}`);

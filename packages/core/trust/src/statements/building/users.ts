@@ -49,10 +49,10 @@ export function newUser(
 }
 
 /**
- * A user whose password is forgotten: they get new keys, so that what their old ones signed is void. When they keep the
- * authority, it has to be sealed to their new box key: `authorityStatement`.
+ * Resets a forgotten password. The user gets new keys, which invalidates everything that the old ones signed. For an
+ * admin, the caller must also reseal the authority with `authorityStatement`.
  *
- * @param user with whatever else changes; its version and time are those of the statement that this one replaces
+ * @param user including any other changes, with the version and time of the statement being replaced
  */
 export function resetUser(
   components: CredentialComponents,
@@ -91,11 +91,10 @@ export function seedSubject(user: UserId): string {
 }
 
 /**
- * The credential of a user: their seed under a password, signed with the key that follows from the seed. For a new
- * user, and for another password of the same one.
+ * Builds a user's credential: their seed, sealed under a password and signed with their own key.
  *
  * @param seed 32 bytes
- * @throws MeshError RESOURCE_EXHAUSTED when too many passwords wait
+ * @throws MeshError RESOURCE_EXHAUSTED when the password queue is full
  */
 export async function credentialOf(
   { signer, hasher }: CredentialComponents,

@@ -36,7 +36,8 @@ export function backupProcedures(components: BackupProceduresComponents): readon
       await waitForRecord(clock, () => lostNodes.all().find(({ name }) => name === lostNode));
       return lostNodes.replaceWithSelf(lostNode, correlationId);
     }),
-    implement(contract.addBackupTarget, async ({ node: _, ...settings }) => {
+    implement(contract.addBackupTarget, async (addition) => {
+      const { node: _, ...settings } = addition;
       const added = await targets.add(settings);
       if ("hostKey" in added) return { hostKey: added.hostKey, target: null };
       upkeep.checkSoon();

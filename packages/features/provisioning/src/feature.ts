@@ -13,7 +13,7 @@ import { provisioningActions } from "./root/index.ts";
 import { SelfInstallation } from "./self-installation.ts";
 import { provisioningSteps } from "./steps.ts";
 
-/** What provisioning needs besides its context. */
+/** The dependencies of provisioning, beyond its context. */
 export interface ProvisioningDependencies {
   readonly clusters: ClustersPort;
   readonly enrolment: Enrolment;

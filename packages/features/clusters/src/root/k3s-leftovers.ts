@@ -9,7 +9,7 @@ import {
 } from "@pi-controller/hosts";
 import { DATA_FOLDER, roles, unitOf } from "@pi-controller/hosts/k3s";
 
-// What stays in the running system after K3s has stopped. The patterns are valid both in JavaScript and for `grep -E`,
+// The leftovers in the running system after K3s has stopped. The patterns are valid both in JavaScript and for `grep -E`,
 // because `clearLeftovers` and the script for administrators share them.
 const SHIMS = `^${DATA_FOLDER}/data/[^/]+/bin/containerd-shim`;
 const PODS_SLICE = "kubepods.slice";

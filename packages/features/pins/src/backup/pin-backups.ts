@@ -65,7 +65,10 @@ function settingsPart({ useCases }: PinBackupsComponents): BackupPart<SavedSetti
     schema: savedSettingsSchema,
     save() {
       const context = onBehalfOf({ userName: "backup", userId: null }, "backup");
-      const quotas = useCases.quotas(context).map(({ used: _, ...quota }) => quota);
+      const quotas = useCases.quotas(context).map((view) => {
+        const { used: _, ...quota } = view;
+        return quota;
+      });
       return { quotas, policy: useCases.policy(context) };
     },
     compare: compareSettings,

@@ -4,7 +4,7 @@ import type { MeshNodes, UserEvidence } from "@pi-controller/procedures";
 import type { Clock, Logger, Random } from "@pi-controller/runtime";
 import type { StepAction } from "./step-action.ts";
 
-/** Port: tells everybody that something has happened. */
+/** Port: publishes events to the mesh. */
 export interface OperationEvents {
   emit(
     type: "operation.started" | "operation.cancelled" | "operation.ended",
@@ -20,9 +20,9 @@ export interface OperationsComponents {
   readonly nodes: MeshNodes;
   readonly evidence: Pick<UserEvidence, "verifyIntent">;
   readonly events: OperationEvents;
-  /** Wall clock, ms since 1970, that never lies before what is known to have happened. */
+  /** Unix time in ms; never earlier than any event that this peer knows of. */
   readonly now: () => number;
-  /** What features can do as steps; asked for by name, since they are made of operations themselves. */
+  /** Looks up a feature's step action. A function, because features are created after the operations. */
   readonly action: (name: string) => StepAction | undefined;
   readonly clock: Clock;
   readonly random: Random;

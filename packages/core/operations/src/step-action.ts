@@ -2,7 +2,7 @@ import type { Clock, Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 
-/** What an action can use while it runs, at the node that its step names. */
+/** Passed to an action while it runs on the step's node. */
 export interface StepContext {
   readonly operation: string;
   readonly step: string;
@@ -10,45 +10,44 @@ export interface StepContext {
   readonly signal: AbortSignal;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Tells everybody what goes on. @param progress 0 to 1 */
+  /** Publishes the step's progress to all peers. @param progress 0 to 1 */
   readonly report: (message: string, progress?: number) => void;
   /**
-   * Asks another node for something that must not stand in a document, as a join token. It answers only to the node
-   * of a running step of this operation: see `Operations.handle`.
+   * Asks another node for something that must not be stored in a document, such as a join token. It only answers nodes
+   * that are running a step of this operation: see `Operations.handle`.
    */
   readonly ask: (node: NodeId, question: string, payload: unknown) => Promise<unknown>;
 }
 
 /**
- * Something that can be done at a node as a step of an operation. It may be asked for again after it was interrupted
- * at any point: then `run` finishes what is half done.
+ * The implementation of a step. It can be interrupted at any point and run again, so `run` must be idempotent.
  */
 export interface StepAction<Input extends z.ZodObject = z.ZodObject> {
-  /** As `clusters.install`. */
+  /** Such as `clusters.install`. */
   readonly name: string;
   readonly input: Input;
-  /** Nothing that is in use depends on what `run` makes: a node that stays away with it can be left out as if it had not begun. */
+  /** The step changes nothing that is in use, so an unreachable node can still be skipped after it. */
   readonly isPreparation?: boolean;
   /** A finished step is not rolled back when the operation fails, so nobody waits for its node, which may be off by then. */
   readonly isIrreversible?: boolean;
-  /** Whether all that `run` makes is there already: then the step is done. Left out where only `run` can tell. */
+  /** Whether the step's result already exists, in which case `run` is skipped. */
   isDone?(input: z.infer<Input>, context: StepContext): Promise<boolean>;
-  /** @throws StepFailure for people; any other error is logged, and shown in general words */
+  /** @throws StepFailure with a message for users; any other error is logged, and shown as a generic failure */
   run(input: z.infer<Input>, context: StepContext): Promise<void>;
-  /** Leaves the machine as it was before `run`, however far that came. Steps without it need no undoing. */
+  /** Rolls back `run`, even a partial one. Omit it if there is nothing to roll back. */
   undo?(input: z.infer<Input>, context: StepContext): Promise<void>;
 }
 
-/** Typed where it is defined; the engine knows actions by name. */
+/** Infers the input type from the schema, and erases it for the list of actions. */
 export function stepAction<Input extends z.ZodObject>(action: StepAction<Input>): StepAction {
   return action;
 }
 
-/** A step could not be done: why, and what the person can do. Never holds a secret. */
+/** A step's failure, with a reason and advice for the user. Must contain no secrets. */
 export class StepFailure extends Error {
   override readonly name = "StepFailure";
   readonly advice: string | null;
-  /** Whether the same may succeed in a moment, as when the network is busy. */
+  /** Whether the failure is transient, such as a busy network. */
   readonly retryable: boolean;
 
   constructor(
@@ -62,7 +61,7 @@ export class StepFailure extends Error {
   }
 }
 
-/** What a machine or another node refuses is for people, and no defect. @returns any other error as it is */
+/** Converts a MeshError, whose message is meant for users, to a StepFailure. Other errors are returned unchanged. */
 export function asStepFailure(error: unknown, advice?: string): unknown {
   return error instanceof MeshError ? new StepFailure(error.message, { advice }, { cause: error }) : error;
 }

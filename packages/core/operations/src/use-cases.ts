@@ -11,61 +11,61 @@ import {
   type OperationView,
 } from "./contract/index.ts";
 
-/** One step of a plan. Steps that do not wait for each other run side by side. */
+/** One step of a plan. Steps that do not wait for each other run in parallel. */
 export interface PlannedStep {
-  /** Unique in its operation, as `install.pi-b`. */
+  /** Unique within the operation, such as `install.pi-b`. */
   readonly id: string;
   readonly node: NodeId;
   readonly action: string;
-  /** For the action; stands in the mesh document, so it holds no secret. */
+  /** The action's input. It is stored in the mesh document, so it must contain no secrets. */
   readonly input: object;
   readonly title: string;
   readonly after: readonly string[];
 }
 
 export interface OperationPlan {
-  /** As `clusters.create`. */
+  /** Such as `clusters.create`. */
   readonly kind: string;
   readonly title: string;
   readonly subject: { readonly type: string; readonly id: string };
   readonly steps: readonly PlannedStep[];
   readonly remarks: readonly string[];
-  /** The right that the user who started it must have, at every node, when a step begins. */
+  /** The right that each node checks for the user before it starts a step. */
   readonly access: Access;
-  /** What to do with what was done when a step fails or somebody cancels. */
+  /** Whether finished steps are rolled back after a failure or cancellation. */
   readonly onFailure: "undo" | "keep";
   /**
-   * What to do when a node stays away that has at most prepared itself, or is lost in the middle of a step that others have done with the same
-   * input: `leave-out` goes on without it. Without this the operation fails.
+   * By default, the operation fails if a node stays unreachable. `leave-out` skips that node instead, if it has only run preparations, or was
+   * lost during a step that other nodes have completed with the same input.
    */
   readonly onAway?: "leave-out";
 }
 
-/** Who asks `Operations.handle`. */
+/** The sender of a question to `Operations.handle`. */
 export interface AskingNode {
   readonly node: NodeId;
   readonly operation: string;
   /** Whether its step is being undone. That may be long after the operation has ended. */
   readonly isUndoing: boolean;
-  /** All steps of the operation that are this node's, as the user has signed them. */
+  /** This node's steps, from the plan that the user signed. */
   readonly steps: readonly PlannedStep[];
 }
 
-/** Long changes of many nodes. Any peer takes them, and any other one finishes them. */
+/** Long-running changes to several nodes. Any peer can start one, and any other can finish it. */
 export interface Operations {
-  /** What would be done: nothing is stored. */
+  /** A dry run: shows the plan without storing it. */
   preview(plan: OperationPlan, context: CallContext): OperationView;
   /**
-   * Stores the plan, signed by the user, and has it carried out.
+   * Stores the plan, signed by the user, and starts it.
    *
-   * @throws MeshError PERMISSION_DENIED when the user may not, or cannot sign for later (logins by OpenID);
+   * @throws MeshError PERMISSION_DENIED if the user lacks the right, or has a login that cannot sign (OpenID);
    *   ABORTED while another operation on the same subject runs
    */
   start(plan: OperationPlan, context: CallContext): Promise<OperationView>;
   list(query: z.output<typeof listOperations.input>): OperationPage;
   /**
-   * What users have asked for of a kind, the oldest first, and what has become of it. So a feature can show what is to be
-   * made before the first step has run.
+   * The plans of one kind with their states, oldest first. A feature uses them to show pending objects before the first step
+   * has run.
    */
   plans(kind: string): readonly { readonly plan: OperationPlan; readonly state: OperationState }[];
   /** @throws MeshError NOT_FOUND */
@@ -75,8 +75,8 @@ export interface Operations {
   /**
    * Answers `StepContext.ask` of other nodes.
    *
-   * @param answer called only for a node of which a step runs in an operation that a user with the right has signed. What
-   *   the node says of itself it has to compare with its steps: a stolen one may ask for more than was planned
+   * @param answer called only for a node that is running a step of a validly signed operation. It must compare the payload
+   *   with that node's steps, because a stolen node may ask for more than was planned
    */
   handle(question: string, answer: (payload: unknown, from: AskingNode) => Promise<unknown>): Unsubscribe;
 }

@@ -5,7 +5,7 @@ import * as z from "zod";
 export const operationIdSchema = ulidSchema;
 
 /**
- * `planned`: a dry run, stored nowhere. `undoing`: a step failed, or somebody cancelled; what was done is taken back.
+ * `planned`: a dry run, which is not stored. `undoing`: rolling back after a failure or cancellation.
  */
 export const operationStates = ["planned", "running", "undoing", "done", "failed", "cancelled"] as const;
 export const operationStateSchema = z.enum(operationStates);
@@ -18,7 +18,7 @@ export const stepIdSchema = z
   .string()
   .regex(/^[a-z0-9][a-z0-9.-]{0,79}$/, "must be a step id: 1 to 80 of a-z, 0-9, - and .");
 
-/** What went wrong, for people, and what they can do about it. */
+/** An error message for users, with advice. */
 export const operationProblemSchema = z.object({
   message: z.string().max(1_000),
   advice: z.string().max(1_000).nullable(),
@@ -28,14 +28,14 @@ export const operationStepViewSchema = z.object({
   id: stepIdSchema,
   node: nodeIdSchema,
   nodeName: z.string(),
-  /** As `Install K3s v1.37.2+k3s1`. */
+  /** Such as `Install K3s v1.37.2+k3s1`. */
   title: z.string().max(200),
-  /** Ids of the steps that have to be done before. */
+  /** Ids of the steps that must finish first. */
   after: z.array(stepIdSchema),
   state: stepStateSchema,
-  /** 0 to 1, where the step can tell. */
+  /** 0 to 1; null if unknown. */
   progress: z.number().min(0).max(1).nullable(),
-  /** What it is doing now. */
+  /** The latest progress message. */
   message: z.string().max(1_000).nullable(),
   problem: operationProblemSchema.nullable(),
   startedAt: timestampSchema.nullable(),
@@ -43,29 +43,29 @@ export const operationStepViewSchema = z.object({
 });
 export type OperationStepView = z.infer<typeof operationStepViewSchema>;
 
-/** A long change that survives its coordinator, as any peer shows it. */
+/** A long-running change that survives its coordinator. */
 export const operationViewSchema = z.object({
   id: operationIdSchema,
-  /** As `clusters.create`. */
+  /** Such as `clusters.create`. */
   kind: z.string().max(80),
-  /** As `Create the cluster home`. */
+  /** Such as `Create the cluster home`. */
   title: z.string().max(200),
-  /** What it is about, as `{ type: "cluster", id: "home" }`. */
+  /** The object that it changes, such as `{ type: "cluster", id: "home" }`. */
   subject: z.object({ type: z.string().max(40), id: z.string().max(128) }),
   state: operationStateSchema,
-  /** Of all steps, 0 to 1. */
+  /** Overall progress, 0 to 1. */
   progress: z.number().min(0).max(1),
-  /** Name of the user who asked for it. */
+  /** The user who started it. */
   by: z.string(),
   createdAt: timestampSchema,
   endedAt: timestampSchema.nullable(),
   steps: z.array(operationStepViewSchema),
-  /** What a person should know before it starts, and why the plan is as it is. */
+  /** Warnings and explanations to read before starting it. */
   remarks: z.array(z.string().max(500)),
   /** Why it failed or was undone. */
   problem: operationProblemSchema.extend({ step: stepIdSchema.nullable() }).nullable(),
   cancellable: z.boolean(),
-  /** The peer that sends out the steps now. */
+  /** The peer that currently dispatches the steps. */
   coordinator: nodeIdSchema.nullable(),
 });
 export type OperationView = z.infer<typeof operationViewSchema>;
@@ -86,7 +86,7 @@ export const listOperations = procedure({
     subject: z.string().max(128).optional().describe("Id of the subject, such as a cluster"),
     state: operationStateSchema.optional().describe("Only operations in this state"),
     limit: z.int().min(1).max(200).default(50).describe("Maximum number of entries"),
-    cursor: operationIdSchema.optional().describe("`nextCursor` of the page before"),
+    cursor: operationIdSchema.optional().describe("`nextCursor` of the previous page"),
   }),
   output: operationPageSchema,
   right: { verb: "list", resource: "operations" },
@@ -106,8 +106,8 @@ export const cancelOperation = procedure({
   name: "operations.cancel",
   summary: "Cancel an operation",
   description:
-    "What was done is taken back, where the operation can do that; follow it until it has ended. Takes the right that " +
-    "starting it took as well.",
+    "Finished steps are rolled back where possible; poll the operation until it has ended. Also requires the right that " +
+    "starting it required.",
   input: z.strictObject({ id: operationIdSchema }),
   output: operationViewSchema,
   right: { verb: "update", resource: "operations", name: "id" },

@@ -20,26 +20,25 @@ export interface DriveComponents
 }
 
 export interface OperationsOptions {
-  /** A node that does not answer for so long is not waited for. */
+  /** How long to wait for an unreachable node. */
   readonly awayMs: number;
   /** The same, where the operation can go on without that node. */
   readonly leaveOutMs: number;
-  /** A node that refuses for so long has its reasons: before that it may not have heard of everything. */
+  /** How long to retry a node that refuses a step: it may not have received the plan yet. */
   readonly refusedMs: number;
 }
 
 export interface DriveOptions extends OperationsOptions {
   readonly self: NodeId;
-  /** Terms that this peer was told of. */
+  /** The highest term that this peer has seen from other coordinators. */
   readonly leastTerm: number;
 }
 
 const WAIT_MS = 10_000;
 const PAUSE_MS = 1_000;
-/** What came at the same moment from elsewhere has arrived by then. */
+/** Time for operations that were started concurrently on other peers to arrive. */
 const SETTLE_MS = 500;
-/** So many steps are asked for at the same time. */
-const MAX_SIDE_BY_SIDE = 64;
+const MAX_PARALLEL_STEPS = 64;
 
 const CUT_OFF: StepProblem = {
   step: null,
@@ -60,7 +59,7 @@ const RANK: Readonly<Record<StepOutcome["state"], number>> = {
 };
 
 /**
- * Carries one operation on for as long as this peer coordinates it. It keeps nothing that is needed after it: the
+ * Drives one operation for as long as this peer coordinates it. It keeps no durable state: the
  * next coordinator reads the outcomes in the nodes' documents.
  */
 export class Drive {
@@ -81,7 +80,7 @@ export class Drive {
     this.#options = options;
   }
 
-  /** Something in the mesh's document has changed. */
+  /** Re-evaluates the operation after a change to the mesh document. */
   wake(): void {
     this.#news.resolve();
   }
@@ -172,7 +171,7 @@ export class Drive {
     };
   }
 
-  /** Before anything is begun: of two operations that were started at the same moment, the older one goes on. */
+  /** If two operations on one subject were started concurrently, only the older one proceeds. */
   async #objection(): Promise<StepProblem | undefined> {
     const { store } = this.#components;
     const { id, plan } = this.#operation;
@@ -204,7 +203,7 @@ export class Drive {
     onEnd(this.#operation, end);
   }
 
-  /** Names the nodes on which something may be left of it. */
+  /** Adds the names of the nodes where the rollback may be incomplete. */
   #withLeftovers(problem: StepProblem | null): StepProblem | null {
     const { nodes, store } = this.#components;
     const { plan } = this.#operation;
@@ -225,7 +224,7 @@ export class Drive {
     };
   }
 
-  /** Writes nothing any more once somebody else has taken over. */
+  /** @throws MeshError ABORTED once another peer has taken over */
   async #write(change: Partial<Pick<OperationRun, "problem" | "end" | "leftOut">>): Promise<void> {
     const { id } = this.#operation;
     const mine = { id, term: this.#term, coordinator: this.#options.self };
@@ -245,7 +244,7 @@ export class Drive {
       this.#followed.delete(step);
     }
     for (const step of this.#operation.plan.steps) {
-      if (this.#followed.size >= MAX_SIDE_BY_SIDE) return;
+      if (this.#followed.size >= MAX_PARALLEL_STEPS) return;
       if (!wanted.has(step.id) || this.#followed.has(step.id)) continue;
       const followed = { direction, abort: new AbortController() };
       this.#followed.set(step.id, followed);
@@ -261,7 +260,7 @@ export class Drive {
     }
   }
 
-  /** Asks for a step until it has ended, or its node was away for too long. */
+  /** Polls a step until it has ended, or its node has been unreachable for too long. */
   async #follow(step: PlannedStep, direction: Direction, signal: AbortSignal): Promise<void> {
     const { clock, send } = this.#components;
     const { awayMs, leaveOutMs, refusedMs } = this.#options;
@@ -287,7 +286,7 @@ export class Drive {
       const nowMs = clock.monotonic();
       let reason = "";
       if (answer instanceof MeshError) {
-        // What it refuses outright it has heard.
+        // An outright refusal shows that the node is reachable.
         if (answer.code === "INVALID_ARGUMENT" || answer.code === "UNIMPLEMENTED") heardMs = nowMs;
         else acceptedMs = nowMs;
         const isOld = answer.code === "UNIMPLEMENTED";
@@ -309,7 +308,7 @@ export class Drive {
         const isRunning = state === "running" || (state === "undoing" && direction === "undo");
         const isNotYetUndone = direction === "undo" && (state === "done" || state === "failed");
         if (!isRunning && !isNotYetUndone) return;
-        // It has waited there. One that comes back at once could not go on: its disk may be full.
+        // The long poll ran its course. An immediate answer means that the node is stuck, for example on a full disk.
         if (isRunning && nowMs - askedMs >= PAUSE_MS) continue;
       }
       const isLost = nowMs - heardMs >= awayMs;
@@ -319,16 +318,15 @@ export class Drive {
         this.#abandoned.set(step.id, this.#awayProblem(step, isLost, reason));
         return;
       }
-      // A node that hears of the operation in a moment is not to wait for long.
+      // Retry quickly at first: the node usually receives the plan within moments.
       const refusingMs = nowMs - Math.min(heardMs, acceptedMs);
       await sleep(clock, refusingMs === 0 ? PAUSE_MS : pollPauseMs(refusingMs), signal);
     }
   }
 
   /**
-   * Whether the operation can go on without a node: nothing that is in use there was changed, or it was lost in the middle of what others
-   * have done well, so that a dead machine is no reason to take that from them. Half of its nodes have to be there: a peer that is cut off would
-   * leave out all others.
+   * Whether the operation can skip a node: nothing in use was changed there, or the node was lost during a step that succeeded on others,
+   * who should not be rolled back for a dead machine. At least half of the nodes must be alive, or an isolated peer would skip all others.
    */
   #canLeaveOut(node: NodeId, { isLost }: { readonly isLost: boolean }): boolean {
     const { action, alive, store } = this.#components;
@@ -362,7 +360,7 @@ export class Drive {
     const left = this.#operation.plan.steps.filter(
       (step) => step.node === node && outcomes.get(step.id)?.state !== "done",
     );
-    // Nobody waits for them either when all is undone.
+    // A later rollback does not wait for them either.
     for (const step of left) this.#abandoned.set(step.id, this.#awayProblem(step, true, ""));
     const earlier = store.run(this.#operation.id)?.leftOut ?? [];
     await this.#write({ leftOut: [...new Set([...earlier, ...left.map(({ id }) => id)])] });

@@ -46,7 +46,7 @@ export interface Route {
 }
 
 /** A component that a feature adds to a shared page. */
-export interface Part<Properties = Record<never, never>> {
+export interface Part<Properties = object> {
   /** Position among the parts of all features; lower comes first. */
   readonly order: number;
   /** Whether to show it. Defaults to always. */

@@ -40,14 +40,14 @@ export function replaceQuery(changes: Readonly<Record<string, string | null>>): 
     if (value === null || value === "") next.searchParams.delete(name);
     else next.searchParams.set(name, value);
   }
-  window.history.repositionState(null, "", next);
+  window.history.replaceState(null, "", next);
   href.value = window.location.href;
 }
 
 /** Removes the fragment from the address bar and the current history entry. */
 export function forgetFragment(): void {
   const { pathname, search } = window.location;
-  window.history.repositionState(null, "", pathname + search);
+  window.history.replaceState(null, "", pathname + search);
   href.value = window.location.href;
 }
 

@@ -9,5 +9,5 @@ export const feature: UiFeature = {
       component: FirewallPanel,
     },
   ],
-  meshPanels: [{ order: 30, when: ({ may }) => may("list", "firewall"), component: FirewallPanel }],
+  meshPanels: [{ order: 30, when: ({ may }) => may("list", "firewall"), component: () => <FirewallPanel /> }],
 };

@@ -26,6 +26,7 @@ export {
   defineRootActions,
   directClient,
   type PrivilegedAction,
+  type RootAction,
   type RootActionSet,
   type RootClient,
   type RootClientFactory,

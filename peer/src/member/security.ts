@@ -21,6 +21,7 @@ import {
   publishOverdue,
   revocationInquiry,
   unlockUser,
+  waitingRequests,
   withAuthority,
 } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
@@ -32,6 +33,7 @@ import { createAuthentication } from "./authentication.ts";
 import type { CoreParts, CoreSecurity } from "./core.ts";
 import { createMemberEnrolment, type MemberEnrolmentComponents } from "./enrolment.ts";
 import { createMemberNames } from "./names.ts";
+import { untilInRoster } from "./roster-wait.ts";
 import { callAudit, userEvidence } from "./user-evidence.ts";
 import { witnessesOf } from "./witnesses.ts";
 
@@ -83,6 +85,9 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     // Signs what has been waiting for the authority key; usually nothing.
     async onAuthorityUnlocked(key) {
       await publishOverdue(trust, secrets, key);
+      // A node's own name is certified only if the roster has it, and a request is answered only once.
+      const waiting = waitingRequests(trust.view).map((request) => request.node);
+      await untilInRoster({ clock: context.clock, documents: components.documents }, waiting);
       await signCertificates(key);
     },
   });

@@ -6,7 +6,7 @@ import { manifests } from "@pi-controller/catalog/manifests";
 import { clusterMembership, clustersFeature, releasesFeature } from "@pi-controller/clusters";
 import { k3sActions } from "@pi-controller/clusters/root";
 import type { Cleanup } from "@pi-controller/feature";
-import { firewallFeature, removeFirewall } from "@pi-controller/firewall";
+import { firewallFeature, peerPorts, removeFirewall } from "@pi-controller/firewall";
 import { watchDpkg } from "@pi-controller/hosts/package";
 import { identityFeature } from "@pi-controller/identity";
 import { type KubernetesPorts, kubernetesFeature } from "@pi-controller/kubernetes";
@@ -25,7 +25,6 @@ import { peerSetup } from "./doctor/peer-setup.ts";
 import { type Member, openShared } from "./member/feature-context.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { ownVault, sealOf } from "./member/own-seal.ts";
-import { portsForOthers } from "./network/addresses.ts";
 import {
   CLUSTER_DATA,
   CLUSTER_KEYS,
@@ -93,7 +92,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     }),
     address,
     firewallFeature(context(manifests.firewall), {
-      ownPorts: () => portsForOthers(config, member.ports()),
+      ownPorts: () => peerPorts(config, member.ports()),
       clusterPlace: () => clusters.place(),
       addressPeers: () => address.peers(),
     }),

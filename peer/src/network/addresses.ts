@@ -1,6 +1,5 @@
 import { isIP } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
-import type { UsedNetwork } from "@pi-controller/firewall";
 import { addressesOf, lookUpHost, type Network, parseJoinTarget } from "@pi-controller/mesh";
 import { errorCode, isLoopback, urlHost } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
@@ -37,15 +36,6 @@ export function apiUrlsOf(multiaddrs: readonly string[], port: number): readonly
     (host) => `${isLoopback(host) ? "http" : "https"}://${urlHost(host)}:${port}`,
   );
   return [...new Set(urls)];
-}
-
-/** The ports that the firewall must open for this peer, and for whom. */
-export function portsForOthers(
-  { allowFrom, listen, mdns }: Pick<Config, "allowFrom" | "listen" | "mdns">,
-  { meshPort, port }: Ports,
-): Pick<UsedNetwork, "mdns" | "meshPort" | "page"> {
-  const from = allowFrom.length === 0 ? null : allowFrom;
-  return { page: listen.every(isLoopback) ? null : { port, from }, meshPort, mdns };
 }
 
 /**

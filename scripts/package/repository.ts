@@ -11,7 +11,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { filledScript } from "../../packages/features/provisioning/src/install-script.ts";
+import { fillScript } from "../../packages/features/provisioning/src/install-script.ts";
 import { repositoryRoot } from "../processes.ts";
 import { runProgram } from "../programs.ts";
 import { type Architecture, architectures } from "./architecture.ts";
@@ -60,7 +60,7 @@ export async function writeRepository(
     signed_by: key.publicKey.trim(),
     made: String(Math.floor(now.getTime() / 1000)),
   };
-  writeFileSync(join(directory, "install.sh"), filledScript(script, values), { mode: 0o755 });
+  writeFileSync(join(directory, "install.sh"), fillScript(script, values), { mode: 0o755 });
 }
 
 /** What tells apt of the repository, and which key to trust. */

@@ -1,7 +1,7 @@
 import type * as z from "zod";
+import type { Caller } from "./caller.ts";
 import type { Completions } from "./custom-command.ts";
 import type { Format } from "./format.ts";
-import type { Caller } from "./mesh.ts";
 import type { Table } from "./table.ts";
 import type { Terminal } from "./terminal.ts";
 

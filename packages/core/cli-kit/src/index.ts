@@ -1,4 +1,5 @@
 export { allPages, type Page } from "./all-pages.ts";
+export type { Caller } from "./caller.ts";
 export { ageText, dataText, marked } from "./cells.ts";
 export {
   type BackgroundWork,
@@ -23,7 +24,7 @@ export { type CommonCommand, type FeatureCli } from "./feature-cli.ts";
 export { type Format, formatOf, formats, isForPeople, printAs } from "./format.ts";
 export { unconfirmedHostKey } from "./host-key.ts";
 export { interruptible } from "./interruptible.ts";
-export { type Caller, type Mesh } from "./mesh.ts";
+export type { Mesh } from "./mesh.ts";
 export {
   ANY_ID_PATTERN,
   type CatalogQuery,

@@ -1,4 +1,4 @@
-import type { Caller } from "./mesh.ts";
+import type { Caller } from "./caller.ts";
 
 export interface Entry {
   /** The value that the API takes. */
